@@ -82,6 +82,9 @@ starling_web = executable('starling-web', 'ports/web/main.c', dependencies: dep_
 starling_cli = executable('starling', 'ports/cli/main.c', cli_commands, dependencies: [dep_cli, dep_doctor, dep_top], pie: true, install: true)
 starlingd = executable('starlingd', starlingd_sources, dependencies: dep_dataplane, pie: true, install: true,
   install_dir: get_option('sbindir'))
+starling_trial = configure_file(input: 'scripts/dist/starling-trial', output: 'starling-trial', copy: true,
+  install_dir: get_option('bindir'))
+install_man('scripts/dist/starling-trial.1')
 subdir('dataplane/config/completion')
 subdir('bench')
 starling_bench = executable('starling-bench', bench_sources, include_directories: root_inc, c_args: of_packet_path,

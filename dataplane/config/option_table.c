@@ -134,6 +134,23 @@ static const struct sl_option core[] = {
         "security", "user", STRING, user, 0, 63, NULL, "", NULL,
         "User, by name or number, that the node becomes once it is up. Empty: a node that root "
         "starts becomes `starling`, or `nobody` if there is no such user."),
+    SL_OPTION(
+        "security", "signed_claims", CHOICE, sign_policy, 0, 0, "no|yes|change", "no", NULL,
+        "yes: members sign their claims about themselves, and refuse claims that others make in a "
+        "member's name. All members need the same setting. change: takes a running cluster from no "
+        "to yes, node by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),
+    SL_OPTION(
+        "security", "node_key", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
+        "With signed_claims = yes or change: this node's private key; `starling cert key` makes "
+        "one."),
+    SL_OPTION(
+        "security", "authority", STRING, authority, 0, 255, NULL, "", NULL,
+        "File with the public key of the authority, which signs members' certificates and hard "
+        "facts such as revocations. While that key is changed, the file has both .pub files, one "
+        "after the other. Empty: no authority; a name then belongs to the first key seen "
+        "for it."),
+    SL_OPTION("security", "certificate", STRING, certificate, 0, 255, NULL, "", NULL,
+              "With an authority: this node's certificate; `starling cert sign` makes one."),
     SL_OPTION("control", "socket", STRING, control_socket, 1, 107, NULL,
               "/run/starling/starling.sock", NULL, "UNIX socket for `starling`."),
     SL_OPTION(
@@ -182,24 +199,6 @@ static const struct sl_option core[] = {
         "log", "format", CHOICE, log_form, 0, 0, "text|json|rfc5424", "text", NULL,
         "Format of log lines. json and rfc5424 (syslog) have event ids and fields, for programs; "
         "see LOG in starlingd(8)."),
-
-    SL_OPTION(
-        "security", "signed_claims", CHOICE, sign_policy, 0, 0, "no|yes|change", "no", NULL,
-        "yes: members sign their claims about themselves, and refuse claims that others make in a "
-        "member's name. All members need the same setting. change: takes a running cluster from no "
-        "to yes, node by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),
-    SL_OPTION(
-        "security", "node_key", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
-        "With signed_claims = yes or change: this node's private key; `starling cert key` makes "
-        "one."),
-    SL_OPTION(
-        "security", "authority", STRING, authority, 0, 255, NULL, "", NULL,
-        "File with the public key of the authority, which signs members' certificates and hard "
-        "facts such as revocations. While that key is changed, the file has both .pub files, one "
-        "after the other. Empty: no authority; a name then belongs to the first key seen "
-        "for it."),
-    SL_OPTION("security", "certificate", STRING, certificate, 0, 255, NULL, "", NULL,
-              "With an authority: this node's certificate; `starling cert sign` makes one."),
 
     KNOB(NUMBER, "max_members", max_members,
          "Number of members that the member table can hold; fixed at start."),
@@ -358,8 +357,7 @@ static void suggest_section(const char *section, const char *key, char *out, siz
         snprintf(out, out_bytes, ": there is no such section; did you mean '%s' in [%s]?",
                  option->key, option->section);
     else
-        snprintf(out, out_bytes,
-                 ": there is no such section; `starlingd --print-config` shows all");
+        snprintf(out, out_bytes, ": there is no such section" SL_OPTIONS_FIND_KEY);
 }
 
 void sl_option_suggest(const char *section, const char *key, char *out, size_t out_bytes)
@@ -368,7 +366,7 @@ void sl_option_suggest(const char *section, const char *key, char *out, size_t o
     if (!is_section(section))
         suggest_section(section, key, out, out_bytes);
     else if (option == NULL)
-        snprintf(out, out_bytes, "; `starlingd --print-config` shows all keys");
+        snprintf(out, out_bytes, SL_OPTIONS_FIND_KEY);
     else if (strcmp(option->section, section) == 0)
         snprintf(out, out_bytes, "; did you mean '%s'?", option->key);
     else

@@ -69,7 +69,9 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
     address[slash - text] = '\0';
     slash++;
     if (inet_pton(family, address, field->address) != 1 || !sl_digits_parse(&slash, &bits) ||
-        *slash != '\0' || bits < 1 || bits > most || !is_unicast(family, field->address))
+        *slash != '\0' || bits < 1 || bits > most ||
+        !(is_unicast(family, field->address) ||
+          (family == AF_INET && field->address[0] == IN_LOOPBACKNET)))
         return sl_option_refuse(why, why_bytes,
                                 "write a unicast address and prefix length, such as %s", shape);
     const char *wrong =

@@ -135,6 +135,7 @@ static void print_help(FILE *out)
         "Runs one node of a Starling cluster until SIGTERM or SIGINT, then leaves the cluster.\n"
         "SIGHUP: reads the configuration again.\n\n"
         "  --config FILE     configuration file (default " SL_OPTIONS_FILE ", if there)\n"
+        "  --check           check the configuration and its key files, and exit\n"
         "  --print-config    write a documented configuration file and exit\n"
         "  --version, -V     write the version and exit\n"
         "  --help, -h        write this and exit\n\n"
@@ -166,6 +167,7 @@ struct loader {
     char *text[SL_OPTIONS_KEYS];
     uint32_t line[SL_OPTIONS_KEYS]; /* in the file; 0 = not there */
     const char *config;
+    bool only_checks;
     char *why;
     size_t why_bytes;
 };
@@ -200,7 +202,7 @@ static int take_entry(void *argument, const struct sl_config_entry *entry, char 
     }
     int row = sl_option_find(entry->section, entry->key);
     if (row < 0) {
-        char hint[128];
+        char hint[192];
         sl_option_suggest(entry->section, entry->key, hint, sizeof(hint));
         snprintf(why, why_bytes, "%s:%u: unknown key '%.60s' in [%s]%s", l->config, entry->line,
                  entry->key, entry->section, hint);
@@ -269,34 +271,36 @@ static int take_flag(struct loader *l, char *const argv[])
     return error ? error : used;
 }
 
-/* True if the flag asks for text and nothing else. */
-static bool answer(const char *flag, FILE *out)
+static void print_version(FILE *out)
 {
-    if (strcmp(flag, "--help") == 0 || strcmp(flag, "-h") == 0)
-        print_help(out);
-    else if (strcmp(flag, "--print-config") == 0)
-        sl_options_print_example(out);
-    else if (strcmp(flag, "--version") == 0 || strcmp(flag, "-V") == 0)
-        fprintf(out, "starlingd %s\n", SL_VERSION);
-    else
-        return false;
-    return true;
+    fprintf(out, "starlingd %s\n", SL_VERSION);
 }
 
+/* Prints nothing before all flags have been accepted. */
 static int take_flags(struct loader *l, int argc, char *const argv[], FILE *out)
 {
-    for (int i = 1; i < argc;) {
-        if (answer(argv[i], out))
-            return SL_OPTIONS_ANSWERED;
-        if (strncmp(argv[i], "--", 2) != 0 || argv[i][2] == '\0')
+    void (*print)(FILE *) = NULL;
+    for (int i = 1, used; i < argc; i += used) {
+        const char *flag = argv[i];
+        used = 1;
+        if (strcmp(flag, "--help") == 0 || strcmp(flag, "-h") == 0)
+            print = print_help;
+        else if (strcmp(flag, "--print-config") == 0)
+            print = sl_options_print_example;
+        else if (strcmp(flag, "--version") == 0 || strcmp(flag, "-V") == 0)
+            print = print_version;
+        else if (strcmp(flag, "--check") == 0)
+            l->only_checks = true;
+        else if (strncmp(flag, "--", 2) != 0 || flag[2] == '\0')
             return refuse(l, "starlingd: unexpected argument '%.60s'; `starlingd --help` shows how",
-                          argv[i]);
-        int used = take_flag(l, argv + i);
-        if (used < 0)
+                          flag);
+        else if ((used = take_flag(l, argv + i)) < 0)
             return used;
-        i += used;
     }
-    return SL_OPTIONS_RUN;
+    if (print == NULL)
+        return SL_OPTIONS_RUN;
+    print(out);
+    return SL_OPTIONS_ANSWERED;
 }
 
 static int read_file(struct loader *l)
@@ -369,7 +373,7 @@ int sl_options_load(struct sl_options *options, int argc, char *const argv[], FI
                 *at = '?';
         }
     }
-    return result;
+    return result == SL_OPTIONS_RUN && l.only_checks ? SL_OPTIONS_CHECK : result;
 }
 
 const char *sl_options_section(const struct sl_options *options, const char *section)

@@ -198,9 +198,15 @@ void sl_options_claim(const struct sl_options *port, struct sl_config *config);
 /* Is this address on the link of [port.b], and not on that of [port]? */
 bool sl_options_is_on_second(const struct sl_options *options, const uint8_t ip[16]);
 
+/* Ends the error about a key that resembles no other one. */
+#define SL_OPTIONS_FIND_KEY                                                                      \
+    "; `starlingd --print-config` shows all keys, and /usr/share/doc/starling/changelog.gz the " \
+    "renamed ones"
+
 enum sl_options_answer {
     SL_OPTIONS_RUN = 0,
     SL_OPTIONS_ANSWERED = 1, /* --help, --version or --print-config: written to `out` */
+    SL_OPTIONS_CHECK = 2,    /* --check: the options are loaded, but no node is to run */
 };
 
 /* Reads flags and file. Returns an sl_options_answer, or -errno and one line in `why`

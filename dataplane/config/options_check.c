@@ -3,6 +3,7 @@
 #include "dataplane/config/options.h"
 
 #include <errno.h>
+#include <netinet/in.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +47,8 @@ static int check_family(const struct sl_option_check *c, const struct sl_options
                         const char *address, const char *gateway)
 {
     bool alone = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
+    if (f == &c->options->v4 && f->set && f->address[0] == IN_LOOPBACKNET)
+        return sl_check_refuse(c, "port", address, "a loopback address needs spec = udp");
     if (f->set && alone && !f->has_gateway)
         return sl_check_refuse(
             c, "port", address,

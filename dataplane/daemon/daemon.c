@@ -261,6 +261,23 @@ static void daemon_with_keys(struct sl_daemon *d)
     explicit_bzero(&d->credentials, sizeof(d->credentials));
 }
 
+int sl_daemon_check(struct sl_options *options)
+{
+    static struct sl_daemon d;
+    char path[PATH_MAX];
+    d.options = options;
+    int rc = sl_sandbox_prepare(&d.sandbox, options);
+    if (rc == 0)
+        rc = daemon_credentials(&d);
+    /* Only the service sees a systemd credential. */
+    if (rc == 0 && sl_key_keeper_find_file(options->key_file, path))
+        rc = sl_key_keeper_open(&d.keys, options, d.sandbox.group,
+                                sl_daemon_realtime_ns() / SL_SECOND_NS);
+    sl_key_keeper_close(&d.keys);
+    explicit_bzero(&d.credentials, sizeof(d.credentials));
+    return rc;
+}
+
 enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, char *const argv[])
 {
     static struct sl_daemon d; /* larger than a stack should hold */

@@ -21,3 +21,7 @@ enum sl_exit {
 /* Runs a node until a signal, its leave or its yielding; signals: from sl_signals_open(); argc,
  * argv: to read the configuration again. Once per process, because EAL cannot start twice. */
 enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, char *const argv[]);
+
+/* Reads the user, keys and certificates that the options name, as a start does. It opens no port,
+ * so a node may be running. Returns 0, or -errno after logging one line. */
+int sl_daemon_check(struct sl_options *options);

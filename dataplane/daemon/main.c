@@ -69,6 +69,21 @@ static int load(struct sl_options *options, int signals, int argc, char *argv[],
     }
 }
 
+/* The file may be meant for another machine, so a missing address is no error. */
+static enum sl_exit check(struct sl_options *options)
+{
+    char lack[128];
+    if (sl_daemon_check(options) != 0)
+        return SL_EXIT_OPTIONS;
+    printf("%s: the configuration is valid\n",
+           options->file[0] != '\0' ? options->file : "starlingd");
+    if (lacks_addresses(options)) {
+        sl_machine_address_say_lack(options, lack, sizeof(lack));
+        printf("The node would wait until this machine has %s.\n", lack);
+    }
+    return SL_EXIT_DONE;
+}
+
 int main(int argc, char *argv[])
 {
     static struct sl_options options;
@@ -93,5 +108,7 @@ int main(int argc, char *argv[])
     }
     if (answer == SL_OPTIONS_ANSWERED)
         return SL_EXIT_DONE;
+    if (answer == SL_OPTIONS_CHECK)
+        return (int)check(&options);
     return (int)sl_daemon_run(&options, signals, argc, argv);
 }

@@ -56,7 +56,7 @@ static void sort_one(struct uses *uses, const struct sl_options *o, const struct
     bool is_usable = has_family(c, sl_endpoint_is_v4(e));
     bool mine = sl_endpoint_equal(e, &c->v4) || sl_endpoint_equal(e, &c->v6) ||
                 sl_ip_and_port_equal(e, &c->second);
-    bool loopback = sl_seed_is_loopback(e);
+    bool loopback = sl_seed_is_loopback(e) && !sl_seed_is_loopback(&c->v4);
     uses->mine += mine;
     uses->loopback += loopback;
     uses->wasted += is_usable && (mine || loopback);

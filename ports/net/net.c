@@ -147,7 +147,8 @@ static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struc
     if (!is_verified(net, m, RTE_MBUF_F_RX_IP_CKSUM_MASK, RTE_MBUF_F_RX_IP_CKSUM_GOOD) &&
         unlikely(!sl_sum_v4_header_is_sound(ip)))
         return drop(rx, SL_DROP_CHECKSUM);
-    if (unlikely(!sl_source_is_v4(ip->src_addr)))
+    /* Only a socket has a loopback address, and there the kernel has checked the source. */
+    if (unlikely(!sl_source_is_v4(ip->src_addr)) && net->v4.address[0] != IN_LOOPBACKNET)
         return drop(rx, SL_DROP_IP_MALFORMED);
 
     rx->l3.is_v6 = false;

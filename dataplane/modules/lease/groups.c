@@ -258,8 +258,7 @@ static int refuse_key(const char *key, char *why, size_t why_bytes)
     if (near != NULL)
         return sl_option_refuse(why, why_bytes, "unknown key '%.60s'; did you mean '%s'?", key,
                                 near);
-    return sl_option_refuse(why, why_bytes,
-                            "unknown key '%.60s'; `starlingd --print-config` shows all keys", key);
+    return sl_option_refuse(why, why_bytes, "unknown key '%.60s'" SL_OPTIONS_FIND_KEY, key);
 }
 
 static int take(struct sl_options *o, const struct sl_config_entry *entry, char *why,

@@ -28,13 +28,13 @@ TEST_F(Options, UnknownKeysSuggestTheNearest)
     EXPECT_EQ(complaint("[node]\nmtu = 9000\n"),
               "FILE:9: unknown key 'mtu' in [node]; it belongs to [port]");
     EXPECT_EQ(complaint("[node]\ncolour = red\n"),
-              "FILE:9: unknown key 'colour' in [node]; `starlingd --print-config` shows all keys");
+              "FILE:9: unknown key 'colour' in [node]" SL_OPTIONS_FIND_KEY);
     EXPECT_EQ(complaint("[limits]\nmax_keyz = 9\n"),
               "FILE:9: unknown key 'max_keyz' in [limits]: there is no such section; did you mean "
               "'max_keys' in [protocol]?");
-    EXPECT_EQ(complaint("[limits]\ncolour = red\n"),
-              "FILE:9: unknown key 'colour' in [limits]: there is no such section; `starlingd "
-              "--print-config` shows all");
+    EXPECT_EQ(
+        complaint("[limits]\ncolour = red\n"),
+        "FILE:9: unknown key 'colour' in [limits]: there is no such section" SL_OPTIONS_FIND_KEY);
 }
 
 TEST_F(Options, MoreTagsThanAClaimNamesAreRefused)

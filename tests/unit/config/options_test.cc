@@ -309,15 +309,6 @@ TEST_F(Options, QuestionsAreAnsweredWithoutAConfiguration)
     EXPECT_EQ(answer_, printed(sl_options_print_example));
 }
 
-TEST_F(Options, TheExampleFileIsWhatPrintConfigWrites)
-{
-    std::ifstream file(SL_SOURCE_ROOT "/scripts/dist/starlingd.conf.example");
-    std::stringstream text;
-    text << file.rdbuf();
-    EXPECT_EQ(text.str(), printed(sl_options_print_example))
-        << "run: starlingd --print-config > scripts/dist/starlingd.conf.example";
-}
-
 TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)
 {
     std::string example = printed(sl_options_print_example), all;

@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The first minutes of an ordinary user: `starling-trial` and `starlingd --check`. The arguments are the programs."""
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+import urllib.request
+
+PROGRAMS = sys.argv[1:]
+EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starlingd.conf.example"
+UID = 61234
+AS_USER = {"user": UID, "group": UID, "extra_groups": []} if os.geteuid() == 0 else {}
+
+
+def processes_with(text):
+    found = []
+    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+        try:
+            found += [path.parent.name] if text.encode() in path.read_bytes() else []
+        except OSError:
+            pass
+    return found
+
+
+class FirstMinutes(unittest.TestCase):
+    def setUp(self):
+        self.home = tempfile.mkdtemp()
+        self.addCleanup(shutil.rmtree, self.home)
+        for program in PROGRAMS:
+            shutil.copy(program, self.home)
+        if AS_USER:
+            os.chown(self.home, UID, UID)
+
+    def sh(self, command):
+        return subprocess.run(["bash", "-c", command], cwd=self.home, capture_output=True, text=True, **AS_USER)
+
+    def eventually(self, holds):
+        end = time.monotonic() + 30
+        while not holds():
+            self.assertLess(time.monotonic(), end)
+            time.sleep(0.05)
+
+    def read_until(self, trial, pattern):
+        text = ""
+        while not re.search(pattern, text):
+            line = trial.stdout.readline()
+            self.assertTrue(line, text)
+            text += line
+        return text
+
+    def test_what_the_trial_suggests_works_and_ctrl_c_leaves_nothing(self):
+        with subprocess.Popen(["env", "--default-signal", "./starling-trial"], cwd=self.home, stdout=subprocess.PIPE,
+                              text=True, start_new_session=True, **AS_USER) as trial:
+            try:
+                text = self.read_until(trial, "Ctrl-C")
+                steps = dict(re.findall(r"^  (\w.*?)  +(.*)$", text, re.M))
+                self.assertEqual(self.sh(steps["list the members"] + " --names").stdout, "node1\nnode2\nnode3\n")
+                self.assertEqual(self.sh(steps["share a value"]).returncode, 0)
+                self.eventually(lambda: self.sh(steps["read it elsewhere"]).stdout.strip() == "blue")
+                browser = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+                with browser.open(steps["open the live page"] + "v1/info") as answer:
+                    self.assertNotIn("loopback", json.dumps(json.load(answer)))
+                self.sh(steps["crash node3"])
+                self.read_until(trial, r"dead +node3")
+                self.read_until(trial, r"up +node3")
+            finally:
+                os.killpg(trial.pid, signal.SIGINT)
+            self.assertEqual(trial.wait(), 0)
+        folder = re.search(r"/tmp/starling-trial\.\w+", text)[0]
+        self.eventually(lambda: not processes_with(folder))
+        self.assertFalse(os.path.exists(folder))
+        if AS_USER:
+            self.assertEqual(self.sh(f"find /tmp /run /dev/shm -maxdepth 2 -uid {UID} -newer {self.home}").stdout, "")
+
+    def check(self, more="", flags=""):
+        text = EXAMPLE.read_text().replace("/var/lib/starling", self.home)
+        pathlib.Path(self.home, "conf").write_text(text + more)
+        done = self.sh(f"./starlingd --check --config conf {flags}")
+        return done.returncode, done.stdout + done.stderr
+
+    def test_check_accepts_the_example_once_its_key_is_there(self):
+        status, said = self.check()
+        self.assertEqual(status, 2)
+        self.assertIn("starling keygen", said)
+        self.sh("./starling keygen keys")
+        status, said = self.check()
+        self.assertEqual(status, 0)
+        self.assertIn("conf: the configuration is valid", said)
+
+    def test_check_names_what_would_keep_the_node_from_starting(self):
+        self.sh("./starling keygen keys")
+        for more, flags, cause in (("origin = owner\n", "", "/usr/share/doc/starling/changelog.gz"),
+                                   ("user = no-such-user\n", "", "no-such-user"),
+                                   ("signed_claims = yes\nnode_key = /no/such/key\n", "", "/no/such/key"),
+                                   ("", "--port.spec=af_packet:eth0 --port.address=127.0.0.1/8", "loopback"),
+                                   ("", "--print-config --all", "unknown flag --all")):
+            status, said = self.check(more, flags)
+            self.assertEqual(status, 2, said)
+            self.assertIn(cause, said)
+
+    def test_print_config_has_each_section_once(self):
+        sections = re.findall(r"^\[.*", self.sh("./starlingd --print-config").stdout, re.M)
+        self.assertEqual(sorted(sections), sorted(set(sections) | {"[security]"}))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1])
