@@ -166,6 +166,9 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
     case 'u':
         json_object_set_new(filter, "up", json_true());
         break;
+    case 'L':
+        json_object_set_new(filter, "silent", json_true());
+        break;
     case 'z':
         json_object_set_new(filter, "zone", sl_text_json(optarg));
         break;
@@ -194,12 +197,17 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
     }
 }
 
-static const struct option options[] = {
-    {"up", no_argument, NULL, 'u'},         {"status", required_argument, NULL, 'S'},
-    {"zone", required_argument, NULL, 'z'}, {"name", required_argument, NULL, 'n'},
-    {"tag", required_argument, NULL, 'T'},  {"sort", required_argument, NULL, 'o'},
-    {"tags", no_argument, NULL, 'a'},       {"paths", no_argument, NULL, 'P'},
-    {"names", no_argument, NULL, 'N'},      SL_CLI_OPTIONS};
+static const struct option options[] = {{"up", no_argument, NULL, 'u'},
+                                        {"status", required_argument, NULL, 'S'},
+                                        {"zone", required_argument, NULL, 'z'},
+                                        {"name", required_argument, NULL, 'n'},
+                                        {"tag", required_argument, NULL, 'T'},
+                                        {"sort", required_argument, NULL, 'o'},
+                                        {"tags", no_argument, NULL, 'a'},
+                                        {"paths", no_argument, NULL, 'P'},
+                                        {"names", no_argument, NULL, 'N'},
+                                        {"silent", no_argument, NULL, 'L'},
+                                        SL_CLI_OPTIONS};
 
 static struct wishes take_options(struct sl_cli *cli, int argc, char **argv)
 {
@@ -236,6 +244,7 @@ const struct sl_cli_command sl_cli_members = {
     .help =
         "  --up           only members that traffic may go to: they are alive or suspect;\n"
         "                 fails until the node has joined\n"
+        "  --silent       only members that do not answer: suspect, unreachable or dead ones\n"
         "  --status WORD  only members with this status: alive, suspect, dead, left, removed,\n"
         "                 revoked, unreachable, pending, maintenance or draining; removed ones\n"
         "                 are shown in no other way\n"

@@ -180,14 +180,14 @@ static int remove_member(struct sl_call *call)
 struct filter {
     const char *id, *name, *status, *zone; /* NULL: any */
     json_t *tags;                          /* texts "key" or "key=pattern" */
-    int is_up;
+    int is_up, is_silent;
 };
 
 static int take_filter(struct sl_call *call, struct filter *f)
 {
-    if (sl_call_unpack(call, "{s?s, s?s, s?s, s?s, s?o, s?b}", "id", &f->id, "name", &f->name,
-                       "status", &f->status, "zone", &f->zone, "tags", &f->tags, "up",
-                       &f->is_up) != 0)
+    if (sl_call_unpack(call, "{s?s, s?s, s?s, s?s, s?o, s?b, s?b}", "id", &f->id, "name", &f->name,
+                       "status", &f->status, "zone", &f->zone, "tags", &f->tags, "up", &f->is_up,
+                       "silent", &f->is_silent) != 0)
         return -EBADMSG;
     if (f->status != NULL && sl_member_status_of(f->status) == SL_STATUS_COUNT)
         return sl_call_refuse(call, EINVAL, "no member can have the status '%.40s'", f->status);
@@ -233,6 +233,9 @@ static bool matches(const struct sl_node_access *node, const struct filter *f,
                                        : m->status != SL_STATUS_REMOVED) &&
                     (!f->is_up || m->up) && (f->zone == NULL || strcmp(f->zone, m->zone) == 0) &&
                     (f->name == NULL || fnmatch(f->name, m->name, 0) == 0);
+    if (f->is_silent)
+        is_match &= m->status == SL_STATUS_SUSPECT || m->status == SL_STATUS_UNREACHABLE ||
+                    m->status == SL_STATUS_DEAD;
     for (size_t i = 0; is_match && i < json_array_size(f->tags); i++)
         is_match = has_tag(node, m, json_string_value(json_array_get(f->tags, i)));
     return is_match;

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -38,6 +39,20 @@ struct sl_process_name sl_process_name(pid_t pid)
 }
 
 /* ---- standard files ---- */
+
+/* A forked child inherits the handler, and its interrupted work must not look like a success. */
+static void end_process(int number)
+{
+    _exit(getpid() == 1 ? 0 : 128 + number);
+}
+
+void sl_process_end_on_signals(void)
+{
+    if (getpid() != 1)
+        return;
+    signal(SIGTERM, end_process);
+    signal(SIGINT, end_process);
+}
 
 void sl_standard_files_fill(void)
 {

@@ -18,6 +18,10 @@ struct sl_process_name sl_process_name(pid_t pid);
  * later gets the number to which errors are written. main() calls this before anything else. */
 void sl_standard_files_fill(void);
 
+/* Makes SIGTERM and SIGINT end process 1 of a container, for which the kernel ignores signals that
+ * have no handler. Does nothing in another process. */
+void sl_process_end_on_signals(void);
+
 /* ---- using root's rights with care ---- */
 
 #define SL_CAN(name) (1ull << CAP_##name) /* needs <linux/capability.h> */

@@ -81,7 +81,7 @@ static struct sl_http_answer *begin(struct sl_http_answers *answers,
     if (a == NULL)
         return NULL;
     *a = (struct sl_http_answer){.owner = answers, .resource = resource};
-    a->fresh_until_ns = now_ns + SL_HTTP_FRESH_NS;
+    a->fresh_until_ns = now_ns + (resource->is_urgent ? SL_HTTP_URGENT_NS : SL_HTTP_FRESH_NS);
     a->fd = memfd_create("answer", MFD_CLOEXEC);
     if (a->fd < 0 || sl_http_reader_start(&a->reader, answers->cli, resource, a->fd) != 0) {
         if (a->fd >= 0)

@@ -10,6 +10,7 @@
 #include "ports/web/reader.h"
 
 #define SL_HTTP_FRESH_NS     SL_SECOND_NS
+#define SL_HTTP_URGENT_NS    (SL_SECOND_NS / 10)
 #define SL_HTTP_ANSWER_NS    30000000000ull /* a reader that takes longer is ended */
 #define SL_HTTP_ANSWER_BYTES (64u << 20)    /* total size; beyond it, the oldest are dropped */
 

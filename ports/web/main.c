@@ -98,6 +98,7 @@ int main(int argc, char **argv)
     if (code >= 0)
         return code;
     signal(SIGPIPE, SIG_IGN);
+    sl_process_end_on_signals();
     int fd = sl_http_listen(wishes.listen, &is_local, why);
     if (fd == -EINVAL)
         return refuse("--listen needs ADDRESS:PORT or the path of a UNIX socket, and not",

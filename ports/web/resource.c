@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/api/macros.h"
+#include "ports/cli/fail.h"
 #include "ports/web/document.h"
 
 static int print_problems(struct sl_cli *cli, int argc, char **argv)
@@ -15,6 +16,40 @@ static int print_problems(struct sl_cli *cli, int argc, char **argv)
 }
 
 static const struct sl_cli_command problems = {.name = "problems", .run = print_problems};
+
+/* A seed with a wrong key begins a cluster of its own, perhaps with a few others like it. Dead
+ * members count, so that a node stays ready when the others fail. */
+static int check_seeds_are_met(struct sl_cli *cli)
+{
+    json_auto_t *seeds = NULL;
+    struct sl_node_info info;
+    uint64_t addresses = 0, members = 0;
+    if (sl_cli_ask_info(cli, &info) != SL_CLI_OK ||
+        sl_cli_try(cli, "seeds", NULL, &seeds) != SL_CLI_OK)
+        return SL_CLI_UNREACHABLE;
+    for (size_t i = 0; i < json_array_size(seeds); i++)
+        addresses += sl_json_number(json_array_get(seeds, i), "addresses");
+    for (size_t i = 0; i < SL_STATUS_COUNT; i++)
+        members += info.members_by_status[i];
+    const uint64_t others = members > 0 ? members - 1 : 0;
+    if (2 * others >= addresses)
+        return SL_CLI_OK;
+    return sl_cli_fail(cli, SL_CLI_REFUSED,
+                       "this node has met %u other members, but its seeds have %u other addresses; "
+                       "compare its key and cluster.name with theirs, and let UDP through",
+                       (unsigned)others, (unsigned)addresses);
+}
+
+/* Each failure becomes status 503, which probes and load balancers expect. */
+static int print_readiness(struct sl_cli *cli, int argc, char **argv)
+{
+    cli->command = &sl_cli_health;
+    const bool is_ready =
+        sl_cli_health.run(cli, argc, argv) == SL_CLI_OK && check_seeds_are_met(cli) == SL_CLI_OK;
+    return is_ready ? SL_CLI_OK : SL_CLI_UNREACHABLE;
+}
+
+static const struct sl_cli_command readiness = {.name = "ready", .run = print_readiness};
 
 #define JSON(path_, command_)                                              \
     {                                                                      \
@@ -50,6 +85,17 @@ static const struct sl_http_resource resources[] = {
      .type = "text/event-stream",
      .policy = SL_HTTP_POLICY,
      .is_endless = true},
+    {.path = "/v1/ready",
+     .command = &readiness,
+     .arguments = {"--check"},
+     .type = "application/json",
+     .policy = SL_HTTP_POLICY},
+    {.path = "/v1/members/silent",
+     .command = &sl_cli_members,
+     .arguments = {"--silent"},
+     .type = "application/json",
+     .policy = SL_HTTP_POLICY,
+     .is_urgent = true},
     JSON("/v1/info", sl_cli_info),
     JSON("/v1/members", sl_cli_members),
     JSON("/v1/problems", problems),

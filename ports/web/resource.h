@@ -16,6 +16,7 @@ struct sl_http_resource {
     const char *type;                             /* the output's media type */
     const char *policy;  /* what a browser may do with it: Content-Security-Policy */
     bool is_endless;     /* a line for each event, as it comes */
+    bool is_urgent;      /* its answer is shared only for SL_HTTP_URGENT_NS */
     bool is_openmetrics; /* only for clients that accept this format */
 };
 

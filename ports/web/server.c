@@ -97,6 +97,11 @@ int sl_http_listen(const char *place, bool *is_local, char why[SL_SOCKET_FILE_WH
     if (error != 0)
         return error;
     int fd = bind_and_listen(&address, bytes);
+    /* [::] means all addresses, also on a kernel without IPv6. */
+    if (fd == -EAFNOSUPPORT && IN6_IS_ADDR_UNSPECIFIED(&address.v6.sin6_addr)) {
+        const union address all = {.v4 = {.sin_family = AF_INET, .sin_port = address.v6.sin6_port}};
+        fd = bind_and_listen(&all, sizeof(all.v4));
+    }
     if (fd < 0)
         snprintf(why, SL_SOCKET_FILE_WHY, "%s", strerror(-fd));
     return fd;

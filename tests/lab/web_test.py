@@ -43,6 +43,7 @@ class Web(unittest.TestCase):
         cluster.starling("facts", "set", "region", "north", "--authority", str(cluster.path / "authority"),
                          "--store", f"file:{cluster.path}/facts.json")
         wait_for("the fact is known", lambda: json.loads(get("/v1/facts")[2]).get("facts"))
+        wait_for("the node is ready", lambda: get("/v1/ready")[0] == 200)
         for path, methods in self.description["paths"].items():
             content = methods["get"]["responses"]["200"]["content"]
             if "application/json" not in content:

@@ -22,6 +22,58 @@ TEST_F(Web, AnswersWhatTheCommandPrints)
     }
 }
 
+TEST_F(Web, ListsTheSilentMembersAlone)
+{
+    fake_.add_member("lives", SL_ALIVE);
+    fake_.add_member("late", SL_SUSPECT);
+    fake_.add_member("crashed", SL_DEAD);
+    fake_.add_member("ended", SL_LEFT);
+    serve();
+    Client client(at_);
+    ASSERT_EQ(client.get("/v1/members/silent"), 200);
+    Json answer = parse(client.body);
+    json_t *members = json_object_get(answer.get(), "members");
+    ASSERT_EQ(json_array_size(members), 2u);
+    EXPECT_EQ(text_of(json_array_get(members, 0), "name"), "crashed");
+    EXPECT_EQ(text_of(json_array_get(members, 1), "name"), "late");
+}
+
+TEST_F(Web, ANodeThatIsItsOnlySeedIsReady)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    fake_.add_seed("pods", SL_NODE_SEED_LEFT_OUT, 0);
+    serve();
+    EXPECT_EQ(Client(at_).get("/v1/ready"), 200);
+}
+
+TEST_F(Web, ANodeThatHasMetTooFewOfItsSeedsIsNotReady)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    fake_.add_member("n2", SL_ALIVE);
+    fake_.add_seed("pods", SL_NODE_SEED_ASKED, 3);
+    serve();
+    Client client(at_);
+    EXPECT_EQ(client.get("/v1/ready"), 503);
+    EXPECT_NE(client.body.find("compare its key"), std::string::npos) << client.body;
+}
+
+TEST_F(Web, ANodeStaysReadyWhenTheOthersDie)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    fake_.add_member("n2", SL_DEAD);
+    fake_.add_seed("pods", SL_NODE_SEED_ASKED, 2);
+    serve();
+    EXPECT_EQ(Client(at_).get("/v1/ready"), 200);
+}
+
+TEST_F(Web, AJoiningNodeIsNotReady)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    fake_.phase = SL_PHASE_JOINING;
+    serve();
+    EXPECT_EQ(Client(at_).get("/v1/ready"), 503);
+}
+
 TEST_F(Web, SaysWhatTheNodeDoesNotHave)
 {
     serve();
