@@ -1,2 +1,3 @@
 subdir('rate')
 subdir('sim')
+subdir('scale')

@@ -3,26 +3,10 @@
 /* The commands of `starling-bench`, each in the file of its name; `lib` in library.c,
  * and `sealed` in packet.c. */
 #include <stdbool.h>
-#include <stdint.h>
+
+#include "bench/command_line.h"
 
 __BEGIN_DECLS
-
-enum bench_option_kind {
-    BENCH_OPTION_FLAG,   /* bool; takes no value */
-    BENCH_OPTION_NUMBER, /* uint32_t, min..max */
-    BENCH_OPTION_WORD,   /* uint32_t: index into `words` */
-    BENCH_OPTION_TEXT,   /* const char * into argv */
-};
-
-/* A row of a command's table, which says what is allowed, what it means, and what errors print. */
-struct bench_option {
-    const char *name; /* without the dashes */
-    enum bench_option_kind kind;
-    void *value;
-    uint32_t min, max;
-    const char *const *words; /* ends with NULL */
-    const char *help;
-};
 
 struct bench_command {
     const char *name, *about;
@@ -34,6 +18,6 @@ struct bench_command {
 };
 
 extern const struct bench_command bench_packet, bench_sealed, bench_generate, bench_library,
-    bench_compare;
+    bench_compare, bench_crowd;
 
 __END_DECLS

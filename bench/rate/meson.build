@@ -1,6 +1,8 @@
 bench_sources = files(
+  '../command_line.c',
   '../output.c',
   'compare.c',
+  'crowd.c',
   'emulated_members.c',
   'floor.c',
   'frames.c',

@@ -201,7 +201,9 @@ static const struct sl_option core[] = {
         "see LOG in starlingd(8)."),
 
     KNOB(NUMBER, "max_members", max_members,
-         "Number of members that the member table can hold; fixed at start."),
+         "Number of members that the node can hold, dead ones included; fixed at start. Set the "
+         "same value at all nodes. The defaults of max_keys, state_bytes, the byte caps and "
+         "eal.memory_mb grow with it."),
     KNOB(SIZE, "frame_bytes", frame_bytes,
          "Largest UDP payload that this node sends. Set the same value at all nodes: a node with a "
          "lower value cannot pass on the longest values of the others."),

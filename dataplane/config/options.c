@@ -32,6 +32,7 @@ static void format_default(const struct sl_option *o, const char *profile, char 
     }
     struct sl_options options;
     sl_profile_load(&options.config, profile);
+    sl_config_scale(&options.config);
     sl_option_format(o, &options, out, out_bytes);
 }
 
@@ -337,17 +338,26 @@ static int understand(struct loader *l, uint32_t row)
     return refuse(l, "%s: [%s] %s = %.60s: %s", where, o->section, o->key, text, reason);
 }
 
+/* A megabyte has room for the tables and the state of this many members that sign. */
+#define MEMBERS_PER_MB 700
+
 static int understand_all(struct loader *l)
 {
     struct sl_config *config = &l->options->config;
     int error = understand(l, (uint32_t)sl_option_find("cluster", "profile"));
     if (error == 0)
         error = sl_profile_load(config, l->options->profile);
+    if (error == 0)
+        error = understand(l, (uint32_t)sl_option_find("protocol", "max_members"));
+    sl_config_scale(config);
     for (uint32_t row = 0; error == 0 && row < sl_option_count(); row++) {
         if (sl_option_at(row)->offset == offsetof(struct sl_options, config.zone_patience_ns))
             sl_config_derive(config); /* sees what was set so far; later keys may overrule it */
         error = understand(l, row);
     }
+    if (l->text[sl_option_find("eal", "memory_mb")] == NULL &&
+        config->max_members > SL_MEMBERS_DEFAULT)
+        l->options->memory_mb += config->max_members / MEMBERS_PER_MB;
     config->left_retention_ns = config->dead_retention_ns; /* a partition can revive either kind */
     sl_config_note_setup(config);
     return error;

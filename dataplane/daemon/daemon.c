@@ -185,6 +185,15 @@ void sl_daemon_look_at_end(struct sl_daemon *d)
         SL_LOG(SL_LOG_WARNING, "leave timed out: the others will declare this node dead");
 }
 
+static void announce_memory(const struct sl_daemon *d)
+{
+    size_t key_bytes = d->runtime.pairs.bytes;
+    for (unsigned i = 0; i < d->runtime.worker_count; i++)
+        key_bytes += d->runtime.secrets[i].bytes;
+    SL_LOG(SL_LOG_NOTICE, "tables, keys and packets take at most %zu MB, with max_members = %u",
+           d->platforms[0].needed_mb + (key_bytes >> 20) + 1, d->options->config.max_members);
+}
+
 static void daemon_loop(struct sl_daemon *d)
 {
     struct sl_log_event event = {.id = SL_LOG_ID_STARTED};
@@ -199,6 +208,7 @@ static void daemon_loop(struct sl_daemon *d)
                d->planes[1]->lacks_address ? "no address yet"
                                            : sl_endpoint_text(&d->options->config.second).text);
     sl_key_keeper_announce(&d->keys);
+    announce_memory(d);
     while (!d->has_ended)
         sl_loop_turn(&d->loop, -1);
     sl_service_notify(SL_SERVICE_STOPPING);

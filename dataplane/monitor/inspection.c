@@ -144,6 +144,20 @@ static void self_fill(struct sl_inspection *n, struct sl_member_info *self)
     urcu_qsbr_thread_offline();
 }
 
+static void describe_join(const struct sl_engine *engine, struct sl_node_info *info)
+{
+    const uint32_t all =
+        (uint32_t)__atomic_load_n(&sl_engine_stats(engine)->join_members, __ATOMIC_RELAXED);
+    const uint32_t held = sl_node_live_count(info),
+                   pending = info->members_by_status[SL_STATUS_PENDING];
+    if (all != 0)
+        snprintf(info->waits_for, sizeof(info->waits_for), "it has fetched %u of %u members",
+                 held < all ? held : all, all);
+    else if (pending != 0)
+        snprintf(info->waits_for, sizeof(info->waits_for),
+                 "it has fetched the tags of %u of %u members", held - pending, held);
+}
+
 void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
 {
     const struct sl_engine *engine = n->runtime->loop.engine;
@@ -157,6 +171,8 @@ void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
     copy_text(info->version, sizeof(info->version), SL_VERSION, strlen(SL_VERSION));
     info->uptime_ns = sl_time_ns(CLOCK_MONOTONIC) - n->started_ns;
     info->phase = (uint32_t)__atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED);
+    if (info->phase == SL_PHASE_JOINING)
+        describe_join(engine, info);
     info->max_members = n->config->max_members;
     info->alarm_count = n->alarms->count;
     for (uint32_t i = 0; i < n->alarms->count; i++)

@@ -220,6 +220,10 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
         r->node->info(r->node->context, &info) == 0) {
         r->drops.is_clear = stats.keys.used == 0;
         watch_alone(r, &info, &stats);
+        if (info.phase == SL_PHASE_JOINING && !r->knows_nobody && info.waits_for[0] != '\0')
+            SL_LOG(SL_LOG_NOTICE, "joining: %s", info.waits_for);
+        if (info.phase == SL_PHASE_JOINING) /* a joiner is meant to fill its byte cap */
+            r->drops.awake_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
         r->drops.is_alone = r->knows_nobody;
         sl_drop_watch_look(&r->drops, &r->alarms, stats.counters.drops, now_ns);
         watch_state_rate(r, stats.engine.state_gap_ns);

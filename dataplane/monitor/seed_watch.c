@@ -201,7 +201,7 @@ static bool has_waited(struct sl_seed_watch *w, const struct sl_alarms *t, enum 
                        uint32_t count, uint64_t now_ns)
 {
     bool joins =
-        (phase == SL_PHASE_JOINING && !w->has_view) || (phase == SL_PHASE_ALONE && count > 0);
+        (phase == SL_PHASE_JOINING && !w->is_answered) || (phase == SL_PHASE_ALONE && count > 0);
     bool is_first = phase == SL_PHASE_MEMBER && w->has_met_nobody;
     if (!(joins || is_first) || is_held_up(t)) {
         w->joining_since_ns = 0;

@@ -35,6 +35,9 @@ static void write_status(char *out, size_t out_bytes, const struct sl_node_info 
     int used = snprintf(out, out_bytes, "cluster '%s': %s; members: %u of %u up, %u dead",
                         info->cluster, phases[info->phase], sl_node_up_count(info),
                         sl_node_live_count(info), info->members_by_status[SL_STATUS_DEAD]);
+    if (info->phase == SL_PHASE_JOINING && info->waits_for[0] != '\0')
+        used =
+            snprintf(out, out_bytes, "cluster '%s': joining; %s", info->cluster, info->waits_for);
     if (info->alarm_count > 0)
         snprintf(out + used, out_bytes - (size_t)used, "; %u alarm%s: %s", info->alarm_count,
                  info->alarm_count > 1 ? "s, the first" : "", info->alarms[0].text);

@@ -119,7 +119,7 @@ static unsigned packets_per_queue(const struct sl_options *o)
     return o->port.kind == SL_PORT_UDP ? 1023 : 4095;
 }
 
-static int platform_check_memory(const struct sl_platform *all, uint32_t count)
+static int platform_check_memory(struct sl_platform *all, uint32_t count)
 {
     const struct sl_options *o = all->options;
     unsigned packets = 0, room = 0;
@@ -127,8 +127,8 @@ static int platform_check_memory(const struct sl_platform *all, uint32_t count)
         packets += s->workers * packets_per_queue(s->options);
         room = RTE_MAX(room, sl_port_spec_room(&s->options->port));
     }
-    uint32_t needed_mb = sl_runtime_memory_mb(&o->config, all->workers, packets, room);
-    if (needed_mb <= o->memory_mb)
+    all->needed_mb = sl_runtime_memory_mb(&o->config, all->workers, packets, room);
+    if (all->needed_mb <= o->memory_mb)
         return 0;
     char where[SL_OPTIONS_WHY];
     sl_options_where(o, "eal", "memory_mb", where, sizeof(where));
@@ -136,7 +136,7 @@ static int platform_check_memory(const struct sl_platform *all, uint32_t count)
            "%s: %u MB are too few for %u members and %u queues of packets of %u bytes; set "
            "memory_mb = %u or more",
            where, o->memory_mb, o->config.max_members, count * all->workers, o->port.packet_bytes,
-           needed_mb);
+           all->needed_mb);
     return -ENOMEM;
 }
 

@@ -15,7 +15,8 @@ struct sl_platform {
     struct rte_mempool *packets[SL_WORKERS_MAX]; /* each worker's, on its NUMA node */
     struct sl_port port;
     struct sl_net net;
-    unsigned workers; /* threads, lanes and queue pairs: one with the engine, and the others */
+    unsigned workers;   /* threads, lanes and queue pairs: one with the engine, and the others */
+    uint32_t needed_mb; /* only of the first plane: what the whole node may take of eal.memory_mb */
 };
 
 /* 0, or -errno after logging one line; then nothing is left. Both arrays have an entry for each of

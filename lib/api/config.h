@@ -59,7 +59,7 @@ struct sl_config {
     /* Memory. */
     uint32_t max_members;
     uint32_t table_load_percent;  /* 0: by max_members */
-    uint32_t member_record_bytes; /* 0: by max_members */
+    uint32_t member_record_bytes; /* mean room for a name, a zone and addresses; 0: 128 */
     uint32_t max_rumours;         /* updates being spread at once */
     uint32_t max_suspicions;      /* members under suspicion at once */
     uint32_t frame_bytes;         /* UDP payload limit of frames sent */

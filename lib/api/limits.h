@@ -11,18 +11,18 @@
 #define SL_MEMBERS_MAX             (1u << 24)
 /* Above this number the table exceeds the caches, so its size matters. */
 #define SL_MEMBERS_MANY            65536
-#define SL_FORMER_MAX              16  /* members of its last life by which a node joins */
-#define SL_FANOUT_MAX              16  /* peers in one gossip round */
-#define SL_HELPERS_MAX             16  /* helpers asked by one probe */
-#define SL_TRIES_MAX               16  /* tries of one probe: four bits of its number */
-#define SL_PROBES_MAX              64  /* probes under way at once */
-#define SL_FASTPROBE_MAX           256 /* fast neighbours (fast_neighbours.h) */
-#define SL_FASTPROBE_TAG_BYTES_MAX 127 /* the tag that makes members neighbours */
-#define SL_ACCUSERS_MAX            8   /* distinct accusers remembered per suspicion */
-#define SL_ZONES_MAX               64  /* zones that are distinguished, "default" included */
-#define SL_ZONE_REPORTS_MAX        8   /* zone reports that one frame carries */
-#define SL_PARCELS_MAX             512 /* records of unknown types that are passed on at once */
-#define SL_PARCEL_BYTES_MAX        276 /* one parcel: 20 bytes and its contents */
+#define SL_FORMER_MAX              16   /* members of its last life by which a node joins */
+#define SL_FANOUT_MAX              16   /* peers in one gossip round */
+#define SL_HELPERS_MAX             16   /* helpers asked by one probe */
+#define SL_TRIES_MAX               16   /* tries of one probe: four bits of its number */
+#define SL_PROBES_MAX              64   /* probes under way at once */
+#define SL_FASTPROBE_MAX           256  /* fast neighbours (fast_neighbours.h) */
+#define SL_FASTPROBE_TAG_BYTES_MAX 127  /* the tag that makes members neighbours */
+#define SL_ACCUSERS_MAX            8    /* distinct accusers remembered per suspicion */
+#define SL_ZONES_MAX               4096 /* zones that are distinguished; at most max_members / 8 */
+#define SL_ZONE_REPORTS_MAX        8    /* zone reports that one frame carries */
+#define SL_PARCELS_MAX             512  /* records of unknown types that are passed on at once */
+#define SL_PARCEL_BYTES_MAX        276  /* one parcel: 20 bytes and its contents */
 #define SL_PARCEL_SHARE            4 /* parcels take at most this fraction (1/4) of rumours' bytes */
 #define SL_STEP_RECORDS_MAX        64 /* records merged in one engine step */
 #define SL_STEP_TIMERS_MAX         64 /* timers fired in one engine step */

@@ -57,6 +57,7 @@
     X(syncs_ended, "syncs_ended", COUNTER, "", "syncs that have ended")                            \
     X(syncs_failed, "syncs_failed", COUNTER, "", "syncs that ended incomplete")                    \
     X(sync_learned, "sync_learned", COUNTER, "", "changes that syncs brought")                     \
+    X(join_members, "join_members", GAUGE, "", "members in the view that this node is fetching")   \
     X(state_keys, "state.keys", GAUGE, "", "keys of soft state that this node holds")              \
     X(state_bytes, "state.bytes", GAUGE, "bytes", "bytes of keys and values in soft state")        \
     X(state_taken, "state.taken", COUNTER, "", "values of soft state that rumours brought")        \

@@ -11,6 +11,10 @@ __BEGIN_DECLS
  * empty. -EINVAL: no such profile. */
 int sl_profile_load(struct sl_config *config, const char *profile);
 
+/* Raises the profile's tables, byte caps and room for state in proportion to max_members. Call it
+ * once: after max_members is set, and before any of these is overridden. */
+void sl_config_scale(struct sl_config *config);
+
 /* Recomputes what follows from max_pause_ns and spread_ns (suspicion_min_ns, suspicion_max_ns)
  * after one was changed. */
 void sl_config_derive(struct sl_config *config);

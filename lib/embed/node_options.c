@@ -115,6 +115,7 @@ static int configure(const struct sl_node_options *o, struct sl_config *c,
     c->unsigned_for_ns = o->unsigned_for_ns;
     if (o->max_members != 0)
         c->max_members = o->max_members;
+    sl_config_scale(c);
     if (o->frame_bytes != 0)
         c->frame_bytes = o->frame_bytes;
     if (o->max_pause_ns != 0) {

@@ -11,7 +11,7 @@ static uint32_t pmtu_bytes(struct sl_pass *pass)
     if (least == fast->frame_bytes || sl_pass_sender(pass)->standing < SL_STANDING_KNOWN)
         return least;
     uint32_t slot = sl_pass_sender(pass)->slot;
-    uint8_t zone = __atomic_load_n(&fast->zone_of_slot[slot], __ATOMIC_RELAXED);
+    uint16_t zone = __atomic_load_n(&fast->zone_of_slot[slot], __ATOMIC_RELAXED);
     return __atomic_load_n(&fast->pmtu_bytes[zone], __ATOMIC_RELAXED);
 }
 

@@ -250,7 +250,8 @@ filter_record(struct sl_pass *pass, const struct sl_record_prefix *record, uint6
 
 static bool is_decided(const struct sl_fast *fast, uint64_t zone_id)
 {
-    for (uint32_t i = 0; i < SL_ZONES_MAX; i++) {
+    const uint32_t end = __atomic_load_n(&fast->unreachable_end, __ATOMIC_RELAXED);
+    for (uint32_t i = 0; i < end; i++) {
         if (__atomic_load_n(&fast->unreachable_zones[i], __ATOMIC_RELAXED) == zone_id)
             return true;
     }

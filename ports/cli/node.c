@@ -77,6 +77,8 @@ static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
     print_line("cluster", info->cluster);
     print_line("zone", self->zone);
     print_line("phase", sl_phase_name(info->phase));
+    if (info->phase == SL_PHASE_JOINING && info->waits_for[0] != '\0')
+        print_line("progress", info->waits_for);
     print_line("service", self->revoked ? "none, because members refuse this node"
                                         : sl_service_name((enum sl_service)self->service));
     print_line("incarnation", incarnation);

@@ -105,6 +105,8 @@ struct merlin *merlin_create(void)
     node->fast.pmtu_bytes_least = SL_MERLIN_FRAME_BYTES;
     node->fast.byte_cap = UINT32_MAX;
     node->fast.piggyback_bytes_per_second = UINT32_MAX;
+    node->fast.unreachable_zones = node->unreachable_zones;
+    node->fast.unreachable_end = 2;
     node->fast.unreachable_zones[1] = sl_member_id(&cluster, "merlin", 6);
     return node;
 }

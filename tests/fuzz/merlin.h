@@ -20,6 +20,7 @@ enum { MERLIN, KESTREL /* the sender of the corpus frames */, MERLINS_STRANGER =
 
 struct merlin {
     struct sl_fast fast;
+    uint64_t unreachable_zones[2];
     struct sl_rumour_block block;
     struct sl_counters counters;
     struct sl_lane lane;

@@ -17,3 +17,7 @@ sim_tests = executable('sim-tests',
     'wheel_test.cc'),
   dependencies: [dep_sim, gtest], kwargs: test_program)
 test('sim', sim_tests, depends: sim_test_depends, protocol: 'gtest', suite: 'sim', timeout: 300)
+if has_scale
+  test('scale', find_program('python3'), args: [files('scale_test.py'), meson.project_build_root()],
+    depends: [starling_scale, starling_sim, starling_bench, starlingd, starling_cli], suite: 'tools', timeout: 300)
+endif

@@ -152,10 +152,10 @@ static bool sets(const struct sim_setting *setting, const char *key)
     return strcmp(option_at(setting->option)->key, key) == 0;
 }
 
-/* Suspicion times are derived from these two, unless they are set themselves. */
+/* Suspicion times, tables and caps are derived from these, unless they are set themselves. */
 static bool others_follow(const struct sim_setting *setting)
 {
-    return sets(setting, "max_pause") || sets(setting, "spread");
+    return sets(setting, "max_pause") || sets(setting, "spread") || sets(setting, "max_members");
 }
 
 /* Applies the settings for all nodes and for this one, except `but`. */
@@ -206,6 +206,9 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t bu
     strcpy(c->name, "n1");
     c->v4 = (struct sl_endpoint){.port = SL_UDP_PORT};
     c->max_members = s->node_count < 2 ? 2 : s->node_count;
+    apply(s, node, but, true, options);
+    sl_config_scale(c);
+    sl_config_derive(c);
     c->max_keys = sim_state_keys(s);
     c->state_bytes = UINT32_MAX; /* takes no memory, because all nodes share the values */
     static const struct sl_credentials any;
@@ -216,8 +219,6 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t bu
     c->max_facts = FACTS;
     if (s->has_liar)
         make_room_for_lies(c);
-    apply(s, node, but, true, options);
-    sl_config_derive(c);
     apply(s, node, but, false, options);
 }
 

@@ -349,6 +349,8 @@ void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info
     struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
     const uint32_t count =
         k->runtime != NULL ? sl_ownership_list(k->runtime->loop.engine, reports) : 0;
+    if (info->phase == SL_PHASE_JOINING) /* the join's progress says more */
+        return;
     if (is_witness(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_PROMISE_NS_MAX)
         strcpy(info->waits_for, "a witness promises nothing in its first 4 s");
     for (uint32_t i = 0; i < count; i++) {

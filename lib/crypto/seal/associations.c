@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/crypto/seal/associations.h"
 
+#include <string.h>
+
 #include "lib/crypto/seal/envelope.h"
 #include "lib/starling/word.h"
 
-/* Larger clusters share a table of this size. */
-#define ASSOCIATIONS_MAX 131072u
 #define ASSOCIATIONS_MIN 64u
 
 /* A sender whose clock is ahead advances by at most this many keys between two frames that this
@@ -17,26 +17,24 @@
 #define STEP_S          16
 #define STEPS_S         (1u << 14)
 
-static uint32_t count_for(uint32_t max_members)
-{
-    uint32_t count = ASSOCIATIONS_MIN;
-    while (count < 2ull * max_members && count < ASSOCIATIONS_MAX)
-        count *= 2;
-    return count;
-}
-
 bool sl_associations_create(struct sl_associations *table, struct sl_arena *arena,
                             uint32_t max_members, uint32_t prepared_bytes)
 {
-    uint32_t count = count_for(max_members);
-    table->bucket_mask = count / SL_BUCKET_PLACES - 1;
-    table->slots_used = 0;
-    table->now_s = SL_GENERATION_EPOCH_S;
-    table->key_bytes = prepared_bytes;
+    const uint32_t count = 2 * max_members > ASSOCIATIONS_MIN ? 2 * max_members : ASSOCIATIONS_MIN;
+    *table = (struct sl_associations){
+        .bucket_count = count / SL_BUCKET_PLACES,
+        .slot_count = count < SL_PREPARED_KEYS_MAX ? count : SL_PREPARED_KEYS_MAX,
+        .key_bytes = prepared_bytes,
+        .now_s = SL_GENERATION_EPOCH_S};
     table->each = sl_arena_take(arena, count, sizeof(table->each[0]));
-    table->replays = sl_arena_take(arena, count, sizeof(table->replays[0]));
-    table->keys = sl_arena_take(arena, count, table->key_bytes);
-    return table->keys != NULL;
+    table->holders = sl_arena_take(arena, table->slot_count, sizeof(table->holders[0]));
+    table->replays = sl_arena_take(arena, table->slot_count + 1, sizeof(table->replays[0]));
+    table->keys = sl_arena_take(arena, table->slot_count, table->key_bytes);
+    if (table->keys == NULL)
+        return false;
+    /* Associations without a slot share this ring, in which every counter has been seen. */
+    memset(&table->replays[table->slot_count], 0xff, sizeof(table->replays[0]));
+    return true;
 }
 
 /* Finds the places in which a lane's associations may lie; returns how many. */
@@ -119,6 +117,24 @@ static struct sl_association *idler(struct sl_association *a, struct sl_associat
     return a->is_recent ? b : a;
 }
 
+/* Frees a place by moving its association into its other bucket (cuckoo hashing, one step). Without
+ * that, some members would lose their windows while the table is half empty. */
+static bool move_away(const struct sl_associations *table, struct sl_association *a)
+{
+    struct sl_association *places[2 * SL_BUCKET_PLACES];
+    const uint32_t count = places_of(table, a->sender_id, a->lane, places);
+    for (uint32_t i = 0; i < count; i++) {
+        if (places[i]->sender_id != 0)
+            continue;
+        if (a->slot != table->slot_count)
+            table->holders[a->slot] = (uint32_t)(places[i] - table->each);
+        *places[i] = *a;
+        a->sender_id = 0;
+        return true;
+    }
+    return false;
+}
+
 /* A free place, or else that of the idlest lane. Each lane has two remembered lives. If one of
  * them is from the far future and the other is not, a new life replaces the one of its own kind. */
 static struct sl_association *place_for(const struct sl_associations *table,
@@ -138,6 +154,10 @@ static struct sl_association *place_for(const struct sl_associations *table,
     }
     if (own >= 2)
         return alike_oldest != NULL ? alike_oldest : own_oldest;
+    for (uint32_t i = 0; i < count && idlest->sender_id != 0; i++) {
+        if (move_away(table, places[i]))
+            return places[i];
+    }
     if (idlest->is_recent) { /* all of them are recent */
         for (uint32_t i = 0; i < count; i++)
             places[i]->is_recent = false;
@@ -150,7 +170,7 @@ struct sl_association *sl_associations_add(struct sl_associations *table,
 {
     const bool is_ahead = is_far(table, header);
     struct sl_association *a = place_for(table, header, is_ahead);
-    uint32_t slot = a->sender_id == 0 ? table->slots_used++ : a->slot;
+    uint32_t slot = a->sender_id == 0 ? table->slot_count : a->slot;
     *a = (struct sl_association){.sender_id = header->sender_id,
                                  .boot_salt = header->boot_salt,
                                  .lane = header->lane,
@@ -159,11 +179,26 @@ struct sl_association *sl_associations_add(struct sl_associations *table,
     return a;
 }
 
+void sl_associations_give_slot(struct sl_associations *table, struct sl_association *a)
+{
+    if (a->slot != table->slot_count)
+        return;
+    a->slot = table->next_slot;
+    table->next_slot = (a->slot + 1) % table->slot_count;
+    if (table->slots_used < table->slot_count) {
+        table->slots_used++;
+    } else {
+        struct sl_association *former = &table->each[table->holders[a->slot]];
+        former->slot = table->slot_count;
+        former->key_id = 0;
+    }
+    table->holders[a->slot] = (uint32_t)(a - table->each);
+    if (a->accepted.has_ring)
+        sl_replay_fill(sl_association_replay(table, a), a->accepted.newest);
+}
+
 void sl_associations_forget_keys(struct sl_associations *table)
 {
-    const uint32_t count = table->slots_used == 0 ? 0 : (table->bucket_mask + 1) * SL_BUCKET_PLACES;
-    for (uint32_t i = 0; i < count; i++) {
-        if (table->each[i].key_id != 0) /* leaves unused pages untouched */
-            table->each[i].key_id = 0;
-    }
+    for (uint32_t slot = 0; slot < table->slots_used; slot++)
+        table->each[table->holders[slot]].key_id = 0;
 }

@@ -12,7 +12,9 @@
  * member look like replays.
  *
  * The table is divided into buckets of four, two cache lines, and a lane's associations lie in one
- * of two buckets. Owner: one thread.
+ * of two buckets. A prepared key and the ring of a replay window take a kilobyte, so only the
+ * latest SL_PREPARED_KEYS_MAX senders have a slot for these. Any other one keeps its greatest
+ * counter, and its next frame prepares its key again. Owner: one thread.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -25,7 +27,8 @@
 
 __BEGIN_DECLS
 
-#define SL_BUCKET_PLACES 4
+#define SL_BUCKET_PLACES     4
+#define SL_PREPARED_KEYS_MAX 16384
 
 /* Lives that begin more than this many seconds from now are from the far future: their sender has a
  * wrong clock, or they are forged. */
@@ -40,7 +43,7 @@ struct sl_association {
     uint8_t lane;
     bool is_ahead : 1;  /* it began in the far future */
     bool is_recent : 1; /* used since this bucket last had to make room */
-    uint32_t slot;      /* in `replays` and `keys` */
+    uint32_t slot;      /* in `replays` and `keys`; `slot_count`: it has none, and key_id is 0 */
 };
 
 /* The larger parts of an association lie apart, in the order of the senders' first frames, so that
@@ -48,10 +51,12 @@ struct sl_association {
 struct sl_associations {
     struct sl_association *each;
     struct sl_replay *replays;
-    uint8_t *keys; /* prepared keys: a struct sl_aead_key every key_bytes bytes */
-    uint32_t slots_used;
+    uint8_t *keys;     /* prepared keys: a struct sl_aead_key every key_bytes bytes */
+    uint32_t *holders; /* by slot: the index in `each` of the association that has it */
+    uint32_t slots_used, slot_count;
+    uint32_t next_slot; /* a free one, or else the one that was taken first */
     uint32_t key_bytes;
-    uint32_t bucket_mask;
+    uint32_t bucket_count;
     uint64_t now_s; /* since 1970, by this node's clock; the owner refreshes it */
 };
 
@@ -72,12 +77,14 @@ static inline struct sl_replay *sl_association_replay(const struct sl_associatio
     return &table->replays[a->slot];
 }
 
-/* Ids are hashes already. */
+/* A multiplication maps the hash to any number of buckets (Lemire 2019). */
 static inline uint32_t sl_association_bucket(const struct sl_associations *table,
                                              uint64_t sender_id, uint8_t lane, uint32_t which)
 {
     uint32_t half = (uint32_t)(which == 0 ? sender_id : sender_id >> 32);
-    return ((half + lane * 0x9e3779b9u) & table->bucket_mask) * SL_BUCKET_PLACES;
+    return (uint32_t)((uint64_t)(half * 0x9e3779b9u + lane * 0x85ebca6bu) * table->bucket_count >>
+                      32) *
+           SL_BUCKET_PLACES;
 }
 
 static inline void sl_associations_prefetch(const struct sl_associations *table,
@@ -115,9 +122,12 @@ bool sl_associations_allow(const struct sl_associations *table, const struct sl_
                            const struct sl_header *header);
 
 /* Makes an association for the sender of this frame. If there is no room, it replaces one that
- * was not used lately, preferring the oldest. The caller sets its key. */
+ * was not used lately, preferring the oldest. It may move another one. */
 struct sl_association *sl_associations_add(struct sl_associations *table,
                                            const struct sl_header *header);
+
+/* Gives the association a slot, unless it has one. Call it before its key or window is written. */
+void sl_associations_give_slot(struct sl_associations *table, struct sl_association *a);
 
 /* Marks all keys to be prepared anew: a key of a new ring may have the id of one that is gone,
  * and a pair may have a new secret. The replay windows stay, so a key that comes back opens no

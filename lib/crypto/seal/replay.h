@@ -34,6 +34,14 @@ static inline uint64_t *sl_replay_word(struct sl_replay *replay, uint64_t counte
     return &replay->seen[counter / 64 % SL_REPLAY_WORDS];
 }
 
+/* Replaces a ring that was lost: all counters up to `newest` count as accepted. */
+static inline void sl_replay_fill(struct sl_replay *replay, uint64_t newest)
+{
+    for (uint32_t i = 0; i < SL_REPLAY_WORDS; i++)
+        replay->seen[i] = UINT64_MAX;
+    *sl_replay_word(replay, newest) >>= 63 - newest % 64;
+}
+
 /* Does this counter leave all accepted ones behind the window? */
 static inline bool sl_replay_jumps(struct sl_replay_head head, uint64_t counter)
 {

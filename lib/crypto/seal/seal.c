@@ -272,6 +272,7 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
     }
     if (a == NULL)
         a = sl_associations_add(c->heard, header);
+    sl_associations_give_slot(c->heard, a);
     keep_key(s, c, a);
     return note(c, a);
 }

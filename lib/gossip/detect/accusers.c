@@ -21,41 +21,44 @@ static uint32_t accusers_wanted(const struct sl_engine *e)
 
 /* ---- zones ---- */
 
-/* A set of zones has one bit per zone. */
-static bool has_two(uint64_t zones)
+/* A set of zones is SL_ZONE_NONE, or the index of its only zone, or this. */
+#define SEVERAL UINT32_MAX
+
+static uint32_t with_zone(uint32_t zones, uint32_t zone)
 {
-    return (zones & (zones - 1)) != 0;
+    if (zone == SL_ZONE_NONE || zone == zones)
+        return zones;
+    return zones == SL_ZONE_NONE ? zone : SEVERAL;
 }
 
 /* Small zones do not count, because they may have no accuser. */
-static uint64_t zones_in_reach(const struct sl_engine *e)
+static uint32_t zones_in_reach(const struct sl_engine *e)
 {
-    uint64_t zones = 0;
-    for (uint32_t i = 1; i < e->zones.count; i++) {
-        if (e->zones.all[i].live_count >= SL_ZONE_RULE_MEMBERS_MIN)
-            zones |= 1ull << i;
+    uint32_t zones = SL_ZONE_NONE;
+    for (uint32_t i = 1; i < e->zones.count && zones != SEVERAL; i++) {
+        if (e->zones.all[i].live_count >= SL_ZONE_RULE_MEMBERS_MIN && !e->zones.all[i].is_silent)
+            zones = with_zone(zones, i);
     }
-    return zones & ~e->zones.silent;
-}
-
-static uint64_t zone_of(const struct sl_engine *e, uint64_t id)
-{
-    uint32_t slot = sl_view_find(e->view, id, NULL);
-    uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_of(&e->zones, slot);
-    return zone == SL_ZONE_NONE ? 0 : 1ull << zone;
-}
-
-/* The zones of all accusers except the one at `place`. */
-static uint64_t zones_without(const struct sl_engine *e, const struct sl_suspicion *s,
-                              uint32_t place)
-{
-    uint64_t zones = 0;
-    for (uint32_t i = 0; i < s->accuser_count; i++)
-        zones |= i == place ? 0 : zone_of(e, s->accusers[i]);
     return zones;
 }
 
-static uint64_t zones_of(const struct sl_engine *e, const struct sl_suspicion *s)
+static uint32_t zone_of(const struct sl_engine *e, uint64_t id)
+{
+    uint32_t slot = sl_view_find(e->view, id, NULL);
+    return slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_of(&e->zones, slot);
+}
+
+/* The zones of all accusers except the one at `place`. */
+static uint32_t zones_without(const struct sl_engine *e, const struct sl_suspicion *s,
+                              uint32_t place)
+{
+    uint32_t zones = SL_ZONE_NONE;
+    for (uint32_t i = 0; i < s->accuser_count; i++)
+        zones = i == place ? zones : with_zone(zones, zone_of(e, s->accusers[i]));
+    return zones;
+}
+
+static uint32_t zones_of(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     return zones_without(e, s, s->accuser_count);
 }
@@ -108,8 +111,8 @@ static uint32_t place_for(const struct sl_engine *e, const struct sl_suspicion *
     uint32_t place = s->accuser_count;
     if (!e->evidence.is_of_two_zones)
         return place;
-    uint64_t zones = zones_of(e, s);
-    if (has_two(zones) || (zone_of(e, id) & ~zones) == 0)
+    uint32_t zones = zones_of(e, s);
+    if (with_zone(zones, zone_of(e, id)) == zones)
         return place;
     do
         place--; /* there are more accusers than zones, so one of them adds no zone */
@@ -136,7 +139,8 @@ bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accu
 bool sl_accusers_are_enough(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     return s->accuser_count >= accusers_wanted(e) &&
-           (!e->evidence.is_of_two_zones || !has_two(zones_in_reach(e)) || has_two(zones_of(e, s)));
+           (!e->evidence.is_of_two_zones || zones_in_reach(e) != SEVERAL ||
+            zones_of(e, s) == SEVERAL);
 }
 
 bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s)
@@ -148,10 +152,10 @@ bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s
  * has an accuser. */
 static uint32_t seek_among(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    uint64_t zones = zones_of(e, s), own = zone_of(e, e->self_id);
-    if (zones == 0 || has_two(zones) || (zones & own) != 0 || !has_two(zones_in_reach(e)))
+    uint32_t zones = zones_of(e, s), own = zone_of(e, e->self_id);
+    if (zones == SL_ZONE_NONE || zones == SEVERAL || zones == own || zones_in_reach(e) != SEVERAL)
         return e->peers.count;
-    return e->peers.count + 1 - e->zones.all[__builtin_ctzll(zones)].live_count;
+    return e->peers.count + 1 - e->zones.all[zones].live_count;
 }
 
 void sl_accusers_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,

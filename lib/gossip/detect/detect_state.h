@@ -24,7 +24,7 @@ struct sl_detect_state {
     struct sl_timer probe_timer;
     uint64_t probes_used; /* one bit each */
     struct sl_probe probes[SL_PROBES_MAX];
-    struct sl_round_trip round_trips[SL_ZONES_MAX]; /* to each zone, by its index */
+    struct sl_round_trip *round_trips; /* to each zone, by its index */
     struct sl_indirect detours[SL_DETOURS_MAX];
     struct sl_errands errands;
     struct sl_path_tests tests;

@@ -40,8 +40,8 @@ struct sl_zone_watch *sl_zone_watch_of(struct sl_engine *e, uint32_t zone)
     /* The entry belonged to another zone, which has no members any more. */
     if (w->zone_id != e->zones.all[zone].id) {
         bool was_silent = w->state != SL_ZONE_OPEN;
-        SL_ASSERT(was_silent == (e->zones.silent >> zone & 1));
-        e->zones.silent &= ~(1ull << zone);
+        SL_ASSERT(was_silent == e->zones.all[zone].is_silent);
+        sl_zones_set_silent(&e->zones, zone, false);
         if (e->fast.unreachable_zones[zone] != 0)
             sl_count(&e->stats.zones_unreachable, UINT64_MAX);
         *w = (struct sl_zone_watch){.zone_id = e->zones.all[zone].id};
@@ -212,14 +212,12 @@ void sl_zone_rule_answered(struct sl_engine *e, uint32_t slot)
 
 /* ---- a zone's states ---- */
 
-/* Slots searched in one step for members to declare dead, in all zones together: a byte each, 64
- * cache lines. Each death takes up to 0.7 us if the table exceeds the caches. */
+/* Slots searched in one step for members to declare dead, in all zones together: two bytes each,
+ * 128 cache lines. Each death takes up to 0.7 us if the table exceeds the caches. */
 #define SLOTS_PER_STEP     4096
 #define DEATHS_PER_STEP    32
 /* Pause between these steps: a million members take half a minute, and leave the core free. */
 #define DEATHS_INTERVAL_NS 1000000ull
-
-_Static_assert(SL_ZONES_MAX <= 64, "a bit each says whose members are being declared dead");
 
 static void notify(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
 {
@@ -238,6 +236,8 @@ static void publish(struct sl_engine *e, uint32_t zone, bool unreachable)
     if (e->fast.unreachable_zones[zone] == id)
         return;
     __atomic_store_n(&e->fast.unreachable_zones[zone], id, __ATOMIC_RELAXED);
+    if (zone >= e->fast.unreachable_end)
+        __atomic_store_n(&e->fast.unreachable_end, zone + 1, __ATOMIC_RELAXED);
     sl_count(&e->stats.zones_unreachable, unreachable ? 1 : UINT64_MAX);
     sl_engine_note_member(e, SL_SLOT_NONE);
 }
@@ -280,7 +280,7 @@ void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
     w->state = SL_ZONE_SILENT;
     w->silent_ns = e->now_ns;
     w->next_probe_ns = next_probe_ns(e, zone);
-    e->zones.silent |= 1ull << zone;
+    sl_zones_set_silent(&e->zones, zone, true);
     SL_STAT(e, zone_doubts);
     if (!sl_timer_is_set(&e->detect->zone_timer))
         sl_timer_set(&e->timers, &e->detect->zone_timer, e->now_ns + e->config.gossip_interval_ns);
@@ -308,7 +308,7 @@ void sl_zone_reopen(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
     bool was_unreachable = w->state == SL_ZONE_UNREACHABLE;
-    e->zones.silent &= ~(1ull << zone);
+    sl_zones_set_silent(&e->zones, zone, false);
     w->state = SL_ZONE_OPEN;
     if (!was_unreachable)
         return;
@@ -359,15 +359,22 @@ static void rule_reported(struct sl_engine *e, uint32_t zone, uint64_t reporter_
 
 /* ---- while a zone is silent ---- */
 
+static bool is_dying(const struct sl_engine *e, uint32_t zone)
+{
+    const struct sl_zone_watch *w = &e->detect->zone_watches[zone];
+    return w->state == SL_ZONE_UNREACHABLE &&
+           e->now_ns - w->silent_ns >= e->config.zone_patience_ns;
+}
+
 /* zone_patience has passed. Every node to which the zones are still unreachable declares the same
- * deaths, so they need no rumours. `dying`: a bit for each zone. */
-static void declare_deaths(struct sl_engine *e, uint64_t dying)
+ * deaths, so they need no rumours. */
+static void declare_deaths(struct sl_engine *e)
 {
     uint32_t declared = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && declared < DEATHS_PER_STEP; i++) {
         uint32_t slot = e->detect->death_cursor;
         e->detect->death_cursor = (e->detect->death_cursor + 1) % e->config.max_members;
-        if ((dying >> sl_zones_of(&e->zones, slot) & 1) == 0)
+        if (!is_dying(e, sl_zones_of(&e->zones, slot)))
             continue;
         uint64_t word = sl_word_with_status(sl_view_slot_word(e->view, slot), SL_DEAD);
         if (!sl_word_is_acceptable(word))
@@ -391,42 +398,37 @@ static bool look_at(struct sl_engine *e, uint32_t zone)
         w->next_probe_ns = next_probe_ns(e, zone);
         sl_zone_probe(e, zone, sl_choice_member(e, zone, SL_SLOT_NONE));
     }
-    return w->state == SL_ZONE_UNREACHABLE &&
-           e->now_ns - w->silent_ns >= e->config.zone_patience_ns;
+    return is_dying(e, zone);
 }
 
 void sl_zone_rule_fire(struct sl_engine *e)
 {
-    uint64_t dying = 0;
+    bool dying = false;
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {
         const struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
         if (w->state != SL_ZONE_UNREACHABLE && e->now_ns >= w->repaired_ns)
             publish(e, zone, false);
-        if (w->state != SL_ZONE_OPEN && look_at(e, zone))
-            dying |= 1ull << zone;
+        dying |= w->state != SL_ZONE_OPEN && look_at(e, zone);
     }
-    if (dying != 0)
-        declare_deaths(e, dying);
-    bool amid = dying != 0 && e->detect->death_cursor != 0;
-    if (e->zones.silent != 0 || e->stats.zones_unreachable != 0)
+    if (dying)
+        declare_deaths(e);
+    bool amid = dying && e->detect->death_cursor != 0;
+    if (e->zones.silent_count != 0 || e->stats.zones_unreachable != 0)
         sl_timer_set(&e->timers, &e->detect->zone_timer,
                      e->now_ns + (amid ? DEATHS_INTERVAL_NS : e->config.gossip_interval_ns));
 }
 
 void sl_zone_rule_put_off_all(struct sl_engine *e, uint64_t by_ns)
 {
-    for (uint32_t zone = 1; e->zones.silent != 0 && zone < e->zones.count; zone++)
+    for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++)
         e->detect->zone_watches[zone].silent_ns += by_ns;
 }
 
 bool sl_engine_zone_is_unreachable(const struct sl_engine *e, const char *zone, size_t zone_bytes)
 {
     uint64_t id = sl_member_id(&e->cluster, zone, zone_bytes);
-    for (uint32_t i = 1; i < SL_ZONES_MAX; i++) {
-        if (__atomic_load_n(&e->fast.unreachable_zones[i], __ATOMIC_RELAXED) == id)
-            return true;
-    }
-    return false;
+    const uint32_t index = sl_zones_find(&e->zones, id);
+    return __atomic_load_n(&e->fast.unreachable_zones[index], __ATOMIC_RELAXED) == id;
 }
 
 /* ---- reports on the wire ---- */
@@ -439,7 +441,7 @@ _Static_assert(SL_HEADER_BYTES + SL_PROBE_BODY_BYTES +
 uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
 {
     uint32_t written = 0;
-    for (uint32_t i = 0; e->zones.silent != 0 && i < e->zones.count; i++) {
+    for (uint32_t i = 0; e->zones.silent_count != 0 && i < e->zones.count; i++) {
         e->detect->reported_zone = (e->detect->reported_zone + 1) % e->zones.count;
         if (e->detect->zone_watches[e->detect->reported_zone].state == SL_ZONE_OPEN)
             continue;
@@ -454,7 +456,7 @@ uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t len
 /* A new report is sent at the pace of rumours, and for as long as these take to spread. */
 bool sl_zone_reports_are_news(const struct sl_engine *e)
 {
-    for (uint32_t zone = 1; e->zones.silent != 0 && zone < e->zones.count; zone++) {
+    for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++) {
         const struct sl_zone_watch *w = &e->detect->zone_watches[zone];
         if (w->state != SL_ZONE_OPEN && e->now_ns - w->silent_ns < e->config.spread_ns)
             return true;

@@ -25,8 +25,10 @@ static uint32_t load_percent(const struct sl_config *c)
 /* What a setup note adds. */
 #define SETUP_NOTE_BYTES 8u
 
-/* Room for any name and an IPv6 address; with many members, for a name of 16 bytes and an IPv4
- * address. Signatures and notes come on top. */
+/* Room for any name and an IPv6 address. Signatures and notes come on top. Room that no record
+ * takes is never touched, and so costs no memory. */
+#define RECORD_BYTES 128u
+
 static uint32_t member_record_bytes(const struct sl_engine *e)
 {
     const struct sl_config *c = &e->config;
@@ -34,9 +36,18 @@ static uint32_t member_record_bytes(const struct sl_engine *e)
                                 (c->keys.count > 0 ? KEY_NOTE_BYTES : 0) +
                                 (c->max_keys > 0 ? TAG_NOTE_BYTES : 0) +
                                 (c->setup.digests[SL_SETUP_PROFILE] != 0 ? SETUP_NOTE_BYTES : 0);
-    if (c->member_record_bytes != 0)
-        return c->member_record_bytes + more_bytes;
-    return (c->max_members > SL_MEMBERS_MANY ? 40 : 128) + more_bytes;
+    return (c->member_record_bytes != 0 ? c->member_record_bytes : RECORD_BYTES) + more_bytes;
+}
+
+static void carve_zones(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays)
+{
+    sl_zones_create(&e->zones, arrays, e->config.max_members);
+    const uint32_t count = e->zones.capacity;
+    e->detect->zone_watches = sl_arena_take(arrays, count, sizeof(e->detect->zone_watches[0]));
+    e->detect->round_trips = sl_arena_take(arena, count, sizeof(e->detect->round_trips[0]));
+    e->pmtu = sl_arena_take(arena, count, sizeof(e->pmtu[0]));
+    e->fast.pmtu_bytes = sl_arena_take(arena, count, sizeof(e->fast.pmtu_bytes[0]));
+    e->fast.unreachable_zones = sl_arena_take(arrays, count, sizeof(e->fast.unreachable_zones[0]));
 }
 
 static bool carve(struct sl_engine *e, struct sl_arena *arena,
@@ -66,9 +77,8 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     sl_timers_create(&e->timers, arena, sl_engine_timer_count(e));
     e->up.is_up = sl_arena_take(arrays, c->max_members, sizeof(*e->up.is_up));
     sl_peers_create(&e->peers, arrays, c->max_members);
-    sl_zones_create(&e->zones, arrays, c->max_members);
-    e->detect->zone_watches =
-        sl_arena_take(arrays, SL_ZONES_MAX, sizeof(e->detect->zone_watches[0]));
+    carve_zones(e, arena, arrays);
+    sl_sync_create(e, arena);
     sl_slot_map_create(&e->detect->suspicion_map, arrays, c->max_suspicions);
     e->detect->suspicions =
         sl_arena_take(arrays, c->max_suspicions, sizeof(e->detect->suspicions[0]));
@@ -166,7 +176,6 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     if (!whole || e->view == NULL || e->timers.heap == NULL ||
         e->member->admission.secondhand == NULL || e->member->ages.since_s == NULL)
         return NULL;
-    sl_sync_create(e);
     sl_engine_name_timers(e);
     sl_self_create(e, wall_s);
     sl_engine_set_phase(e, SL_PHASE_ALONE);

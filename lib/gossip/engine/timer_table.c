@@ -58,7 +58,8 @@ static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
 {
     uint32_t count = (uint32_t)SL_COUNT_OF(single) + SL_PROBES_MAX +
-                     SL_STORE_KINDS * (3 + SL_PULLS_MAX) + e->config.max_suspicions;
+                     SL_STORE_KINDS * (3 + sl_sync_pulls_for(e->config.max_members)) +
+                     e->config.max_suspicions;
     SL_MODULES_WITH (sl_modules, count_timers, m)
         count += m->count_timers(&e->config);
     return count;
@@ -76,10 +77,12 @@ void sl_engine_name_timers(struct sl_engine *e)
         ((struct sl_timer *)(void *)((uint8_t *)e + single[i].at))->kind = (uint16_t)i;
     for (uint32_t i = 0; i < SL_PROBES_MAX; i++)
         name(&e->detect->probes[i].timer, PROBE, i);
-    for (uint32_t i = 0; i < SL_STORE_KINDS; i++)
-        name(&e->sync->rows[i].timer, SESSION, i);
-    for (uint32_t i = 0; i < SL_STORE_KINDS * SL_PULLS_MAX; i++)
-        name(&e->sync->rows[i / SL_PULLS_MAX].pulls[i % SL_PULLS_MAX].timer, PULL, i);
+    for (uint32_t kind = 0; kind < SL_STORE_KINDS; kind++) {
+        struct sl_sync *sync = &e->sync->rows[kind];
+        name(&sync->timer, SESSION, kind);
+        for (uint32_t i = 0; i < sync->pull_count; i++)
+            name(&sync->pulls[i].timer, PULL, kind * SL_PULLS_MAX + i);
+    }
     for (uint32_t i = 0; i < e->config.max_suspicions; i++)
         name(&e->detect->suspicions[i].timer, SUSPICION, i);
     for (uint32_t kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {

@@ -187,6 +187,9 @@ static void spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owne
 {
     if (way == BY_REPAIR && o->pace.gap_ns != 0)
         return;
+    /* Otherwise each joiner would offer the whole store to members that have it. */
+    if (way == BY_REPAIR && e->phase == SL_PHASE_JOINING && !sl_owned_is_hard(o) && is_old(e, o, r))
+        return;
     if (way != BY_REPAIR)
         sl_pace_count(e, &o->pace,
                       sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));

@@ -140,9 +140,9 @@ static void set_state(struct sl_engine *e, uint32_t slot, enum sl_pending_state 
     const enum sl_pending_state before = p->states[slot];
     __atomic_store_n(&p->states[slot], (uint8_t)state, __ATOMIC_RELAXED);
     p->count += (uint32_t)(state != SL_PENDING_NOT) - (before != SL_PENDING_NOT);
-    p->awaited += (uint32_t)(state == SL_PENDING_AWAITED) - (before == SL_PENDING_AWAITED);
+    p->awaited -= before == SL_PENDING_AWAITED;
     sl_engine_note_member(e, slot);
-    if (state == SL_PENDING_AWAITED || before == SL_PENDING_AWAITED)
+    if (before == SL_PENDING_AWAITED)
         p->progress_ns = e->now_ns;
     if (before == SL_PENDING_AWAITED && p->awaited == 0)
         end_wait(e);
@@ -194,11 +194,22 @@ void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *chan
 
 /* ---- waiting and asking ---- */
 
-static void turn_all(struct sl_engine *e, enum sl_pending_state from, enum sl_pending_state to)
+/* Returns how many. It does without set_state(), because at a join they may be all members. */
+static uint32_t turn_all(struct sl_engine *e, enum sl_pending_state from, enum sl_pending_state to)
 {
-    const uint8_t *states = e->pending.states, *end = states + e->config.max_members;
-    for (const uint8_t *at = states; (at = memchr(at, (int)from, (size_t)(end - at))) != NULL;)
-        set_state(e, (uint32_t)(at - states), to);
+    uint8_t *at = e->pending.states, *end = at + sl_view_store(e->view)->used_slots;
+    uint32_t count = 0;
+    for (; at < end; at++) {
+        if (*at != from)
+            continue;
+        __atomic_store_n(at, (uint8_t)to, __ATOMIC_RELAXED);
+        count++;
+    }
+    if (count > 0) {
+        e->pending.progress_ns = e->now_ns;
+        sl_engine_note_change(e);
+    }
+    return count;
 }
 
 /* Goes on where the last frame ended, and looks at no member twice in a round. A deleted tag or a
@@ -235,9 +246,9 @@ void sl_pending_fire(struct sl_engine *e)
     if (p->count == 0 || e->phase >= SL_PHASE_LEAVING)
         return;
     if (p->awaited > 0 && e->now_ns - p->progress_ns >= SL_TAGS_PATIENCE_NS)
-        turn_all(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
+        p->awaited -= turn_all(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
     else if (p->awaited == 0 && !is_early)
-        turn_all(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
+        p->awaited = turn_all(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
     if (p->awaited == 0 && !is_early) /* all are overdue, so a joiner has nobody to wait for */
         end_wait(e);
     ask(e);

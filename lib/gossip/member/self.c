@@ -126,6 +126,8 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
             SL_RECORDS_NEWS_IF_EQUAL | (takes_unsigned ? 1u << SL_RECORD_ALIVE : 0),
         .boot_salt = sl_random_next(&e->random),
         .frame_bytes = e->config.frame_bytes,
+        .unreachable_zones = e->fast.unreachable_zones,
+        .pmtu_bytes = e->fast.pmtu_bytes,
         .zone_of_slot = e->zones.of_slot,
         .byte_cap = sl_budget_cap(e),
         .word_most = sl_self_word_most(e),

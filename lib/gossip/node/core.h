@@ -88,7 +88,7 @@ struct sl_engine {
     struct sl_zones zones;
     struct sl_up_events up;
     struct sl_health health;
-    struct sl_pmtu pmtu[SL_ZONES_MAX]; /* to each zone, by its index */
+    struct sl_pmtu *pmtu; /* to each zone, by its index */
     struct sl_responders responders;
     struct sl_silent_addresses silent;
     struct sl_timer join_timer; /* asks the seeds */

@@ -13,7 +13,7 @@ static void set_bytes(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
     uint32_t least = e->config.frame_bytes;
     e->pmtu[zone].bytes = bytes;
-    for (uint32_t i = 0; i < SL_ZONES_MAX; i++)
+    for (uint32_t i = 0; i < e->zones.capacity; i++)
         least = e->pmtu[i].bytes < least ? e->pmtu[i].bytes : least;
     __atomic_store_n(&e->fast.pmtu_bytes[zone], (uint16_t)bytes, __ATOMIC_RELAXED);
     __atomic_store_n(&e->fast.pmtu_bytes_least, least, __ATOMIC_RELAXED);
@@ -34,10 +34,11 @@ static void notify(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
 
 void sl_pmtu_create(struct sl_engine *e)
 {
-    for (uint32_t i = 0; i < SL_ZONES_MAX; i++)
+    for (uint32_t i = 0; i < e->zones.capacity; i++) {
         e->pmtu[i] = (struct sl_pmtu){.bytes = e->config.frame_bytes, .wait_ns = TEST_NS_MIN};
-    for (uint32_t i = 0; i < SL_ZONES_MAX; i++)
-        set_bytes(e, i, e->config.frame_bytes);
+        e->fast.pmtu_bytes[i] = (uint16_t)e->config.frame_bytes;
+    }
+    set_bytes(e, SL_ZONE_NONE, e->config.frame_bytes);
 }
 
 uint32_t sl_pmtu_zone(const struct sl_engine *e, uint32_t slot)

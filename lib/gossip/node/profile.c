@@ -105,6 +105,33 @@ static void load_metered(struct sl_config *c)
     c->gossip_idle_interval_ns = 30 * S;
 }
 
+/* A profile's byte_cap_joining brings the view of this many members in about a second. */
+#define JOINED_MEMBERS    1024
+/* Caps stay below SL_BYTE_CAP_NONE, and so does the room for state. */
+#define SCALED_BYTES_MAX  (1u << 30)
+#define TABLE_ENTRIES_MAX (1u << 20)
+
+/* Raises a value that suits `members` members to one for max_members, but not above `most`. */
+static void scale(const struct sl_config *c, uint32_t *value, uint32_t members, uint32_t most)
+{
+    const uint64_t scaled = (uint64_t)*value * c->max_members / members;
+    if (scaled > *value)
+        *value = scaled < most ? (uint32_t)scaled : most;
+}
+
+/* An idle node's traffic does not depend on the size, but a join or a mass failure brings bytes for
+ * each member. */
+void sl_config_scale(struct sl_config *c)
+{
+    scale(c, &c->max_rumours, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
+    scale(c, &c->max_suspicions, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
+    scale(c, &c->max_keys, SL_MEMBERS_DEFAULT, SL_KEYS_MAX);
+    scale(c, &c->state_bytes, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    scale(c, &c->byte_cap, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    scale(c, &c->byte_cap_seed, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    scale(c, &c->byte_cap_joining, JOINED_MEMBERS, SCALED_BYTES_MAX);
+}
+
 void sl_config_derive(struct sl_config *c)
 {
     /* A healthy member may be silent for max_pause, must then learn of the suspicion, and its
@@ -171,8 +198,8 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"max_members", c->max_members, 2, SL_MEMBERS_MAX, COUNT, NULL},
         {"table_load_percent", c->table_load_percent, 0, 95, COUNT, NULL},
         {"member_record_bytes", c->member_record_bytes, 0, 1024, COUNT, NULL},
-        {"max_rumours", c->max_rumours, 16, 1u << 20, COUNT, NULL},
-        {"max_suspicions", c->max_suspicions, 4, 1u << 20, COUNT, NULL},
+        {"max_rumours", c->max_rumours, 16, TABLE_ENTRIES_MAX, COUNT, NULL},
+        {"max_suspicions", c->max_suspicions, 4, TABLE_ENTRIES_MAX, COUNT, NULL},
         {"frame_bytes", c->frame_bytes, SL_FRAME_BYTES_MIN, SL_FRAME_BYTES_MAX, COUNT, NULL},
         {"max_events", c->max_events, 0, SL_KEYS_MAX, COUNT, NULL},
         {"max_facts", c->max_facts, 1, SL_FACTS_MAX, COUNT, NULL},

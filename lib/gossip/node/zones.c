@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/node/zones.h"
 
-#include <string.h>
-
 #include "lib/base/assert.h"
 #include "lib/store/view/view.h"
 
-_Static_assert(SL_ZONES_MAX <= 256, "an index is a byte");
+_Static_assert(SL_ZONES_MAX <= UINT16_MAX, "an index has 16 bits");
+
+/* There is room for all members to be in zones of this size, the least to which the zone rule
+ * applies. */
+#define ZONE_MEMBERS 8
+#define ZONES_MIN    64
 
 static void clear_canaries(struct sl_zone *zone)
 {
@@ -25,44 +28,61 @@ static uint32_t place_of(const struct sl_zone *zone, uint32_t slot)
 
 void sl_zones_create(struct sl_zones *zones, struct sl_arena *arena, uint32_t max_members)
 {
-    zones->of_slot = sl_arena_take(arena, max_members, sizeof(zones->of_slot[0]));
+    const uint32_t wanted = max_members / ZONE_MEMBERS;
+    zones->capacity = wanted < ZONES_MIN      ? ZONES_MIN
+                      : wanted < SL_ZONES_MAX ? wanted
+                                              : SL_ZONES_MAX;
     zones->count = 1;
-    for (uint32_t i = 0; i < SL_ZONES_MAX; i++)
-        clear_canaries(&zones->all[i]);
+    zones->all = sl_arena_take(arena, zones->capacity, sizeof(zones->all[0]));
+    zones->chains = sl_arena_take(arena, zones->capacity, sizeof(zones->chains[0]));
+    zones->of_slot = sl_arena_take(arena, max_members, sizeof(zones->of_slot[0]));
 }
 
 void sl_zones_adopt(struct sl_zones *zones, const struct sl_zones *from)
 {
-    memcpy(zones->all, from->all, sizeof(zones->all));
     zones->count = from->count;
+}
+
+/* The link that leads to the zone with this id, or else the one that ends its chain. */
+static uint16_t *link_to(const struct sl_zones *zones, uint64_t id)
+{
+    uint16_t *link = &zones->chains[id % zones->capacity], zone;
+    while ((zone = __atomic_load_n(link, __ATOMIC_ACQUIRE)) != SL_ZONE_NONE &&
+           __atomic_load_n(&zones->all[zone].id, __ATOMIC_RELAXED) != id)
+        link = &zones->all[zone].next;
+    return link;
 }
 
 uint32_t sl_zones_find(const struct sl_zones *zones, uint64_t id)
 {
+    return __atomic_load_n(link_to(zones, id), __ATOMIC_RELAXED);
+}
+
+/* Once all places are taken, a new zone replaces one that has no live members. */
+static uint32_t free_place(struct sl_zones *zones)
+{
+    if (zones->count < zones->capacity)
+        return zones->count++;
     for (uint32_t i = 1; i < zones->count; i++) {
-        if (zones->all[i].id == id)
-            return i;
+        struct sl_zone *z = &zones->all[i];
+        if (z->live_count > 0)
+            continue;
+        __atomic_store_n(link_to(zones, z->id), z->next, __ATOMIC_RELEASE);
+        __atomic_store_n(&z->next, SL_ZONE_NONE, __ATOMIC_RELAXED);
+        return i;
     }
     return SL_ZONE_NONE;
 }
 
 uint32_t sl_zones_enter(struct sl_zones *zones, uint64_t id)
 {
-    uint32_t known = sl_zones_find(zones, id);
-    if (id == 0 || known != SL_ZONE_NONE)
-        return known;
-    /* Once all places are taken, a new zone replaces one that has no live members. */
-    uint32_t i = zones->count;
-    if (zones->count < SL_ZONES_MAX)
-        zones->count++;
-    else
-        for (i = 1; i < SL_ZONES_MAX && zones->all[i].live_count > 0;)
-            i++;
-    if (i == SL_ZONES_MAX)
-        return SL_ZONE_NONE;
-    zones->all[i].id = id;
-    clear_canaries(&zones->all[i]);
-    return i;
+    uint32_t zone = sl_zones_find(zones, id);
+    if (id == 0 || zone != SL_ZONE_NONE || (zone = free_place(zones)) == SL_ZONE_NONE)
+        return zone;
+    clear_canaries(&zones->all[zone]);
+    __atomic_store_n(&zones->all[zone].id, id, __ATOMIC_RELAXED);
+    __atomic_store_n(link_to(zones, id), (uint16_t)zone, __ATOMIC_RELEASE);
+    return zone;
 }
 
 void sl_zones_put(struct sl_zones *zones, uint32_t slot, uint32_t zone)
@@ -74,7 +94,7 @@ void sl_zones_put(struct sl_zones *zones, uint32_t slot, uint32_t zone)
     if (zone == SL_ZONE_NONE)
         return;
     struct sl_zone *z = &zones->all[zone];
-    __atomic_store_n(&zones->of_slot[slot], (uint8_t)zone, __ATOMIC_RELAXED);
+    __atomic_store_n(&zones->of_slot[slot], (uint16_t)zone, __ATOMIC_RELAXED);
     z->live_count++;
     /* A canary that has answered is not replaced by a member that has not. */
     if (place_of(z, SL_SLOT_NONE) != SL_ZONE_CANARIES)
@@ -100,7 +120,7 @@ void sl_zones_remove(struct sl_zones *zones, uint32_t slot)
     if (zone == SL_ZONE_NONE)
         return;
     struct sl_zone *z = &zones->all[zone];
-    __atomic_store_n(&zones->of_slot[slot], (uint8_t)SL_ZONE_NONE, __ATOMIC_RELAXED);
+    __atomic_store_n(&zones->of_slot[slot], (uint16_t)SL_ZONE_NONE, __ATOMIC_RELAXED);
     SL_ASSERT(z->live_count > 0);
     z->live_count--;
     uint32_t place = place_of(z, slot);

@@ -333,6 +333,7 @@ void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers
 
 struct round {
     uint32_t budget;
+    uint32_t waiting;    /* rumours for which the round had no room so far */
     uint32_t pmtu_bytes; /* longest frame that reaches all of its peers */
 };
 
@@ -356,26 +357,43 @@ static uint32_t fill_round(struct sl_engine *e, const struct round *round, uint8
     return count;
 }
 
-static void send_round(struct sl_engine *e, enum sl_frame_type type, uint32_t fanout)
+/* Sends one frame to `fanout` peers, and lowers the round's budget. true: rumours did not fit. */
+static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_type type,
+                       uint32_t fanout)
 {
     struct sl_gossip_peers peers;
     struct sl_buffer buffer;
     uint32_t length;
-    struct round round = {.budget = budget_of(e)};
     sl_gossip_pick(e, fanout, &peers);
-    round.pmtu_bytes = peers.pmtu_bytes;
+    round->pmtu_bytes = peers.pmtu_bytes;
     uint32_t count = peers.count;
-    if (round.budget < SL_HEADER_BYTES + SL_RECORD_ACCUSATION_BYTES) {
+    if (round->budget < SL_HEADER_BYTES + SL_RECORD_ACCUSATION_BYTES) {
         sl_engine_drop(e, SL_DROP_BYTE_CAP);
-        return;
+        return false;
     }
     if (count == 0 || !sl_engine_begin(e, type, 0, &buffer, &length))
-        return;
+        return false;
     struct sl_payload payload = {.count = 0};
-    count = fill_round(e, &round, buffer.bytes, &length, count, &payload);
+    count = fill_round(e, round, buffer.bytes, &length, count, &payload);
+    round->budget -= length * count < round->budget ? length * count : round->budget;
+    round->waiting -= payload.count < round->waiting ? payload.count : round->waiting;
     sl_engine_send(e, &buffer, length, SL_CLASS_MEMBERSHIP, peers.to, count);
     sl_gossip_charge(e, &payload, count);
     SL_STAT(e, gossip_rounds);
+    return payload.count > 0 && round->waiting > 0;
+}
+
+/* Bounds the time of a step. */
+#define ROUND_FRAMES_MAX 16
+
+/* While rumours wait and the budget pays for whole frames, further ones go to other peers. */
+static void send_round(struct sl_engine *e, enum sl_frame_type type, uint32_t fanout)
+{
+    struct round round = {.budget = budget_of(e), .waiting = sl_rumours_count(&e->spread->rumours)};
+    for (uint32_t i = 0; i < ROUND_FRAMES_MAX; i++) {
+        if (!send_frame(e, &round, type, fanout) || round.budget < fanout * e->config.frame_bytes)
+            break;
+    }
 }
 
 void sl_gossip_fire(struct sl_engine *e)

@@ -293,7 +293,7 @@ static void ask_seeds(struct sl_engine *e)
 {
     struct sl_join *join = &e->sync->join;
     uint32_t most = join->asked < ONE_BY_ONE_TRIES ? 1 : ASKED_AT_ONCE;
-    join->ask_number = sl_next_number(&e->random, SL_PULLS_MAX, 0);
+    join->ask_number = sl_next_number(&e->random, SL_PULLS_MIN, 0);
     if (join->asked >= join->seed_count + join->former_count)
         ask_a_member(e);
     join->asked += ask(e, join->seeds, join->seed_count, &join->next_seed, most);

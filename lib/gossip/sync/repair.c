@@ -34,10 +34,14 @@ static const struct sl_sync_subject subjects[SL_STORE_KINDS] = {
     {SL_STORE_FACTS, SL_FRAME_STATE, state_ended},
 };
 
-void sl_sync_create(struct sl_engine *e)
+void sl_sync_create(struct sl_engine *e, struct sl_arena *arena)
 {
-    for (uint32_t i = 0; i < SL_STORE_KINDS; i++)
-        e->sync->rows[i].subject = &subjects[i];
+    for (uint32_t i = 0; i < SL_STORE_KINDS; i++) {
+        struct sl_sync *sync = &e->sync->rows[i];
+        sync->subject = &subjects[i];
+        sync->pull_count = sl_sync_pulls_for(e->config.max_members);
+        sync->pulls = sl_arena_take(arena, sync->pull_count, sizeof(sync->pulls[0]));
+    }
 }
 
 /* Notes a member whose hash differs from this node's. settled: no rumours are under way. true: that

@@ -9,11 +9,12 @@
 __BEGIN_DECLS
 
 struct sl_endpoint;
+struct sl_arena;
 struct sl_engine;
 struct sl_input;
 struct sl_sync;
 
-void sl_sync_create(struct sl_engine *e);
+void sl_sync_create(struct sl_engine *e, struct sl_arena *arena);
 
 /* ---- members ---- */
 

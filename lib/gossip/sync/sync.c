@@ -16,9 +16,6 @@
 
 /* ---- requests: their contents and their receivers ---- */
 
-/* Requests to members that may not have validated this node are padded to this length, so that any
- * claim fits the answer. Longer requests are no cheaper per record, and need more room. */
-#define PADDED_BYTES    SL_FRAME_BYTES_MIN
 #define NO_ROOM_WAIT_NS 50000000ull
 
 uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sync)
@@ -104,6 +101,16 @@ static bool may_be_unvalidated(const struct sl_sync *sync, const struct sl_pull 
     return sl_sync_is_of_members(sync) && (pull->failures > 0 || sync->joining || !sync->is_known);
 }
 
+/* The length to which a request is padded, so that any claim fits the answer. Whole frames need
+ * fewer round trips, but members cannot refuse them. So they wait until a wide window shows that
+ * the cluster is large, and has room. */
+static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_pull *pull)
+{
+    if (!may_be_unvalidated(sync, pull))
+        return 0;
+    return sync->window > SL_PULLS_MIN ? pull->most_bytes : SL_FRAME_BYTES_MIN;
+}
+
 /* This node may be the only member that the other view lacks. So opening requests, and all requests
  * of a joiner, carry its claim. */
 static bool needs_claim(const struct sl_sync *sync, const struct sl_pull *pull)
@@ -119,7 +126,7 @@ static bool has_room(struct sl_engine *e, const struct sl_sync *sync, const stru
 {
     bool is_of_members = sl_sync_is_of_members(sync);
     uint64_t frames = is_of_members ? 2 : 4;
-    for (uint32_t i = 0; i < SL_PULLS_MAX; i++) {
+    for (uint32_t i = 0; i < sync->pull_count; i++) {
         const struct sl_pull *other = &sync->pulls[i];
         if (other != pull && other->kind != SL_PULL_FREE && !other->waits_to_ask)
             frames += is_of_members ? 4 : 1;
@@ -172,7 +179,7 @@ static void ask_now(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
     bool is_short = pull->failures > (pull->kind == SL_PULL_SPAN ? 1 : 0);
     pull->most_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_pmtu_bytes(e, pull->zone);
     uint64_t wait_ns = sl_sync_patience_ns(e, sync);
-    uint32_t pad_bytes = may_be_unvalidated(sync, pull) ? PADDED_BYTES : 0;
+    uint32_t pad_bytes = padded_bytes(sync, pull);
     pull->waits_to_ask = !may_ask(e, sync, pull);
     if (pull->waits_to_ask) {
         wait_ns = NO_ROOM_WAIT_NS;
@@ -292,22 +299,38 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
     return true;
 }
 
+/* A joiner's range walk goes through many views at once: together they give it the whole view. One
+ * member alone would be too slow to send a whole store of other state. */
+static void choose_peer(struct sl_engine *e, const struct sl_sync *sync, struct sl_pull *pull)
+{
+    pull->to = sync->peer;
+    pull->zone = sync->peer_zone;
+    if ((pull->kind == SL_PULL_WALK && sync->joining) ||
+        (pull->kind == SL_PULL_SPAN && sync->spans.is_behind))
+        (void)sl_sync_pick_peer(e, sync, 0, &pull->to, &pull->zone);
+}
+
+/* Members answer requests for state only once they have validated the asker, and its first request
+ * makes them do so. In a large cluster hardly any has validated a joiner. So that asks each member
+ * twice, and stays with one that answers. */
+static bool holds_on_to_peers(const struct sl_engine *e, const struct sl_pull *pull)
+{
+    return pull->kind == SL_PULL_SPAN && e->phase == SL_PHASE_JOINING;
+}
+
 void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                   enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id)
 {
+    const bool has_peer = holds_on_to_peers(e, pull);
     pull->kind = kind;
     pull->waits_to_ask = true;
     pull->failures = 0;
     pull->turns = 0;
-    pull->number = sl_next_number(&e->random, SL_PULLS_MAX, (uint32_t)(pull - sync->pulls));
+    pull->number = sl_next_number(&e->random, sync->pull_count, (uint32_t)(pull - sync->pulls));
     pull->first_id = first_id;
     pull->last_id = last_id;
-    pull->to = sync->peer;
-    pull->zone = sync->peer_zone;
-    /* A joiner's range walk goes through many views at once: together they give it the whole view.
-     * One member alone would be too slow to send a whole store of other state. */
-    if ((kind == SL_PULL_WALK && sync->joining) || (kind == SL_PULL_SPAN && sync->spans.is_behind))
-        (void)sl_sync_pick_peer(e, sync, 0, &pull->to, &pull->zone);
+    if (!has_peer)
+        choose_peer(e, sync, pull);
     ask_now(e, sync, pull);
 }
 
@@ -341,6 +364,13 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
  * The next one need not repeat what this one has brought. */
 #define SESSION_NS_MAX         20000000000ull
 
+static void set_their_count(struct sl_engine *e, struct sl_sync *sync, uint32_t count)
+{
+    sync->their_count = count;
+    if (pulls_first_view(sync))
+        __atomic_store_n(&e->stats.join_members, count, __ATOMIC_RELAXED);
+}
+
 static void open_session(struct sl_engine *e, struct sl_sync *sync)
 {
     sync->salt = sl_random_next(&e->random) | 1; /* 0 means a pull without a session */
@@ -349,7 +379,7 @@ static void open_session(struct sl_engine *e, struct sl_sync *sync)
     sync->records_sent = 0;
     sync->failed = false;
     sync->has_settled = false;
-    sync->their_count = 0;
+    set_their_count(e, sync, 0);
     sync->part_bits = 0;
     sync->next_part = 1;
     sync->walk.active = false;
@@ -386,6 +416,7 @@ static void end(struct sl_engine *e, struct sl_sync *sync, bool is_done)
 {
     sl_timer_cancel(&e->timers, &sync->timer);
     sync->active = false;
+    set_their_count(e, sync, 0);
     sync->mismatch.peer_id = 0;
     sync->subject->ended(e, sync, is_done);
 }
@@ -443,7 +474,7 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
 /* Does an exchange wait for the byte cap? Further ones would only wait, too. */
 static bool lacks_room(const struct sl_sync *sync)
 {
-    for (uint32_t i = 0; i < SL_PULLS_MAX; i++) {
+    for (uint32_t i = 0; i < sync->pull_count; i++) {
         if (sync->pulls[i].kind == SL_PULL_SPAN && sync->pulls[i].waits_to_ask)
             return true;
     }
@@ -453,9 +484,20 @@ static bool lacks_room(const struct sl_sync *sync)
 static uint32_t busy_pulls(const struct sl_sync *sync)
 {
     uint32_t busy = 0;
-    for (uint32_t i = 0; i < SL_PULLS_MAX; i++)
+    for (uint32_t i = 0; i < sync->pull_count; i++)
         busy += sync->pulls[i].kind != SL_PULL_FREE;
     return busy;
+}
+
+/* With an exchange for this many items, a join takes some 30 round trips at any size. */
+#define ITEMS_PER_PULL 512
+
+uint32_t sl_sync_pulls_for(uint32_t items)
+{
+    uint32_t pulls = SL_PULLS_MIN;
+    while (pulls < SL_PULLS_MAX && pulls * ITEMS_PER_PULL < items)
+        pulls *= 2;
+    return pulls;
 }
 
 /* Assigns the parts or ranges that are left to free exchanges, up to the window. The window grows
@@ -465,16 +507,20 @@ static uint32_t busy_pulls(const struct sl_sync *sync)
 static void assign_pulls(struct sl_engine *e, struct sl_sync *sync)
 {
     uint32_t busy = busy_pulls(sync);
-    for (uint32_t i = 0; i < SL_PULLS_MAX && busy < sync->window && !lacks_room(sync); i++) {
+    for (uint32_t i = 0; i < sync->pull_count && busy < sync->window; i++) {
         struct sl_pull *pull = &sync->pulls[i];
         if (pull->kind != SL_PULL_FREE)
             continue;
+        if (lacks_room(sync))
+            break;
         if (sync->walk.active)
             sl_walk_go_on(e, sync, pull);
         else if (sync->spans.active)
             sl_spans_go_on(e, sync, pull);
         else if (find_part(sync))
             sl_sync_open(e, sync, pull, SL_PULL_FOLLOW, 0, UINT64_MAX);
+        else
+            break;
         busy += pull->kind != SL_PULL_FREE;
     }
     if (busy == 0)
@@ -489,7 +535,7 @@ void sl_sync_release(struct sl_engine *e, struct sl_pull *pull)
 
 static void time_out(struct sl_engine *e, struct sl_sync *sync)
 {
-    for (uint32_t i = 0; i < SL_PULLS_MAX; i++)
+    for (uint32_t i = 0; i < sync->pull_count; i++)
         sl_sync_release(e, &sync->pulls[i]);
     sync->failed = true;
     close_session(e, sync);
@@ -528,7 +574,8 @@ static void put_off(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
     uint64_t bound_ns = is_last(sync, pull) ? 2 * sl_sync_patience_ns(e, sync) : WAIT_NS_MAX;
     if (most_ns > bound_ns)
         most_ns = bound_ns;
-    if (sync->joining || pull->failures > 1 || is_span)
+    if (holds_on_to_peers(e, pull) ? pull->failures % 2 == 0
+                                   : sync->joining || pull->failures > 1 || is_span)
         (void)sl_sync_pick_peer(e, sync, pull->failures, &pull->to, &pull->zone);
     if (pull->kind == SL_PULL_OPENING) {
         sync->peer = pull->to;
@@ -671,16 +718,16 @@ static void note_path(struct sl_engine *e, const struct sl_pull *pull, const str
 }
 
 /* The count decides how narrow ranges are. More items than this store can hold are of no use. */
-static void note_count(const struct sl_engine *e, struct sl_sync *sync, uint32_t live_count)
+static void note_count(struct sl_engine *e, struct sl_sync *sync, uint32_t live_count)
 {
     const uint32_t most = e->stores[sync->subject->kind]->config.max_items;
     if (live_count > sync->their_count)
-        sync->their_count = live_count < most ? live_count : most;
+        set_their_count(e, sync, live_count < most ? live_count : most);
 }
 
 static bool is_answer(const struct sl_sync *sync, const struct sl_input *input)
 {
-    const struct sl_pull *pull = &sync->pulls[input->header.probe % SL_PULLS_MAX];
+    const struct sl_pull *pull = &sync->pulls[input->header.probe % sync->pull_count];
     const struct sl_sync_body *body = &input->body.sync;
     return sync->active && pull->kind != SL_PULL_FREE && pull->number == input->header.probe &&
            body->salt == sync->salt && body->first_id == pull->first_id;
@@ -705,7 +752,7 @@ bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (slot == SL_SLOT_NONE || input->is_by_group || !is_answer(sync, input))
         return false;
-    struct sl_endpoint asked = sync->pulls[input->header.probe % SL_PULLS_MAX].to;
+    struct sl_endpoint asked = sync->pulls[input->header.probe % sync->pull_count].to;
     struct sl_endpoint held = sl_engine_endpoint_in(e, slot, asked.plane);
     return sl_endpoint_equal(&asked, &held) && sl_ip_equal(&asked, &input->from);
 }
@@ -718,7 +765,7 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)body->kind);
-    struct sl_pull *pull = &sync->pulls[input->header.probe % SL_PULLS_MAX];
+    struct sl_pull *pull = &sync->pulls[input->header.probe % sync->pull_count];
     if (pull->number == input->header.probe) /* the exchange may be over for this node */
         sl_budget_answered(e, input);
     if (is_asked_claim(e, input)) {
@@ -740,7 +787,7 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
     sl_timer_cancel(&e->timers, &pull->timer);
     note_length(sync, pull, input);
     note_path(e, pull, input);
-    if (sync->window < SL_PULLS_MAX)
+    if (sync->window < sync->pull_count && sync->window < sl_sync_pulls_for(sync->their_count))
         sync->window++;
     if (e->now_ns - pull->asked_ns > sync->slowest_ns)
         sync->slowest_ns = e->now_ns - pull->asked_ns;

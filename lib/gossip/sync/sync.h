@@ -18,7 +18,10 @@ struct sl_engine;
 struct sl_input;
 struct sl_sync;
 
-#define SL_PULLS_MAX   8 /* exchanges at once in one session; a power of two */
+/* Exchanges at once in one session, by the size of the store; powers of two. */
+#define SL_PULLS_MIN 8
+#define SL_PULLS_MAX 128
+
 #define SL_FOLLOW_BITS 4 /* a bucket that differs is compared in 2^4 parts */
 
 enum sl_pull_kind {
@@ -113,8 +116,12 @@ struct sl_sync {
     uint32_t part_bits, next_part;                  /* there are 2^part_bits parts; 0: none */
     struct sl_walk walk;
     struct sl_spans spans;
-    struct sl_pull pulls[SL_PULLS_MAX];
+    struct sl_pull *pulls;
+    uint32_t pull_count;
 };
+
+/* The most exchanges at once for a store of this many items. */
+uint32_t sl_sync_pulls_for(uint32_t items);
 
 /* Does this SYNC (of members) answer an open request of this node? */
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input);

@@ -32,7 +32,9 @@ static uint64_t width(const struct sl_engine *e, const struct sl_sync *sync)
 {
     uint32_t mine = sl_sync_totals(e, sync)->item_count; /* gone ones are listed as well */
     uint64_t all = mine > sync->their_count ? mine : sync->their_count;
-    uint64_t members = sync->walk.range_members;
+    /* The last answer for a range is partly empty, so a large store takes wider ones. */
+    const uint32_t least = sl_sync_pulls_for(sync->their_count);
+    uint64_t members = sync->walk.range_members > least ? sync->walk.range_members : least;
     return all <= members ? UINT64_MAX : UINT64_MAX / all * members;
 }
 

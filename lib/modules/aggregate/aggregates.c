@@ -181,7 +181,7 @@ static void samples_take_record(struct sl_engine *e, struct sl_samples *s,
             .value = sample.value,
             .born_ms = now_ms(e) - sample.age_ms,
             .slot = slot & 0xffffff,
-            .zone = sl_zones_of(&e->zones, slot) & 0x7f,
+            .zone = sl_sample_zone(sl_zones_of(&e->zones, slot)) & 0x7f,
             .has_value = sample.has_value,
             .by_slot = by_slot & 0xffffff,
         };
@@ -366,7 +366,7 @@ static void add_own(struct sl_engine *e, struct sl_samples *s)
         .value = has_value ? item.number : 0,
         .born_ms = now_ms(e),
         .slot = e->self_slot & 0xffffff,
-        .zone = sl_zones_of(&e->zones, e->self_slot) & 0x7f,
+        .zone = sl_sample_zone(sl_zones_of(&e->zones, e->self_slot)) & 0x7f,
         .has_value = has_value,
         .by_slot = e->self_slot & 0xffffff,
     };
@@ -384,8 +384,8 @@ static void correct_outline(struct sl_samples *s)
 static void count_members(const struct sl_engine *e, struct sl_samples *s)
 {
     uint32_t others = 0;
-    s->zone_count = e->zones.count;
-    for (uint32_t i = 1; i < e->zones.count; i++) {
+    s->zone_count = e->zones.count < SL_SAMPLE_ZONES_MAX ? e->zones.count : SL_SAMPLE_ZONES_MAX;
+    for (uint32_t i = 1; i < s->zone_count; i++) {
         s->zone_ids[i] = e->zones.all[i].id;
         s->zone_members[i] = e->zones.all[i].live_count;
         others += s->zone_members[i];

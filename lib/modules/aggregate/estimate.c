@@ -24,7 +24,7 @@ struct weighted {
 static uint32_t weigh(const struct sl_samples *s, uint32_t zone, struct weighted *out,
                       uint32_t *member_count)
 {
-    uint32_t samples[SL_ZONES_MAX] = {0}, sampled_members = 0, count = 0;
+    uint32_t samples[SL_SAMPLE_ZONES_MAX] = {0}, sampled_members = 0, count = 0;
     for (uint32_t i = 0; i < s->count; i++)
         samples[s->all[i].zone]++;
     *member_count = 0;

@@ -22,6 +22,14 @@ __BEGIN_DECLS
 
 #define SL_EXTREMES_MAX 2 /* at either end: the next one is known when the first is gone */
 
+/* More zones would have too few samples each, so the later ones count as "default". */
+#define SL_SAMPLE_ZONES_MAX 64
+
+static inline uint32_t sl_sample_zone(uint32_t zone)
+{
+    return zone < SL_SAMPLE_ZONES_MAX ? zone : 0;
+}
+
 struct sl_sample {
     int64_t value;
     uint32_t born_ms; /* on this node's clock, modulo 2^32 */
@@ -41,8 +49,8 @@ struct sl_samples {
     struct sl_sample all[SL_SAMPLES_MAX];
     struct sl_extremes least, greatest;
     struct sl_outline outline;
-    uint64_t zone_ids[SL_ZONES_MAX];
-    uint32_t zone_members[SL_ZONES_MAX]; /* live ones */
+    uint64_t zone_ids[SL_SAMPLE_ZONES_MAX];
+    uint32_t zone_members[SL_SAMPLE_ZONES_MAX]; /* live ones */
     uint32_t zone_count;
     uint32_t count;
     uint8_t key_bytes; /* 0: nobody asks */

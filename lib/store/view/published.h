@@ -22,7 +22,7 @@ struct sl_paths; /* paths.h */
 
 /* The fast path's knowledge of its node. Written by the engine; everything except `block`,
  * `denied`, `birth_word`, `pmtu_bytes`, `pmtu_bytes_least`, `byte_cap`, `word_most`,
- * `soft_sixteenths` and `unreachable_zones` is fixed after creation. */
+ * `soft_sixteenths` and `unreachable_*` is fixed after creation. */
 struct sl_fast {
     const struct sl_view *view;
     const struct sl_store
@@ -46,9 +46,10 @@ struct sl_fast {
     uint64_t word_most; /* greatest word that is accepted now; load relaxed */
     uint32_t piggyback_bytes_per_second; /* rumours that all lanes' answers may carry */
     uint32_t soft_sixteenths; /* of the cap: soft state that gives way to repairs; load relaxed */
-    uint64_t unreachable_zones[SL_ZONES_MAX]; /* ids; 0 = none here. Relaxed loads and stores */
-    uint16_t pmtu_bytes[SL_ZONES_MAX]; /* longest frame to each zone, by its index; load relaxed */
-    const uint8_t *zone_of_slot;       /* load relaxed */
-    const struct sl_paths *paths;      /* NULL: this node has one plane */
+    uint64_t *unreachable_zones; /* ids, by index; 0 = none here. Relaxed loads and stores */
+    uint32_t unreachable_end;    /* no zone from this index on was ever unreachable; load relaxed */
+    uint16_t *pmtu_bytes;        /* longest frame to each zone, by its index; load relaxed */
+    const uint16_t *zone_of_slot; /* load relaxed */
+    const struct sl_paths *paths; /* NULL: this node has one plane */
     struct sl_endpoint self_second, bound_second;
 };

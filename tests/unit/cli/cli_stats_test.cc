@@ -72,6 +72,7 @@ TEST_F(Cli, StatsKeepEveryKeyInItsPlace)
         {&e.syncs_ended, "syncs_ended"},
         {&e.syncs_failed, "syncs_failed"},
         {&e.sync_learned, "sync_learned"},
+        {&e.join_members, "join_members"},
         {&e.stalls, "stalls"},
         {&e.health, "health"},
         {&e.path_round_trip_ns, "path.round_trip_ns"},

@@ -354,4 +354,16 @@ TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
         EXPECT_EQ(differ, key);
     }
 }
+TEST_F(Options, TablesCapsAndMemoryFollowMaxMembersUnlessTheyAreSet)
+{
+    ASSERT_EQ(
+        load("[cluster]\nname = a\n[protocol]\nbyte_cap_joining = 1MB\nmax_members = 163840\n"), 0)
+        << why();
+    EXPECT_EQ(o_->config.byte_cap, 1000000u);
+    EXPECT_EQ(o_->config.max_keys, 2 * 163840u);
+    EXPECT_EQ(o_->config.max_rumours, 40960u);
+    EXPECT_EQ(o_->config.byte_cap_joining, 1000000u);
+    EXPECT_GT(o_->memory_mb, 256u);
+}
+
 } // namespace

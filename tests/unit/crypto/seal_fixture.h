@@ -55,12 +55,12 @@ struct Node {
     uint64_t salt;
     sl_key_ring ring{};
     sl_seal_node shared{};
-    Memory memory{4u << 20}; /* a key that nettle has prepared takes 4 KB */
+    Memory memory; /* a key that nettle has prepared takes 4 KB */
     sl_seal seal{};
 
     explicit Node(uint64_t id_, uint64_t born_s = BORN, uint64_t salt_ = 1, uint8_t lane = 0,
-                  sl_pairs *pairs = nullptr)
-        : id(id_), salt(salt_)
+                  sl_pairs *pairs = nullptr, uint32_t members = MEMBERS)
+        : id(id_), salt(salt_), memory(members > MEMBERS ? 96u << 20 : 4u << 20)
     {
         shared.pairs = pairs;
         const struct sl_group_key key = group_key(1);
@@ -68,7 +68,7 @@ struct Node {
         shared.ring = &ring;
         shared.life.count_from = (uint32_t)born_s;
         EXPECT_EQ(sl_key_ring_install(&ring, &key), 0);
-        EXPECT_TRUE(sl_seal_create(&seal, &memory.arena, &shared, MEMBERS, lane));
+        EXPECT_TRUE(sl_seal_create(&seal, &memory.arena, &shared, members, lane));
         seal.old_lives_left = UINT32_MAX;
     }
     Node(const Node &) = delete;

@@ -452,4 +452,34 @@ TEST(KeyRing, RefusesTooManyKeysAndTwoOfOneId)
     EXPECT_EQ(sl_key_ring_install(&ring, &key), -ENOSPC);
 }
 
+Bytes frame_of(uint32_t sender, uint64_t count)
+{
+    static Node any(1);
+    any.id = sl_hash(&any.shared.secret, &sender, sizeof(sender));
+    Bytes frame = any.send();
+    sl_aead_text text;
+    sl_envelope_stamp(frame.data(), &any.ring.keys[0], 1, 0, (BORN << SL_KEY_FRAMES_BITS) + count);
+    sl_envelope_key(suites(), &any.ring.keys[0], nullptr, frame.data(), BORN, any.seal.trial_key);
+    sl_envelope_text(&text, any.seal.trial_key, frame.data(), (uint32_t)frame.size());
+    sl_aead_seal_n(&suites()[any.ring.keys[0].suite], &text, 1);
+    return frame;
+}
+
+TEST(Seal, WithMoreSendersThanPreparedKeysNoFrameOpensTwice)
+{
+    constexpr uint32_t SENDERS = SL_PREPARED_KEYS_MAX + 1000;
+    Node b(11, BORN, 1, 0, nullptr, SENDERS);
+    const std::pair<std::vector<uint64_t>, std::vector<uint64_t>> new_and_replayed[] = {
+        {{1, 2}, {}}, {{}, {1, 2}}, {{5, 4}, {1, 2, 4, 5}}};
+    for (const auto &[fresh, replayed] : new_and_replayed) {
+        for (uint32_t i = 0; i < SENDERS; i++) {
+            for (uint64_t count : fresh)
+                ASSERT_EQ(b.receive(frame_of(i, count)), SL_DROP_COUNT) << i;
+            for (uint64_t count : replayed)
+                ASSERT_EQ(b.receive(frame_of(i, count)), SL_DROP_REPLAYED) << i;
+        }
+    }
+    EXPECT_EQ(b.seal.heard.slots_used, (uint32_t)SL_PREPARED_KEYS_MAX);
+}
+
 } // namespace

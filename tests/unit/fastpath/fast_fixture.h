@@ -23,7 +23,9 @@ inline void retire_never(void *, sl_retire_ticket *)
 struct FastTest : ::testing::Test {
     sl_cluster cluster = sl_cluster_from_name("test");
     std::vector<uint8_t> memory = std::vector<uint8_t>(24u << 20);
-    std::vector<uint8_t> zones; // of slots
+    uint64_t unreachable_zones[8] = {};
+    uint16_t pmtu_bytes[8] = {};
+    std::vector<uint16_t> zones; // of slots
     uint32_t max_members = 4096, load_percent = 35;
     bool adds_validated = true; /* members that have answered this node */
     sl_view *view = nullptr;
@@ -63,6 +65,9 @@ struct FastTest : ::testing::Test {
         fast.boot_salt = 77;
         fast.frame_bytes = fast.pmtu_bytes_least = FRAME_LIMIT;
         zones.assign(max_members, 0);
+        fast.unreachable_zones = unreachable_zones;
+        fast.unreachable_end = 8;
+        fast.pmtu_bytes = pmtu_bytes;
         fast.zone_of_slot = zones.data();
         fast.byte_cap = 100000000;
         fast.word_most = UINT64_MAX;

@@ -34,6 +34,7 @@ class ZoneRule : public ::testing::Test
         c.zone[0] = named ? zone_at(number) : '\0';
         c.zone[1] = '\0';
         c.zone_patience_ns = patience_ns;
+        c.max_members += 8 * unused_zones;
         if (number == helpless)
             c.probe_helpers = 0;
         if (number == passive)
@@ -42,6 +43,8 @@ class ZoneRule : public ::testing::Test
         c.suspicion_min_ns = 800 * kMs;
         c.suspicion_max_ns = 1600 * kMs;
     }
+
+    uint32_t unused_zones = 0; // these take the low indexes
 
     // Numbers of one zone.
     static std::vector<int> zone(char name, int size)
@@ -60,6 +63,8 @@ class ZoneRule : public ::testing::Test
                 if (number != 1)
                     seeds.push_back(1);
                 cluster.start(number, seeds);
+                for (uint64_t id = 1; id <= unused_zones; id++)
+                    sl_zones_enter(&cluster.node(number).engine->zones, id);
             }
         }
         ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 60 * kS));

@@ -364,4 +364,19 @@ TEST_F(ZoneRule, ANodeThatStoodStillDoesNotCountThatTimeAsPatience)
     EXPECT_EQ(cluster.node(101).count_events(SL_EVENT_MEMBER_DEAD, "n1"), 0u);
 }
 
+TEST_F(ZoneRule, HoldsForAZoneBehindAThousandOthers)
+{
+    unused_zones = 1100;
+    form(8, 8, 8);
+    const sl_engine *e = cluster.node(1).engine;
+    ASSERT_EQ(e->zones.count, 1104u);
+    cut("c");
+    EXPECT_TRUE(
+        cluster.run_until([&] { return sl_engine_zone_is_unreachable(e, "c", 1); }, 10 * kS));
+    EXPECT_FALSE(sl_engine_zone_is_unreachable(e, "b", 1));
+    cluster.run(2 * patience_ns);
+    EXPECT_EQ(cluster.node(1).status_of("n201"), SL_DEAD);
+    EXPECT_EQ(cluster.node(1).status_of("n101"), SL_ALIVE);
+}
+
 } // namespace

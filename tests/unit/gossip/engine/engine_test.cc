@@ -461,4 +461,24 @@ TEST(Engine, SameSeedReplaysTheSameRun)
     EXPECT_NE(trace(42), trace(43));
 }
 
+TEST(Engine, WithRoomForManyMembersAllFitWithLongNamesRacksAndNotes)
+{
+    Cluster cluster("lan");
+    cluster.configure = [](sl_config &c) { c.max_members = SL_MEMBERS_MANY + 1; };
+    cluster.start(1, {});
+    sl_engine *e = cluster.node(1).engine;
+    const char notes[40] = {99, 38};
+    for (uint32_t i = 0, slot; i < SL_MEMBERS_MANY; i++) {
+        char name[64], zone[64];
+        sl_identity identity = {e->config.v4, {}, name, zone, notes, 0, 0, sizeof(notes), {}};
+        identity.name_bytes = (uint8_t)sprintf(name, "ip-10-0-%07u.ec2.internal", i);
+        identity.zone_bytes = (uint8_t)sprintf(zone, "us-east-1a-rack-%u", i % 2048);
+        ASSERT_EQ(sl_view_add(e->view, sl_member_id(&e->cluster, name, identity.name_bytes),
+                              e->self_word, &identity, &slot),
+                  0);
+        sl_engine_member_lives(e, slot);
+        ASSERT_EQ(sl_zones_of(&e->zones, slot), 1 + i % 2048);
+    }
+}
+
 } // namespace

@@ -160,10 +160,10 @@ Outcome offer_accusers(uint64_t count)
 Outcome offer_zones(uint64_t count)
 {
     sl_zones zones = {};
-    std::vector<uint8_t> memory(1 << 16);
+    std::vector<uint8_t> memory(1 << 20);
     sl_arena arena = {(uint8_t *)(((uintptr_t)memory.data() + 63) & ~(uintptr_t)63),
                       memory.size() - 64, 0};
-    sl_zones_create(&zones, &arena, 1000);
+    sl_zones_create(&zones, &arena, 130000);
     bool refused = false;
     for (uint32_t i = 1; i < count; i++) { // "default" is the first
         uint32_t zone = sl_zones_enter(&zones, 1000 + i);

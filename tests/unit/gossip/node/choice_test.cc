@@ -38,7 +38,7 @@ class Choice : public ::testing::Test
 
     void silence(uint64_t id)
     {
-        e->zones.silent |= 1ull << sl_zones_find(&e->zones, id);
+        sl_zones_set_silent(&e->zones, sl_zones_find(&e->zones, id), true);
     }
 
     uint64_t zone_of(uint32_t slot)

@@ -124,7 +124,7 @@ TEST_F(Zones, FindingEntersNothing)
 
 TEST_F(Zones, PastTheBoundAZoneIsNotToldApartUntilAnotherIsEmpty)
 {
-    for (uint64_t id = 1; id < SL_ZONES_MAX; id++)
+    for (uint64_t id = 1; id < zones.capacity; id++)
         sl_zones_put(&zones, (uint32_t)id, sl_zones_enter(&zones, id));
     EXPECT_EQ(sl_zones_enter(&zones, 1000), SL_ZONE_NONE);
     sl_zones_remove(&zones, 7);

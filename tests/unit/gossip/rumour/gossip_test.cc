@@ -194,4 +194,13 @@ TEST_F(Speaker, ABlockHoldsWhatFitsOfManyRumours)
     EXPECT_GT(sl_engine_stats(e)->rumours_waiting, block()->record_count);
 }
 
+TEST_F(Speaker, ARoundHasSeveralFramesWhileRumoursWaitAndTheCapAllows)
+{
+    config.byte_cap = config.byte_cap_joining = 2000000;
+    start();
+    hear_updates(1, 300);
+    run(2 * config.gossip_interval_ns);
+    EXPECT_GE(sl_engine_stats(e)->rumours_sent, 300 * config.gossip_fanout);
+}
+
 } // namespace

@@ -13,7 +13,7 @@ namespace
 uint32_t busy(const sl_engine *e)
 {
     uint32_t count = 0;
-    for (const sl_pull &pull : sl_sync_row(e, SL_STORE_MEMBERS)->pulls)
+    for (const sl_pull &pull : *(sl_pull(*)[SL_PULLS_MIN])sl_sync_row(e, SL_STORE_MEMBERS)->pulls)
         count += pull.kind != SL_PULL_FREE;
     return count;
 }
@@ -52,7 +52,7 @@ TEST(SyncPace, BeginsWithOneConversationAndAddsOneForEachAnswer)
         most = std::max(most, busy(walk.e));
     };
     walk.cluster.run(1 * kS);
-    EXPECT_EQ(most, (uint32_t)SL_PULLS_MAX);
+    EXPECT_EQ(most, (uint32_t)SL_PULLS_MIN);
 }
 
 TEST(SyncPace, AnswersThatWorkersDidNotChargeCountTowardsTheAskersCap)
@@ -63,7 +63,7 @@ TEST(SyncPace, AnswersThatWorkersDidNotChargeCountTowardsTheAskersCap)
     ASSERT_TRUE(sl_engine_has_room(e, 1));
     sl_input answer = {};
     answer.uncharged_bytes = sl_budget_cap(e);
-    answer.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number + SL_PULLS_MAX;
+    answer.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number + SL_PULLS_MIN;
     sl_sync_answer(e, &answer);
     EXPECT_TRUE(sl_engine_has_room(e, 1)) << "nobody asked for it";
     answer.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number;
@@ -76,7 +76,7 @@ TEST(SyncPace, SilenceIsAskedLessAndLessOften)
     Walk walk(4000);
     walk.begin(true);
     ASSERT_TRUE(walk.cluster.run_until(
-        [&] { return sl_sync_row(walk.e, SL_STORE_MEMBERS)->window == SL_PULLS_MAX; }, 1 * kS));
+        [&] { return sl_sync_row(walk.e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
     walk.cluster.reachable = [](int, int) { return false; };
     walk.asked_bytes.clear();
     walk.cluster.run(1 * kS);
@@ -92,12 +92,12 @@ TEST(SyncPace, TheLastRangeOfAWalkIsAskedForSoonAgain)
     walk.begin(true);
     sl_engine *e = walk.cluster.node(1).engine;
     ASSERT_TRUE(walk.cluster.run_until(
-        [&] { return sl_sync_row(e, SL_STORE_MEMBERS)->window == SL_PULLS_MAX; }, 1 * kS));
+        [&] { return sl_sync_row(e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
     walk.cluster.reachable = [](int, int) { return false; };
     walk.cluster.run(10 * kMs); // frames in flight have arrived
     sl_sync_row(e, SL_STORE_MEMBERS)->walk.active = false;
     sl_pull *last = &sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0];
-    for (sl_pull &pull : sl_sync_row(e, SL_STORE_MEMBERS)->pulls) {
+    for (sl_pull &pull : *(sl_pull(*)[SL_PULLS_MIN])sl_sync_row(e, SL_STORE_MEMBERS)->pulls) {
         if (&pull != last)
             sl_sync_release(e, &pull);
     }

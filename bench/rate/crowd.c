@@ -1,0 +1,449 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * `starling-bench crowd`: up to a million members behind one socket on the loopback interface, for
+ * one real node to join. One real view and the real fast path answer in each member's name, with
+ * sealed frames, and within that member's byte cap. The crowd is kinder than a cluster: it loses
+ * nothing, and sends each piece of news once. So it measures the node, and not the protocol.
+ */
+#include <err.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "bench/rate/commands.h"
+#include "bench/rate/sealing.h"
+#include "lib/api/fast.h"
+#include "lib/api/profile.h"
+#include "lib/fastpath/lane.h"
+#include "lib/gossip/items/owned_state.h"
+#include "ports/os/clocks.h"
+#include "ports/os/key_file.h"
+
+#define MS              1000000ull
+#define TICK_NS         (10 * MS)
+#define VISITS_PER_TICK 100
+#define DELAYED_MAX     4096 /* frames on their way to the node */
+#define TAG_KEY         "tag/role"
+
+static uint32_t member_count = 130000, zone_count, tag_bytes, rtt_ms, udp_port;
+static const char *key_file = SL_KEY_FILE;
+
+struct member {
+    struct sl_meter meter, unvalidated_syncs; /* its part of the lane that all share */
+    bool has_validated;                       /* the node has answered it */
+};
+
+struct delayed {
+    uint64_t due_ns;
+    uint32_t member, bytes;
+    uint8_t frame[SL_FRAME_BYTES];
+};
+
+struct crowd {
+    struct bench_members members; /* a member's number is its slot; number 0 is the node */
+    struct member *each;
+    struct sl_engine *engine; /* holds the view and the tags, and never runs */
+    struct sl_lane lane;
+    struct sl_counters counters;
+    struct bench_sealing sealing;
+    struct bench_senders senders;
+    int socket;
+    uint64_t now_ns, changed_ns;
+    struct sl_prng random;
+    struct sl_endpoint node; /* port 0: it has not come yet */
+    uint32_t node_slot;
+    struct delayed delayed[DELAYED_MAX];
+    uint32_t queued, sent;                  /* frames put into `delayed` so far, and taken out */
+    uint32_t first_crashed, first_reported; /* the members from these numbers on */
+    uint32_t visits, restarts;              /* those that are still to be played */
+};
+
+/* ---- the members ---- */
+
+static struct sl_endpoint address_of(uint32_t member)
+{
+    struct sl_endpoint at = bench_member_v4(member);
+    at.ip[12] = IN_LOOPBACKNET;
+    at.port = (uint16_t)udp_port;
+    return at;
+}
+
+/* Gives the member its tag, and returns the note for its claim. */
+static struct sl_tag_note add_tag(struct crowd *c, uint32_t member)
+{
+    struct sl_owned *soft = sl_owned_of(c->engine, SL_STORE_SOFT);
+    char text[sizeof(TAG_KEY) + SL_TAGS_BYTES_MAX];
+    snprintf(text, sizeof(text), TAG_KEY "%0*u", (uint8_t)tag_bytes, member % 10);
+    const struct sl_state_record tag = {
+        .id = sl_item_id(&c->members.cluster, c->members.ids[member], TAG_KEY, strlen(TAG_KEY)),
+        .word = sl_engine_wall_us(c->engine) << SL_ITEM_STATUS_BITS,
+        .owner_id = c->members.ids[member],
+        .key_bytes = strlen(TAG_KEY),
+        .value_bytes = (uint16_t)tag_bytes,
+        .text = text};
+    struct sl_owned_place place = {member, SL_SLOT_NONE, 0};
+    sl_owned_put(c->engine, soft, &place, &tag);
+    return (struct sl_tag_note){
+        sl_owned_moment(tag.word), soft->owners[member].digest, 1, {(uint32_t)(tag.id >> 32)}};
+}
+
+static void add_member(struct crowd *c, uint32_t member)
+{
+    char name[BENCH_NAME_BYTES], zone[16] = "", fields[SL_FIELDS_BYTES_MAX];
+    struct sl_identity identity = bench_member_identity(&c->members, member, name);
+    struct sl_view *view = c->engine->view;
+    uint32_t slot;
+    if (zone_count > 0)
+        identity.zone_bytes = (uint8_t)sprintf(zone, "rack-%u", member % zone_count);
+    identity.v4 = address_of(member);
+    identity.zone = zone;
+    identity.fields = fields;
+    SL_ASSERT(sl_view_add(view, c->members.ids[member], c->engine->self_word, &identity, &slot) ==
+                  0 &&
+              slot == member);
+    const struct sl_tag_note note = tag_bytes > 0 ? add_tag(c, member) : (struct sl_tag_note){0};
+    identity.fields_bytes = sl_fields_write_tag_note(fields, &note);
+    identity.fields_bytes +=
+        sl_fields_write_setup_note(fields + identity.fields_bytes, &c->engine->config.setup);
+    SL_ASSERT(sl_view_describe(view, slot, &identity) == 0);
+    sl_view_maintain(view, SL_STEP_RETURNS_MAX, 0);
+}
+
+static void retire(void *context, struct sl_retire_ticket *ticket)
+{
+    (void)context;
+    sl_retire_done(ticket);
+}
+
+static void populate(struct crowd *c)
+{
+    struct sl_config config;
+    sl_profile_load(&config, "lan");
+    strcpy(config.cluster_name, "bench");
+    config.v4 = bench_member_identity(&c->members, 0, config.name).v4;
+    config.max_members = member_count + 2;
+    config.join_grace_ns = 0;
+    sl_config_scale(&config);
+    sl_config_note_setup(&config);
+    struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(&config, NULL)};
+    arena.base = aligned_alloc(SL_CACHE_LINE, arena.size_bytes);
+    c->each = calloc(c->members.count, sizeof(*c->each));
+    if (arena.base == NULL || c->each == NULL)
+        err(1, "memory for %u members", member_count);
+    memset(arena.base, 0, arena.size_bytes);
+    c->engine = sl_engine_create(&arena, &config, NULL, &(struct sl_host){.retire = retire},
+                                 (struct sl_hash_key){1, 1}, (uint64_t)time(NULL) - 3600, 1);
+    for (uint32_t member = 1; member <= member_count; member++)
+        add_member(c, member);
+    sl_view_forget(c->engine->view, c->engine->self_slot);
+    sl_lane_init(&c->lane, 0, 1, &c->counters);
+    c->first_crashed = c->first_reported = c->members.count;
+}
+
+/* ---- sending ---- */
+
+static void send_as(struct crowd *c, uint32_t member, const uint8_t *frame, uint32_t bytes)
+{
+    if (c->queued - c->sent == DELAYED_MAX)
+        return;
+    struct delayed *d = &c->delayed[c->queued++ % DELAYED_MAX];
+    *d = (struct delayed){.due_ns = c->now_ns + rtt_ms * MS, .member = member, .bytes = bytes};
+    bench_senders_seal(&c->senders, member, memcpy(d->frame, frame, bytes), bytes);
+}
+
+/* The message that names the member's address, as the source of a packet or as its destination. */
+union own_address {
+    struct cmsghdr head;
+    char room[CMSG_SPACE(sizeof(struct in_pktinfo))];
+};
+
+static void send_due(struct crowd *c)
+{
+    for (struct delayed *d;
+         c->sent != c->queued && (d = &c->delayed[c->sent % DELAYED_MAX])->due_ns <= c->now_ns;
+         c->sent++) {
+        struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(c->node.port)};
+        union own_address own = {
+            .head = {CMSG_LEN(sizeof(struct in_pktinfo)), IPPROTO_IP, IP_PKTINFO}};
+        struct in_pktinfo info = {0};
+        memcpy(&to.sin_addr, c->node.ip + 12, sizeof(to.sin_addr));
+        memcpy(&info.ipi_spec_dst, address_of(d->member).ip + 12, sizeof(info.ipi_spec_dst));
+        memcpy(CMSG_DATA(&own.head), &info, sizeof(info));
+        sendmsg(c->socket,
+                &(struct msghdr){&to, sizeof(to), &(struct iovec){d->frame, d->bytes}, 1, &own,
+                                 sizeof(own), 0},
+                0);
+    }
+}
+
+static bool is_unsettled(const struct crowd *c)
+{
+    return c->now_ns - c->changed_ns < c->engine->config.spread_ns;
+}
+
+/* Writes a header, and returns where the records begin. */
+static uint32_t begin(const struct crowd *c, uint8_t *frame, uint32_t member, uint8_t type,
+                      uint32_t probe)
+{
+    const struct sl_header header = {.type = type,
+                                     .cluster_id = c->members.cluster.id,
+                                     .sender_id = c->members.ids[member],
+                                     .boot_salt = c->engine->fast.boot_salt,
+                                     .probe = probe,
+                                     .unsettled = is_unsettled(c),
+                                     .view_hash = sl_view_summary(c->engine->view)->view_hash};
+    sl_header_write(frame, &header);
+    return sl_frame_records_at(type);
+}
+
+static void send_probe(struct crowd *c, uint32_t member, uint8_t type, uint32_t probe,
+                       const struct sl_probe_body *body)
+{
+    _Alignas(8) uint8_t frame[SL_FRAME_BYTES];
+    const uint32_t bytes = begin(c, frame, member, type, probe);
+    sl_probe_body_write(frame, body);
+    send_as(c, member, frame, bytes);
+}
+
+static void ping_node(struct crowd *c, uint32_t member)
+{
+    const struct sl_view *view = c->engine->view;
+    const struct sl_probe_body body = {sl_view_slot_id(view, c->node_slot), c->members.ids[member],
+                                       sl_view_slot_word(view, c->node_slot)};
+    send_probe(c, member, SL_FRAME_PING, c->queued + 1, &body);
+}
+
+/* ---- answering ---- */
+
+/* Takes the node's own claims into the view. */
+static void take_claims(struct crowd *c, const struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    enum sl_wire_error error;
+    for (struct sl_record r; sl_record_next(&cursor, &r, &error);) {
+        if (r.type != SL_RECORD_ALIVE || r.id != input->header.sender_id)
+            continue;
+        if (c->node_slot == SL_SLOT_NONE)
+            sl_view_add(c->engine->view, r.id, r.word, &r.identity, &c->node_slot);
+        else if (r.word > sl_view_slot_word(c->engine->view, c->node_slot))
+            sl_view_raise(c->engine->view, c->node_slot, r.word);
+        sl_view_validate(c->engine->view, c->node_slot);
+    }
+}
+
+/* Runs the fast path as this member. */
+static void answer(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t bytes)
+{
+    static _Alignas(SL_CACHE_LINE) uint8_t input[sizeof(struct sl_input) + SL_FRAME_BYTES];
+    struct member *m = &c->each[member];
+    struct sl_view *view = c->engine->view;
+    struct sl_view_summary own = *sl_view_summary(view);
+    struct sl_fast fast = c->engine->fast;
+    struct sl_frame_io io = {
+        .bytes = frame, .length_bytes = bytes, .room_bytes = SL_FRAME_BYTES, .from = c->node};
+    own.self_word = sl_view_slot_word(view, member);
+    own.unsettled = is_unsettled(c);
+    fast.own = &own;
+    fast.self_id = c->members.ids[member];
+    fast.word_most = UINT64_MAX;
+    if (member == 1)
+        fast.byte_cap = c->engine->config.byte_cap_seed;
+    io.from.ip[15] ^= !m->has_validated; /* the shared view has validated only the true address */
+    c->lane.meter = m->meter;
+    c->lane.unvalidated_syncs = m->unvalidated_syncs;
+    sl_share_place(&c->lane.shares, sl_be64_load(frame + SL_HEADER_SENDER_AT))->bytes = 0;
+    if (sl_fast_frame(&fast, &c->lane, c->now_ns, &io, (void *)input) == SL_VERDICT_ANSWER)
+        send_as(c, member, frame, io.length_bytes);
+    m->meter = c->lane.meter;
+    m->unvalidated_syncs = c->lane.unvalidated_syncs;
+    if (io.to_engine)
+        take_claims(c, (void *)input);
+}
+
+/* Does what the member's engine would. Nothing is lost, so the node asks for help only if the
+ * target has crashed, and gets just a receipt. */
+static void act(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t bytes)
+{
+    struct sl_header header;
+    struct sl_probe_body body;
+    if (sl_header_read(frame, bytes, &header) != SL_WIRE_OK)
+        return;
+    sl_probe_body_read(frame, &body);
+    if (header.type == SL_FRAME_ACK)
+        c->each[member].has_validated = true;
+    else if (header.type == SL_FRAME_PING_REQ)
+        send_probe(c, member, SL_FRAME_NACK, header.probe, &body);
+    else if (header.type == SL_FRAME_STATE_REQUEST && !c->each[member].has_validated &&
+             c->node_slot != SL_SLOT_NONE)
+        ping_node(c, member);
+    else
+        answer(c, member, frame, bytes);
+}
+
+/* false: no packet waits. */
+static bool receive(struct crowd *c)
+{
+    static _Alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES];
+    struct sockaddr_in from;
+    union own_address own;
+    struct in_pktinfo info;
+    const ssize_t bytes =
+        recvmsg(c->socket,
+                &(struct msghdr){&from, sizeof(from), &(struct iovec){frame, sizeof(frame)}, 1,
+                                 &own, sizeof(own), 0},
+                MSG_DONTWAIT);
+    if (bytes < SL_HEADER_BYTES)
+        return bytes >= 0;
+    memcpy(&info, CMSG_DATA(&own.head), sizeof(info));
+    const uint32_t member = bench_member_at((const uint8_t *)&info.ipi_addr);
+    if (member == 0 || member >= c->first_crashed ||
+        !bench_senders_open(&c->senders, frame, (uint32_t)bytes))
+        return true;
+    /* The shared lane has no keys, so it gets the frame as one in the clear. */
+    frame[AT_SUITE] = 0;
+    memset(frame + SL_HEADER_KEY_AT, 0, sizeof(uint32_t));
+    memset(frame + AT_TAG, 0, SL_AEAD_TAG_BYTES);
+    c->node = sl_endpoint_v4((const uint8_t *)&from.sin_addr, ntohs(from.sin_port));
+    act(c, member, frame, (uint32_t)bytes);
+    return true;
+}
+
+/* ---- what happens in the crowd ---- */
+
+static uint32_t draw_live(struct crowd *c)
+{
+    return 1 + sl_prng_below(&c->random, c->first_crashed - 1);
+}
+
+/* Plays the next death or restart, and writes its record. */
+static uint32_t write_news(struct crowd *c, uint8_t *out, uint32_t room_bytes)
+{
+    struct sl_view *view = c->engine->view;
+    const bool is_death = c->first_reported > c->first_crashed;
+    const uint32_t member = is_death ? --c->first_reported : draw_live(c);
+    const uint64_t held = sl_view_slot_word(view, member), id = c->members.ids[member];
+    const uint64_t word = is_death ? sl_word_with_status(held, SL_DEAD)
+                                   : sl_word(sl_word_generation(held) + 1, 0, SL_ALIVE);
+    const struct sl_identity identity = sl_cold_identity(sl_view_cold(view, member));
+    sl_view_raise(view, member, word);
+    c->changed_ns = c->now_ns;
+    c->restarts -= !is_death;
+    return is_death ? sl_record_write_accusation(out, room_bytes, id, word, c->members.ids[1])
+                    : sl_record_write_alive(out, room_bytes, id, word, &identity);
+}
+
+static void play_tick(struct crowd *c)
+{
+    _Alignas(8) uint8_t frame[SL_FRAME_BYTES];
+    const uint32_t sender = draw_live(c);
+    uint32_t bytes = SL_HEADER_BYTES;
+    if (sl_prng_below(&c->random, (uint32_t)(c->engine->config.probe_period_ns / TICK_NS)) == 0)
+        ping_node(c, sender);
+    for (uint32_t i = 0; i < VISITS_PER_TICK && c->visits > 0; i++) {
+        const uint32_t member = 1 + --c->visits % (c->first_crashed - 1);
+        send_as(c, member, frame, begin(c, frame, member, SL_FRAME_GOSSIP, 0));
+        if (c->visits == 0)
+            puts("visited");
+    }
+    while (bytes < SL_FRAME_BYTES_MIN && (c->first_reported > c->first_crashed || c->restarts > 0))
+        bytes += write_news(c, frame + bytes, SL_FRAME_BYTES - bytes);
+    if (bytes > begin(c, frame, sender, SL_FRAME_GOSSIP, 0))
+        send_as(c, sender, frame, bytes);
+}
+
+#define ORDERS                                                                                   \
+    "Type `crash N`, `restart N`, or `visit N` for a frame from each of N members. Ctrl-D ends " \
+    "the crowd."
+
+/* false: the input has ended. */
+static bool read_order(struct crowd *c)
+{
+    char line[64];
+    uint32_t count;
+    if (fgets(line, sizeof(line), stdin) == NULL)
+        return false;
+    if (sscanf(line, "crash %u", &count) == 1 && count < c->first_crashed - 1)
+        c->first_crashed -= count;
+    else if (sscanf(line, "restart %u", &c->restarts) != 1 &&
+             sscanf(line, "visit %u", &c->visits) != 1)
+        puts(ORDERS);
+    return true;
+}
+
+static void serve(struct crowd *c)
+{
+    for (uint64_t tick_ns = 0;;) {
+        struct pollfd fds[] = {{.fd = c->socket, .events = POLLIN}, {.fd = 0, .events = POLLIN}};
+        poll(fds, SL_COUNT_OF(fds), c->sent != c->queued ? 1 : TICK_NS / MS);
+        c->now_ns = sl_time_ns(CLOCK_MONOTONIC);
+        for (uint32_t i = 0; i < 32 && receive(c);)
+            i++;
+        if (fds[1].revents != 0 && !read_order(c))
+            return;
+        if (c->now_ns >= tick_ns && c->node_slot != SL_SLOT_NONE) {
+            tick_ns = c->now_ns + TICK_NS;
+            play_tick(c);
+        }
+        send_due(c);
+    }
+}
+
+static int open_socket(void)
+{
+    struct sockaddr_in any = {.sin_family = AF_INET, .sin_port = htons((uint16_t)udp_port)};
+    const int fd = socket(AF_INET, SOCK_DGRAM, 0), yes = 1, buffer_bytes = 4 << 20;
+    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof(buffer_bytes));
+    setsockopt(fd, IPPROTO_IP, IP_PKTINFO, &yes, sizeof(yes));
+    if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, "lo", sizeof("lo")) != 0 ||
+        bind(fd, (struct sockaddr *)&any, sizeof(any)) != 0 ||
+        getsockname(fd, (struct sockaddr *)&any, &(socklen_t){sizeof(any)}) != 0)
+        err(1, "UDP port %u (--udp-port)", udp_port);
+    udp_port = ntohs(any.sin_port);
+    return fd;
+}
+
+static int run(char **argv)
+{
+    static struct crowd c = {.random = {1}, .node_slot = SL_SLOT_NONE};
+    struct sl_key_ring ring;
+    char why[SL_KEY_FILE_WHY];
+    (void)argv;
+    if (sl_key_file_load(key_file, NULL, &ring, why) != 0)
+        errx(1, "%s", why);
+    if (bench_members_create(&c.members, "bench", member_count + 1, false) != 0 ||
+        bench_sealing_create(&c.sealing, &ring.keys[0]) != 0 ||
+        bench_senders_create(&c.senders, &c.sealing, c.members.count,
+                             (uint64_t)time(NULL) << SL_KEY_FRAMES_BITS) != 0)
+        return 1;
+    c.senders.gap = 1;
+    c.socket = open_socket();
+    populate(&c);
+    setvbuf(stdin, NULL, _IONBF, 0); /* poll() does not see what a buffer holds */
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    printf("%u members wait for a node with these flags:\n"
+           "--cluster.name=bench --port.address=127.0.0.1/8 --join.seeds=127.1.0.1:%u\n" ORDERS
+           "\n",
+           member_count, udp_port);
+    serve(&c);
+    return 0;
+}
+
+static const struct bench_option options[] = {
+    {"members", BENCH_OPTION_NUMBER, &member_count, 10, BENCH_MEMBERS_MAX, NULL,
+     "size of the crowd; default 130000"},
+    {"keys", BENCH_OPTION_TEXT, &key_file, 0, 0, NULL, "the node's key file; default " SL_KEY_FILE},
+    {"zones", BENCH_OPTION_NUMBER, &zone_count, 0, BENCH_MEMBERS_MAX, NULL,
+     "racks among which the members are divided"},
+    {"tag-bytes", BENCH_OPTION_NUMBER, &tag_bytes, 0, 128, NULL,
+     "each member has a tag with a value of this length"},
+    {"rtt-ms", BENCH_OPTION_NUMBER, &rtt_ms, 0, 300, NULL, "delay of each frame to the node"},
+    {"udp-port", BENCH_OPTION_NUMBER, &udp_port, 0, UINT16_MAX, NULL,
+     "the members' port; default: any free one"},
+    {0},
+};
+
+const struct bench_command bench_crowd = {
+    "crowd", "emulates a large cluster on the loopback interface, for a real node to join", options,
+    run};

@@ -1,0 +1,438 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * starling-scale plays crashes in a cluster that is too large for starling-sim, with the real
+ * engine and fast path. The cluster has run for long; it has the profile lan, one zone, no soft
+ * state and no sealing. Its network has a round trip of 1 ms, and loses 1 % of the frames.
+ *
+ * Whole: each member is an engine, and all share one region of memory (pieces.h). A node grows with
+ * each change of its view, so this suits a few crashes.
+ *
+ * Folded: member m is copy m / engines of engine m % engines. All copies of an engine make the same
+ * choices, shifted by their number, so one engine computes them all. A frame for copy k reaches the
+ * engine with all its ids shifted back by k. Each view has all members, and each frame comes from a
+ * real engine. A crash takes all copies of an engine, so this suits mass failures.
+ */
+#include <err.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "bench/command_line.h"
+#include "bench/output.h"
+#include "bench/rate/emulated_members.h"
+#include "bench/scale/pieces.h"
+#include "lib/api/fast.h"
+#include "lib/api/profile.h"
+#include "lib/fastpath/lane.h"
+#include "lib/gossip/engine/preload.h"
+#include "lib/gossip/node/core.h"
+#include "ports/os/clocks.h"
+
+#define TICK_NS     100000ull /* all times are multiples of this */
+#define TICKS_PER_S 10000u
+#define CRASH_TICK  1000u
+#define DELAY_TICKS 4u /* a frame takes this long, and up to two ticks more */
+#define COLD_BYTES  40ull
+
+static uint32_t member_count = 130000, engine_count, crash_count = 1, seconds = 60, seed = 1;
+static bool times_steps;
+
+static const struct bench_option options[] = {
+    {"members", BENCH_OPTION_NUMBER, &member_count, 100, BENCH_MEMBERS_MAX, NULL,
+     "size of the cluster; default 130000"},
+    {"fold", BENCH_OPTION_NUMBER, &engine_count, 10, 1000, NULL,
+     "engines that stand for all members; default: one for each"},
+    {"crash", BENCH_OPTION_NUMBER, &crash_count, 0, BENCH_MEMBERS_MAX, NULL,
+     "members that crash at once; default 1"},
+    {"seconds", BENCH_OPTION_NUMBER, &seconds, 1, 3600, NULL, "longest simulated time; default 60"},
+    {"seed", BENCH_OPTION_NUMBER, &seed, 1, UINT32_MAX, NULL,
+     "start of the random numbers; default 1"},
+    {"time-steps", BENCH_OPTION_FLAG, &times_steps, 0, 0, NULL,
+     "also measures the CPU time of each step of an engine"},
+    {0},
+};
+
+/* ---- members ---- */
+
+static struct bench_members members;
+static uint8_t *colds;  /* the cold records, which all views share */
+static uint32_t *by_id; /* a hash table of 2 * member_count cells: a member's number + 1 */
+
+static struct sl_cold *cold_of(uint32_t member)
+{
+    return (void *)(colds + COLD_BYTES * member);
+}
+
+static uint32_t *cell_of(uint64_t id)
+{
+    uint32_t cell = (uint32_t)id % (2 * member_count);
+    while (by_id[cell] != 0 && members.ids[by_id[cell] - 1] != id)
+        cell = (cell + 1) % (2 * member_count);
+    return &by_id[cell];
+}
+
+static const struct sl_cold *find_cold(void *host, uint64_t id)
+{
+    (void)host;
+    return cold_of(*cell_of(id) - 1);
+}
+
+static void make_members(void)
+{
+    if (bench_members_create(&members, "bench", member_count, false) != 0)
+        exit(1);
+    by_id = pieces_map(2 * member_count * sizeof(*by_id));
+    colds = pieces_map(COLD_BYTES * member_count);
+    for (uint32_t m = 0; m < member_count; m++) {
+        char name[BENCH_NAME_BYTES];
+        const struct sl_identity identity = bench_member_identity(&members, m, name);
+        SL_ASSERT(sl_cold_bytes(&identity) <= COLD_BYTES);
+        sl_cold_write(cold_of(m), members.ids[m], &identity);
+        *cell_of(members.ids[m]) = m + 1;
+    }
+}
+
+/* ---- the fold ---- */
+
+static uint32_t shifted(uint32_t member, uint32_t copy)
+{
+    return (member + member_count - copy * engine_count) % member_count;
+}
+
+static const struct sl_cold *shift_id(uint8_t *at, uint32_t copy)
+{
+    const struct sl_cold *cold = cold_of(shifted(*cell_of(sl_be64_load(at)) - 1, copy));
+    sl_be64_store(at, cold->id);
+    return cold;
+}
+
+/* Syncs keep their records, because digests depend on the ids. WIRE.md has the offsets. */
+static void shift_frame(uint8_t *frame, uint32_t bytes, uint32_t copy)
+{
+    enum { LENGTH_AT = 2, ID_AT = 4, WORD_AT = 12, ACCUSER_AT = 20 };
+    const uint8_t type = frame[SL_HEADER_TYPE_AT];
+    shift_id(frame + SL_HEADER_SENDER_AT, copy);
+    if (type == SL_FRAME_SYNC || type == SL_FRAME_SYNC_REQUEST)
+        return;
+    if (type <= SL_FRAME_PING_REQ) { /* a probe's body begins with its target and its prober */
+        shift_id(frame + SL_HEADER_BYTES, copy);
+        shift_id(frame + SL_HEADER_BYTES + sizeof(uint64_t), copy);
+    }
+    for (uint8_t *r = frame + sl_frame_records_at(type); r < frame + bytes;
+         r += sl_be16_load(r + LENGTH_AT)) {
+        if (r[0] >= SL_RECORD_SKIPPABLE)
+            continue;
+        const struct sl_cold *cold = shift_id(r + ID_AT, copy);
+        const struct sl_identity identity = sl_cold_identity(cold);
+        if (r[0] == SL_RECORD_ALIVE)
+            sl_record_write_alive(r, sl_be16_load(r + LENGTH_AT), cold->id,
+                                  sl_be64_load(r + WORD_AT), &identity);
+        else
+            shift_id(r + ACCUSER_AT, copy);
+    }
+}
+
+/* ---- time and the network ---- */
+
+struct node {
+    struct sl_lane *lane; /* the start of its memory */
+    struct sl_engine *engine;
+    struct pieces pieces;
+    uint32_t wake_tick;
+    uint32_t second, bytes; /* what it has sent and received in that second */
+};
+
+/* A frame that arrives, or without bytes a deadline. */
+struct event {
+    struct event *next;
+    uint32_t to, from, bytes;
+    uint8_t frame[];
+};
+
+static struct node *nodes, *node; /* all, and the one whose turn it is */
+static struct event **calendar;   /* a list for each tick */
+static uint32_t tick, survivors;  /* the engines from number `survivors` on crash */
+static struct sl_prng prng;
+
+static struct {
+    uint64_t known; /* pairs of a survivor and a death that it knows of */
+    uint64_t false_deaths, bytes, most_bytes, longest_step_ns, trace;
+} seen;
+
+static uint64_t now_ns(void)
+{
+    return SL_SECOND_NS + tick * TICK_NS;
+}
+
+static bool is_down(uint32_t member)
+{
+    return tick >= CRASH_TICK && member % engine_count >= survivors;
+}
+
+static struct event *schedule(uint32_t at_tick, uint32_t to, uint32_t bytes)
+{
+    struct event *e = malloc(sizeof(*e) + bytes);
+    if (e == NULL)
+        err(1, "memory for a frame");
+    *e = (struct event){.next = calendar[at_tick], .to = to, .bytes = bytes};
+    return calendar[at_tick] = e;
+}
+
+static void count_bytes(uint32_t bytes)
+{
+    node->bytes = bytes + (node->second == tick / TICKS_PER_S ? node->bytes : 0);
+    node->second = tick / TICKS_PER_S;
+    seen.most_bytes = node->bytes > seen.most_bytes ? node->bytes : seen.most_bytes;
+    seen.bytes += bytes;
+}
+
+static void transmit(const uint8_t *frame, uint32_t bytes, const struct sl_endpoint *to)
+{
+    const uint32_t member = bench_member_at(to->ip + 12), copy = member / engine_count;
+    count_bytes(bytes);
+    if (sl_prng_below(&prng, 100) == 0)
+        return;
+    struct event *e =
+        schedule(tick + DELAY_TICKS + sl_prng_below(&prng, 3), member % engine_count, bytes);
+    e->from = shifted((uint32_t)(node - nodes), copy);
+    memcpy(e->frame, frame, bytes);
+    if (copy != 0)
+        shift_frame(e->frame, bytes, copy);
+}
+
+/* ---- the engines' host ---- */
+
+static bool lend(void *context, struct sl_buffer *buffer)
+{
+    static _Alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES];
+    *buffer = (struct sl_buffer){frame, sizeof(frame), context, 0};
+    return true;
+}
+
+static void send_frame(void *context, struct sl_buffer *buffer, uint32_t bytes,
+                       enum sl_class traffic, const struct sl_endpoint *to, uint32_t count,
+                       uint64_t to_id)
+{
+    (void)context, (void)traffic, (void)to_id;
+    sl_header_stamp(buffer->bytes, 0, 1);
+    for (uint32_t i = 0; i < count; i++)
+        transmit(buffer->bytes, bytes, &to[i]);
+}
+
+static void note_event(void *context, const struct sl_event *e)
+{
+    (void)context;
+    if (e->type != SL_EVENT_MEMBER_DEAD || !sl_word_is_live(e->previous_word))
+        return;
+    if (is_down(*cell_of(e->id) - 1))
+        seen.known++;
+    else
+        seen.false_deaths++;
+}
+
+static void retire(void *context, struct sl_retire_ticket *ticket)
+{
+    (void)context;
+    sl_retire_done(ticket);
+}
+
+static void step(const struct sl_input *input)
+{
+    struct sl_step s = {.more = true};
+    for (; s.more; input = NULL) {
+        const uint64_t began_ns = times_steps ? sl_time_ns(CLOCK_THREAD_CPUTIME_ID) : 0;
+        s = sl_engine_step(node->engine, now_ns(), input);
+        const uint64_t took_ns = times_steps ? sl_time_ns(CLOCK_THREAD_CPUTIME_ID) - began_ns : 0;
+        seen.longest_step_ns = took_ns > seen.longest_step_ns ? took_ns : seen.longest_step_ns;
+    }
+    const uint32_t wake_tick =
+        tick + (uint32_t)((s.next_deadline_ns - now_ns() + TICK_NS - 1) / TICK_NS);
+    if (wake_tick != node->wake_tick && wake_tick < seconds * TICKS_PER_S)
+        schedule(wake_tick, (uint32_t)(node - nodes), 0);
+    node->wake_tick = wake_tick;
+}
+
+static void receive(const struct event *e)
+{
+    static _Alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES],
+        input[sizeof(struct sl_input) + SL_FRAME_BYTES];
+    const struct sl_counters *c = node->lane->counters;
+    const uint64_t charged = c->charged_bytes, served = c->served_bytes;
+    struct sl_frame_io io = {.bytes = memcpy(frame, e->frame, e->bytes),
+                             .length_bytes = e->bytes,
+                             .room_bytes = sizeof(frame),
+                             .from = bench_member_v4(e->from)};
+    count_bytes(e->bytes);
+    seen.trace =
+        sl_mix(seen.trace + tick, sl_be64_load(frame + SL_HEADER_VIEW_HASH_AT) + e->bytes + e->to);
+    const enum sl_verdict verdict =
+        sl_fast_frame(sl_engine_fast(node->engine), node->lane, now_ns(), &io, (void *)input);
+    sl_engine_note_traffic(node->engine, now_ns(), c->charged_bytes - charged,
+                           c->served_bytes - served);
+    if (verdict == SL_VERDICT_ANSWER || verdict == SL_VERDICT_RELAY)
+        transmit(frame, io.length_bytes, verdict == SL_VERDICT_ANSWER ? &io.from : &io.to);
+    if (io.to_engine)
+        step((void *)input);
+}
+
+/* ---- a formed cluster ---- */
+
+static struct sl_config config;
+static size_t own_bytes, array_bytes; /* a node's memory has its lane and engine, then the arrays */
+static uint8_t *region;               /* the memory of all nodes; NULL if the cluster is folded */
+
+static void enter(uint32_t number)
+{
+    node = &nodes[number];
+    if (region != NULL)
+        pieces_enter(&node->pieces);
+}
+
+static void leave(size_t kept_bytes)
+{
+    if (region != NULL)
+        pieces_leave(kept_bytes);
+}
+
+static void configure(bool is_whole)
+{
+    struct sl_arena own = sl_arena_dry(), arrays = sl_arena_dry();
+    sl_profile_load(&config, "lan");
+    strcpy(config.cluster_name, "bench");
+    config.max_members = member_count;
+    sl_config_scale(&config);
+    config.max_keys = config.max_events = 0;
+    config.join_grace_ns = 0;
+    if (is_whole) /* larger tables would stay empty, and take minutes to set up */
+        config.max_rumours = config.max_suspicions = 64 + crash_count;
+    sl_arena_take(&own, 1, sizeof(struct sl_lane));
+    sl_arena_take(&own, 1, sizeof(struct sl_counters));
+    own_bytes = own.used_bytes +
+                sl_engine_arena_bytes(&config, &(struct sl_engine_layout){.shared_cold = find_cold,
+                                                                          .array_arena = &arrays});
+    array_bytes = arrays.used_bytes;
+}
+
+/* `memory` has been zeroed, or holds another new engine. */
+static struct sl_engine *create(uint32_t member, uint8_t *memory)
+{
+    static const struct sl_host host = {
+        .lend = lend, .send = send_frame, .event = note_event, .retire = retire};
+    struct sl_arena own = {memset(memory, 0, own_bytes), own_bytes, 0},
+                    arrays = {memory + own_bytes, array_bytes, 0};
+    const struct sl_engine_layout layout = {.shared_cold = find_cold, .array_arena = &arrays};
+    struct sl_lane *lane = sl_arena_take(&own, 1, sizeof(*lane));
+    sl_lane_init(lane, 0, 1, sl_arena_take(&own, 1, sizeof(struct sl_counters)));
+    config.v4 = bench_member_identity(&members, member, config.name).v4;
+    return sl_engine_create(&own, &config, &layout, &host, (struct sl_hash_key){seed, member},
+                            BENCH_GENERATION, now_ns());
+}
+
+static void create_all(bool is_whole)
+{
+    if (is_whole) { /* new engines differ in few pieces, so one of them is the base */
+        region = pieces_create(own_bytes + array_bytes);
+        create(0, region);
+        memset(region + own_bytes, 0, array_bytes);
+        pieces_set_base();
+    }
+    for (uint32_t i = 0; i < engine_count; i++) {
+        enter(i);
+        node->lane = is_whole ? (void *)region : pieces_map(own_bytes + array_bytes);
+        node->engine = create(i, (uint8_t *)node->lane);
+        leave(own_bytes);
+    }
+}
+
+/* One more engine learns all members, and the others get a copy of its arrays. */
+static void form(void)
+{
+    uint8_t *memory = pieces_map(own_bytes + array_bytes);
+    struct sl_engine *model = create(member_count - 1, memory);
+    for (uint32_t m = 0; m < member_count; m++)
+        SL_ASSERT(sl_engine_preload(
+                      model, &(struct sl_preload_member){members.ids[m], model->self_word, NULL},
+                      1) == 0);
+    for (uint32_t i = 0; i < (region != NULL ? 1 : engine_count); i++)
+        memcpy((uint8_t *)nodes[i].lane + own_bytes, memory + own_bytes, array_bytes);
+    if (region != NULL)
+        pieces_set_base();
+    for (uint32_t i = 0; i < engine_count; i++) {
+        enter(i);
+        sl_engine_preload_like(node->engine, model);
+        sl_peers_remove(&node->engine->peers,
+                        node->engine->self_slot); /* it may be the model's twin */
+        step(NULL);
+        leave(SIZE_MAX);
+    }
+}
+
+/* ---- the run ---- */
+
+static void play_tick(void)
+{
+    for (struct event *e; (e = calendar[tick]) != NULL; free(e)) {
+        calendar[tick] = e->next;
+        if (is_down(e->to) || (e->bytes == 0 && nodes[e->to].wake_tick != tick))
+            continue;
+        enter(e->to);
+        if (e->bytes > 0)
+            receive(e);
+        else
+            step(NULL);
+        leave(SIZE_MAX);
+    }
+}
+
+/* Returns whether 99 % of the deaths became known. */
+static bool play(void)
+{
+    static const uint32_t percents[] = {50, 90, 99};
+    const uint64_t pairs = (uint64_t)crash_count * survivors;
+    uint32_t reached = 0;
+    for (; tick < seconds * TICKS_PER_S && reached < SL_COUNT_OF(percents); tick++) {
+        play_tick();
+        if (pairs > 0 && seen.known * 100 >= pairs * percents[reached])
+            printf("known to %u %%: %.2f s\n", percents[reached++],
+                   (double)(tick - CRASH_TICK) / TICKS_PER_S);
+    }
+    printf("false deaths: %" PRIu64 "\n", seen.false_deaths);
+    printf("mean traffic: %.2f KB/s\n", (double)seen.bytes / survivors / tick * TICKS_PER_S / 1e3);
+    printf("most traffic: %.1f KB/s\n", (double)seen.most_bytes / 1e3);
+    if (times_steps)
+        printf("longest step: %.2f ms\n", (double)seen.longest_step_ns / 1e6);
+    printf("trace: %016" PRIx64 "\n", seen.trace);
+    return seen.known * 100 >= pairs * 99;
+}
+
+int main(int argc, char **argv)
+{
+    bench_output_guard();
+    if (argc == 2 && strcmp(argv[1], "--help") == 0) {
+        puts("usage: starling-scale [OPTION...]\nplays crashes in a large cluster, until 99 % of "
+             "the deaths are known\n");
+        bench_options_print(options);
+        return 0;
+    }
+    if (bench_options_read(argc - 1, argv + 1, options) != 0)
+        return 2;
+    const bool is_whole = engine_count == 0;
+    engine_count = is_whole ? member_count : engine_count;
+    if (member_count % engine_count != 0)
+        errx(2, "--members must be a multiple of --fold");
+    const uint32_t copies = member_count / engine_count;
+    if (crash_count % copies != 0 || crash_count >= member_count)
+        errx(2, "--crash must be a multiple of %u, and less than --members", copies);
+    survivors = engine_count - crash_count / copies;
+    prng.state = seed;
+    nodes = pieces_map(engine_count * sizeof(*nodes));
+    calendar = pieces_map((seconds + 1) * TICKS_PER_S * sizeof(*calendar));
+    make_members();
+    configure(is_whole);
+    create_all(is_whole);
+    form();
+    if (!play())
+        errx(1, "fewer than 99 %% of the deaths are known after %u s; raise --seconds", seconds);
+    return seen.false_deaths > 0;
+}
