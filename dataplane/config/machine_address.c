@@ -89,8 +89,10 @@ static struct choice find(const struct sl_options *o, const struct sl_address_se
 {
     const struct sl_endpoint nobody = {.port = 0};
     const uint32_t turn = s != NULL ? s->turn : 0;
-    struct choice c = {sl_own_address_find(o->port.device, is_v6, &nobody),
-                       "the default route has it as its source", ""};
+    /* A socket that is bound to an interface gets a source address also without a route. */
+    const char *reason = o->port.device[0] != '\0' ? "the kernel prefers it on the port's interface"
+                                                   : "the default route has it as its source";
+    struct choice c = {sl_own_address_find(o->port.device, is_v6, &nobody), reason, ""};
     bool is_told = false, is_of_use = o->seed_count == 0;
     for (uint32_t i = 0; i < o->seed_count && !is_told; i++) {
         const uint32_t index = (turn + i) % o->seed_count;

@@ -325,8 +325,8 @@ static int understand(struct loader *l, uint32_t row)
 
     if (text == NULL && o->example != NULL && l->config == NULL)
         return refuse(l,
-                      "starlingd: missing --%s.%s=%s; add it, or name a file that has it with "
-                      "--config: `starlingd --print-config` writes one",
+                      "starlingd: missing --%s.%s=%s; add it, or write " SL_OPTIONS_FILE
+                      ", or name another file with --config: `starlingd --print-config` writes one",
                       o->section, o->key, o->example);
     if (text == NULL && o->example != NULL)
         return refuse(l, "%s: missing key '%s' in [%s]; add '%s = %s' there or --%s.%s=%s",

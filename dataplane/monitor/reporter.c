@@ -120,6 +120,7 @@ static void report_joined(struct sl_reporter *r, const struct sl_node_event *eve
         return;
     }
     r->node->info(r->node->context, &info);
+    r->knows_nobody = false; /* or the seeds would count as silent until the counters are due */
     sl_log_event_line(SL_LOG_NOTICE, &about,
                       "joined cluster '%s' by %s after %" PRIu64 ".%03" PRIu64 " s: %u members",
                       r->cluster, by.text, (now_ns - r->started_ns) / SL_SECOND_NS,

@@ -232,8 +232,10 @@ static int report(const struct capture *c)
     if (c->lost > 0)
         fprintf(stderr, "; %" PRIu64 " more came too fast", c->lost);
     if (c->closed > 0)
-        fprintf(stderr, "; %" PRIu64 " stay sealed, because %s lacks their key", c->closed,
-                c->key_file);
+        fprintf(stderr,
+                "; %" PRIu64 " stay sealed, because %s lacks their key, or because members that "
+                "sign their claims use a key for each pair",
+                c->closed, c->key_file);
     fputc('\n', stderr);
     return SL_CLI_OK;
 }

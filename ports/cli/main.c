@@ -43,6 +43,8 @@ static void refuse_command(const struct sl_cli *cli, const char *name)
             best = sl_cli_command_at(i)->name;
         }
     }
+    if (strcmp(name, "status") == 0) /* spelled like `stats`, but other programs' word for `info` */
+        best = "info";
     if (least <= sl_typo_tolerance(name))
         sl_cli_usage(cli, "unknown command '%.80s' (did you mean '%s'?)", name, best);
     sl_cli_usage(cli, "unknown command '%.80s'", name);

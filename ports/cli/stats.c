@@ -383,6 +383,8 @@ static void add_value(struct sl_cli_table *table, const struct sl_control_metric
         sl_cli_table_add(table, NULL, "%s", text);
     } else if (strcmp(metric->unit, "permille") == 0) {
         sl_cli_table_add(table, NULL, "%.1f %%", (double)metric->value / 10);
+    } else if (strcmp(metric->name, "keys.used") == 0) { /* as `keyring` shows a key's id */
+        sl_cli_table_add(table, NULL, "%04" PRIx64, metric->value);
     } else {
         sl_cli_table_add(table, NULL, "%" PRIu64, metric->value);
     }

@@ -83,10 +83,11 @@ test("follows changes for which no event arrives", () =>
 test("shows the node's own alarms, with what to do", () => {
   const cluster = new Cluster(3);
   cluster.alarms = [
-    { kind: "seed", subject: "", text: "seed 192.0.2.9 does not answer", advice: "start it", since_ns: 1 },
+    { kind: "seed", subject: "", text: "seed 192.0.2.9 does not answer", advice: "start `it`", since_ns: 1 },
   ];
   return visit(cluster, async (page) => {
     await shows(page, "#alarms", /Seed 192\.0\.2\.9 does not answer.*Start it/);
+    await shows(page, "#alarms code", /^it$/);
   });
 });
 

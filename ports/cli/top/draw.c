@@ -229,11 +229,12 @@ static void draw_footer(const struct sl_top_view *view, int row)
 static void draw_keys(void)
 {
     static const char *const lines[] = {
-        "up, down, page up, page down   choose a member; the line below the list shows its details",
+        "up, down, page up, page down   choose a member; its details are below the list",
         "home                           the first member",
         "left, right                    sort by another column; v marks it",
-        "/                              show only members with this text in name, zone, status,",
-        "                               address or tags; Enter keeps it, Esc shows all",
+        "/                              show only members with this text in name, zone,",
+        "                               status, address or tags",
+        "Enter, Esc                     keep that filter; show all members again",
         "q                              end",
         "",
         "Any key goes back.",

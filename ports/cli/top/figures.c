@@ -95,15 +95,15 @@ static void write_latency(FILE *out, const struct sl_top_node *node, const struc
     static const struct {
         const char *label, *half, *most;
     } times[] = {
-        {"answers usually after", "probe_rtt_ns.p50", "probe_rtt_ns.p99"},
-        {"; news after", "convergence_lag_ns.p50", "convergence_lag_ns.p99"},
+        {"answers", "probe_rtt_ns.p50", "probe_rtt_ns.p99"},
+        {"; news", "convergence_lag_ns.p50", "convergence_lag_ns.p99"},
     };
     (void)node;
     for (size_t i = 0; i < SL_COUNT_OF(times); i++) {
         char half[32], most[32];
         sl_text_duration(half, sizeof(half), sl_stats_value(v->after, times[i].half, ""));
         sl_text_duration(most, sizeof(most), sl_stats_value(v->after, times[i].most, ""));
-        fprintf(out, "%s %s, 99 %% within %s", times[i].label, half, most);
+        fprintf(out, "%s %s (p99 %s)", times[i].label, half, most);
     }
 }
 

@@ -6,8 +6,14 @@ import { element, name, time, visible } from "./text.js";
 
 const SHOWN_MAX = 6;
 
+/** An alarm's text is also a line of the log, so it marks commands by backticks. */
+function withCode(part) {
+  if (typeof part !== "string") return part;
+  return part.split(/`([^`]+)`/).map((piece, i) => (i % 2 === 1 ? { code: visible(piece) } : piece));
+}
+
 function written(parts) {
-  return parts.map((part, i) => {
+  return parts.flatMap(withCode).map((part, i) => {
     if (part.code !== undefined) return element("code", {}, part.code);
     if (part.name !== undefined) return name(part.name);
     return visible(i === 0 ? part.charAt(0).toUpperCase() + part.slice(1) : part);

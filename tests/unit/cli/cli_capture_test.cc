@@ -172,7 +172,8 @@ TEST_F(CliCapture, SaysHowManyFramesItCannotOpen)
     serve();
     ASSERT_EQ(capture({"--decrypt=" + key_file}), 0) << err_;
     EXPECT_EQ(packets_in(read_file(file_)), fake_.packets);
-    EXPECT_NE(err_.find("1 packets; 1 stay sealed, because " + key_file + " lacks their key"),
+    EXPECT_NE(err_.find("1 packets; 1 stay sealed, because " + key_file +
+                        " lacks their key, or because members that sign"),
               std::string::npos)
         << err_;
 }

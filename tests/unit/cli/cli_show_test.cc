@@ -115,6 +115,26 @@ TEST_F(Cli, AnAccuserWithTheShortestNameIsNamed)
     EXPECT_NE(out_.find("accused by w\n"), std::string::npos) << out_;
 }
 
+TEST_F(Cli, AJoinShowsItsAddressAsThatOfTheSeed)
+{
+    const uint8_t seed[4] = {192, 0, 2, 2};
+    struct sl_node_event joined = {};
+    joined.type = SL_EVENT_SELF_JOINED;
+    joined.endpoint = sl_endpoint_v4(seed, 7947);
+    fake_.add_event(joined);
+    serve();
+    ASSERT_EQ(run({"events"}), 0) << err_;
+    EXPECT_NE(out_.find("  by the seed 192.0.2.2:7947\n"), std::string::npos) << out_;
+}
+
+TEST_F(Cli, StatsShowTheIdOfAKeyAsTheKeyringDoes)
+{
+    fake_.next_stats.keys.used = 0x0a87;
+    serve();
+    ASSERT_EQ(run({"stats", "--interval", "0.01"}), 0) << err_;
+    EXPECT_NE(out_.find(" 0a87 "), std::string::npos) << out_;
+}
+
 TEST_F(Cli, AnEventInWordsNamesTheAccuser)
 {
     fake_.add_event(SL_EVENT_MEMBER_SUSPECT, "x");

@@ -329,6 +329,8 @@ TEST_F(Cli, AnUnknownCommandIsSuggested)
     EXPECT_EQ(run({"mebmers"}), 2);
     EXPECT_NE(err_.find("unknown command 'mebmers' (did you mean 'members'?); "),
               std::string::npos);
+    EXPECT_EQ(run({"status"}), 2);
+    EXPECT_NE(err_.find("did you mean 'info'?"), std::string::npos) << err_;
     EXPECT_EQ(run({"xyzzy"}), 2);
     EXPECT_EQ(err_.find("did you mean"), std::string::npos) << err_;
 }

@@ -115,6 +115,17 @@ class AddressSearch : public SeedPlaces
     const int home_ = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
 };
 
+TEST_F(AddressSearch, GivesNoDefaultRouteAsItsReasonIfThereIsNone)
+{
+    ip("route del default");
+    seeds({"seed"});
+    for (const char *interface : {"", "in"}) {
+        strcpy(options_->port.device, interface);
+        EXPECT_NE(look(), "");
+        EXPECT_EQ(strstr(options_->address_reason, "default route"), nullptr) << interface;
+    }
+}
+
 TEST_F(AddressSearch, TakesNoFloatingAddress)
 {
     ip("address add 10.77.0.100/32 dev in\n address add 10.77.0.101/24 dev in\n"

@@ -18,6 +18,19 @@ TEST_F(Reporter, JoiningIsALineWithTheSeedThatAnsweredAndTheTimeItTook)
         Lines{"notice starlingd: joined cluster 'test' by 10.0.0.9:7947 after 1.234 s: 2 members"});
 }
 
+TEST_F(Reporter, NodeKnowsSomebodyAsSoonAsASeedHasAnswered)
+{
+    const uint8_t address[4] = {10, 0, 0, 9};
+    fake_.add_member("me", SL_ALIVE);
+    turn(11 * S);
+    ASSERT_TRUE(r_.knows_nobody);
+    fake_.add_member("other", SL_ALIVE);
+    endpoint_ = sl_endpoint_v4(address, 7947);
+    event(SL_EVENT_SELF_JOINED, "me");
+    turn(11 * S + 1);
+    EXPECT_FALSE(r_.knows_nobody);
+}
+
 TEST_F(Reporter, NodeWithoutSeedsBeginsACluster)
 {
     event(SL_EVENT_SELF_JOINED, "me");
