@@ -28,6 +28,7 @@ subdir('page')
 subdir('later')
 subdir('deploy')
 subdir('lab')
+subdir('docs')
 subdir('peer')
 subdir('sim')
 # Last: it asks the other programs for their tests.

@@ -53,13 +53,20 @@ def faults_of(page, max_lines):
                 yield number, f"the link {link} leads to no file or heading"
 
 
+def linked_from(page):
+    return {(page.parent / link.partition("#")[0]).resolve() for _, line, _ in split(page) for link in links(line)}
+
+
 def faults(root):
     docs = sorted(f"docs/{page.name}" for page in root.glob("docs/*.md"))
-    listed = {link.partition("#")[0] for _, line, _ in split(root / "README.md") for link in links(line)}
+    listed = linked_from(root / "README.md")
+    # A page that continues one of the README's pages needs no row of its own.
+    listed = listed.union(*(linked_from(root / name) for name in docs if (root / name).resolve() in listed))
     for name in (*MAX_LINES, *docs):
         for number, text in faults_of(root / name, MAX_LINES.get(name, MAX_DOCS_LINES)):
             yield f"{name}:{number}: {text}"
-    yield from (f"README.md: no link leads to {name}; add a row to the table of pages" for name in docs if name not in listed)
+    yield from (f"README.md: no link leads to {name}; add a row to the table of pages"
+                for name in docs if (root / name).resolve() not in listed)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Makes the README's picture of the page: picture.mjs PAGE.html OUT.png
+// Makes the README's picture of the page: picture.mjs build/ports/web/page/page.html docs/page.png
 import { launch, open, shows } from "./browser.mjs";
 import { Cluster } from "./cluster.mjs";
 
@@ -27,7 +27,7 @@ cluster.verdict = { level: "bad", title, problems: [zone, death] };
 
 const browser = await launch();
 const page = await open(browser, await cluster.start(file));
-await page.setViewport({ width: 1200, height: 800 });
+await page.setViewport({ width: 1200, height: 680 });
 await shows(page, "#stories", /zone lon/);
 await page.screenshot({ path: out });
 await browser.close();

@@ -11,11 +11,11 @@ CHECK = Path(__file__).resolve().parents[2] / "scripts/dev/pages.py"
 LINK = "[a task](docs/task.md)\n"
 
 
-def complaint(task="", readme=LINK):
+def complaint(task="", readme=LINK, more=()):
     """What the check says about a project with these two pages; empty if it accepts them."""
     with tempfile.TemporaryDirectory() as folder:
         (Path(folder) / "docs").mkdir()
-        for name, text in (("README.md", readme), ("CHANGELOG.md", ""), ("docs/task.md", task)):
+        for name, text in (("README.md", readme), ("CHANGELOG.md", ""), ("docs/task.md", task), *more):
             (Path(folder) / name).write_text(text, encoding="utf-8")
         run = subprocess.run([sys.executable, CHECK, folder], capture_output=True, text=True, check=False)
     assert (run.returncode != 0) == bool(run.stderr), run
@@ -45,6 +45,11 @@ class Pages(unittest.TestCase):
 
     def test_refuses_a_page_that_the_readme_does_not_name(self):
         self.assertIn("no link leads to docs/task.md", complaint(readme=""))
+
+    def test_a_page_may_be_linked_from_one_that_the_readme_lists(self):
+        more = [("docs/more.md", "[itself](more.md)\n")]
+        self.assertEqual(complaint("[more](more.md)\n", more=more), "")
+        self.assertIn("no link leads to docs/more.md", complaint(more=more))
 
 
 if __name__ == "__main__":

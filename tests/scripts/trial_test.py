@@ -16,6 +16,7 @@ import urllib.request
 
 PROGRAMS = sys.argv[1:]
 EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starlingd.conf.example"
+PAGE = EXAMPLE.parents[2] / "docs/first-cluster.md"
 UID = 61234
 AS_USER = {"user": UID, "group": UID, "extra_groups": []} if os.geteuid() == 0 else {}
 
@@ -28,6 +29,11 @@ def processes_with(text):
         except OSError:
             pass
     return found
+
+
+def wording(text):
+    """The trial's advice without what differs from run to run: its folder, ports and process ids."""
+    return re.sub(r"starling-trial\.\w+|\d+", "", text[text.index("Three nodes run"):])
 
 
 class FirstMinutes(unittest.TestCase):
@@ -61,6 +67,8 @@ class FirstMinutes(unittest.TestCase):
                               text=True, start_new_session=True, **AS_USER) as trial:
             try:
                 text = self.read_until(trial, "Ctrl-C")
+                for line in wording(PAGE.read_text(encoding="utf-8")).partition("```")[0].splitlines():
+                    self.assertIn(line, wording(text.replace(self.home + "/", "")))
                 steps = dict(re.findall(r"^  (\w.*?)  +(.*)$", text, re.M))
                 self.assertEqual(self.sh(steps["list the members"] + " --names").stdout, "node1\nnode2\nnode3\n")
                 self.assertEqual(self.sh(steps["share a value"]).returncode, 0)

@@ -187,7 +187,7 @@ TEST_F(Facts, InAFileOfOneMemberReachAll)
         EXPECT_TRUE(node->says({"facts"}, "set/limit"));
 }
 
-/* The steps of docs/security.md. n4 is revoked, and keeps its key and certificate. */
+/* The steps of docs/signing.md. n4 is revoked, and keeps its key and certificate. */
 TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
 {
     const std::string next = data + "/next.key", both = data + "/both.pub",

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Types the pages' commands on four machines, and compares what they print with what the pages show.
+
+usage: sessions_test.py BUILD [PAGE...]. README.md in this folder says how a page is written.
+"""
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from session import SERVERS, match, steps_of
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+PATIENCE_S = 60
+PAGES_AT_ONCE = 4
+SKIPPED = 77
+
+# Gives a machine its name, its address and its own folders. It lives until its standard input ends.
+BOOT = """
+echo $name >/proc/sys/kernel/hostname
+ip link set lo up
+ip address add 192.0.2.$number/24 dev eth0
+mkdir etc work home
+mount -t overlay -o lowerdir=/etc,upperdir=$PWD/etc,workdir=$PWD/work etc /etc
+mkdir -p /etc/starling
+for folder in /run /var/lib /etc/starling /usr/local/sbin; do mount -t tmpfs -o mode=755 own $folder; done
+mkdir -m 700 /var/lib/starling
+grep -q ^starling: /etc/passwd || echo starling:x:64123:64123::/:/bin/false >>/etc/passwd
+ln -s /proc/$$/root root
+echo up
+exec cat
+"""
+
+# The other pages begin with the cluster that this one makes.
+FIRST_PAGE = ROOT / "docs/first-cluster.md"
+FIRST_PAGE_UNTIL = "## Watch a crash"
+
+
+class Site:
+    """The servers and the machine `admin`, on one switch."""
+
+    def __init__(self, build, folder):
+        self.folder, self.machines, self.ids = folder, {}, {}
+        self.environment = {"PATH": f"{HERE}/bin:{build}:/usr/sbin:/usr/bin:/sbin:/bin", "SITE": str(folder), "LC_ALL": "C.UTF-8"}
+        subprocess.run([ROOT / "scripts/lab", "--prefix", folder.name, "up", "4"], check=True, stdout=subprocess.DEVNULL)
+        for number, name in enumerate((*SERVERS, "admin"), 1):
+            (folder / name).mkdir(parents=True)
+            self.machines[name] = subprocess.Popen(
+                ["ip", "netns", "exec", f"{folder.name}{number}", "unshare", "--mount", "--uts", "sh", "-ec", BOOT], cwd=folder / name,
+                env={**self.environment, "name": name, "number": str(number)}, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            assert self.machines[name].stdout.readline() == b"up\n", f"the machine {name} did not start"
+
+    def run(self, machine, command):
+        command = re.sub(r"\w+", lambda word: self.ids.get(word[0], word[0]), command)
+        if machine == "switch":
+            words = [ROOT / "scripts/lab", "--prefix", self.folder.name, *command.split()]
+        else:
+            words = ["nsenter", f"--target={self.machines[machine].pid}", "--mount", "--uts", "--net",
+                     "bash", "-c", f"cd $SITE/{machine}/home\n{command}"]
+        return subprocess.run(words, env=self.environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True, timeout=PATIENCE_S, check=False)
+
+    def take(self, step, machine):
+        """Repeats the command until it does what the page shows, because news needs time to spread."""
+        end = time.monotonic() + PATIENCE_S
+        first = last = self.run(machine, step.command)
+        while (ids := match(step.shown, last.stdout)) is None or last.returncode != step.status:
+            assert time.monotonic() < end, (f"{step.line}: {machine}# {step.command}\nThe page shows:\n{step.shown}\n"
+                                            f"It printed at first:\n{first.stdout}\nAt last, with exit code {last.returncode}:\n{last.stdout}")
+            time.sleep(0.2)
+            last = self.run(machine, step.command)
+        self.ids.update(ids)
+
+    def power_off(self):
+        for name, machine in self.machines.items():
+            self.run(name, "systemctl kill starlingd; systemctl kill starling-web")
+            machine.communicate()
+
+
+def fault_of(build, work, page):
+    """Returns the page's first fault, or an empty text."""
+    parts = [(page, page.read_text(encoding="utf-8"))]
+    if page != FIRST_PAGE:
+        parts.insert(0, (FIRST_PAGE, FIRST_PAGE.read_text(encoding="utf-8").partition(FIRST_PAGE_UNTIL)[0]))
+    site = Site(build, work / page.stem)
+    try:
+        for source, text in parts:
+            for step in steps_of(text):
+                for machine in step.machines:
+                    site.take(step, machine)
+        return ""
+    except AssertionError as error:
+        return f"{source}:{error}\n"
+    finally:
+        site.power_off()
+
+
+def main():
+    if os.geteuid() != 0:
+        print("the machines are namespaces, which need root")
+        return SKIPPED
+    if "PAGES_WORK" not in os.environ:
+        # All processes, mounts and network namespaces end with this child, also after a failure.
+        with tempfile.TemporaryDirectory() as work:
+            return subprocess.call(["unshare", "--mount-proc", "--net", "--pid", "--fork", "--kill-child", "sh", "-ec",
+                                    'mount -t tmpfs run /run; mount -t tmpfs work "$PAGES_WORK"; "$@"; exit', "-", sys.executable, *sys.argv],
+                                   env={**os.environ, "PAGES_WORK": work})
+    build, *named = (Path(word).resolve() for word in sys.argv[1:])
+    pages = named or [page for page in sorted(ROOT.glob("docs/*.md"), reverse=True) if steps_of(page.read_text(encoding="utf-8"))]
+    assert pages, "no page has a session"
+    with ThreadPoolExecutor(PAGES_AT_ONCE) as pool:
+        return "".join(pool.map(lambda page: fault_of(build, Path(os.environ["PAGES_WORK"]), page), pages)) or 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
