@@ -175,7 +175,8 @@ dep_lib = [dep_libm, dep_sodium, dependency('nettle'), dep_ipsec_mb]
 lib_sources = packet_sources + other_sources
 libsl_packet = static_library('sl_packet', packet_sources, include_directories: root_inc,
   c_args: of_packet_path, dependencies: dep_lib)
-libsl_protocol = static_library('sl_protocol', other_sources, include_directories: root_inc,
+version_source = vcs_tag(command: [files('../scripts/version')], input: 'base/version.c.in', output: 'version.c')
+libsl_protocol = static_library('sl_protocol', other_sources, version_source, include_directories: root_inc,
   objects: libsl_packet.extract_all_objects(recursive: false), dependencies: dep_lib)
 dep_starling = declare_dependency(link_with: libsl_protocol, include_directories: root_inc, dependencies: dep_lib)
 

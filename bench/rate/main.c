@@ -6,6 +6,7 @@
 #include "bench/output.h"
 #include "bench/rate/commands.h"
 #include "lib/api/macros.h"
+#include "lib/base/version.h"
 #include "ports/os/process.h"
 
 static const struct bench_command *const commands[] = {
@@ -46,7 +47,7 @@ int main(int argc, char **argv)
         return 0;
     }
     if (argc == 2 && (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-V") == 0)) {
-        puts("starling-bench " SL_VERSION);
+        printf("starling-bench %s\n", sl_build_version);
         return 0;
     }
     for (size_t i = 0; argc >= 2 && i < COMMANDS; i++) {

@@ -19,6 +19,7 @@
 #include <rte_version.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "ports/control/times.h"
 
 /* ---- progress ---- */
@@ -151,9 +152,9 @@ const char *bench_machine(void)
     if (info != NULL)
         fclose(info);
     uname(&system);
-    snprintf(out, sizeof(out), "starling-bench %s ran on %s, %ld CPUs%s; Linux %s, %s", SL_VERSION,
-             cpu, sysconf(_SC_NPROCESSORS_ONLN), is_virtual ? ", virtual" : "", system.release,
-             rte_version());
+    snprintf(out, sizeof(out), "starling-bench %s ran on %s, %ld CPUs%s; Linux %s, %s",
+             sl_build_version, cpu, sysconf(_SC_NPROCESSORS_ONLN), is_virtual ? ", virtual" : "",
+             system.release, rte_version());
     return out;
 }
 

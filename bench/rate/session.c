@@ -15,6 +15,7 @@
 #include "bench/rate/tested_node.h"
 #include "dataplane/platform/machine.h"
 #include "lib/api/limits.h"
+#include "lib/base/version.h"
 
 /* ---- EAL ---- */
 
@@ -115,7 +116,7 @@ void bench_session_end(void)
 
 void bench_json_print(json_t *object)
 {
-    json_object_set_new(object, "version", json_string(SL_VERSION));
+    json_object_set_new(object, "version", json_string(sl_build_version));
     json_object_set_new(object, "machine", json_string(bench_machine()));
     json_dumpf(object, stdout, JSON_COMPACT | JSON_REAL_PRECISION(5));
     putchar('\n');

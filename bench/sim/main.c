@@ -11,6 +11,7 @@
 #include "bench/sim/report/report.h"
 #include "bench/sim/swarm/swarm.h"
 #include "lib/api/macros.h"
+#include "lib/base/version.h"
 #include "ports/os/process.h"
 
 static const char usage[] =
@@ -146,7 +147,7 @@ int main(int argc, char **argv)
         return sim_swarm_main(argc - 1, argv + 1, argv[0]);
     sim_argument_help(argc, argv, usage);
     if (strcmp(command, "--version") == 0 || strcmp(command, "-V") == 0) {
-        puts("starling-sim " SL_VERSION);
+        printf("starling-sim %s\n", sl_build_version);
         return 0;
     }
     if (argc > 1)

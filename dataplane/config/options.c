@@ -14,6 +14,7 @@
 #include "dataplane/config/option_value.h"
 #include "lib/api/macros.h"
 #include "lib/api/profile.h"
+#include "lib/base/version.h"
 #include "ports/os/opener.h"
 
 /* ---- the example and the help ---- */
@@ -274,7 +275,7 @@ static int take_flag(struct loader *l, char *const argv[])
 
 static void print_version(FILE *out)
 {
-    fprintf(out, "starlingd %s\n", SL_VERSION);
+    fprintf(out, "starlingd %s\n", sl_build_version);
 }
 
 /* Prints nothing before all flags have been accepted. */

@@ -12,6 +12,7 @@
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/base/metrics.h"
+#include "lib/base/version.h"
 #include "lib/gossip/detect/indirect.h"
 #include "ports/control/times.h"
 #include "ports/os/clocks.h"
@@ -168,7 +169,7 @@ void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
     memcpy(info->members_by_status, n->census.by_status, sizeof(info->members_by_status));
     copy_text(info->cluster, sizeof(info->cluster), n->config->cluster_name,
               strlen(n->config->cluster_name));
-    copy_text(info->version, sizeof(info->version), SL_VERSION, strlen(SL_VERSION));
+    copy_text(info->version, sizeof(info->version), sl_build_version, strlen(sl_build_version));
     info->uptime_ns = sl_time_ns(CLOCK_MONOTONIC) - n->started_ns;
     info->phase = (uint32_t)__atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED);
     if (info->phase == SL_PHASE_JOINING)

@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/base/version.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
@@ -84,7 +85,8 @@ static bool end(struct block *b, FILE *out)
  * set errno on failure. */
 static bool pcapng_begin(FILE *out, const char *port, const char *node)
 {
-    static const char program[] = "starling " SL_VERSION;
+    char program[64];
+    snprintf(program, sizeof(program), "starling %s", sl_build_version);
     static const uint8_t nanoseconds = 9;
     static const uint16_t version[] = {1, 0}, ethernet[] = {1, 0};
     struct block b;
@@ -93,7 +95,7 @@ static bool pcapng_begin(FILE *out, const char *port, const char *node)
     put(&b, version, sizeof(version));
     put_number(&b, UINT32_MAX); /* the section's length is not known */
     put_number(&b, UINT32_MAX);
-    put_option(&b, SECTION_PROGRAM, program, sizeof(program) - 1);
+    put_option(&b, SECTION_PROGRAM, program, strlen(program));
     if (!end(&b, out))
         return false;
     begin_block(&b, INTERFACE);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/version.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/commands.h"
 #include "ports/cli/fail.h"
@@ -57,7 +58,7 @@ static int take_options(struct sl_cli *cli, int argc, char **argv)
     if (letter == 'h')
         print_help(stdout);
     if (letter == 'V')
-        puts("starling " SL_VERSION);
+        printf("starling %s\n", sl_build_version);
     return letter == -1 ? -1 : SL_CLI_OK;
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
+#include "lib/base/version.h"
 #include "ports/control/modules.h"
 #include "ports/os/local_peer.h"
 #include "ports/os/log_event.h"
@@ -296,9 +297,9 @@ static int parse(struct sl_call *call, const char *line, size_t bytes)
     call->request = find(name);
     if (call->request == NULL)
         return sl_call_refuse(call, EBADRQC,
-                              "starlingd " SL_VERSION " has no request '%.40s'; correct the name, "
+                              "starlingd %s has no request '%.40s'; correct the name, "
                               "or upgrade the daemon",
-                              name);
+                              sl_build_version, name);
     snprintf(call->text, sizeof(call->text), "%s", name);
     return call->request->needs_admin && !call->may_change ? -EACCES : 0;
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "lib/api/tags.h"
+#include "lib/base/version.h"
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
 #include "ports/control/problems.h"
@@ -20,8 +21,8 @@
 
 static int hello(struct sl_call *call)
 {
-    return sl_call_answer(call, json_pack("{s:s, s:i, s:I}", "version", SL_VERSION, "pid", getpid(),
-                                          "life", (json_int_t)sl_control_life()));
+    return sl_call_answer(call, json_pack("{s:s, s:i, s:I}", "version", sl_build_version, "pid",
+                                          getpid(), "life", (json_int_t)sl_control_life()));
 }
 
 static int info(struct sl_call *call)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/version.h"
 #include "ports/os/process.h"
 #include "ports/web/request.h"
 #include "ports/web/server.h"
@@ -63,7 +64,7 @@ static int take_options(struct wishes *w, int argc, char **argv)
         else if (letter == 's')
             w->cli.socket = optarg;
         else if (letter == 'V')
-            return puts("starling-web " SL_VERSION) < 0;
+            return printf("starling-web %s\n", sl_build_version) < 0;
         else if (letter == 'h')
             return fputs(help, stdout) < 0;
         else if (letter == ':')

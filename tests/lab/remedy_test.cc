@@ -4,6 +4,7 @@
 #include <fstream>
 
 #include "lib/base/hash.h"
+#include "lib/base/version.h"
 #include "lib/crypto/aead/aead.h"
 #include "lib/wire/frame.h"
 #include "tests/lab/fixture/node.h"
@@ -232,7 +233,9 @@ TEST_F(Remedy, NodesWhoseSettingsDifferNameMemberAndKeyUntilTheyAreEqual)
     restart({node.get()}, {});
     EXPECT_TRUE(joins());
     EXPECT_TRUE(first->recovers("settings-differ"));
-    EXPECT_TRUE(first->says({"members", "--json", "--name", "n2"}, "\"" SL_VERSION "\""));
+    EXPECT_TRUE(
+        first->says({"members", "--json", "--name", "n2"},
+                    "\"" + std::string(sl_build_version, strcspn(sl_build_version, "~+")) + "\""));
 }
 
 TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)

@@ -5,7 +5,7 @@ foreach file : lib_sources
     later_sources += file
   endif
 endforeach
-libstarling_later = static_library('starling-later', later_sources, include_directories: root_inc,
+libstarling_later = static_library('starling-later', later_sources, version_source, include_directories: root_inc,
   c_args: ['-include', meson.current_source_dir() / 'types.h'], dependencies: dep_lib, override_options: 'optimization=0')
 # A module that the test loads, because one program cannot hold both versions. Its own names stay its own.
 starling_later = shared_module('starling-later-module', link_whole: libstarling_later,

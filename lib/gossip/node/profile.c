@@ -8,6 +8,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/base/bounds.h"
+#include "lib/base/version.h"
 #include "lib/gossip/node/module.h"
 #include "lib/wire/frame.h"
 
@@ -176,7 +177,7 @@ static uint8_t digest(uint64_t value)
 void sl_config_note_setup(struct sl_config *c)
 {
     uint8_t *version = c->setup.version;
-    (void)sscanf(SL_VERSION, "%hhu.%hhu.%hhu", &version[0], &version[1], &version[2]);
+    (void)sscanf(sl_build_version, "%hhu.%hhu.%hhu", &version[0], &version[1], &version[2]);
     c->setup.digests[SL_SETUP_PROFILE] = c->profile_number;
     c->setup.digests[SL_SETUP_MAX_PAUSE] = digest(c->max_pause_ns);
     c->setup.digests[SL_SETUP_FRAME_BYTES] = digest(c->frame_bytes);

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "lib/base/version.h"
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace
@@ -281,9 +282,9 @@ TEST_F(Cli, WrongUsageIsExitCodeTwoAndNamedInOneLine)
 TEST_F(Cli, HelpAndVersionNeedNoDaemon)
 {
     EXPECT_EQ(run({"--version"}), 0);
-    EXPECT_EQ(out_, "starling " SL_VERSION "\n");
+    EXPECT_EQ(out_, std::string("starling ") + sl_build_version + "\n");
     EXPECT_EQ(run({"-V"}), 0);
-    EXPECT_EQ(out_, "starling " SL_VERSION "\n");
+    EXPECT_EQ(out_, std::string("starling ") + sl_build_version + "\n");
     EXPECT_EQ(run({"--help"}), 0);
     std::string help = out_;
     for (const char *same : {"-h", "help"}) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include <arpa/inet.h>
 
+#include "lib/base/version.h"
 #include "tests/unit/config/options_fixture.h"
 
 namespace
@@ -302,7 +303,7 @@ TEST_F(Options, WhereAKeyWasSetIsRemembered)
 TEST_F(Options, QuestionsAreAnsweredWithoutAConfiguration)
 {
     EXPECT_EQ(load_flags({"starlingd", "--version"}), SL_OPTIONS_ANSWERED);
-    EXPECT_EQ(answer_, "starlingd " SL_VERSION "\n");
+    EXPECT_EQ(answer_, std::string("starlingd ") + sl_build_version + "\n");
     EXPECT_EQ(load_flags({"starlingd", "--help"}), SL_OPTIONS_ANSWERED);
     EXPECT_NE(answer_.find("--protocol.join_retry_max"), std::string::npos);
     EXPECT_EQ(load_flags({"starlingd", "--print-config"}), SL_OPTIONS_ANSWERED);

@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "lib/base/version.h"
 #include "ports/control/client.h"
 #include "tests/unit/control/control_fixture.h"
 
@@ -18,7 +19,7 @@ TEST_F(Control, HelloTellsVersionAndProcess)
     ask(fd, "hello");
     Answer a = answer(fd);
     EXPECT_EQ(a.status, 0);
-    EXPECT_EQ(a.text("version"), SL_VERSION);
+    EXPECT_EQ(a.text("version"), sl_build_version);
     EXPECT_EQ(a.number("pid"), (uint64_t)getpid());
     EXPECT_NE(a.number("life"), 0u);
 }
