@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# Tries the packages as an administrator would, in a fresh Debian: install, start, upgrade, remove, purge. `package` sources it
-# after fresh.sh.
+# Tries the packages as an administrator would, in a fresh Debian: install, start, upgrade, remove, purge. `package` and
+# `release` source it after fresh.sh.
+. "$ROOT/scripts/lib/servers.sh"
 
 apt_in_there() { interruptibly fresh_run apt-get -q -y --no-install-recommends "$@" >"$FRESH.log" 2>&1 || die "apt-get $*: $(grep '^E:' "$FRESH.log")"; }
 
@@ -35,62 +36,114 @@ node_in_there() {
         done' >"$FRESH.log" 2>&1 || die "$1: the node did not work: $(tail -n 3 "$FRESH.log")"
 }
 
-# Two machines with one card and one address each do what README says under "On your servers", and see each other.
-# shellcheck disable=SC2016  # those shells expand it
-servers_in_there() {
-    interruptibly fresh_run bash -ec '
-        rm -rf /tmp/up && mkdir /tmp/up
-        server() {
-            hostname server$1
-            mount -t tmpfs run /run && mount -t tmpfs etc /etc/starling && mount -t tmpfs lib /var/lib/starling
-            ip link set lo up && ip link set eth0 up && ip address add 192.0.2.$1/24 dev eth0
-            cp /tmp/keys /var/lib/starling/
-            printf "%s\n" "[cluster]" "name = example" "[join]" "seeds = 192.0.2.1, 192.0.2.2" >/etc/starling/starlingd.conf
-            starlingd --config /etc/starling/starlingd.conf & node=$!
-            until starling members --up | grep -q "^server$((3 - $1)) "; do kill -0 $node; sleep 0.1; done 2>/dev/null
-            touch /tmp/up/$1
-            until [[ -e /tmp/up/1 && -e /tmp/up/2 ]]; do sleep 0.1; done
-            kill $node && wait $node
-        }
-        export -f server
-        cp /var/lib/starling/keys /tmp/
-        for i in 1 2; do ip netns add machine$i; done
-        ip link add eth0 netns machine1 type veth peer name eth0 netns machine2
-        for i in 1 2; do ip netns exec machine$i unshare --mount --uts bash -ec "server $i" & servers+=($!); done
-        for one in "${servers[@]}"; do wait $one; done' >"$FRESH.log" 2>&1 || die "two servers do not see each other: $(tail -n 3 "$FRESH.log")"
+on_server() { interruptibly server_run "$@" >"$FRESH.log" 2>&1 || die "server $1: $2: $(tail -n 5 "$FRESH.log")"; }
+
+# recipe PAGE HEADING: prints the first block of commands below that heading.
+recipe() { sed -n "/^## $2/,/^\`\`\`$/p" "$ROOT/$1" | sed '1,/^```console/d; $d'; }
+
+# Runs the README's recipe, whose comments say on which servers. These have no firewall. If they have a repository, the lines of
+# docs/install.md take the place of the line that installs a file.
+follow_readme() {
+    local line lines step number servers=()
+    while IFS= read -r line; do
+        lines=("$line")
+        case $line in
+        '#'*'both servers'*) servers=(1 2) ;;
+        '#'*'first server'*) servers=(1) ;;
+        ufw*) continue ;;
+        'apt install'*) [[ ! -d $FRESH/srv/starling-apt ]] || mapfile -t lines < <(recipe docs/install.md 'From the repository') ;;
+        esac
+        for number in "${servers[@]}"; do
+            for step in "${lines[@]}"; do on_server "$number" "$step"; done
+        done
+    done < <(recipe README.md 'On your servers')
 }
 
-# Limits how many packages an installation brings, with all that apt recommends.
+# prepare_servers PACKAGES: gives FRESH what the recipe takes for granted: ssh between the servers, and the package or repository.
+prepare_servers() {
+    apt_in_there update
+    apt_in_there install openssh-server
+    fresh_run sh -ec 'mkdir -p /root/.ssh && cd /root/.ssh && ssh-keygen -q -t ed25519 -N "" -f id_ed25519
+        cp id_ed25519.pub authorized_keys && echo "StrictHostKeyChecking accept-new" >config'
+    echo 'APT::Get::Assume-Yes "true";' >"$FRESH/etc/apt/apt.conf.d/yes"
+    cp "$1"/starling_*.deb "$FRESH/root/"
+    [[ -e $1/InRelease ]] || return 0
+    cp -r "${1%/*}" "$FRESH/srv/"
+    # The release is not at its public address yet.
+    sed -i "s|$APT_URL|file:/srv/starling-apt|" "$FRESH"/srv/starling-apt/*/starling.sources
+}
+
+# The trial runs beside the server's own node. It lists the members as soon as all three are up.
+test_trial() {
+    local start_ms
+    start_ms=$(date +%s%3N)
+    on_server 1 'systemd-run --unit=trial --uid=nobody -p StandardOutput=file:/root/trial -p KillMode=process -p KillSignal=INT starling-trial'
+    eventually server_run 1 'grep "node3.*alive" trial'
+    say "starling-trial shows an ordinary user three members after $(($(date +%s%3N) - start_ms)) ms"
+    on_server 1 'systemctl stop trial && ! pgrep -u nobody && ! ls -d /tmp/starling-trial.*'
+}
+
+# shellcheck disable=SC2016  # the server's shell expands it
+test_servers() {
+    servers_make
+    follow_readme
+    eventually server_run 1 'starling members --up | grep server2'
+    on_server 1 'pgrep -u starling -x starlingd && ! command -v cc gcc clang'
+    on_server 1 'cd /usr/share/doc/starling && grep -x "# Starling" README.md && zgrep -x "# Changelog" changelog.gz'
+    test_trial
+    on_server 1 'systemctl enable --now starling-web'
+    server_halt 1
+    server_boot 1
+    eventually server_run 1 'starling members --up | grep server2'
+    eventually ip netns exec "${SERVER}1" sh -c 'curl -sf --noproxy "*" 127.0.0.1:7980 | grep -c uPlot'
+    on_server 1 'run() { systemctl show -P InvocationID starlingd; }; old=$(run); dpkg -i starling_*.deb; [[ $(run) != "$old" ]]'
+    eventually server_run 1 'starling members --up | grep server2'
+    on_server 1 'apt purge starling && ! pgrep starling'
+    eventually server_run 2 'starling members --status left | grep server1'
+    servers_remove
+    say "under systemd the README's recipe gives two members; they outlast a reboot and an upgrade, and a purged one leaves"
+}
+
+# check_count NAME LIMIT FILE...: limits how many packages an installation brings, with all that apt recommends.
 check_count() {
     local count
-    count=$(fresh_run apt-get install -s "$1" | grep -c '^Inst')
-    [[ $count -le 35 ]] || die "installing starling brings $count packages, more than 35; see Depends in scripts/debian/control"
-    say "installing starling brings $count packages"
+    count=$(fresh_run apt-get install -s "${@:3}" | grep -c '^Inst')
+    [[ $count -le $2 ]] || die "installing $1 brings $count packages, more than $2; see Depends in scripts/debian/control"
+    say "installing $1 brings $count packages"
+}
+
+# shellcheck disable=SC2016  # that shell expands it
+test_library() {
+    local packages
+    mapfile -t packages < <(cd "$FRESH" && printf '/%s\n' root/libstarling{0,-dev}_*.deb)
+    check_count libstarling-dev 15 "${packages[@]}"
+    apt_in_there install "${packages[@]}" gcc libc6-dev pkgconf
+    cp -r "$ROOT/scripts/examples/embed" "$FRESH/root/"
+    fresh_run sh -ec 'cd /root/embed && gcc -fsyntax-only /usr/include/starling/*.h -w
+        gcc member.c $(pkg-config --cflags --libs starling)
+        gcc member.c -l:libstarling.a $(pkg-config --static --libs starling)' || die "libstarling-dev alone does not build a member"
 }
 
 # older_package PACKAGE FILE: writes a copy of PACKAGE with a lower version to FILE.
 older_package() {
     dpkg-deb -R "$1" "$FRESH.older"
     sed -i 's/^Version: .*/Version: 0.0.1/' "$FRESH.older/DEBIAN/control"
-    dpkg-deb -b "$FRESH.older" "$2" >/dev/null
+    dpkg-deb -Znone -b "$FRESH.older" "$2" >/dev/null
 }
 
-# test_packages FOLDER: where the fresh Debian may be.
-test_packages() {
+# test_life_cycle PACKAGES: from the installation of all packages in that folder to their purge.
+test_life_cycle() {
     local before after keys packages asked
-    say "trying them in a fresh $(own_release)"
-    fresh_make "$1"
     apt_in_there update
     before=$(files_in_there)
-    cp "$ROOT"/packages/*.deb "$FRESH/root/"
-    older_package "$ROOT"/packages/starling_*.deb "$FRESH/root/older.deb"
+    cp "$1"/*.deb "$FRESH/root/"
+    older_package "$1"/starling_*.deb "$FRESH/root/older.deb"
 
-    check_count /root/older.deb
+    check_count starling 35 /root/older.deb
     apt_in_there install /root/older.deb
     fresh_run sh -c 'starlingd --print-config >/etc/starling/starlingd.conf && starling keygen >/dev/null'
     keys=$(<"$FRESH/var/lib/starling/keys")
     node_in_there "after the installation"
-    servers_in_there
 
     rm "$FRESH/root/older.deb"
     mapfile -t packages < <(cd "$FRESH" && printf '/%s\n' root/*.deb)
@@ -105,8 +158,21 @@ test_packages() {
     [[ $asked == *stop*starlingd.service* && $asked == *stop*starling-bind@* ]] || die "the removal leaves the node running, or its card with it: ${asked:-nothing}"
     [[ ! -e $FRESH/usr/sbin/starlingd && -e $FRESH/etc/starling/starlingd.conf && -e $FRESH/var/lib/starling/keys ]] ||
         die "removed packages leave their programs, or not the configuration and the keys"
-    apt_in_there purge --autoremove '?name(starling)'
+    # By default apt keeps a library that any other package suggests.
+    apt_in_there purge --autoremove -o APT::AutoRemove::SuggestsImportant=false '?name(starling)'
     after=$(files_in_there)
     [[ $before == "$after" ]] || die "purged packages leave or take files: $(diff <(echo "$before") <(echo "$after") | grep '^[<>]' | head -n 5 | xargs)"
     say "installed, started, upgraded, removed and purged; nothing is left"
+}
+
+# test_packages FOLDER RELEASE PACKAGES: tries the packages in the folder PACKAGES, which may be a repository of scripts/release.
+# It makes FOLDER, and other folders whose names begin with it.
+test_packages() {
+    say "trying the packages in a fresh $2"
+    fresh_copy "$1-server" "$2"
+    prepare_servers "$3"
+    test_servers
+    fresh_copy "$1" "$2"
+    test_life_cycle "$3"
+    test_library
 }

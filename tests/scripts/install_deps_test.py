@@ -23,7 +23,7 @@ class InstallDeps(unittest.TestCase):
         (self.home / "scripts/lib").mkdir(parents=True)
         for name in ("install-deps", "lib/common.sh"):
             shutil.copy(SCRIPTS / name, self.home / "scripts" / name)
-        for name, script in {"id": "echo 0", "dpkg-query": "exit 1", "apt-get": APT,
+        for name, script in {"id": "echo 0", "dpkg-query": "exit 1", "apt-get": APT, "apt-cache": "exit 1",
                              "dpkg": '[ $1 != --configure ] || rm "$HOME/interrupted"'}.items():
             (self.home / name).write_text(f"#!/bin/sh\n{script}\n")
             (self.home / name).chmod(0o755)
@@ -34,6 +34,15 @@ class InstallDeps(unittest.TestCase):
 
     def test_packages_are_installed(self):
         self.assertEqual(0, self.install())
+
+    def test_a_derivative_of_debian_gets_a_warning_and_another_system_a_refusal(self):
+        for system, status, words in (("ID=ubuntu\nID_LIKE=debian", 0, "going on"), ("ID=mint\nID_LIKE=ubuntu\nVERSION_ID=13", 0, "going on"),
+                                      ("ID=fedora", 1, "by hand")):
+            (self.home / "os-release").write_text(system)
+            done = subprocess.run([self.home / "scripts/install-deps"], capture_output=True, text=True, check=False,
+                                  env={"OS_RELEASE": str(self.home / "os-release"), "PATH": f"{self.home}:{os.environ['PATH']}"})
+            self.assertEqual(status, done.returncode, system)
+            self.assertIn(words, done.stderr)
 
     def test_an_installation_that_was_interrupted_is_ended_first(self):
         (self.home / "interrupted").touch()

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The files that scripts/package gives to Debian's tools, which are fakes here."""
+"""The files that scripts/package gives to Debian's tools, which are fakes here; versions; what scripts/release refuses."""
 import os
 import pathlib
 import shutil
@@ -56,6 +56,58 @@ class Package(unittest.TestCase):
         self.assertIn("./ports/web/page/node_modules/uplot/uplot.js", files)
         for other in ("build/", "packages/", "other.js"):
             self.assertFalse([file for file in files if other in file])
+
+    def commit(self, release):
+        (self.root / "meson.build").write_text(f"project('starling',\n  version: '{release}',\n)\n")
+        self.git("init", "-q")
+        self.git("add", ".")
+        self.git("commit", "--allow-empty", "-qm", "all")
+
+    def output(self, *command):
+        return subprocess.check_output(command, cwd=self.root, text=True).strip()
+
+    def test_builds_between_releases_carry_their_commit_and_their_packages_sort_in_order(self):
+        versions = []
+        for release, is_tagged in (("1.2.0", False), ("1.2.0", False), ("1.2.0", True), ("1.2.0", False), ("1.2.1", False)):
+            self.commit(release)
+            if is_tagged:
+                self.git("tag", f"v{release}")
+                self.assertEqual(release, self.output("scripts/version"))
+            else:
+                self.assertIn(self.output("git", "rev-parse", "HEAD")[:8], self.output("scripts/version"))
+            self.package()
+            versions.append((self.out / "changelog").read_text().split()[1].strip("()"))
+        for older, newer in zip(versions, versions[1:]):
+            self.output("dpkg", "--compare-versions", older, "lt", newer)
+
+    def test_a_source_archive_keeps_its_version(self):
+        (self.root / ".version").write_text("1.2.0\n")
+        self.assertIn("./.version", self.package())
+        self.assertIn("(1.2.0-1+", (self.out / "changelog").read_text())
+
+    def refusal(self):
+        done = subprocess.run([self.root / "scripts/release", "no such key"], capture_output=True, text=True, check=False)
+        self.assertEqual(1, done.returncode)
+        return done.stderr
+
+    def test_no_release_is_made_of_a_source_that_its_version_does_not_describe(self):
+        self.commit("77.0.0")
+        self.assertIn("no section '## 77.0.0'", self.refusal())
+        self.git("tag", "v77.0.1")
+        self.assertIn("has the tag v77.0.1, but meson.build says 77.0.0", self.refusal())
+        self.commit("77.0.1")
+        self.assertIn("another commit has the tag v77.0.1", self.refusal())
+        (self.root / "forgotten.c").touch()
+        self.assertIn("clean clone", self.refusal())
+
+    def test_the_pages_have_the_recipes_that_the_test_under_systemd_follows(self):
+        (self.out / "srv/starling-apt").mkdir(parents=True)
+        script = """ROOT=$1 FRESH=$2; . "$ROOT/scripts/dev/package_test.sh"; on_server() { echo "$*"; }; follow_readme"""
+        steps = self.output("bash", "-ec", script, "-", ROOT, self.out)
+        for step in ("2 apt update", "1 starling keygen", "2 systemctl enable"):
+            self.assertIn(step, steps)
+        for step in ("2 starling keygen", "scripts/package"):
+            self.assertNotIn(step, steps)
 
 
 unittest.main()

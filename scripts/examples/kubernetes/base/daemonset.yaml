@@ -25,7 +25,7 @@ spec:
         runAsNonRoot: true
       containers:
       - name: starlingd
-        image: localhost/starling:0.1.0
+        image: localhost/starling:dev
         args:
         - --config=/etc/starling/starlingd.conf
         - --node.name=$(NODE_NAME)
@@ -77,7 +77,7 @@ spec:
         - name: state
           mountPath: /var/lib/starling
       - name: starling-web
-        image: localhost/starling:0.1.0
+        image: localhost/starling:dev
         command: [starling-web, "--listen=[$(POD_IP)]:7980"]
         env:
         - name: POD_IP

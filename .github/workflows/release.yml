@@ -1,0 +1,32 @@
+# A tag such as v1.2.0 becomes a release with all files of scripts/release. CONTRIBUTING.md says what the owner sets up first.
+name: release
+on:
+  push:
+    tags: ["v[0-9]*"]
+permissions:
+  contents: write
+jobs:
+  release:
+    runs-on: ubuntu-latest
+    # Privileged, because the packages are built in mount namespaces.
+    container: { image: "debian:12", options: "--privileged" }
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates gh
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0, persist-credentials: false }
+      # The checkout belongs to the runner's user, and the container runs as root.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: scripts/install-deps --release
+      - name: Import the signing key
+        env:
+          RELEASE_KEY: ${{ secrets.RELEASE_KEY }}
+        run: printenv RELEASE_KEY | gpg --batch --import
+      - name: Make the release
+        run: |
+          scripts/release "$(gpg --list-secret-keys --with-colons | awk -F: '$1 == "fpr" { print $10; exit }')"
+      - name: Publish its files
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          find packages/release -maxdepth 1 -type f -exec gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" \
+            --title "Starling ${GITHUB_REF_NAME#v}" --notes-file packages/release/NOTES.md {} +
