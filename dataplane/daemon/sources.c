@@ -251,12 +251,25 @@ static struct sl_source sources[TASKS_MAX];
 static const struct sl_task *task_of_source[TASKS_MAX];
 static size_t source_count;
 
+/* Short ticks follow up on news. A node whose worker sleeps long does without them while it has
+ * none, unless the service manager's watchdog needs them. */
+#define QUIET_AFTER_NS (2 * SL_SECOND_NS)
+#define QUIET_TICK_NS  (SL_KEY_FILE_LOOK_MS * 1000000ull)
+
+static bool is_quiet(const struct sl_daemon *d, uint64_t now_ns)
+{
+    return d->runtime.bell.fd != 0 && now_ns - d->loop.news_ns > QUIET_AFTER_NS &&
+           (d->service.sign_every_ns == 0 || d->service.sign_every_ns > QUIET_TICK_NS);
+}
+
 static void run_task(struct sl_source *source, short ready)
 {
     const struct sl_task *task = task_of_source[source - sources];
     struct sl_daemon *d = source->context;
     uint64_t now_ns = sl_loop_now_ns(), every_ns = task->every_ms * 1000000ull;
     (void)ready;
+    if (every_ns != 0 && every_ns < QUIET_TICK_NS && is_quiet(d, now_ns))
+        every_ns = QUIET_TICK_NS;
     if (every_ns != 0) /* counted from the start, so that one wake-up serves several tasks */
         source->due_ns = now_ns + every_ns - (now_ns - d->context.started_ns) % every_ns;
     task->run(d);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/idle.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <rte_pause.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <urcu/urcu-qsbr.h>
@@ -14,6 +16,20 @@
  * the shortest sleep. */
 #define TIMER_SLACK_NS 5000ul
 
+static void ring(void *bell)
+{
+    eventfd_write(((struct sl_idle_bell *)bell)->fd, 1);
+}
+
+int sl_idle_bell_open(struct sl_idle_bell *bell)
+{
+    const int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (fd < 0)
+        return -errno;
+    *bell = (struct sl_idle_bell){{.armed = 1, .wake = ring, .context = bell}, fd};
+    return 0;
+}
+
 static uint64_t first_sleep_ns(const struct sl_idler *idler)
 {
     return idler->doorbell_fds[0] != 0 ? SL_IDLE_WAIT_MIN_NS : SL_IDLE_SLEEP_MIN_NS;
@@ -22,12 +38,9 @@ static uint64_t first_sleep_ns(const struct sl_idler *idler)
 void sl_idler_init(struct sl_idler *idler, bool busy, const int doorbell_fds[SL_PLANES],
                    struct sl_worker_load *load)
 {
-    idler->busy = busy;
+    *idler = (struct sl_idler){.busy = busy, .pause_polls = SL_IDLE_PAUSE_POLLS, .load = load};
     memcpy(idler->doorbell_fds, doorbell_fds, sizeof(idler->doorbell_fds));
-    idler->empty_polls = 0;
     idler->sleep_ns = first_sleep_ns(idler);
-    idler->slept_ns = 0;
-    idler->load = load;
     prctl(PR_SET_TIMERSLACK, TIMER_SLACK_NS, 0, 0, 0);
 }
 
@@ -35,15 +48,17 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
                              uint64_t deadline_ns)
 {
     if (found) {
+        idler->pause_polls += idler->pause_polls < SL_IDLE_PAUSE_POLLS;
         idler->empty_polls = 0;
         idler->sleep_ns = first_sleep_ns(idler);
         return 0;
     }
-    if (idler->busy || ++idler->empty_polls <= SL_IDLE_PAUSE_POLLS) {
+    if (idler->busy || ++idler->empty_polls <= idler->pause_polls) {
         rte_pause();
         return 0;
     }
-    uint64_t sleep_ns = idler->sleep_ns;
+    const bool is_woken = idler->bell != NULL && idler->doorbell_fds[0] != 0;
+    uint64_t sleep_ns = is_woken ? SL_IDLE_WAIT_LONG_NS : idler->sleep_ns;
     uint64_t longest_ns = idler->doorbell_fds[0] != 0 ? SL_IDLE_WAIT_MAX_NS : SL_IDLE_SLEEP_MAX_NS;
     idler->sleep_ns = 2 * sleep_ns < longest_ns ? 2 * sleep_ns : longest_ns;
     if (deadline_ns <= now_ns)
@@ -57,13 +72,20 @@ static void idler_wait(const struct sl_idler *idler, uint64_t sleep_ns)
 {
     struct timespec t = {(time_t)(sleep_ns / SL_SECOND_NS), (long)(sleep_ns % SL_SECOND_NS)};
     struct timespec pause = {0, SL_IDLE_SLEEP_MAX_NS};
-    struct pollfd bells[SL_PLANES] = {{.fd = idler->doorbell_fds[0], .events = POLLIN},
-                                      {.fd = idler->doorbell_fds[1], .events = POLLIN}};
-    const nfds_t count = idler->doorbell_fds[1] != 0 ? SL_PLANES : 1;
+    const int fds[] = {idler->doorbell_fds[0], idler->doorbell_fds[1],
+                       idler->bell != NULL ? idler->bell->fd : 0};
+    struct pollfd bells[SL_COUNT_OF(fds)];
+    eventfd_t rings;
     bool has_frames = false;
-    if (ppoll(bells, count, &t, NULL) <= 0)
+    for (size_t i = 0; i < SL_COUNT_OF(fds); i++)
+        bells[i] = (struct pollfd){.fd = fds[i] != 0 ? fds[i] : -1, .events = POLLIN};
+    if (ppoll(bells, SL_COUNT_OF(bells), &t, NULL) <= 0)
         return;
-    for (nfds_t i = 0; i < count; i++) {
+    if (bells[SL_PLANES].revents != 0 && eventfd_read(fds[SL_PLANES], &rings) == 0) {
+        sl_wake_arm(&idler->bell->wake);
+        return;
+    }
+    for (size_t i = 0; i < SL_PLANES; i++) {
         int error;
         socklen_t error_bytes = sizeof(error);
         has_frames |= bells[i].revents == POLLIN;
@@ -85,6 +107,9 @@ void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64
         nanosleep(&t, NULL);
     urcu_qsbr_thread_online();
     idler->slept_ns += sl_clock_now(clock) - from_ns;
+    /* Polling on pays only while frames follow each other closely. Each one then adds a poll. */
+    if (idler->doorbell_fds[0] != 0 && idler->slept_ns > SL_IDLE_SLEEP_MAX_NS)
+        idler->pause_polls = 0;
 }
 
 void sl_idler_account(struct sl_idler *idler, bool found, uint64_t loop_ns)

@@ -12,6 +12,7 @@
 
 #include "dataplane/datapath/clock.h"
 #include "lib/api/node_access.h"
+#include "lib/api/wake.h"
 #include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
@@ -20,16 +21,30 @@ __BEGIN_DECLS
 #define SL_IDLE_SLEEP_MIN_NS 50000   /* a shorter one costs more in switching than it saves */
 #define SL_IDLE_SLEEP_MAX_NS 1000000 /* bounds the latency added to the first packet */
 
-/* A wait for the doorbell ends by itself, because commands and requests to stop do not ring it. It
+/* A wait for the doorbell ends by itself, because the checker, BFD and leases do not ring it. It
  * doubles from SL_IDLE_WAIT_MIN_NS up to SL_IDLE_WAIT_MAX_NS, because in a virtual machine each
  * wake-up costs some 50 us. */
 #define SL_IDLE_WAIT_MIN_NS 5000000
 #define SL_IDLE_WAIT_MAX_NS 20000000
 
+/* With a bell for commands, a wait ends by itself only so that the node watches its links. */
+#define SL_IDLE_WAIT_LONG_NS 50000000
+
+/* The control thread calls `wake` to end a worker's wait for the doorbell. */
+struct sl_idle_bell {
+    struct sl_wake wake;
+    int fd; /* an eventfd; 0: there is no bell */
+};
+
+/* Returns 0 or -errno. The bell may not move, and the caller closes its descriptor. */
+int sl_idle_bell_open(struct sl_idle_bell *bell);
+
 /* Owner: one thread. `load` may be read by others, relaxed. */
 struct sl_idler {
     bool busy;                   /* the idle policy: true never sleeps */
     int doorbell_fds[SL_PLANES]; /* the first 0: none; the second 0: only one */
+    struct sl_idle_bell *bell;   /* the owner sets it if all work rings this or a doorbell */
+    uint32_t pause_polls;        /* empty polls before the next sleep */
     uint32_t empty_polls;        /* in a row */
     uint64_t sleep_ns;           /* length of the next sleep */
     uint64_t slept_ns;           /* since the last sl_idler_account() */

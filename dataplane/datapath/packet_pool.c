@@ -31,3 +31,22 @@ struct rte_mempool *sl_packet_pool_create(const char *name, unsigned packets,
                                               bytes, SOCKET_ID_ANY, "ring_mt_rts");
     return pool;
 }
+
+struct rte_mempool *sl_packet_pool_create_dense(const char *name, unsigned packets,
+                                                unsigned payload_bytes_max)
+{
+    struct rte_pktmbuf_pool_private sizes = {(uint16_t)packet_room(payload_bytes_max),
+                                             SL_PACKET_NOTE_BYTES, 0};
+    struct rte_mempool *pool = rte_mempool_create_empty(
+        name, packets,
+        (unsigned)sizeof(struct rte_mbuf) + sizes.mbuf_priv_size + sizes.mbuf_data_room_size, 0,
+        sizeof(sizes), SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_IOVA_CONTIG);
+    if (pool == NULL || rte_mempool_set_ops_byname(pool, "ring_mt_rts", NULL) != 0 ||
+        rte_mempool_populate_default(pool) < 0) {
+        rte_mempool_free(pool);
+        return NULL;
+    }
+    rte_pktmbuf_pool_init(pool, &sizes);
+    rte_mempool_obj_iter(pool, rte_pktmbuf_init, NULL);
+    return pool;
+}

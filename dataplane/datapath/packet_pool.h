@@ -56,4 +56,9 @@ unsigned sl_packet_bytes(unsigned payload_bytes_max);
 struct rte_mempool *sl_packet_pool_create(const char *name, unsigned packets,
                                           unsigned payload_bytes_max, int socket);
 
+/* Creates a pool for sockets, in half of the memory. Its packets may cross pages, because no card
+ * reads them, and it has no caches, because system calls take far longer than its ring. */
+struct rte_mempool *sl_packet_pool_create_dense(const char *name, unsigned packets,
+                                                unsigned payload_bytes_max);
+
 __END_DECLS

@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <rte_launch.h>
 #include <rte_lcore.h>
@@ -247,6 +249,20 @@ static void *take(const struct sl_runtime_config *c, unsigned worker, size_t byt
     return memory;
 }
 
+/* Without huge pages DPDK's memory is a file, in which even a page that is only read takes room.
+ * Most of the engine's tables are never written. Another program's node keeps to DPDK's memory. */
+static void *take_tables(struct sl_runtime *r, const struct sl_runtime_config *c, size_t bytes)
+{
+    if (rte_eal_has_hugepages() || c->first_lcore == LCORE_ID_ANY)
+        return take(c, 0, bytes);
+    void *at = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (at == MAP_FAILED)
+        return NULL;
+    madvise(at, bytes, MADV_NOHUGEPAGE);
+    r->mapped_bytes = bytes;
+    return at;
+}
+
 static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     struct sl_worker *first = r->workers[0];
@@ -261,7 +277,7 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
     r->host.node_key = c->node_key;
     r->host.frame_bytes = c->config->frame_bytes;
     r->host.now_ns = sl_clock_now(&r->clock);
-    r->arena = take(c, 0, arena.size_bytes);
+    r->arena = take_tables(r, c, arena.size_bytes);
     if (r->arena == NULL)
         return -ENOMEM;
     arena.base = r->arena;
@@ -374,14 +390,31 @@ static void runtime_worker(struct sl_runtime *r, unsigned index, const struct sl
     ports_give(r, index);
 }
 
+/* Further workers, the checker, BFD, leases and a second link give work without ringing a bell, and
+ * a quick profile has to look at its link more often. */
+static int runtime_bell(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    if (c->first_lcore == LCORE_ID_ANY || c->workers > 1 || needs_checker(c->config) ||
+        c->bfd != NULL || c->config->ownership != NULL || c->second.net != NULL ||
+        r->loop.watch.every_ns < SL_IDLE_WAIT_LONG_NS)
+        return 0;
+    r->workers[0]->bell = &r->bell;
+    r->commands.wake_engine = &r->bell.wake;
+    return sl_idle_bell_open(&r->bell);
+}
+
 static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
+    /* The only worker of one port takes in each turn as many inputs as it can receive. */
+    const bool has_backlog = c->first_lcore == LCORE_ID_ANY || c->workers > 1 ||
+                             c->second.net != NULL || needs_checker(c->config);
+    _Static_assert(SL_TURN_INPUTS_MAX >= SL_BURST, "a turn takes the inputs of a burst");
     struct sl_handoff_config handoff = {
         .name = c->name,
         .frame_bytes = c->config->frame_bytes,
         .workers = c->workers,
-        .urgent_inputs = URGENT_INPUTS,
-        .ordinary_inputs = ORDINARY_INPUTS,
+        .urgent_inputs = has_backlog ? URGENT_INPUTS : 2 * SL_BURST,
+        .ordinary_inputs = has_backlog ? ORDINARY_INPUTS : 2 * SL_BURST,
         .packets = PACKETS,
         .unchecked_inputs = unchecked_inputs(c->config),
         .bfd_packets = c->bfd != NULL ? BFD_PACKETS : 0,
@@ -417,6 +450,7 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
         return rc;
     runtime_loop(r);
     runtime_watch(r, c);
+    rc = runtime_bell(r, c);
     for (unsigned i = 0; i < c->workers && rc == 0; i++) {
         runtime_worker(r, i, c);
         if (c->sealing != NULL)
@@ -470,6 +504,7 @@ void sl_runtime_stop(struct sl_runtime *r)
 {
     for (unsigned i = 0; i < r->launched; i++)
         sl_worker_stop(r->workers[i]);
+    sl_wake_call(r->commands.wake_engine);
     for (unsigned i = 0; i < r->launched; i++)
         SL_ASSERT(rte_eal_wait_lcore(r->first_lcore + i) == 0);
     r->launched = 0;
@@ -488,7 +523,12 @@ void sl_runtime_close(struct sl_runtime *r)
         sl_secret_memory_free(&r->secrets[i]);
     }
     sl_secret_memory_free(&r->pairs);
-    rte_free(r->arena);
+    if (r->mapped_bytes != 0)
+        munmap(r->arena, r->mapped_bytes);
+    else
+        rte_free(r->arena);
+    if (r->bell.fd != 0)
+        close(r->bell.fd);
     rte_free(r->feed);
     memset(r, 0, sizeof(*r));
 }

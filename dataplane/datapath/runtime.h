@@ -67,6 +67,8 @@ struct sl_runtime {
     struct sl_reclaim reclaim;
     struct sl_broadcast *feed;
     void *arena;
+    size_t mapped_bytes;      /* of `arena`, if that is not DPDK's memory; else 0 */
+    struct sl_idle_bell bell; /* only if frames, commands and timers are all the node's work */
     struct sl_neighbours *neighbours; /* of plane a */
     struct sl_engine_host host;       /* host.ports has each plane's parts */
     struct sl_engine_loop loop;       /* loop.engine: the engine */

@@ -44,6 +44,7 @@ static void worker_run(struct sl_worker *w)
 {
     struct sl_idler idler;
     sl_idler_init(&idler, w->busy, w->doorbell_fds, &w->load);
+    idler.bell = w->bell;
     uint64_t now_ns = sl_clock_now(w->clock);
     while (!__atomic_load_n(&w->stop, __ATOMIC_ACQUIRE)) {
         bool found = sl_worker_turn(w, sl_worker_poll(w, now_ns), now_ns);

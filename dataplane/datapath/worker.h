@@ -33,6 +33,7 @@ struct sl_worker {
     uint64_t received_ns;        /* when the first of them came */
     bool is_inside; /* in a program that runs its own loop: in the library, not in the program's
                        code */
+    struct sl_idle_bell *bell;   /* as in struct sl_idler */
     int doorbell_fds[SL_PLANES]; /* descriptors to wait on when idle (struct sl_idler) */
     bool has_planes;             /* the node has a second port */
     bool is_lost[SL_PLANES];     /* one of the two ports is closed, and not to be polled */

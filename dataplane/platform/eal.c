@@ -206,7 +206,7 @@ static int build(struct arguments *a, const struct sl_eal_config *config, bool h
     add(a, "--lcores=%s", value);
     add(a, "--main-lcore=0");
     add(a, "-m");
-    add(a, "%u", config->memory_mb);
+    add(a, "%u", config->memory_mb - (huge ? 0 : config->unused_mb));
     if (config->telemetry) { /* a fixed path, at which DPDK replaces a dead socket */
         add(a, "--file-prefix=starling");
     } else {

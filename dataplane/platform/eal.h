@@ -15,6 +15,7 @@ struct sl_eal_config {
     unsigned workers;           /* lcores besides the main one, and queue pairs of the port */
     enum sl_huge huge;
     uint32_t memory_mb;
+    uint32_t unused_mb;   /* without huge pages, DPDK does not get this part of memory_mb */
     const uint16_t *cpus; /* worker i runs on cpus[i % cpu_count] */
     uint32_t cpu_count;   /* 0: all lcores may run on every CPU that the process may use */
     bool telemetry;       /* EAL serves its telemetry socket, in DPDK's run-time directory */

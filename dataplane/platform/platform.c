@@ -152,6 +152,11 @@ static int platform_eal(struct sl_platform *all, uint32_t count)
         .cpu_count = o->cpu_count,
         .telemetry = o->telemetry != 0,
     };
+    /* DPDK lists each small page, used or not. A driver's needs are not known, but sockets have
+     * none. */
+    if (o->port.kind == SL_PORT_UDP && all[count - 1].options->port.kind == SL_PORT_UDP)
+        eal.unused_mb = o->memory_mb - all->needed_mb +
+                        (uint32_t)(sl_engine_arena_bytes(&o->config, NULL) >> 20);
     for (uint32_t i = 0; i < count; i++) {
         const int rc = platform_check(all[i].options);
         if (rc != 0 && rc != -EAGAIN)
@@ -187,8 +192,11 @@ static int platform_pool(struct sl_platform *s, const struct sl_options *o, cons
     for (unsigned i = s->workers; i-- > worker;)
         sharing += sockets[i] == sockets[worker];
     snprintf(name, sizeof(name), "packets%u", o->plane * SL_WORKERS_MAX + worker);
-    struct rte_mempool *pool = sl_packet_pool_create(name, sharing * packets_per_queue(o),
-                                                     sl_port_spec_room(&o->port), sockets[worker]);
+    const unsigned packets = sharing * packets_per_queue(o), room = sl_port_spec_room(&o->port);
+    struct rte_mempool *pool =
+        o->port.kind == SL_PORT_UDP && s->workers == 1 && !sl_options_has_planes(o)
+            ? sl_packet_pool_create_dense(name, packets, room)
+            : sl_packet_pool_create(name, packets, room, sockets[worker]);
     for (unsigned i = worker; i < s->workers; i++)
         if (sockets[i] == sockets[worker])
             s->packets[i] = pool;

@@ -88,6 +88,7 @@ static bool take_news(struct sl_loop *loop, bool called, uint64_t now_ns)
 {
     uint64_t calls;
     if (called && read(loop->news_fd, &calls, sizeof(calls)) > 0) {
+        loop->news_ns = now_ns;
         loop->news_due_ns = now_ns + SL_LOOP_NEWS_NS;
         return true;
     }

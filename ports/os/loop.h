@@ -33,6 +33,7 @@ struct sl_source {
 struct sl_loop {
     struct sl_wake wake; /* for other threads: see lib/api/wake.h */
     int news_fd;
+    uint64_t news_ns;     /* when news came last */
     uint64_t news_due_ns; /* when to look for news again; UINT64_MAX: the wake is armed */
     uint32_t count;
     struct sl_source *sources[SL_LOOP_SOURCES_MAX]; /* NULL: removed in this turn */

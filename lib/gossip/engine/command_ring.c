@@ -25,6 +25,7 @@ int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *com
     if (command->bytes > 0)
         memcpy(place->arguments, command->arguments, command->bytes);
     __atomic_store_n(&ring->submitted, ring->submitted + 1, __ATOMIC_RELEASE);
+    sl_wake_call(ring->wake_engine);
     return 0;
 }
 

@@ -27,9 +27,10 @@ struct sl_command_place {
 };
 
 struct sl_command_ring {
-    struct sl_wake *wake; /* called when a result is there; NULL: the submitter polls */
-    uint64_t submitted;   /* writer: the submitter */
-    uint64_t delivered;   /* the submitter's alone */
+    struct sl_wake *wake;        /* called when a result is there; NULL: the submitter polls */
+    struct sl_wake *wake_engine; /* called when a command is there; NULL: the engine polls */
+    uint64_t submitted;          /* writer: the submitter */
+    uint64_t delivered;          /* the submitter's alone */
     uint64_t finished __attribute__((aligned(SL_CACHE_LINE))); /* writer: the engine's thread */
     struct sl_command_place places[SL_COMMANDS_MAX];
 };

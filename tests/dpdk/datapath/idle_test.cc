@@ -98,6 +98,27 @@ TEST_F(Idle, WithADoorbellItWaitsLongAtOnceButNotPastTheDeadline)
     EXPECT_EQ(empty(NOW + 7), 7u);
 }
 
+TEST_F(Idle, AfterASilenceItHardlyPollsOnAndEachCommandEndsItsLongWait)
+{
+    sl_idle_bell doorbell, bell;
+    ASSERT_EQ(sl_idle_bell_open(&doorbell) | sl_idle_bell_open(&bell), 0);
+    start(false, doorbell.fd);
+    idler.bell = &bell;
+    sl_clock clock = sl_clock_start();
+    urcu_qsbr_register_thread();
+    sl_idler_sleep(&idler, &clock, 2 * SL_IDLE_SLEEP_MAX_NS);
+    urcu_qsbr_unregister_thread();
+    sl_idler_after_poll(&idler, true, NOW, FAR);
+    EXPECT_EQ(empty(), 0u);
+    EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_LONG_NS);
+    for (int command = 0; command < 2; command++) {
+        sl_wake_call(&bell.wake);
+        EXPECT_LT(sleep_two_seconds(), 2000000000u);
+    }
+    close(doorbell.fd);
+    close(bell.fd);
+}
+
 TEST_F(Idle, TheBellEndsTheWait)
 {
     int bell = eventfd(1, EFD_CLOEXEC);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
+#include "lib/gossip/node/core.h"
 #include "tests/unit/cluster.h"
 
 #include <cerrno>
