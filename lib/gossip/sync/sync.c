@@ -315,7 +315,8 @@ static void choose_peer(struct sl_engine *e, const struct sl_sync *sync, struct 
  * twice, and stays with one that answers. */
 static bool holds_on_to_peers(const struct sl_engine *e, const struct sl_pull *pull)
 {
-    return pull->kind == SL_PULL_SPAN && e->phase == SL_PHASE_JOINING;
+    return pull->kind == SL_PULL_SPAN && e->phase == SL_PHASE_JOINING &&
+           e->peers.count >= FEW_MEMBERS;
 }
 
 void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
