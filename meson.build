@@ -79,6 +79,7 @@ if meson.is_subproject()
 endif
 
 starling_web = executable('starling-web', 'ports/web/main.c', dependencies: dep_http, pie: true, install: true)
+starling_kube = executable('starling-kube', kube_sources, dependencies: [dep_ports_plain, dep_curl, dep_microhttpd], pie: true, install: true)
 starling_cli = executable('starling', 'ports/cli/main.c', cli_commands, dependencies: [dep_cli, dep_doctor, dep_top], pie: true, install: true)
 starlingd = executable('starlingd', starlingd_sources, dependencies: dep_dataplane, pie: true, install: true,
   install_dir: get_option('sbindir'))
@@ -90,7 +91,7 @@ subdir('bench')
 starling_bench = executable('starling-bench', bench_sources, include_directories: root_inc, c_args: of_packet_path,
   c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_attached, dep_dataplane, dep_cli], install: true)
 starling_sim = executable('starling-sim', sim_main, dependencies: dep_sim, install: true)
-programs = [starlingd, starling_cli, starling_web, starling_bench, starling_sim, bench_memberlist, libraries]
+programs = [starlingd, starling_cli, starling_web, starling_kube, starling_bench, starling_sim, bench_memberlist, libraries]
 if meson.can_run_host_binaries()
   programs += [bash_completion, zsh_completion]
 endif
@@ -98,7 +99,7 @@ endif
 alias_target('programs', programs)
 install_man('ports/cli/starling.1', 'ports/web/starling-web.8', 'dataplane/daemon/starlingd.8',
   'dataplane/monitor/starling-alarms.7', 'bench/starling-bench.1',
-  'bench/starling-sim.1')
+  'ports/kube/starling-kube.8', 'bench/starling-sim.1')
 # Where systemd looks under each of the usual prefixes.
 service = configure_file(input: 'scripts/starlingd.service.in', output: 'starlingd.service',
   configuration: {'bindir': get_option('prefix') / get_option('bindir'), 'sbindir': get_option('prefix') / get_option('sbindir')},

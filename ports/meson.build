@@ -131,3 +131,4 @@ module_commands = files(
 subdir('cli')
 subdir('cli/top')
 subdir('web')
+subdir('kube')

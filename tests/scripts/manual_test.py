@@ -6,7 +6,7 @@ import re
 import subprocess
 import sys
 
-starling, starlingd, web, page1, page8, page_web = sys.argv[1:]
+starling, starlingd, web, page1, page8, page_web, kube, page_kube = sys.argv[1:]
 
 
 def help_of(*command):
@@ -41,5 +41,6 @@ for command in set(commands) - {"help"}:
 of_daemon = help_of(starlingd, "--help").split("\n\n")[0]
 expect(page8, re.findall(OPTION, of_daemon), "starlingd --help")
 expect(page_web, re.findall(OPTION, help_of(web, "--help")), "starling-web --help")
+expect(page_kube, re.findall(OPTION, help_of(kube, "--help")), "starling-kube --help")
 print("\n".join(missing))
 sys.exit(1 if missing else 0)

@@ -15,7 +15,8 @@ test('cases', find_program('python3'),
   args: [files('cases_test.py'), unit_tests, control_tests, sim_tests], suite: 'scripts')
 test('manual', find_program('python3'),
   args: [files('manual_test.py'), starling_cli, starlingd, starling_web, meson.project_source_root() / 'ports/cli/starling.1',
-    meson.project_source_root() / 'dataplane/daemon/starlingd.8', meson.project_source_root() / 'ports/web/starling-web.8'],
+    meson.project_source_root() / 'dataplane/daemon/starlingd.8', meson.project_source_root() / 'ports/web/starling-web.8',
+    starling_kube, meson.project_source_root() / 'ports/kube/starling-kube.8'],
   suite: 'scripts')
 foreach name, unit : {'service': service, 'web-service': web_service, 'bind-service': bind_service}
   test(name, find_program('python3'), args: [files('service_test.py'), unit], suite: 'scripts')
@@ -23,7 +24,7 @@ endforeach
 test('trial', find_program('python3'), args: [files('trial_test.py'), starling_trial, starlingd, starling_cli, starling_web],
   suite: 'scripts', timeout: 180)
 test('bind', find_program('python3'), args: files('bind_test.py'), suite: 'scripts')
-test('hardening', find_program('python3'), args: [files('hardening_test.py'), starlingd, starling_cli, starling_web], suite: 'scripts')
+test('hardening', find_program('python3'), args: [files('hardening_test.py'), starlingd, starling_cli, starling_web, starling_kube], suite: 'scripts')
 test('standard-files', find_program('python3'),
   args: [files('standard_files_test.py'), starlingd, starling_cli, starling_web, starling_sim], suite: 'scripts')
 test('dissector', find_program('python3'), args: files('dissector_test.py'), suite: 'tools', timeout: 120)

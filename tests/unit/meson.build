@@ -169,6 +169,8 @@ test('control', control_tests, depends: [starling_cli, bash_completion, zsh_comp
 test('doctor', executable('doctor-tests', files('doctor/doctor_test.cc', 'doctor/doctor_node_test.cc', 'doctor/guide_test.cc', 'platform/huge_pages_test.cc'), dependencies: [dep_doctor, gtest],
     kwargs: test_program), depends: starling_cli, protocol: 'gtest', suite: 'unit')
 
+test('kube', executable('kube-tests', files('kube/rules_test.cc'), kube_rules, dependencies: [dep_starling, gtest], kwargs: test_program),
+  protocol: 'gtest', suite: 'unit')
 test('web', executable('web-tests', files('web/http_request_test.cc', 'web/metric_name_test.cc', 'web/web_test.cc'),
     dependencies: [dep_http, dep_starling, gtest], kwargs: test_program),
   depends: [starling_cli, starling_web], protocol: 'gtest', suite: 'unit', timeout: 120)

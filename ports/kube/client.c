@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/kube/client.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ports/control/json.h"
+#include "ports/os/log.h"
+#include "ports/os/loop.h"
+
+#define TIMEOUT_MS       2000l
+#define IDLE_S           5l /* an older connection may lead to an API server on the dead machine */
+#define ANSWER_BYTES_MAX (16l << 20)
+
+static size_t take_data(char *bytes, size_t size, size_t count, void *stream)
+{
+    return ftell(stream) < ANSWER_BYTES_MAX ? fwrite(bytes, size, count, stream) : 0;
+}
+
+static const char *variable_of(const char *service, const char *part)
+{
+    char name[64];
+    snprintf(name, sizeof(name), "%s_SERVICE_%s", service, part);
+    return getenv(name);
+}
+
+int sl_kube_client_open(struct sl_kube_client *c, const char *service, const char *account)
+{
+    const char *host = variable_of(service, "HOST"), *port = variable_of(service, "PORT");
+    char ca[PATH_MAX];
+    *c = (struct sl_kube_client){.curl = curl_easy_init(), .status = 200};
+    if (host == NULL || port == NULL || c->curl == NULL) {
+        SL_LOG(SL_LOG_ERROR,
+               "%s_SERVICE_HOST and _PORT must be set; run this program by the Helm chart",
+               service);
+        return -EINVAL;
+    }
+    snprintf(c->origin, sizeof(c->origin),
+             strchr(host, ':') != NULL ? "%s://[%s]:%s" : "%s://%s:%s",
+             account != NULL ? "https" : "http", host, port);
+    curl_easy_setopt(c->curl, CURLOPT_PROXY, "");
+    curl_easy_setopt(c->curl, CURLOPT_USERAGENT, "starling-kube");
+    /* HTTP/2 would keep a connection on which a request has timed out. */
+    curl_easy_setopt(c->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, TIMEOUT_MS);
+    curl_easy_setopt(c->curl, CURLOPT_MAXAGE_CONN, IDLE_S);
+    curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, take_data);
+    if (account == NULL)
+        return 0;
+    snprintf(ca, sizeof(ca), "%s/ca.crt", account);
+    snprintf(c->token_path, sizeof(c->token_path), "%s/token", account);
+    curl_easy_setopt(c->curl, CURLOPT_CAINFO, ca);
+    curl_easy_setopt(c->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+    return 0;
+}
+
+/* Reads the token for each request, because the kubelet renews it. */
+static void set_token(const struct sl_kube_client *c)
+{
+    char token[8192];
+    FILE *file = fopen(c->token_path, "re");
+    if (file == NULL)
+        return;
+    if (fscanf(file, "%8191s", token) == 1)
+        curl_easy_setopt(c->curl, CURLOPT_XOAUTH2_BEARER, token);
+    fclose(file);
+}
+
+static CURLcode transfer(CURL *curl, const char *method, const json_t *body, json_t **answer)
+{
+    static struct curl_slist plain = {.data = "Content-Type: application/json"};
+    static struct curl_slist patch = {.data =
+                                          "Content-Type: application/strategic-merge-patch+json"};
+    char *received = NULL;
+    size_t bytes = 0;
+    FILE *stream = open_memstream(&received, &bytes);
+    if (stream == NULL)
+        return CURLE_OUT_OF_MEMORY;
+    char *sent = json_dumps(body, JSON_COMPACT);
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, sent);
+    curl_easy_setopt(curl, CURLOPT_HTTPGET, (long)(sent == NULL));
+    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
+    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, strcmp(method, "PATCH") == 0 ? &patch : &plain);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, stream);
+    const CURLcode result = curl_easy_perform(curl);
+    fclose(stream);
+    *answer = json_loadb(received, bytes, JSON_ALLOW_NUL, NULL);
+    free(received);
+    free(sent);
+    return result;
+}
+
+json_t *sl_kube_request(struct sl_kube_client *c, const char *method, json_t *body,
+                        const char *path_format, ...)
+{
+    char url[1024], *path = stpcpy(url, c->origin);
+    const long status_before = c->status;
+    json_auto_t *answer = NULL;
+    curl_off_t retry_after_s = 0;
+    va_list arguments;
+    va_start(arguments, path_format);
+    vsnprintf(path, sizeof(url) - sizeof(c->origin), path_format, arguments);
+    va_end(arguments);
+    curl_easy_setopt(c->curl, CURLOPT_URL, url);
+    set_token(c);
+    const CURLcode result = transfer(c->curl, method, body, &answer);
+    json_decref(body);
+    c->status = 0;
+    if (result == CURLE_OK)
+        curl_easy_getinfo(c->curl, CURLINFO_RESPONSE_CODE, &c->status);
+    if (c->status / 100 == 2)
+        return json_incref(answer);
+    if (c->status == 409) /* another copy has written first, which is normal */
+        return NULL;
+    curl_easy_getinfo(c->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
+    if (c->status == 429 || c->status >= 500)
+        sl_kube_limit_pause(&c->limit, (uint64_t)retry_after_s, sl_loop_now_ns());
+    __atomic_fetch_add(&c->failures, 1, __ATOMIC_RELAXED);
+    if (c->status != status_before)
+        SL_LOG(SL_LOG_WARNING,
+               "%s %s: status %ld (%s); if this lasts, see FAILED REQUESTS in starling-kube(8)",
+               method, url, c->status,
+               result != CURLE_OK ? curl_easy_strerror(result) : sl_json_text(answer, "message"));
+    return NULL;
+}

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/kube/controller.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ports/control/json.h"
+#include "ports/os/log.h"
+#include "ports/os/loop.h"
+
+#define REASON "StarlingNodeDead"
+
+/* Returns the first entry of status.LIST with this type, or NULL. */
+static const json_t *status_entry(const json_t *object, const char *list, const char *type)
+{
+    const json_t *entries = json_object_get(json_object_get(object, "status"), list);
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        if (sl_json_is(json_array_get(entries, i), "type", type))
+            return json_array_get(entries, i);
+    }
+    return NULL;
+}
+
+static bool may_request(struct sl_kube_controller *k)
+{
+    return sl_kube_limit_take(&k->api.limit, sl_loop_now_ns());
+}
+
+/* ---- probes of kubelets ---- */
+
+static void look_up_kubelet(struct sl_kube_controller *k, struct sl_kube_machine *m)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
+    char service[16];
+    int port = 0;
+    if (m->kubelet != NULL || !may_request(k))
+        return;
+    json_auto_t *node = sl_kube_request(&k->api, "GET", NULL, "/api/v1/nodes/%s", m->name);
+    if (k->api.status == 404)
+        sl_kube_case_close(&m->state);
+    json_unpack(node, "{s:{s:{s:{s:i}}}}", "status", "daemonEndpoints", "kubeletEndpoint", "Port",
+                &port);
+    snprintf(service, sizeof(service), "%d", port);
+    const char *address = sl_json_text(status_entry(node, "addresses", "InternalIP"), "address");
+    if (port == 0 || getaddrinfo(address, service, &hints, &m->kubelet) != 0)
+        m->kubelet = NULL;
+}
+
+/* A refusal is an answer, because the machine's kernel runs. Local errors prove nothing. */
+static enum sl_kube_probe try_connection(const struct sl_kube_machine *m)
+{
+    if (connect(m->probe_fd, m->kubelet->ai_addr, m->kubelet->ai_addrlen) == 0 ||
+        errno == ECONNREFUSED || errno == ECONNRESET)
+        return SL_KUBE_ANSWERED;
+    const bool is_silent = errno == EINPROGRESS || errno == EALREADY || errno == EHOSTUNREACH;
+    return is_silent ? SL_KUBE_UNANSWERED : SL_KUBE_NOT_PROBED;
+}
+
+static void begin_probe(struct sl_kube_machine *m)
+{
+    const int fd =
+        m->kubelet != NULL ? socket(m->kubelet->ai_family, SOCK_STREAM | SOCK_NONBLOCK, 0) : -1;
+    if (fd < 0)
+        return;
+    m->probe_fd = fd;
+    m->evidence.probe = try_connection(m);
+}
+
+/* Begins a round's evidence with the probe's result, which a second connect() reports. */
+static void end_probe(struct sl_kube_machine *m)
+{
+    const enum sl_kube_probe first = m->evidence.probe;
+    m->evidence = (struct sl_kube_evidence){.probe = SL_KUBE_NOT_PROBED};
+    if (m->probe_fd == 0)
+        return;
+    m->evidence.probe = first == SL_KUBE_UNANSWERED ? try_connection(m) : first;
+    close(m->probe_fd);
+    m->probe_fd = 0;
+}
+
+/* The next case looks everything up anew, because the machine may have changed. */
+static void forget_lookups(struct sl_kube_machine *m)
+{
+    if (m->kubelet != NULL)
+        freeaddrinfo(m->kubelet);
+    json_decref(m->pods);
+    m->kubelet = NULL;
+    m->pods = NULL;
+}
+
+/* ---- members ---- */
+
+/* A member chooses its own name, which becomes part of URLs. */
+static bool is_node_name(const char *name)
+{
+    const size_t bytes = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.");
+    return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && name[bytes] == '\0' && name[0] != '.';
+}
+
+/* NULL: there is no room. */
+static struct sl_kube_machine *find_or_add(struct sl_kube_controller *k, const char *name)
+{
+    for (size_t i = 0; i < k->count; i++) {
+        if (strcmp(k->machines[i].name, name) == 0)
+            return &k->machines[i];
+    }
+    if (k->count == SL_KUBE_MACHINES_MAX)
+        return NULL;
+    struct sl_kube_machine *m = memset(&k->machines[k->count++], 0, sizeof(*m));
+    snprintf(m->name, sizeof(m->name), "%s", name);
+    return m;
+}
+
+/* Returns how many of the members fell silent recently. */
+static size_t note_silent(struct sl_kube_controller *k, const json_t *members, uint64_t now_ns)
+{
+    size_t recent = 0;
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const char *name = sl_json_text(json_array_get(members, i), "name");
+        if (!is_node_name(name))
+            continue;
+        json_object_del(k->live, name);
+        struct sl_kube_machine *m = find_or_add(k, name);
+        recent += m == NULL || sl_kube_case_is_recent(&m->state, now_ns);
+        if (m != NULL) {
+            m->evidence.is_silent = true;
+            m->evidence.is_dead = sl_json_is(json_array_get(members, i), "status", "dead");
+        }
+    }
+    return recent;
+}
+
+/* The whole list is long, so it is fetched only while a case lacks a third machine. */
+static void choose_control(struct sl_kube_controller *k)
+{
+    json_auto_t *answer = sl_kube_request(&k->starling, "GET", NULL, "/v1/members");
+    const json_t *members = json_object_get(answer, "members");
+    uint32_t candidates = 0;
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const char *name = sl_json_text(json_array_get(members, i), "name");
+        if (!sl_json_is(json_array_get(members, i), "status", "alive") || !is_node_name(name))
+            continue;
+        json_object_set_new(k->live, name, json_true());
+        if (strcmp(name, k->own_name) != 0 && arc4random_uniform(++candidates) == 0)
+            snprintf(k->control.name, sizeof(k->control.name), "%s", name);
+    }
+}
+
+/* Keeps the third machine for as long as it is needed, lives and answers. */
+static void keep_control(struct sl_kube_controller *k, bool is_needed)
+{
+    struct sl_kube_machine *m = &k->control;
+    if (!is_needed || m->evidence.probe == SL_KUBE_UNANSWERED || m->state.stage == SL_KUBE_CLOSED ||
+        json_object_get(k->live, m->name) == NULL) {
+        forget_lookups(m);
+        memset(m, 0, sizeof(*m));
+        json_decref(k->live);
+        k->live = is_needed ? json_object() : NULL;
+        if (is_needed)
+            choose_control(k);
+    }
+    if (m->name[0] != '\0')
+        look_up_kubelet(k, m);
+}
+
+/* ---- writes ---- */
+
+static json_t *timestamp(void)
+{
+    char text[32];
+    strftime(text, sizeof(text), "%FT%TZ", gmtime_r(&(time_t){time(NULL)}, &(struct tm){0}));
+    return json_string(text);
+}
+
+/* The list comes from the API server's cache. That is safe, because each write is conditional. */
+static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_machine *m)
+{
+    json_auto_t *list =
+        sl_kube_request(&k->api, "GET", NULL,
+                        "/api/v1/pods?resourceVersion=0&fieldSelector=spec.nodeName=%s", m->name);
+    const json_t *items = json_object_get(list, "items");
+    if (list == NULL)
+        return;
+    m->pods = json_array();
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *pod = json_array_get(items, i);
+        json_t *metadata = json_object_get(pod, "metadata");
+        json_object_del(metadata, "managedFields"); /* most of its bytes */
+        if (sl_json_is(status_entry(pod, "conditions", "Ready"), "status", "True"))
+            json_array_append(m->pods, metadata);
+    }
+    SL_LOG(SL_LOG_NOTICE, "%s: %s %zu pods as not ready", m->name,
+           k->acts ? "marking" : "with --act, this would mark", json_array_size(m->pods));
+    m->event = !k->acts && json_array_size(m->pods) > 0 ? SL_KUBE_EVENT_DUE : SL_KUBE_EVENT_NONE;
+}
+
+/* R5. The order is random, so that the copies share the work. */
+static void mark_pod(struct sl_kube_controller *k, struct sl_kube_machine *m)
+{
+    const size_t index = arc4random_uniform((uint32_t)json_array_size(m->pods));
+    const json_t *pod = json_array_get(m->pods, index);
+    json_t *patch =
+        json_pack("{s:{s:O}, s:{s:[{s:s, s:s, s:s, s:o}]}}", "metadata", "resourceVersion",
+                  json_object_get(pod, "resourceVersion"), "status", "conditions", "type", "Ready",
+                  "status", "False", "reason", REASON, "lastTransitionTime", timestamp());
+    json_auto_t *marked =
+        sl_kube_request(&k->api, "PATCH", patch, "/api/v1/namespaces/%s/pods/%s/status",
+                        sl_json_text(pod, "namespace"), sl_json_text(pod, "name"));
+    if (k->api.status != 0 && k->api.status != 429)
+        json_array_remove(m->pods, index);
+    __atomic_fetch_add(&k->pods_marked, marked != NULL, __ATOMIC_RELAXED);
+    if (marked != NULL && m->event == SL_KUBE_EVENT_NONE)
+        m->event = SL_KUBE_EVENT_DUE;
+}
+
+/* `kubectl describe node` finds an Event whose uid is the Node's name, as the kubelet writes it. */
+static void send_event(struct sl_kube_controller *k, struct sl_kube_machine *m)
+{
+    json_t *event = json_pack(
+        "{s:{s:s+}, s:{s:s, s:s, s:s}, s:{s:s, s:s}, s:s, s:s, s:s+, s:o, s:o}", "metadata",
+        "generateName", m->name, "-", "involvedObject", "kind", "Node", "name", m->name, "uid",
+        m->name, "source", "component", "starling-kube", "host", k->own_name, "type", "Warning",
+        "reason", REASON, "message", "The machine does not answer; its pods ",
+        k->acts ? "are marked as not ready" : "would be marked as not ready", "firstTimestamp",
+        timestamp(), "lastTimestamp", timestamp());
+    json_decref(sl_kube_request(&k->api, "POST", event, "/api/v1/namespaces/default/events"));
+    if (k->api.status != 429)
+        m->event = SL_KUBE_EVENT_SENT;
+}
+
+static void carry_out(struct sl_kube_controller *k, struct sl_kube_machine *m)
+{
+    if (m->state.may_write && m->pods == NULL && may_request(k))
+        list_ready_pods(k, m);
+    while (m->state.may_write && k->acts && json_array_size(m->pods) > 0 && may_request(k))
+        mark_pod(k, m);
+    if (m->pods != NULL && (!k->acts || json_array_size(m->pods) == 0))
+        sl_kube_case_close(&m->state);
+    if (m->event == SL_KUBE_EVENT_DUE && may_request(k))
+        send_event(k, m);
+}
+
+/* ---- a round ---- */
+
+static void report(struct sl_kube_controller *k, const char *name, enum sl_kube_outcome outcome)
+{
+#define TEXT(name, label, text) text,
+    static const char *const texts[] = {SL_KUBE_OUTCOMES(TEXT)};
+    if (outcome == SL_KUBE_NO_OUTCOME)
+        return;
+    __atomic_fetch_add(&k->outcomes[outcome], 1, __ATOMIC_RELAXED);
+    SL_LOG(SL_LOG_NOTICE, "%s: %s%s", name,
+           outcome != SL_KUBE_CONFIRMED ? "left to Kubernetes, because " : "", texts[outcome]);
+}
+
+/* Returns whether any case is open. */
+static bool step_cases(struct sl_kube_controller *k, const json_t *silent, uint64_t now_ns)
+{
+    const size_t recent = note_silent(k, silent, now_ns);
+    bool has_open = false;
+    for (size_t i = k->count; i-- > 0;) {
+        struct sl_kube_machine *m = &k->machines[i];
+        m->evidence.control_answers = k->control.evidence.probe == SL_KUBE_ANSWERED;
+        m->evidence.live = json_object_size(k->live);
+        m->evidence.recent = recent;
+        report(k, m->name, sl_kube_case_step(&m->state, &m->evidence, now_ns));
+        has_open |= m->state.stage == SL_KUBE_OPEN;
+        /* A watched machine that falls silent may only have a new address. */
+        if (m->state.stage == SL_KUBE_IDLE || m->state.stage == SL_KUBE_CLOSED ||
+            m->state.opened_ns == now_ns)
+            forget_lookups(m);
+        if (m->state.stage == SL_KUBE_IDLE && now_ns >= m->state.rest_until_ns)
+            *m = k->machines[--k->count];
+    }
+    return has_open;
+}
+
+uint64_t sl_kube_controller_round(struct sl_kube_controller *k)
+{
+    json_auto_t *answer = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/silent");
+    const uint64_t now_ns = sl_loop_now_ns();
+    end_probe(&k->control);
+    for (size_t i = 0; i < k->count; i++)
+        end_probe(&k->machines[i]);
+    __atomic_store_n(&k->follows_node, answer != NULL, __ATOMIC_RELAXED);
+    if (answer == NULL)
+        return now_ns + SL_KUBE_ROUND_NS;
+
+    sl_kube_limit_begin_round(&k->api.limit, now_ns);
+    keep_control(k, step_cases(k, json_object_get(answer, "members"), now_ns));
+    for (size_t i = 0; i < k->count; i++) {
+        if (!sl_kube_case_wants_probe(&k->machines[i].state, now_ns))
+            continue;
+        look_up_kubelet(k, &k->machines[i]);
+        begin_probe(&k->machines[i]);
+    }
+    begin_probe(&k->control);
+    const uint64_t next_ns = sl_loop_now_ns() + SL_KUBE_ROUND_NS;
+    for (size_t i = 0; i < k->count; i++)
+        carry_out(k, &k->machines[i]);
+    return next_ns;
+}

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include <errno.h>
+#include <getopt.h>
+#include <inttypes.h>
+#include <microhttpd.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/base/version.h"
+#include "ports/control/json.h"
+#include "ports/dns/resolver.h"
+#include "ports/kube/controller.h"
+#include "ports/os/log.h"
+#include "ports/os/loop.h"
+#include "ports/os/process.h"
+
+#define ACCOUNT      "/var/run/secrets/kubernetes.io/serviceaccount"
+#define METRICS_PORT 7981
+#define SEED         "starling"          /* the chart's headless Service */
+#define SEED_WAIT_NS (40 * SL_SECOND_NS) /* CoreDNS may cache a missing name for 30 s */
+
+static const char help[] =
+    "Usage: starling-kube --node NAME [OPTION...]\n\n"
+    "Takes the pods of a dead machine out of their Services. The Helm chart runs it in pods.\n\n"
+    "  --node NAME       the Kubernetes Node on which it runs\n"
+    "  --act             marks pods as not ready; without it, it only reports\n"
+    "  --configure FILE  writes $STARLINGD_CONFIG with the Node's name and zone to FILE, and ends\n"
+    "  --account FOLDER  has ca.crt and token (" ACCOUNT ")\n"
+    "  -V, --version     this program's version\n"
+    "  -h, --help        this text\n\n"
+    "Exit codes: 1 it cannot start, 2 wrong usage.\n";
+
+static struct sl_kube_controller controller;
+
+/* ---- the init container ---- */
+
+/* Returns the exit code. Waits for the API server, because kube-proxy may not run yet. */
+static int configure(const char *path)
+{
+    const char *zone = "", *common = getenv("STARLINGD_CONFIG");
+    json_auto_t *node = NULL;
+    struct sl_endpoint seed;
+    while ((node = sl_kube_request(&controller.api, "GET", NULL, "/api/v1/nodes/%s",
+                                   controller.own_name)) == NULL)
+        sleep(1);
+    json_unpack(node, "{s:{s:{s:s}}}", "metadata", "labels", "topology.kubernetes.io/zone", &zone);
+    FILE *file = fopen(path, "we");
+    if (file != NULL)
+        fprintf(file, "[node]\nname = %s\nzone = %s\n[join]\nseeds = " SEED "\n%s\n",
+                controller.own_name, zone[0] != '\0' ? zone : "default",
+                common != NULL ? common : "");
+    if (file == NULL || fclose(file) != 0) {
+        SL_LOG(SL_LOG_ERROR, "%s: %s; mount a writable volume there", path, strerror(errno));
+        return 1;
+    }
+    /* The first pods run before the DNS lists them, and their nodes would raise an alarm. */
+    const uint64_t until_ns = sl_loop_now_ns() + SEED_WAIT_NS;
+    while (sl_lookup(SEED, 1, &seed, 1) <= 0 && sl_loop_now_ns() < until_ns)
+        sleep(1);
+    return 0;
+}
+
+/* ---- metrics, in a thread of libmicrohttpd ---- */
+
+#define COUNTER(name, text) \
+    "# HELP starling_kube_" name " " text "\n# TYPE starling_kube_" name " counter\n"
+
+static void print_value(FILE *out, const char *name, const uint64_t *value)
+{
+    fprintf(out, "starling_kube_%s %" PRIu64 "\n", name, __atomic_load_n(value, __ATOMIC_RELAXED));
+}
+
+static void print_metrics(FILE *out)
+{
+    fputs(COUNTER("cases_total", "Verdicts on silent machines, by the rule that decided."), out);
+#define PRINT(name, label, text) \
+    print_value(out, "cases_total{outcome=\"" label "\"}", &controller.outcomes[SL_KUBE_##name]);
+    SL_KUBE_OUTCOMES(PRINT)
+    fputs(COUNTER("pods_marked_total", "Pods that this copy has marked as not ready."), out);
+    print_value(out, "pods_marked_total", &controller.pods_marked);
+    fputs(COUNTER("failed_requests_total", "Requests that timed out or were refused."), out);
+    print_value(out, "failed_requests_total{to=\"kubernetes\"}", &controller.api.failures);
+    print_value(out, "failed_requests_total{to=\"starling\"}", &controller.starling.failures);
+}
+
+static enum MHD_Result answer(void *context, struct MHD_Connection *connection, const char *path,
+                              const char *method, const char *version, const char *body,
+                              size_t *body_bytes, void **own)
+{
+    char text[4096];
+    (void)context, (void)method, (void)version, (void)body, (void)body_bytes, (void)own;
+    FILE *out = fmemopen(text, sizeof(text), "w");
+    if (out == NULL)
+        return MHD_NO;
+    print_metrics(out);
+    fclose(out);
+    struct MHD_Response *reply =
+        MHD_create_response_from_buffer(strlen(text), text, MHD_RESPMEM_MUST_COPY);
+    if (reply == NULL)
+        return MHD_NO;
+    const bool is_good =
+        strcmp(path, "/ready") != 0 || __atomic_load_n(&controller.follows_node, __ATOMIC_RELAXED);
+    MHD_add_response_header(reply, "Content-Type", "text/plain; version=0.0.4");
+    const enum MHD_Result result = MHD_queue_response(connection, is_good ? 200 : 503, reply);
+    MHD_destroy_response(reply);
+    return result;
+}
+
+static bool serve_metrics(unsigned flags)
+{
+    return MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD | flags, METRICS_PORT, NULL, NULL, answer,
+                            NULL, MHD_OPTION_CONNECTION_LIMIT, 16u, MHD_OPTION_CONNECTION_TIMEOUT,
+                            5u, MHD_OPTION_END) != NULL;
+}
+
+/* ---- the program ---- */
+
+/* The usual lines have the daemon's name. Kubernetes adds the time and the container's name. */
+static void print_log_line(void *context, enum sl_log_level level, const char *text)
+{
+    (void)context;
+    fprintf(stderr, "%s: %s\n", sl_log_level_name(level), text);
+}
+
+/* Returns an exit code if it cannot start. */
+static int run(void)
+{
+    if (sl_kube_client_open(&controller.starling, "STARLING_LOCAL", NULL) != 0)
+        return 1;
+    if (!serve_metrics(MHD_USE_DUAL_STACK) && !serve_metrics(0)) {
+        SL_LOG(SL_LOG_ERROR, "cannot listen at port %d; end the program that does", METRICS_PORT);
+        return 1;
+    }
+    SL_LOG(SL_LOG_NOTICE, "started; it %s", controller.acts ? "marks pods" : "only reports");
+    for (;;) {
+        const uint64_t ns = sl_kube_controller_round(&controller);
+        const struct timespec next = {(time_t)(ns / SL_SECOND_NS), (long)(ns % SL_SECOND_NS)};
+        clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &next, NULL);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    static const struct option options[] = {{"node", required_argument, NULL, 'n'},
+                                            {"act", no_argument, NULL, 'a'},
+                                            {"configure", required_argument, NULL, 'c'},
+                                            {"account", required_argument, NULL, 'A'},
+                                            {"version", no_argument, NULL, 'V'},
+                                            {"help", no_argument, NULL, 'h'},
+                                            {NULL, 0, NULL, 0}};
+    const char *account = ACCOUNT, *config_path = NULL;
+    int letter;
+    sl_standard_files_fill();
+    while ((letter = getopt_long(argc, argv, "hV", options, NULL)) != -1 && letter != '?') {
+        if (letter == 'n')
+            controller.own_name = optarg;
+        else if (letter == 'a')
+            controller.acts = true;
+        else if (letter == 'c')
+            config_path = optarg;
+        else if (letter == 'A')
+            account = optarg;
+        else if (letter == 'V')
+            return printf("starling-kube %s\n", sl_build_version) < 0;
+        else
+            return fputs(help, stdout) < 0;
+    }
+    if (letter == '?' || optind < argc || controller.own_name == NULL) {
+        fputs(help, stderr);
+        return 2;
+    }
+    sl_log_divert(&(const struct sl_log_sink){.take = print_log_line});
+    signal(SIGPIPE, SIG_IGN);
+    sl_process_end_on_signals();
+    if (sl_kube_client_open(&controller.api, "KUBERNETES", account) != 0)
+        return 1;
+    return config_path != NULL ? configure(config_path) : run();
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/kube/rules.h"
+
+#include <sys/param.h>
+
+#define UNANSWERED_MIN 3                      /* R2 */
+#define WATCH_NS       (3 * SL_KUBE_ROUND_NS) /* R2: with the probe's own round, one probe a second */
+#define RECENT_NS      (60 * SL_SECOND_NS)    /* R4 */
+#define REST_NS        (30 * SL_SECOND_NS)    /* R6 */
+#define CASE_NS        (20 * SL_SECOND_NS)    /* R7 */
+#define PAUSE_S_MAX    300
+
+/* Returns the first rule that objects, or SL_KUBE_CONFIRMED. */
+static enum sl_kube_outcome judge(const struct sl_kube_case *c, const struct sl_kube_evidence *e,
+                                  uint64_t now_ns)
+{
+    if (!e->is_dead)
+        return SL_KUBE_NOT_DEAD;
+    if (e->recent > 1 && 3 * e->recent > e->live + e->recent)
+        return SL_KUBE_MANY;
+    if (c->unanswered < UNANSWERED_MIN)
+        return SL_KUBE_ERROR;
+    if (!e->control_answers)
+        return SL_KUBE_NO_CONTROL;
+    if (!c->was_confirmed && now_ns < c->rest_until_ns)
+        return SL_KUBE_RESTING;
+    return SL_KUBE_CONFIRMED;
+}
+
+/* All rules apply again in each round, so an objection also stops writes that have begun. */
+static enum sl_kube_outcome step_open(struct sl_kube_case *c, const struct sl_kube_evidence *e,
+                                      uint64_t now_ns)
+{
+    if (e->probe == SL_KUBE_ANSWERED) {
+        c->stage = c->was_confirmed ? SL_KUBE_CLOSED : SL_KUBE_WATCHING;
+        return SL_KUBE_ANSWERS;
+    }
+    c->unanswered = e->probe == SL_KUBE_UNANSWERED ? c->unanswered + 1 : 0;
+    const enum sl_kube_outcome verdict = judge(c, e, now_ns);
+    if (now_ns - c->opened_ns >= CASE_NS) {
+        sl_kube_case_close(c);
+        return verdict == SL_KUBE_CONFIRMED ? SL_KUBE_ERROR : verdict;
+    }
+    c->may_write = verdict == SL_KUBE_CONFIRMED;
+    if (!c->may_write || c->was_confirmed)
+        return SL_KUBE_NO_OUTCOME;
+    c->was_confirmed = true;
+    c->rest_until_ns = now_ns + REST_NS;
+    return SL_KUBE_CONFIRMED;
+}
+
+enum sl_kube_outcome sl_kube_case_step(struct sl_kube_case *c, const struct sl_kube_evidence *e,
+                                       uint64_t now_ns)
+{
+    c->may_write = false;
+    if (!e->is_silent) {
+        const bool was_open = c->stage == SL_KUBE_OPEN;
+        c->stage = SL_KUBE_IDLE;
+        return was_open ? SL_KUBE_BACK : SL_KUBE_NO_OUTCOME;
+    }
+    if (c->stage == SL_KUBE_IDLE ||
+        (c->stage == SL_KUBE_WATCHING && e->probe == SL_KUBE_UNANSWERED))
+        *c = (struct sl_kube_case){
+            .stage = SL_KUBE_OPEN, .opened_ns = now_ns, .rest_until_ns = c->rest_until_ns};
+    if (e->probe == SL_KUBE_ANSWERED)
+        c->next_probe_ns = now_ns + WATCH_NS;
+    return c->stage == SL_KUBE_OPEN ? step_open(c, e, now_ns) : SL_KUBE_NO_OUTCOME;
+}
+
+void sl_kube_case_close(struct sl_kube_case *c)
+{
+    c->stage = SL_KUBE_CLOSED;
+    c->may_write = false;
+}
+
+bool sl_kube_case_wants_probe(const struct sl_kube_case *c, uint64_t now_ns)
+{
+    return c->stage == SL_KUBE_OPEN || (c->stage == SL_KUBE_WATCHING && now_ns >= c->next_probe_ns);
+}
+
+bool sl_kube_case_is_recent(const struct sl_kube_case *c, uint64_t now_ns)
+{
+    return c->stage == SL_KUBE_IDLE || now_ns - c->opened_ns < RECENT_NS;
+}
+
+void sl_kube_limit_begin_round(struct sl_kube_limit *limit, uint64_t now_ns)
+{
+    limit->used = 0;
+    limit->round_ns = now_ns;
+}
+
+bool sl_kube_limit_take(struct sl_kube_limit *limit, uint64_t now_ns)
+{
+    return now_ns >= limit->pause_until_ns && now_ns - limit->round_ns < SL_KUBE_ROUND_NS &&
+           limit->used++ < SL_KUBE_ROUND_REQUESTS;
+}
+
+void sl_kube_limit_pause(struct sl_kube_limit *limit, uint64_t retry_after_s, uint64_t now_ns)
+{
+    limit->pause_until_ns = now_ns + MIN(MAX(retry_after_s, 1), PAUSE_S_MAX) * SL_SECOND_NS;
+}

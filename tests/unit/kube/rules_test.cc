@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The rules of starling-kube(8). Each test changes one thing about a power loss among three
+// machines.
+#include "ports/kube/rules.h"
+
+#include <gtest/gtest.h>
+
+#include <vector>
+
+namespace
+{
+
+using Outcomes = std::vector<sl_kube_outcome>;
+constexpr int SECOND = 4; // rounds
+
+class KubeRules : public testing::Test
+{
+  protected:
+    Outcomes run(int rounds)
+    {
+        Outcomes outcomes;
+        for (int i = 0; i < rounds; i++) {
+            sl_kube_evidence seen = world_;
+            if (sl_kube_case_wants_probe(&case_, now_ns_))
+                probes_++;
+            else
+                seen.probe = SL_KUBE_NOT_PROBED;
+            now_ns_ += SL_KUBE_ROUND_NS;
+            const sl_kube_outcome outcome = sl_kube_case_step(&case_, &seen, now_ns_);
+            if (outcome != SL_KUBE_NO_OUTCOME)
+                outcomes.push_back(outcome);
+            writes_ += case_.may_write;
+        }
+        return outcomes;
+    }
+    void expect_objection(sl_kube_outcome outcome)
+    {
+        writes_ = 0;
+        EXPECT_EQ(run(100 * SECOND), Outcomes{outcome});
+        EXPECT_EQ(writes_, 0);
+    }
+    void confirm()
+    {
+        EXPECT_EQ(run(4), Outcomes{SL_KUBE_CONFIRMED});
+    }
+    void live_for_a_round()
+    {
+        world_.is_silent = world_.is_dead = false;
+        run(1);
+        world_.is_silent = world_.is_dead = true;
+    }
+
+    sl_kube_evidence world_ = {.is_silent = true,
+                               .is_dead = true,
+                               .probe = SL_KUBE_UNANSWERED,
+                               .control_answers = true,
+                               .live = 2,
+                               .recent = 1};
+    sl_kube_case case_ = {};
+    uint64_t now_ns_ = 100 * SL_SECOND_NS;
+    int writes_ = 0, probes_ = 0;
+};
+
+TEST_F(KubeRules, ADeathIsConfirmedByTheThirdUnansweredProbe)
+{
+    confirm();
+    EXPECT_EQ(probes_, 3);
+    EXPECT_EQ(writes_, 1);
+}
+
+TEST_F(KubeRules, ProbesDuringTheSuspicionCount)
+{
+    world_.is_dead = false;
+    EXPECT_EQ(run(4), Outcomes{});
+    world_.is_dead = true;
+    EXPECT_EQ(run(1), Outcomes{SL_KUBE_CONFIRMED});
+}
+
+TEST_F(KubeRules, ASuspicionIsNotEnough)
+{
+    world_.is_dead = false;
+    expect_objection(SL_KUBE_NOT_DEAD);
+}
+
+TEST_F(KubeRules, AMachineThatAnswersIsProbedEachSecondUntilItFails)
+{
+    world_.probe = SL_KUBE_ANSWERED;
+    expect_objection(SL_KUBE_ANSWERS);
+    EXPECT_EQ(probes_, 100);
+    world_.probe = SL_KUBE_UNANSWERED;
+    EXPECT_EQ(run(2 * SECOND), Outcomes{SL_KUBE_CONFIRMED});
+    EXPECT_TRUE(sl_kube_case_is_recent(&case_, now_ns_));
+}
+
+TEST_F(KubeRules, AProbeThatCouldNotBeSentIsNoSilence)
+{
+    run(3);
+    world_.probe = SL_KUBE_NOT_PROBED;
+    run(1);
+    world_.probe = SL_KUBE_UNANSWERED;
+    EXPECT_EQ(run(2), Outcomes{});
+    world_.probe = SL_KUBE_NOT_PROBED;
+    expect_objection(SL_KUBE_ERROR);
+}
+
+TEST_F(KubeRules, AThirdMachineMustAnswer)
+{
+    world_.control_answers = false;
+    expect_objection(SL_KUBE_NO_CONTROL);
+}
+
+TEST_F(KubeRules, AThirdOfTheMachinesMayFailButNoMore)
+{
+    world_.recent = 2;
+    world_.live = 4;
+    confirm();
+    world_.live = 3;
+    expect_objection(SL_KUBE_MANY);
+}
+
+TEST_F(KubeRules, ASilentMemberCountsAsRecentForAMinute)
+{
+    EXPECT_TRUE(sl_kube_case_is_recent(&case_, now_ns_));
+    run(60 * SECOND);
+    EXPECT_TRUE(sl_kube_case_is_recent(&case_, now_ns_));
+    run(1);
+    EXPECT_FALSE(sl_kube_case_is_recent(&case_, now_ns_));
+}
+
+TEST_F(KubeRules, WritesStopWhenTheMemberLivesAgain)
+{
+    confirm();
+    world_.is_silent = world_.is_dead = false;
+    expect_objection(SL_KUBE_BACK);
+}
+
+TEST_F(KubeRules, WritesStopForThisDeathWhenTheMachineAnswers)
+{
+    confirm();
+    world_.probe = SL_KUBE_ANSWERED;
+    expect_objection(SL_KUBE_ANSWERS);
+    world_.probe = SL_KUBE_UNANSWERED;
+    EXPECT_EQ(run(100 * SECOND), Outcomes{});
+}
+
+TEST_F(KubeRules, AMachineRestsBetweenTwoVerdicts)
+{
+    confirm();
+    live_for_a_round();
+    expect_objection(SL_KUBE_RESTING);
+    live_for_a_round();
+    confirm();
+}
+
+TEST_F(KubeRules, WritesEndAfterTwentySeconds)
+{
+    EXPECT_EQ(run(20 * SECOND), Outcomes{SL_KUBE_CONFIRMED});
+    EXPECT_TRUE(case_.may_write);
+    expect_objection(SL_KUBE_ERROR);
+}
+
+int requests_at(sl_kube_limit *limit, uint64_t now_ns)
+{
+    int count = 0;
+    sl_kube_limit_begin_round(limit, now_ns);
+    for (int i = 0; i < 100; i++)
+        count += sl_kube_limit_take(limit, now_ns);
+    return count;
+}
+
+TEST(KubeLimit, APauseLastsAsLongAsTheServerAsksWithinBounds)
+{
+    for (const auto &[asked_s, pause_s] :
+         {std::pair<uint64_t, uint64_t>{0, 1}, {7, 7}, {UINT64_MAX, 300}}) {
+        sl_kube_limit limit = {};
+        EXPECT_EQ(requests_at(&limit, 0), 12);
+        sl_kube_limit_pause(&limit, asked_s, 0);
+        EXPECT_EQ(requests_at(&limit, pause_s * SL_SECOND_NS - 1), 0);
+        EXPECT_EQ(requests_at(&limit, pause_s * SL_SECOND_NS), 12);
+    }
+}
+
+TEST(KubeLimit, NoRequestBeginsOnOldEvidence)
+{
+    sl_kube_limit limit = {};
+    EXPECT_TRUE(sl_kube_limit_take(&limit, SL_KUBE_ROUND_NS - 1));
+    EXPECT_FALSE(sl_kube_limit_take(&limit, SL_KUBE_ROUND_NS));
+}
+
+} // namespace
