@@ -63,3 +63,8 @@ stop_child() {
     [[ -z $CHILD ]] || kill -- "-$CHILD" 2>/dev/null || true
     CHILD=
 }
+
+# install-deps puts the programs for scripts/kube-lab here, if Debian lacks them.
+# shellcheck disable=SC2034  # used by some of the scripts
+KUBERNETES_PREFIX=/opt/starling-kubernetes
+has_cgroups_v1() { [[ -w /sys/fs/cgroup/pids/cgroup.procs ]]; }

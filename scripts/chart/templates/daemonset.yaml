@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: BSD-3-Clause
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: starling, namespace: {{ .Release.Namespace }}}
+spec:
+  selector:
+    matchLabels: {app.kubernetes.io/name: starling}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: starling}
+      annotations:
+        kubectl.kubernetes.io/default-container: starlingd
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "7980"
+        {{- if .Values.polling }}
+        k8s.v1.cni.cncf.io/networks: starling
+        {{- end }}
+    spec:
+      {{- include "starling.pod" . | nindent 6 }}
+      tolerations: {{ toJson .Values.tolerations }}
+      priorityClassName: {{ quote .Values.priorityClassName }}
+      enableServiceLinks: false
+      serviceAccountName: starling
+      # Only the init container gets a token.
+      automountServiceAccountToken: false
+      initContainers:
+      - name: configure
+        image: {{ quote .Values.image }}
+        command: [starling-kube, --node=$(NODE_NAME), --account=/account, --configure=/etc/starling/starlingd.conf]
+        env:
+        - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+        # The configuration is part of the pod, so a change is rolled out, and back, one pod at a time.
+        - name: STARLINGD_CONFIG
+          value: |
+            [cluster]
+            name = {{ .Values.clusterName }}
+            [security]
+            keys = /secret/keys
+            [eal]
+            memory_mb = 64
+            {{- .Values.config | nindent 12 }}
+        resources: {{ toJson .Values.webResources }}
+        securityContext: {{ include "starling.restricted" . }}
+        volumeMounts:
+        - {name: account, mountPath: /account, readOnly: true}
+        - {name: configuration, mountPath: /etc/starling}
+      containers:
+      - name: starlingd
+        image: {{ quote .Values.image }}
+        env:
+        - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+        # The node saves here, for its next start, whether it drains and some members' addresses.
+        - {name: STATE_DIRECTORY, value: /var/lib/starling}
+        # DPDK would otherwise try the read-only /tmp.
+        - {name: RUNTIME_DIRECTORY, value: /run}
+        resources: {{ toJson .Values.resources }}
+        {{- with .Values.polling }}
+        args: {{ toJson .args }}
+        # Kubernetes gives capabilities to root alone.
+        securityContext:
+          runAsUser: 0
+          runAsNonRoot: false
+          allowPrivilegeEscalation: false
+          readOnlyRootFilesystem: true
+          capabilities: {drop: [ALL], add: {{ toJson .capabilities }}}
+        {{- else }}
+        securityContext: {{ include "starling.restricted" . }}
+        {{- end }}
+        # starling-web answers for the node. If it hangs itself, its own probe restarts it before this one fails.
+        livenessProbe: {httpGet: {path: /v1/info, port: 7980}, timeoutSeconds: 5, failureThreshold: 9}
+        volumeMounts:
+        - {name: configuration, mountPath: /etc/starling, readOnly: true}
+        - {name: secret, mountPath: /secret, readOnly: true}
+        - {name: run, mountPath: /run}
+        - {name: state, mountPath: /var/lib/starling}
+      - name: starling-web
+        image: {{ quote .Values.image }}
+        command:
+        - starling-web
+        - --listen=[::]:7980
+        {{- range list "starling" "starling-local" }}
+        - --name={{ . }}
+        - --name={{ . }}.{{ $.Release.Namespace }}
+        - --name={{ . }}.{{ $.Release.Namespace }}.svc
+        - --name={{ . }}.{{ $.Release.Namespace }}.svc.cluster.local
+        {{- end }}
+        ports: [{name: metrics, containerPort: 7980}]
+        resources: {{ toJson .Values.webResources }}
+        securityContext: {{ include "starling.restricted" . }}
+        livenessProbe: {httpGet: {path: /v1/openapi.json, port: 7980}, timeoutSeconds: 5}
+        readinessProbe: {httpGet: {path: /v1/ready, port: 7980}, periodSeconds: 2, timeoutSeconds: 5}
+        volumeMounts:
+        - {name: run, mountPath: /run, readOnly: true}
+      volumes:
+      - name: account
+        projected:
+          sources:
+          - serviceAccountToken: {path: token, expirationSeconds: 600}
+          - configMap: {name: kube-root-ca.crt}
+      - {name: secret, secret: {secretName: {{ quote .Values.keysSecret }}, defaultMode: 0440}}
+      - {name: configuration, emptyDir: {sizeLimit: 1Mi}}
+      - {name: run, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
+      - {name: state, emptyDir: {sizeLimit: 1Mi}}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: starling, namespace: {{ .Release.Namespace }}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: starling}
+rules:
+- {apiGroups: [""], resources: [nodes], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: starling}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: starling}
+subjects: [{kind: ServiceAccount, name: starling, namespace: {{ .Release.Namespace }}}]

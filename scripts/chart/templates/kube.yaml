@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: BSD-3-Clause
+{{- if .Values.kube.enabled }}
+# A few copies without a leader, and no DaemonSet, because this token must not lie on every machine.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: starling-kube, namespace: {{ .Release.Namespace }}}
+spec:
+  replicas: {{ .Values.kube.replicas }}
+  selector:
+    matchLabels: {app.kubernetes.io/name: starling-kube}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: starling-kube}
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "7981"
+    spec:
+      {{- include "starling.pod" . | nindent 6 }}
+      tolerations: {{ toJson .Values.kube.tolerations }}
+      priorityClassName: {{ quote .Values.kube.priorityClassName }}
+      serviceAccountName: starling-kube
+      # Copies share a machine only if there are too few machines.
+      topologySpreadConstraints:
+      - maxSkew: 1
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: DoNotSchedule
+        nodeTaintsPolicy: Honor
+        labelSelector: {matchLabels: {app.kubernetes.io/name: starling-kube}}
+        matchLabelKeys: [pod-template-hash]
+      containers:
+      - name: starling-kube
+        image: {{ quote .Values.image }}
+        command: [starling-kube, --node=$(NODE_NAME){{ if .Values.kube.act }}, --act{{ end }}]
+        env:
+        - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+        ports: [{name: metrics, containerPort: 7981}]
+        resources: {{ toJson .Values.kube.resources }}
+        securityContext: {{ include "starling.restricted" . }}
+        readinessProbe: {httpGet: {path: /ready, port: 7981}, periodSeconds: 2, timeoutSeconds: 5}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: starling-kube, namespace: {{ .Release.Namespace }}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: starling-kube}
+rules:
+- {apiGroups: [""], resources: [nodes], verbs: [get]}
+- {apiGroups: [""], resources: [pods], verbs: [list]}
+{{- if .Values.kube.act }}
+- {apiGroups: [""], resources: [pods/status], verbs: [patch]}
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: starling-kube}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: starling-kube}
+subjects: [{kind: ServiceAccount, name: starling-kube, namespace: {{ .Release.Namespace }}}]
+---
+# Kubernetes keeps the Events of Nodes in the namespace "default".
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: starling-kube, namespace: default}
+rules:
+- {apiGroups: [""], resources: [events], verbs: [create]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: starling-kube, namespace: default}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: starling-kube}
+subjects: [{kind: ServiceAccount, name: starling-kube, namespace: {{ .Release.Namespace }}}]
+---
+# The right to patch pods/status would also let the token change a pod's address, phase and labels.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: starling-kube}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods/status]}]
+  matchConditions:
+  - name: starling-kube
+    expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:starling-kube'
+  validations:
+  - message: starling-kube may only set the condition Ready to False
+    expression: >
+      object.status.conditions.filter(c, c.type == 'Ready').map(c, c.status) == ['False'] &&
+      object.status.conditions.filter(c, c.type != 'Ready') == oldObject.status.conditions.filter(c, c.type != 'Ready')
+  {{- range $part, $free := dict "status" "conditions" "metadata" "managedFields" }}
+  - message: starling-kube may only change {{ $free }} in a pod's {{ $part }}
+    expression: >
+      [dyn(object.{{ $part }}), dyn(oldObject.{{ $part }})].all(side, side.all(field, field == '{{ $free }}' ||
+        field in dyn(object.{{ $part }}) && field in dyn(oldObject.{{ $part }}) &&
+        dyn(object.{{ $part }})[field] == dyn(oldObject.{{ $part }})[field]))
+  {{- end }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: starling-kube}
+spec: {policyName: starling-kube, validationActions: [Deny]}
+{{- end }}

@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: BSD-3-Clause
+image: localhost/starling:dev
+imagePullSecrets: []  # such as [{name: registry}]
+
+clusterName: kubernetes
+# The Secret whose entry `keys` comes from `starling keygen`. The chart never makes it.
+keysSecret: starling-keys
+# More lines for starlingd.conf, with their [sections]. The node's name, zone, seeds and key file are set already.
+config: ""
+
+nodeSelector: {kubernetes.io/os: linux}
+tolerations: [{operator: Exists}]
+# Some managed clusters allow the system classes only in a namespace that has a ResourceQuota for them.
+priorityClassName: system-node-critical
+# Set no CPU limit: the other members declare a throttled node dead.
+resources:
+  requests: {cpu: 100m, memory: 128Mi}
+  limits: {memory: 128Mi}
+webResources:
+  requests: {cpu: 50m, memory: 32Mi}
+  limits: {memory: 128Mi}
+
+# starling-kube takes the pods of a dead machine out of their Services.
+kube:
+  enabled: true
+  # false: it only reports what it would do, and has no right to change pods.
+  act: false
+  replicas: 3
+  tolerations: []
+  priorityClassName: system-cluster-critical
+  resources:
+    requests: {cpu: 100m, memory: 32Mi}
+    limits: {memory: 256Mi}
+
+# Gives nodes an interface of their own to poll: see macvlan.yaml and sriov.yaml.
+polling: {}

@@ -1,0 +1,117 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""starling-kube with answers that a real API server does not give on demand. Arguments: starling-kube, starling-web."""
+import ctypes
+import http.server
+import json
+import os
+import pathlib
+import queue
+import signal
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+CLONE_NEWNET = 0x40000000
+KUBE, WEB = sys.argv.pop(1), sys.argv.pop(1)
+REFUSES, IS_SILENT = "127.0.0.1", "192.0.2.3"
+
+
+class Servers(http.server.BaseHTTPRequestHandler):
+    """Both the API server and starling-web. n3 is dead, and has one pod that is ready and one that is not."""
+    protocol_version = "HTTP/1.1"
+    test = None
+
+    def reply(self, value, status=200):
+        body = json.dumps(value).encode()
+        self.wfile.write(f"HTTP/1.1 {status} -\r\nRetry-After: 2\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
+
+    def do_GET(self):
+        dead = [{"name": name, "status": "dead"} for name in ("n3", "../secrets")]
+        if self.path == "/v1/members/silent":
+            self.reply({"members": dead})
+        elif self.path == "/v1/members":
+            self.reply({"members": dead + [{"name": name, "status": "alive"} for name in ("n1", "n2")]})
+        elif self.path.startswith("/api/v1/nodes/"):
+            address = self.test.n3 if self.path.endswith("n3") else REFUSES
+            self.reply({"status": {"addresses": [{"type": "InternalIP", "address": address}],
+                                   "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}}}})
+        else:
+            self.reply({"items": [{"metadata": {"namespace": "shop", "name": name, "resourceVersion": "7"},
+                                   "status": {"conditions": [{"type": "Ready", "status": status}]}}
+                                  for name, status in (("ready", "True"), ("unready", "False"))]})
+
+    def do_PATCH(self):
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.test.writes.put({"path": self.path, "body": body, "token": self.headers["Authorization"], "time": time.monotonic()})
+        (account / "token").write_text("renewed\n")
+        self.reply({}, self.test.statuses.pop(0) if self.test.statuses else 200)
+
+    do_POST = do_PATCH
+
+
+class Kube(unittest.TestCase):
+    def start(self, *options, n3=IS_SILENT, statuses=()):
+        Servers.test, self.n3, self.statuses, self.writes = self, n3, list(statuses), queue.Queue()
+        (account / "token").write_text("first")
+        places = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443",
+                  "STARLING_LOCAL_SERVICE_HOST": "127.0.0.1", "STARLING_LOCAL_SERVICE_PORT": "80"}
+        process = self.enterContext(subprocess.Popen([KUBE, "--node=n1", f"--account={account}", *options], env=places,
+                                                     stderr=subprocess.PIPE, text=True))
+        self.addCleanup(process.kill)
+        return process
+
+    def test_after_429_it_waits_and_writes_again_with_the_renewed_token(self):
+        self.start("--act", statuses=[429])
+        refused, repeated, event = (self.writes.get(timeout=60) for _ in range(3))
+        self.assertEqual((refused["token"], repeated["token"]), ("Bearer first", "Bearer renewed"))
+        self.assertGreaterEqual(repeated["time"] - refused["time"], 2)
+        self.assertEqual(repeated["path"], "/api/v1/namespaces/shop/pods/ready/status")
+        self.assertEqual(repeated["body"]["metadata"], {"resourceVersion": "7"})
+        self.assertEqual(event["body"]["involvedObject"]["name"], "n3")
+
+    def test_without_act_it_writes_only_an_event(self):
+        self.start()
+        self.assertIn("would be marked", self.writes.get(timeout=60)["body"]["message"])
+
+    def test_a_refusal_is_an_answer_and_the_machine_is_left_alone(self):
+        log = self.start("--act", n3=REFUSES).stderr
+        self.assertIn("the machine answers", next(line for line in log if "notice: n3:" in line))
+        self.assertTrue(self.writes.empty())
+
+    def test_a_node_without_a_label_is_in_the_default_zone(self):
+        self.start(f"--configure={account}/conf")
+        while not (account / "conf").exists() or not (text := (account / "conf").read_text()):
+            time.sleep(0.05)
+        self.assertIn("name = n1\nzone = default\n", text)
+
+    def test_the_web_server_ends_on_sigterm_as_process_1(self):
+        parent = subprocess.Popen(["unshare", "--pid", "--kill-child", WEB, f"--listen={account}/web"])
+        self.addCleanup(parent.kill)
+        while not (account / "web").exists():
+            self.assertIsNone(parent.poll())
+            time.sleep(0.05)
+        os.kill(int(subprocess.check_output(["pgrep", "-P", str(parent.pid)])), signal.SIGTERM)
+        self.assertEqual(parent.wait(60), 0)
+
+
+if os.geteuid() != 0 or ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
+    print("needs root and network namespaces")
+    sys.exit(77)
+subprocess.run(["ip", "-batch", "-"], check=True, text=True,
+               input="link set lo up\nlink add eth0 up type veth peer name far\nlink set far up\naddress add 192.0.2.1/24 dev eth0\n")
+with tempfile.TemporaryDirectory() as temporary:
+    account = pathlib.Path(temporary)
+    subprocess.run("openssl req -x509 -newkey ed25519 -nodes -keyout key -out ca.crt -subj /CN=api -addext subjectAltName=IP:127.0.0.1".split(),
+                   cwd=account, check=True, capture_output=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(account / "ca.crt", account / "key")
+    api, node = (http.server.ThreadingHTTPServer(("127.0.0.1", port), Servers) for port in (443, 80))
+    api.socket = tls.wrap_socket(api.socket, server_side=True)
+    for server in api, node:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+    unittest.main()

@@ -1,0 +1,265 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Follows docs/kubernetes.md on a real Kubernetes.
+
+    kubernetes_test.py BUILD Page     installs, and cuts the power once
+    kubernetes_test.py BUILD Faults   all other faults, in eight minutes; it prints times, which decide nothing
+"""
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import statistics
+import subprocess
+import sys
+import time
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts/demos"))
+import kube
+from kube import wait_for
+
+REST_S = 30  # rule R6
+
+
+def kubectl(words, **options):
+    return cluster.shell(f"kubectl -n starling {words}", **options)
+
+
+def attempt(words):
+    """Returns all output, also if the command fails."""
+    return kubectl(words, check=False, stderr=subprocess.STDOUT)
+
+
+def items(words):
+    return json.loads(kubectl(f"get -o json {words}"))["items"]
+
+
+def pod_on(machine, name="starling"):
+    return wait_for("it has a pod", lambda: items(f"pods -l app.kubernetes.io/name={name} --field-selector spec.nodeName={machine}"))[0]
+
+
+def name_of(one):
+    return one["metadata"]["name"]
+
+
+def ready_of(one):
+    return next(condition for condition in one["status"]["conditions"] if condition["type"] == "Ready")
+
+
+def web_pods(machine):
+    return items(f"pods -n default --field-selector spec.nodeName={machine}")
+
+
+def cases(outcome):
+    """Reads a counter of the copy on machine 1."""
+    metrics = cluster.shell(f"curl -sf {pod_on('n1', 'starling-kube')['status']['podIP']}:7981/metrics")
+    return int(metrics.split(f'"{outcome}"}} ')[1].split()[0])
+
+
+def pid_of(machine, program):
+    group = pathlib.Path(f"/var/tmp/{kube.LAB}lab/{machine}/cgroups").read_text(encoding="utf-8").split()[-1]
+    for pid in (pid for file in pathlib.Path(group).rglob("cgroup.procs") for pid in file.read_text().split()):
+        with contextlib.suppress(OSError):
+            if pathlib.Path(f"/proc/{pid}/comm").read_text(encoding="utf-8").strip() == program:
+                return int(pid)
+    raise LookupError(program)
+
+
+def say(text):
+    print(f"\n{text}; load {os.getloadavg()[0]:.0f}", flush=True)
+
+
+class Page(unittest.TestCase):
+    def test_a_pod_asks_the_node_of_its_own_machine_which_has_the_zone_of_its_label(self):
+        for number in 1, 2:
+            ask = f"exec -n default {name_of(web_pods(f'n{number}')[0])} -- /busybox wget -qO- starling-local.starling:7980/v1/info"
+            info = json.loads(wait_for("it answers", lambda: kubectl(ask, check=False)))
+            self.assertEqual((info["name"], info["zone"]), (f"n{number}", f"rack-{number}"))
+
+    def test_a_forwarded_port_leads_to_the_page(self):
+        page = kubectl("port-forward daemonset/starling 7980 >/dev/null & trap 'kill $!' EXIT; "
+                       "curl -sf --retry 120 --retry-delay 1 --retry-all-errors 127.0.0.1:7980/")
+        self.assertIn("<title>", page)
+
+    def test_a_start_logs_no_error_of_dpdk(self):
+        self.assertNotIn("EAL: Error", kubectl("logs daemonset/starling"))
+
+    def test_the_token_can_only_make_pods_unready(self):
+        name, token = name_of(web_pods("n1")[0]), kubectl("create token starling-kube").strip()
+
+        def patch(metadata=None, **status):
+            body = {"metadata": metadata or {}, "status": {"conditions": [{"type": "Ready", "status": "False"}], **status}}
+            return cluster.shell(f"curl -sk -X PATCH -d @- --oauth2-bearer {token} -w 'status %{{http_code}}' "
+                                 "-H 'Content-Type: application/strategic-merge-patch+json' "
+                                 f"https://192.0.2.1:6443/api/v1/namespaces/default/pods/{name}/status?dryRun=All", input=json.dumps(body))
+
+        refusal = "starling-kube may only"
+        wait_for("the policy applies", lambda: refusal in patch(conditions=[{"type": "Ready", "status": "True"}]))
+        self.assertIn("status 200", patch())
+        self.assertIn(refusal, patch(phase="Failed"))
+        self.assertIn(refusal, patch(podIP="10.0.0.1", podIPs=None))
+        self.assertIn(refusal, patch({"labels": None}))
+        self.assertIn(refusal, patch({"annotations": {"a": "b"}}))
+        self.assertIn(refusal, patch(conditions=[{"type": "Ready", "status": "False"}, {"type": "Gate", "status": "True"}]))
+        self.assertIn("Forbidden", attempt("--as system:serviceaccount:starling:starling-kube taint node n1 example:NoSchedule"))
+        self.assertIn("Forbidden", attempt("--as system:serviceaccount:starling:starling get pods"))
+
+    def test_the_default_has_no_right_to_change_pods(self):
+        manifests = cluster.shell("helm template scripts/chart")
+        self.assertNotIn("[patch]", manifests)
+        self.assertNotIn("--act", manifests)
+
+    def test_the_api_server_accepts_pods_that_poll(self):
+        for name in "macvlan", "sriov":
+            cluster.shell(f"helm template scripts/chart -f scripts/chart/{name}.yaml -s templates/daemonset.yaml |"
+                          "kubectl apply --dry-run=server -f -", stderr=subprocess.STDOUT)
+
+    # Tests run in the order of their names, and this one leaves machine 3 off.
+    def test_when_a_machine_loses_power_only_its_pods_leave_the_service(self):
+        title, failures = kube.measure(cluster, "with Starling")
+        kube.plot([(title, failures)], cluster.folder / "plot.svg")
+        self.assertEqual({ready_of(pod)["reason"] for pod in web_pods("n3")}, {"StarlingNodeDead"})
+        self.assertEqual(sorted(cluster.history[-1][1]), ["n1", "n1", "n2", "n2"])
+        wait_for("the Node has an Event", lambda: "StarlingNodeDead" in kubectl("describe node n3"))
+        self.assertEqual(ready_of(items("nodes")[2])["status"], "True")
+        wait_for("the copy on n3 is not ready", lambda: ready_of(pod_on("n3", "starling-kube"))["status"] == "False")
+        self.assertIn("node/n3", cluster.follow_page("See what it did"))
+
+
+class Faults(unittest.TestCase):
+    def setUp(self):
+        cluster.await_members()
+        cluster.await_endpoints()
+        kubectl("wait --for condition=Ready pods --all --timeout 300s")
+
+    @contextlib.contextmanager
+    def no_endpoint_is_removed(self):
+        first = len(cluster.history) - 1
+        yield
+        self.setUp()
+        self.assertEqual({len(ready) for _, ready in cluster.history[first:]}, {kube.PODS})
+
+    @contextlib.contextmanager
+    def second_opinion_objects(self):
+        before = cases("r2_answers")
+        with self.no_endpoint_is_removed():
+            yield
+        self.assertGreater(cases("r2_answers"), before)
+
+    def pause(self, pid):
+        os.kill(pid, signal.SIGSTOP)
+        time.sleep(10)
+        os.kill(pid, signal.SIGCONT)
+
+    def test_a_crash_of_starling_removes_nothing(self):
+        with self.second_opinion_objects():
+            for _ in range(2):  # the kubelet delays only the second restart long enough for a death
+                cluster.await_members()
+                os.kill(pid_of("n2", "starlingd"), signal.SIGKILL)
+
+    def test_a_hang_of_starling_removes_nothing(self):
+        with self.second_opinion_objects():
+            self.pause(pid_of("n2", "starlingd"))
+
+    def test_a_loss_of_udp_removes_nothing(self):
+        with self.second_opinion_objects():
+            cluster.shell("nft 'table bridge cut { chain forward { type filter hook forward priority 0; "
+                          "iifname n2 udp dport 7947 drop; oifname n2 udp dport 7947 drop; }; }'; "
+                          "sleep 10; nft delete table bridge cut")
+
+    def test_a_stall_of_etcd_removes_nothing(self):
+        with self.no_endpoint_is_removed():
+            self.pause(pid_of("cp", "etcd"))
+
+    def test_a_change_of_the_key_removes_nothing(self):
+        before = items("secrets --field-selector type=Opaque")[0]["data"]
+        with self.no_endpoint_is_removed():
+            cluster.follow_page("Change the key")
+        self.assertNotEqual(items("secrets --field-selector type=Opaque")[0]["data"], before)
+        self.assertFalse((cluster.folder / "new.keys").exists())
+
+    def test_an_update_removes_nothing_and_includes_a_tainted_machine(self):
+        kubectl("taint node n2 example:NoSchedule")
+        with self.no_endpoint_is_removed():
+            began = time.monotonic()
+            kubectl("rollout restart daemonset/starling")
+            kubectl("rollout status daemonset/starling --timeout 300s")
+            say(f"rolling update: {time.monotonic() - began:.1f} s")
+        kubectl("taint node n2 example-")
+
+    def test_a_wrong_key_stops_an_update(self):
+        key = cluster.shell("starling keygen wrong").split()[1]
+        kubectl("create secret generic wrong --from-file keys=wrong")
+        with self.no_endpoint_is_removed():
+            cluster.shell("helm upgrade starling scripts/chart -n starling --reuse-values --set keysSecret=wrong")
+            wait_for("the log names the key", lambda: f"same key file (key {key})" in attempt("logs -l app.kubernetes.io/name=starling"))
+            self.assertIn("timed out", attempt("rollout status daemonset/starling --timeout 10s"))
+            status = items("daemonsets")[0]["status"]
+            self.assertEqual((status["updatedNumberScheduled"], status["numberReady"]), (1, 2))
+            cluster.shell("helm rollback starling -n starling --wait")
+
+    def test_pods_come_back_after_a_wrong_verdict(self):
+        cluster.shell("ip link set n2 down")
+        cluster.await_endpoints(kube.PODS - 2)
+        cluster.shell("ip link set n2 up")
+        began = time.monotonic()
+        cluster.await_endpoints()
+        say(f"pods are back {time.monotonic() - began:.1f} s after the cable")
+
+    def test_power_is_lost_five_times(self):
+        times = []
+        for _ in range(5):
+            began, seconds = cluster.cut_power()
+            times.append(round(seconds, 2))
+            cluster.restore_power()
+            self.setUp()
+            time.sleep(max(0, began + seconds + REST_S - time.monotonic()))
+        say(f"power loss: {times} s, median {statistics.median(times)} s")
+
+    def test_power_is_lost_with_110_pods(self):
+        """106 of them have no containers. The kubelet is stopped, so that it does not correct their status."""
+        pods = [{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": f"empty-{i}", "labels": {"app": "web", "empty": ""}},
+                 "spec": {"nodeName": "n3", "containers": [{"name": "none", "image": "none"}]},
+                 "status": {"phase": "Running", "podIP": f"10.244.3.{100 + i}", "conditions": [{"type": "Ready", "status": "True"}]}}
+                for i in range(106)]
+        os.kill(pid_of("n3", "kubelet"), signal.SIGSTOP)
+        for verb in "create", "apply --server-side --force-conflicts --subresource status":
+            kubectl(f"-n default {verb} -f -", input="".join(map(json.dumps, pods)))
+        cluster.await_endpoints(kube.PODS + len(pods))
+        say(f"power loss with 110 pods: {cluster.cut_power()[1]:.2f} s")
+        kubectl("delete --raw '/api/v1/namespaces/default/pods?labelSelector=empty&gracePeriodSeconds=0'")
+        cluster.restore_power()
+
+    def test_two_of_three_machines_are_left_to_kubernetes(self):
+        with self.no_endpoint_is_removed():
+            before = cases("r4_many")
+            cluster.shell("ip link set n2 down; ip link set n3 down")
+            wait_for("R4 objects", lambda: cases("r4_many") > before)
+            cluster.shell("ip link set n2 up; ip link set n3 up")
+
+    # The last one by its name.
+    def test_with_a_single_machine_the_pod_becomes_ready(self):
+        kubectl("label node n1 only=this")
+        cluster.shell("helm uninstall starling -n starling --wait --cascade foreground; "
+                      "helm install starling scripts/chart -n starling --set nodeSelector.only=this --wait")
+        kubectl("rollout status daemonset/starling --timeout 300s")
+        self.assertEqual(kubectl("exec daemonset/starling -- starling members --names"), "n1\n")
+
+
+if code := subprocess.call([kube.SCRIPTS / "kube-lab", "check"]):
+    sys.exit(code)
+# Kubernetes itself then marks no pod, so the tests do not race with it on a busy host.
+os.environ["CONTROLLER_FLAG"] = "--node-monitor-grace-period=1h"
+with kube.Cluster(sys.argv.pop(1)) as cluster:
+    has_passed = False
+    try:
+        cluster.start()
+        print(cluster.follow_page("Install"), flush=True)
+        cluster.await_members()
+        has_passed = unittest.main(exit=False, verbosity=2).result.wasSuccessful()
+    finally:
+        if not has_passed:
+            print(attempt("get pods -A -o wide"), attempt("logs -l app.kubernetes.io/name --all-containers --prefix --ignore-errors"))
+sys.exit(not has_passed)
