@@ -93,6 +93,7 @@ other_sources = lib_tables + files(
   'gossip/engine/engine_create.c',
   'gossip/engine/leave.c',
   'gossip/engine/member_up.c',
+  'gossip/engine/message.c',
   'gossip/engine/preload.c',
   'gossip/engine/records.c',
   'gossip/engine/signing_change.c',
@@ -183,6 +184,7 @@ dep_starling = declare_dependency(link_with: libsl_protocol, include_directories
 # The library for other programs.
 embed_sources = files(
   'embed/embedded.c',
+  'embed/inline.c',
   'embed/maglev.c',
   'embed/members.c',
   'embed/node_options.c',
@@ -194,4 +196,3 @@ embed_sources = files(
 )
 libsl_embed = static_library('sl_embed', embed_sources, include_directories: root_inc, dependencies: dep_starling)
 dep_embed = declare_dependency(link_with: libsl_embed, dependencies: dep_starling)
-subdir('starling')

@@ -3,7 +3,6 @@
 /* What the control thread's sources share. */
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/hook.h"
-#include "dataplane/daemon/joiner.h"
 #include "dataplane/daemon/module.h"
 #include "dataplane/daemon/node.h"
 #include "dataplane/daemon/reload.h"
@@ -21,6 +20,7 @@
 #include "dataplane/platform/sandbox.h"
 #include "ports/control/server.h"
 #include "ports/device/ping.h"
+#include "ports/dns/joiner.h"
 #include "ports/os/credential_file.h"
 #include "ports/os/loop.h"
 

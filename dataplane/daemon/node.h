@@ -3,7 +3,6 @@
 /* Implements what ports may ask of a node (lib/api/node_access.h). Control thread, registered with
  * RCU and online only during a call. */
 #include "dataplane/config/options.h"
-#include "dataplane/daemon/joiner.h"
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/datapath/runtime.h"
@@ -11,6 +10,7 @@
 #include "dataplane/monitor/alarms.h"
 #include "dataplane/monitor/inspection.h"
 #include "lib/api/node_access.h"
+#include "ports/dns/joiner.h"
 
 __BEGIN_DECLS
 

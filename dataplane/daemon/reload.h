@@ -4,9 +4,9 @@
  * seeds, the tags, and keys of modules. Notifies the service manager of the reload's start and end.
  * Control thread. */
 #include "dataplane/config/options.h"
-#include "dataplane/daemon/joiner.h"
 #include "dataplane/monitor/service_report.h"
 #include "lib/api/node_access.h"
+#include "ports/dns/joiner.h"
 
 __BEGIN_DECLS
 

@@ -177,7 +177,9 @@ static void inform_service_manager(struct sl_daemon *d)
 
 static int open_joiner(struct sl_daemon *d)
 {
-    return sl_joiner_open(&d->joiner, &d->loop, &d->node, d->options);
+    const struct sl_options *o = d->options;
+    const struct sl_joiner_options seeds = {&o->config, o->seeds, &o->seed_count, o->udp_port};
+    return sl_joiner_open(&d->joiner, &d->loop, &d->node, seeds);
 }
 
 static void look_at_seeds(struct sl_daemon *d)

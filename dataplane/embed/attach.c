@@ -20,6 +20,7 @@
 #include "lib/embed/embedded.h"
 #include "lib/embed/node_options.h"
 #include "lib/embed/spare.h"
+#include "ports/os/signal_mask.h"
 
 /* ---- the port, as the program has set it up ---- */
 
@@ -616,16 +617,9 @@ static int build(void *argument)
     return d->control != NULL ? sl_dpdk_control_start(d, &a->options, a->node.profile, a->why) : 0;
 }
 
-/* Threads inherit the mask of blocked signals, and the program's signals are for its own threads.
- * Those of faults stay unblocked, because the program's handler for crashes would not run. */
 static int build_without_signals(struct attachment *a)
 {
-    static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGSYS, SIGTRAP};
-    sigset_t blocked, before;
-    sigfillset(&blocked);
-    for (size_t i = 0; i < RTE_DIM(faults); i++)
-        sigdelset(&blocked, faults[i]);
-    pthread_sigmask(SIG_BLOCK, &blocked, &before);
+    const sigset_t before = sl_block_signals();
     const int rc = sl_guard_run(&a->dpdk->node.guard, build, a);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     return rc;

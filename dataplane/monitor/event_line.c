@@ -286,6 +286,9 @@ static bool put_service(struct sl_event_line *line, const struct sl_node_event *
     case SL_EVENT_TRAFFIC:
         put(line, SL_LOG_INFO, "traffic may go to other members than before: %s", e->detail);
         return true;
+    case SL_EVENT_MESSAGE:
+        put(line, SL_LOG_INFO, "message from '%s'", e->name);
+        return true;
     case SL_EVENT_USER:
         put(line, SL_LOG_INFO, "event '%s' by '%s'", e->detail, e->name);
         return true;

@@ -8,12 +8,12 @@
  */
 #include "dataplane/config/machine_address.h"
 #include "dataplane/config/options.h"
-#include "dataplane/daemon/joiner.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/monitor/alarms.h"
 #include "dataplane/platform/platform.h"
 #include "ports/device/link_watch.h"
 #include "ports/device/port.h"
+#include "ports/dns/joiner.h"
 
 __BEGIN_DECLS
 

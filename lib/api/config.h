@@ -101,6 +101,9 @@ struct sl_config {
     /* Fast neighbours (fast_neighbours.h). Constant, and outlives the engine; NULL: none. */
     const struct sl_fastprobe_config *fastprobe;
 
+    /* If has_watch is set, changes of keys that begin with `watch` are events. */
+    bool has_watch;
+    char watch[SL_KEY_BYTES_MAX + 1];
     /* Groups and witnesses (ownership.h). Constant, and outlives the engine; NULL: none. */
     const struct sl_ownership_config *ownership;
 

@@ -149,6 +149,7 @@ static void take(void *context, const struct sl_metric *metric)
 
 unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count)
 {
+    SL_NODE_LOCK(node);
     struct sl_node_stats stats;
     struct listing to = {.out = out, .room = out != NULL ? count : 0};
     const struct sl_engine *engine = sl_node_engine(node);
@@ -382,8 +383,8 @@ static void leave(struct sl_node *node)
 
 uint64_t sl_node_now_ns(const struct sl_node *node)
 {
-    return node->own != NULL ? __atomic_load_n(&node->own->now_ns, __ATOMIC_RELAXED)
-                             : node->read_clock(node);
+    return node->read_clock == NULL ? __atomic_load_n(&node->own->now_ns, __ATOMIC_RELAXED)
+                                    : node->read_clock(node);
 }
 
 static void step(struct sl_node *node, const struct sl_input *input)
@@ -422,11 +423,17 @@ static int run_command(void *argument)
 int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
                 uint32_t bytes)
 {
-    struct command command = {node, run, arguments, bytes};
     if (sl_node_engine(node) == NULL)
         return -EBADF;
-    if (node->own == NULL)
+    if (node->run != NULL)
         return node->run(node, run, arguments, bytes);
+    return sl_node_run_here(node, now_ns, run, arguments, bytes);
+}
+
+int sl_node_run_here(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
+                     const void *arguments, uint32_t bytes)
+{
+    struct command command = {node, run, arguments, bytes};
     if (!enter(node->own, now_ns))
         return -EDEADLK;
     const int rc = sl_guard_run(&node->guard, run_command, &command);
@@ -479,6 +486,7 @@ int sl_node_leave(struct sl_node *node, uint64_t now_ns)
 
 int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYTES])
 {
+    SL_NODE_LOCK(node);
     if (sl_node_engine(node) == NULL)
         return -EBADF;
     if (sl_guard_is_off(&node->guard))
@@ -562,7 +570,7 @@ void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t 
 uint64_t sl_node_poll(struct sl_node *node, uint64_t now_ns)
 {
     if (own_of(node) != NULL)
-        (void)sl_node_run(node, now_ns, NULL, NULL, 0);
+        (void)sl_node_run_here(node, now_ns, NULL, NULL, 0);
     return sl_node_deadline(node);
 }
 
@@ -581,7 +589,7 @@ int sl_node_destroy(struct sl_node *node)
     if (sl_node_engine(node) == NULL)
         return node == NULL ? 0 : -EBADF;
     struct sl_node_own *own = node->own;
-    if (own == NULL)
+    if (own == NULL || node->lock != NULL)
         return -EPERM;
     if (own->is_working)
         return -EDEADLK;

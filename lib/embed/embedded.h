@@ -54,7 +54,9 @@ struct sl_node {
     struct sl_node_event event;      /* the event that was returned last */
     struct sl_node_sealing *sealing; /* NULL: frames are in the clear */
     struct sl_node_own *own;         /* NULL: the engine runs in another thread */
-    /* These are set if the engine runs in another thread; else NULL. */
+    /* An agent's lock, called with options.context; else NULL. One thread may take it twice. */
+    void (*lock)(void *context, bool takes);
+    /* These are set if the engine runs in another thread. An agent sets read_clock and run. */
     uint64_t (*read_clock)(const struct sl_node *node);
     void (*add_counters)(const struct sl_node *node,
                          struct sl_counters *sum); /* adds the workers' counters */
@@ -71,6 +73,25 @@ static inline struct sl_engine *sl_node_engine(const struct sl_node *node)
 {
     return node != NULL ? __atomic_load_n(&node->engine, __ATOMIC_RELAXED) : NULL;
 }
+
+static inline const struct sl_node *sl_node_lock(const struct sl_node *node)
+{
+    if (node == NULL || __builtin_expect(node->lock == NULL, 1))
+        return NULL;
+    node->lock(node->options.context, true);
+    return node;
+}
+
+static inline void sl_node_unlock(const struct sl_node *const *locked)
+{
+    if (*locked != NULL)
+        (*locked)->lock((*locked)->options.context, false);
+}
+
+/* Holds the node's lock, if it has one, until the end of the block. */
+#define SL_NODE_LOCK(node)                                                           \
+    const struct sl_node *locked_ __attribute__((cleanup(sl_node_unlock), unused)) = \
+        sl_node_lock(node)
 
 /* Microseconds since 1970 when the node's clock was 0, which may be before 1970. */
 static inline uint64_t sl_node_zero_us(uint64_t now_ns, uint64_t unix_time_ns)
@@ -91,6 +112,9 @@ void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket)
 /* Runs a command of the engine and what follows from it. */
 int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
                 uint32_t bytes);
+/* Like sl_node_run(), but never through node->run. The node must have `own`. */
+int sl_node_run_here(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
+                     const void *arguments, uint32_t bytes);
 
 /* A handle is memory for an object whose address a program keeps. After the object's end the
  * address stays readable and shows only zeros, so a call that comes too late is an error and no

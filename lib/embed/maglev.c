@@ -6,27 +6,34 @@
 /* Taking a place costs about as much time as this many looks, because it is hard to predict. */
 #define TAKE_LOOKS 6
 
-struct sl_place_order sl_maglev_order(uint64_t id)
+/* Primes, so that each member's steps reach all places. Few, because a new size moves all keys. */
+uint32_t sl_maglev_size(uint32_t count)
 {
-    return (struct sl_place_order){.next = (uint32_t)(sl_mix(id, 1) % SL_MAGLEV),
-                                   .step = (uint32_t)(sl_mix(id, 2) % (SL_MAGLEV - 1) + 1)};
+    return count <= SL_MAGLEV_FEW ? 65537 : count <= 16 * SL_MAGLEV_FEW ? 1048583 : 16777259;
 }
 
-bool sl_maglev_fill(struct sl_maglev *m, uint16_t places[SL_MAGLEV], struct sl_place_order *orders,
+struct sl_place_order sl_maglev_order(uint64_t id, uint32_t size)
+{
+    return (struct sl_place_order){.next = (uint32_t)(sl_mix(id, 1) % size),
+                                   .step = (uint32_t)(sl_mix(id, 2) % (size - 1) + 1)};
+}
+
+bool sl_maglev_fill(struct sl_maglev *m, uint32_t *places, struct sl_place_order *orders,
                     uint32_t count, int32_t looks)
 {
-    while (m->taken < SL_MAGLEV && looks > 0) {
+    const uint32_t size = sl_maglev_size(count);
+    while (m->taken < size && looks > 0) {
         struct sl_place_order *order = &orders[m->turn];
         uint32_t at = order->next;
         for (; places[at] != SL_MAGLEV_FREE && looks > 0; looks--)
-            at = at + order->step < SL_MAGLEV ? at + order->step : at + order->step - SL_MAGLEV;
+            at = at + order->step < size ? at + order->step : at + order->step - size;
         order->next = at;
         if (places[at] != SL_MAGLEV_FREE)
             break;
-        places[at] = (uint16_t)m->turn;
+        places[at] = m->turn;
         m->taken++;
         m->turn = m->turn + 1 < count ? m->turn + 1 : 0;
         looks -= TAKE_LOOKS;
     }
-    return m->taken == SL_MAGLEV;
+    return m->taken == size;
 }

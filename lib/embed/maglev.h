@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SL_MAGLEV      65537 /* a prime, so that each member's steps reach all places */
-#define SL_MAGLEV_FREE UINT16_MAX
+#define SL_MAGLEV_FREE UINT32_MAX
+#define SL_MAGLEV_FEW  16384u /* members that the smallest table is for */
 
 /* A member's position in its order of places. */
 struct sl_place_order {
@@ -23,10 +23,13 @@ struct sl_maglev {
     uint32_t turn;  /* the member that chooses next */
 };
 
-struct sl_place_order sl_maglev_order(uint64_t id);
+/* The places of a table for `count` members. It depends on nothing else, so all nodes agree. */
+uint32_t sl_maglev_size(uint32_t count);
+
+struct sl_place_order sl_maglev_order(uint64_t id, uint32_t size);
 
 /* Continues to fill in the number of a member for each place, and stops after about `looks` looks
- * at places. All places are SL_MAGLEV_FREE at first. orders: of `count` members, 1..SL_MAGLEV - 1,
+ * at places. All places are SL_MAGLEV_FREE at first. orders: of `count` members, at least 1,
  * in the same order on all nodes. true: the table is full. */
-bool sl_maglev_fill(struct sl_maglev *progress, uint16_t places[SL_MAGLEV],
-                    struct sl_place_order *orders, uint32_t count, int32_t looks);
+bool sl_maglev_fill(struct sl_maglev *progress, uint32_t *places, struct sl_place_order *orders,
+                    uint32_t count, int32_t looks);

@@ -17,6 +17,7 @@ uint64_t sl_node_member_id(const struct sl_node *node, const char *name)
 
 bool sl_node_is_up(const struct sl_node *node, uint64_t id)
 {
+    SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL)
         return false;
@@ -35,11 +36,13 @@ static bool has_path(const struct sl_engine *engine, uint64_t id, unsigned plane
 
 bool sl_node_is_up_in(const struct sl_node *node, uint64_t id, unsigned plane)
 {
+    SL_NODE_LOCK(node);
     return sl_node_is_up(node, id) && has_path(sl_node_engine(node), id, plane);
 }
 
 bool sl_node_is_denied(const struct sl_node *node, uint64_t id)
 {
+    SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
     return engine != NULL && sl_is_denied(engine, id);
 }
@@ -79,6 +82,7 @@ static void describe(const struct sl_engine *engine, uint64_t id, uint64_t word,
 
 bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *out)
 {
+    SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL || out == NULL)
         return false;
@@ -94,6 +98,7 @@ bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *o
 unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *out,
                          unsigned count)
 {
+    SL_NODE_LOCK(node);
     struct sl_view_range range;
     struct sl_view_item item;
     unsigned found = 0;

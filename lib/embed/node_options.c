@@ -15,7 +15,7 @@
 #include "lib/wire/identity.h"
 
 /* The options of the first release. A smaller size would drop fields, such as the keys, unseen. */
-#define OPTIONS_BYTES_LEAST (offsetof(struct sl_node_options, send_spare) + sizeof(void *))
+#define OPTIONS_BYTES_LEAST (offsetof(struct sl_node_options, reserved2) + 4)
 
 #define NEIGHBOUR_INTERVAL_NS 10000000
 #define NEIGHBOUR_MULTIPLIER  3
@@ -112,6 +112,13 @@ static int configure(const struct sl_node_options *o, struct sl_config *c,
     c->v4.plane = c->v6.plane = 0;
     if (sl_endpoint_is_set(&o->second) && !take_second(c, &o->second))
         return sl_node_refuse(why, "options.second is not the address of one host");
+    const bool is_v4 = sl_endpoint_is_v4(&o->bound);
+    if (sl_endpoint_is_set(&o->bound) && !sl_endpoint_is_set(is_v4 ? &c->v4 : &c->v6))
+        return sl_node_refuse(why, "the local and the advertised address must be of one family");
+    *(is_v4 ? &c->bound_v4 : &c->bound_v6) = o->bound;
+    c->has_watch = o->watch != NULL;
+    if (c->has_watch && !take_text(c->watch, sizeof(c->watch), o->watch))
+        return sl_node_refuse(why, "options.watch is longer than 63 bytes");
     c->unsigned_for_ns = o->unsigned_for_ns;
     if (o->max_members != 0)
         c->max_members = o->max_members;
@@ -149,8 +156,8 @@ struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o)
     return secret;
 }
 
-int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
-                      struct sl_config *config, struct sl_fastprobe_config *fastprobe, char *why)
+int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
+                         char *why)
 {
     memset(copy, 0, sizeof(*copy));
     if (options == NULL)
@@ -159,6 +166,14 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
         return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_node_options), or "
                                    "the program was built with a later version");
     memcpy(copy, options, options->size_bytes);
+    return 0;
+}
+
+int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
+                      struct sl_config *config, struct sl_fastprobe_config *fastprobe, char *why)
+{
+    if (sl_node_copy_options(options, copy, why) != 0)
+        return -EINVAL;
     if (copy->unix_time_ns == 0)
         copy->unix_time_ns = read_unix_time_ns();
     uint8_t sample;

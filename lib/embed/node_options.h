@@ -12,6 +12,9 @@
  */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe, char *why);
+/* The first part of sl_node_configure(): only the copy. */
+int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
+                         char *why);
 /* Draws a new secret. o: a copy that sl_node_configure() has accepted. */
 struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o);
 /* Returns -EINVAL. */

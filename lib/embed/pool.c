@@ -10,30 +10,29 @@
 #include "lib/base/mix.h"
 #include "lib/embed/embedded.h"
 #include "lib/embed/maglev.h"
+#include "lib/gossip/node/core.h"
 #include "lib/starling/members.h"
 #include "lib/starling/pool.h"
 #include "lib/starling/state.h"
 
-#define SL_POOL_BUCKETS_MAX (4 * SL_POOL_MEMBERS_MAX) /* members may have two addresses */
-
 struct sl_pool_list {
     uint32_t count;
-    struct sl_pool_member members[SL_POOL_MEMBERS_MAX]; /* in the order of ids */
+    struct sl_pool_member *members; /* in the order of ids */
 };
 
 /* What readers see at one time. Does not change once it is published. */
 struct sl_pool_view {
     const struct sl_pool_list *list;
-    uint32_t bucket_mask;
-    uint16_t places[SL_MAGLEV]; /* numbers of members */
+    uint32_t place_count, bucket_mask;
+    uint32_t *places; /* numbers of members */
     /* By address: a member's number plus 1; 0: none. Open addressing. */
-    uint16_t buckets[SL_POOL_BUCKETS_MAX];
+    uint32_t *buckets;
 };
 
 struct sl_pool_tables {
     struct sl_pool_view views[2];
     struct sl_pool_list lists[3]; /* the published one, the settled one, the next one */
-    struct sl_place_order orders[SL_POOL_MEMBERS_MAX];
+    struct sl_place_order *orders;
 };
 
 /* What becomes of members of the settled list that have fallen silent. */
@@ -79,7 +78,8 @@ struct sl_pool {
     bool is_held;                   /* the refreshing thread stores, readers load */
     struct sl_node *node;
     struct sl_node_options options; /* the node's, because the node may end first */
-    struct sl_pool_tables *tables;
+    struct sl_pool_tables *tables;  /* one allocation, with all arrays behind the struct */
+    uint32_t max_members;
     struct sl_retire_ticket ticket; /* retires the view that is not `now` */
     bool has_self;                  /* this node may be in it */
     bool is_due;                    /* the next refresh looks at all members in any case */
@@ -117,13 +117,36 @@ static int take_tag(struct sl_pool *pool, const char *tag)
     return 0;
 }
 
-/* Writes to all pages of the views, so that no refresh waits for the kernel to provide many. */
+/* Members may have two addresses, and half of the buckets stay empty. */
+static uint32_t count_buckets(uint32_t members)
+{
+    uint32_t count = 2;
+    while (count < 4 * members)
+        count *= 2;
+    return count;
+}
+
+/* Writes to all pages of the views, so that no refresh waits for the kernel to provide many. Even a
+ * small node's pool has room for many, because it also holds members that the node does not know.
+ */
 static int make_tables(struct sl_pool *pool)
 {
-    struct sl_pool_tables *t = pool->tables = sl_node_allocate(&pool->options, sizeof(*t));
+    const uint32_t known = pool->node->engine->config.max_members;
+    const uint32_t most = pool->max_members = known > SL_MAGLEV_FEW ? known : SL_MAGLEV_FEW;
+    const size_t view_words = sl_maglev_size(most) + count_buckets(most);
+    const size_t member_bytes = 3 * sizeof(struct sl_pool_member) + sizeof(struct sl_place_order);
+    struct sl_pool_tables *t = pool->tables = sl_node_allocate(
+        &pool->options, sizeof(*t) + most * member_bytes + 2 * view_words * sizeof(uint32_t));
     if (t == NULL)
         return -ENOMEM;
-    explicit_bzero(t->views, sizeof(t->views));
+    for (size_t i = 0; i < 3; i++)
+        t->lists[i].members = (struct sl_pool_member *)(t + 1) + i * most;
+    t->orders = (struct sl_place_order *)(t->lists[2].members + most);
+    for (size_t i = 0; i < 2; i++) {
+        t->views[i].places = (uint32_t *)(t->orders + most) + i * view_words;
+        t->views[i].buckets = t->views[i].places + sl_maglev_size(most);
+        explicit_bzero(t->views[i].places, view_words * sizeof(uint32_t));
+    }
     pool->settled = t->views[0].list = &t->lists[0];
     pool->now = &t->views[0];
     return 0;
@@ -204,7 +227,7 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
 {
     if (view_of(pool) == NULL)
         return -EBADF;
-    if (count > SL_POOL_MEMBERS_MAX || (members == NULL && count > 0))
+    if (count > pool->max_members || (members == NULL && count > 0))
         return -EINVAL;
     for (unsigned i = 1; i < count; i++) {
         if (members[i].id <= members[i - 1].id)
@@ -264,7 +287,8 @@ static const struct sl_pool_member *pick(const struct sl_pool_view *view, uint64
     const uint64_t mixed = sl_mix(key, 0);
     if (view == NULL || view->list->count == 0)
         return NULL;
-    return &view->list->members[view->places[(uint32_t)(((mixed >> 32) * SL_MAGLEV) >> 32)]];
+    return &view->list
+                ->members[view->places[(uint32_t)(((mixed >> 32) * view->place_count) >> 32)]];
 }
 
 const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t key)
@@ -364,9 +388,16 @@ static bool has_tag(const struct sl_pool *pool, uint64_t id)
            memcmp(value, pool->tag_value, (size_t)bytes) == 0;
 }
 
+/* A node that cannot join would otherwise take all work, beside the real cluster. */
+static bool wants_self(const struct sl_pool *pool)
+{
+    return pool->has_self &&
+           __atomic_load_n(&pool->node->engine->stats.phase, __ATOMIC_RELAXED) != SL_PHASE_JOINING;
+}
+
 static bool is_wanted(const struct sl_pool *pool, const struct sl_member *member)
 {
-    return member->is_up && (!member->is_self || pool->has_self) &&
+    return member->is_up && (!member->is_self || wants_self(pool)) &&
            (pool->zone[0] == 0 || strcmp(pool->zone, member->zone) == 0) &&
            has_tag(pool, member->id);
 }
@@ -382,7 +413,7 @@ static void add(struct sl_pool *pool, struct sl_pool_member member)
 {
     struct sl_pool_work *w = &pool->work;
     const struct sl_pool_list *now = pool->now->list;
-    if (w->list->count == SL_POOL_MEMBERS_MAX) {
+    if (w->list->count == pool->max_members) {
         w->is_too_small = true;
         return;
     }
@@ -508,14 +539,14 @@ static int collect(struct sl_pool *pool, const struct sl_engine *engine)
         return finish(pool);
     struct sl_pool_view *view = next_view(pool);
     view->list = w->list;
-    for (view->bucket_mask = 1; view->bucket_mask + 1 < 4 * w->list->count;)
-        view->bucket_mask = 2 * view->bucket_mask + 1;
+    view->place_count = sl_maglev_size(w->list->count);
+    view->bucket_mask = count_buckets(w->list->count) - 1;
     w->stage = SL_POOL_CLEAR;
     w->at = 0;
     return -EINPROGRESS;
 }
 
-static void clear_part(uint16_t *table, uint32_t count, uint32_t from, int byte)
+static void clear_part(uint32_t *table, uint32_t count, uint32_t from, int byte)
 {
     if (from < count)
         memset(table + from, byte,
@@ -524,10 +555,10 @@ static void clear_part(uint16_t *table, uint32_t count, uint32_t from, int byte)
 
 static void clear(struct sl_pool_work *w, struct sl_pool_view *view)
 {
-    clear_part(view->places, SL_MAGLEV, w->at, SL_MAGLEV_FREE & 0xff);
+    clear_part(view->places, view->place_count, w->at, SL_MAGLEV_FREE & 0xff);
     clear_part(view->buckets, view->bucket_mask + 1, w->at, 0);
     w->at += STEP_CLEARED;
-    if (w->at < SL_MAGLEV)
+    if (w->at < view->place_count || w->at <= view->bucket_mask)
         return;
     w->stage = SL_POOL_INDEX;
     w->at = 0;
@@ -541,7 +572,7 @@ static void add_address(struct sl_pool_view *view, const struct sl_endpoint *add
     uint32_t at = pool_bucket(view, address);
     while (view->buckets[at] != 0)
         at = (at + 1) & view->bucket_mask;
-    view->buckets[at] = (uint16_t)(number + 1);
+    view->buckets[at] = number + 1;
 }
 
 static void index_members(struct sl_pool *pool, struct sl_pool_view *view)
@@ -551,7 +582,7 @@ static void index_members(struct sl_pool *pool, struct sl_pool_view *view)
         const struct sl_pool_member *member = &w->list->members[w->at];
         add_address(view, &member->v4, w->at);
         add_address(view, &member->v6, w->at);
-        pool->tables->orders[w->at] = sl_maglev_order(member->id);
+        pool->tables->orders[w->at] = sl_maglev_order(member->id, view->place_count);
     }
     if (w->at == w->list->count)
         w->stage = SL_POOL_FILL;

@@ -4,9 +4,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
+#include "lib/api/message.h"
 #include "lib/api/soft_state.h"
 #include "lib/api/user_event.h"
 #include "lib/embed/embedded.h"
+#include "lib/gossip/kv/soft.h"
 
 /* Embedders may pass NULL with 0 bytes, which memcpy() forbids. */
 static void copy(void *to, const void *from, size_t bytes)
@@ -64,6 +67,7 @@ int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)
 static int read_item(const struct sl_node *node, uint64_t member_id, const char *key, uint8_t type,
                      struct sl_soft_item *item)
 {
+    SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL || key == NULL)
         return engine == NULL ? -EBADF : -EINVAL;
@@ -96,6 +100,48 @@ int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const cha
     if (rc == 0)
         *value = item.number;
     return rc;
+}
+
+unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id,
+                           char (*keys)[SL_KEY_BYTES_MAX + 1], unsigned count)
+{
+    SL_NODE_LOCK(node);
+    const struct sl_engine *engine = sl_node_engine(node);
+    const struct sl_soft *soft = engine != NULL && member_id != 0 ? sl_engine_soft(engine) : NULL;
+    struct sl_soft_query query = {.owner_id = member_id};
+    struct sl_soft_item page[16];
+    unsigned total = 0;
+    for (uint32_t found = SL_COUNT_OF(page); soft != NULL && found == SL_COUNT_OF(page);) {
+        found = sl_soft_list(soft, &query, sl_node_now_ns(node), page, SL_COUNT_OF(page));
+        for (uint32_t i = 0; i < found; i++) {
+            query.after_id = page[i].id;
+            if (sl_soft_is_under(page[i].key, page[i].key_bytes, SL_RESERVED_PREFIX))
+                continue;
+            if (keys != NULL && total < count)
+                strcpy(keys[total], page[i].key);
+            total++;
+        }
+    }
+    return total;
+}
+
+int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains)
+{
+    const struct sl_service_command c = {.service =
+                                             drains ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING};
+    return sl_node_run(node, now_ns, sl_service_announce, &c, sizeof(c));
+}
+
+int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, const void *payload,
+                 size_t payload_bytes)
+{
+    struct sl_user_message message = {.to_id = member_id, .payload_bytes = (uint16_t)payload_bytes};
+    if (payload == NULL && payload_bytes > 0)
+        return -EINVAL;
+    if (payload_bytes > SL_MESSAGE_BYTES_MAX)
+        return -EMSGSIZE;
+    copy(message.payload, payload, payload_bytes);
+    return sl_node_run(node, now_ns, sl_message_send, &message, sizeof(message));
 }
 
 int sl_node_announce(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,

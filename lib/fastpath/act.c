@@ -300,6 +300,27 @@ static __attribute__((noinline)) enum sl_verdict act_on_lease(struct sl_pass *pa
     return verdict;
 }
 
+static inline bool is_message(const struct sl_pass *pass)
+{
+    return pass->frame->header.type == SL_FRAME_GOSSIP && pass->received_bytes > SL_HEADER_BYTES &&
+           pass->io->bytes[SL_HEADER_BYTES] == SL_RECORD_MESSAGE;
+}
+
+/* Many members may send to one. It accepts messages only under a low load, and does not charge the
+ * others, so its rumours and repairs keep their room. */
+static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_pass *pass)
+{
+    if (sl_pass_sender(pass)->standing < SL_STANDING_KNOWN || pass->novel_bytes != 0 ||
+        !sl_pass_has_room(pass, 0, SL_LOW_LOAD_SIXTEENTHS) ||
+        !sl_pass_keep(pass, pass->io->bytes + SL_HEADER_BYTES,
+                      sl_be16_load(pass->io->bytes + SL_HEADER_BYTES + 2)))
+        return sl_pass_drop(pass, SL_DROP_MESSAGE_REFUSED);
+    pass->is_load_low = true; /* charges it, also if its sender is not validated yet */
+    charge(pass);
+    hand_over(pass);
+    return SL_VERDICT_DONE;
+}
+
 static inline enum sl_verdict act(struct sl_pass *pass)
 {
     enum sl_drop refused = accept(pass);
@@ -307,6 +328,8 @@ static inline enum sl_verdict act(struct sl_pass *pass)
         return sl_pass_drop(pass, refused);
     if (__builtin_expect(is_of_lease(pass), 0))
         return act_on_lease(pass);
+    if (__builtin_expect(is_message(pass), 0))
+        return act_on_message(pass);
     sl_backlog_note_frame(pass->lane, pass->now_ns);
     pass->is_load_low =
         sl_pass_has_room(pass, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);

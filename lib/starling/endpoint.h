@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include <starling/inline.h>
+
 struct sl_endpoint {
     uint8_t ip[16]; /* network byte order; IPv4 in its mapped form */
     uint16_t port;  /* host byte order; 0 = no endpoint */
@@ -16,41 +18,41 @@ struct sl_endpoint {
 
 static const uint8_t SL_V4_PREFIX[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
-static inline bool sl_endpoint_is_v4(const struct sl_endpoint *e)
+SL_INLINE bool sl_endpoint_is_v4(const struct sl_endpoint *e)
 {
     return memcmp(e->ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX)) == 0;
 }
 
-static inline bool sl_endpoint_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
+SL_INLINE bool sl_endpoint_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
 {
     return memcmp(a, b, sizeof(*a)) == 0;
 }
 
 /* Compares the IP addresses only, not the ports. */
-static inline bool sl_ip_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
+SL_INLINE bool sl_ip_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
 {
     return memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
 }
 
 /* Compares IP addresses and ports, in whatever plane. */
-static inline bool sl_ip_and_port_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
+SL_INLINE bool sl_ip_and_port_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
 {
     return sl_ip_equal(a, b) && a->port == b->port;
 }
 
 /* fe80::/10: routers do not forward it (RFC 4291, 2.5.6). */
-static inline bool sl_ip_is_link_local(const uint8_t ip[16])
+SL_INLINE bool sl_ip_is_link_local(const uint8_t ip[16])
 {
     return ip[0] == 0xfe && (ip[1] & 0xc0) == 0x80;
 }
 
-static inline bool sl_endpoint_is_set(const struct sl_endpoint *e)
+SL_INLINE bool sl_endpoint_is_set(const struct sl_endpoint *e)
 {
     return e->port != 0;
 }
 
 /* address: four bytes in network order. */
-static inline struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16_t port)
+SL_INLINE struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16_t port)
 {
     struct sl_endpoint e;
     uint32_t v4;
@@ -68,7 +70,7 @@ static inline struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16
     return e;
 }
 
-static inline struct sl_endpoint sl_endpoint_v6(const uint8_t address[16], uint16_t port)
+SL_INLINE struct sl_endpoint sl_endpoint_v6(const uint8_t address[16], uint16_t port)
 {
     struct sl_endpoint e;
     memcpy(e.ip, address, 16);

@@ -56,7 +56,10 @@
     X(PATH_DOWN, "path-down") /* a member answers in one plane, but not in the plane `detail` */   \
     X(PATH_UP, "path-up")                                                                          \
     X(MEMBER_UP, "up")     /* the member, maybe this node, may get traffic now */                  \
-    X(MEMBER_DOWN, "down") /* the member may get no traffic any more, for whatever reason */
+    X(MEMBER_DOWN, "down") /* the member may get no traffic any more, for whatever reason */       \
+    X(MESSAGE, "message")  /* the member `name` has sent `payload` to this node alone */           \
+    X(VALUE, "value") /* the member's key `detail` was set or is gone; see the option `watch` */   \
+    X(LOG, "log")     /* an agent's line `payload`; `detail` is "error", "warning" or "notice" */
 
 enum sl_event_type {
 #define SL_EVENT_ENUM(name, text) SL_EVENT_##name,
@@ -79,12 +82,12 @@ struct sl_node_event {
     uint64_t lasted_ns;    /* BFD: how long the session was down or up before this change */
     uint64_t lamport_time; /* USER: greater than those of events that its sender had seen */
     char detail[SL_NAME_BYTES_MAX + 1];           /* USER: the event's name */
-    uint16_t payload_bytes;                       /* USER */
+    uint16_t payload_bytes;                       /* USER, MESSAGE, LOG */
     uint8_t payload[SL_USER_EVENT_BYTES_MAX + 6]; /* zeros follow it */
 };
 
 /* "unknown": a type of a later version. */
-static inline const char *sl_event_name(uint32_t type)
+SL_INLINE const char *sl_event_name(uint32_t type)
 {
     static const char *const names[] = {
 #define SL_EVENT_NAME(name, text) text,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The members, as one node sees them. Results are copies. Functions take no lock. Any thread that
- * `retire` waits for may call them (node.h).
+ * The members, as one node sees them. Results are copies. Only an agent's node takes a lock. Any
+ * thread that `retire` waits for may call them (node.h).
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,8 +1,10 @@
 # What is installed: the headers of this folder, and the functions that they declare.
 starling_headers = files(
+  'agent.h',
   'dpdk.h',
   'endpoint.h',
   'event.h',
+  'inline.h',
   'members.h',
   'node.h',
   'owner.h',
@@ -15,12 +17,15 @@ starling_headers = files(
 )
 install_headers(starling_headers, subdir: 'starling')
 exported = files('exported.map')
-libstarling = shared_library('starling', link_whole: libsl_embed, dependencies: dep_lib,
-  link_args: '-Wl,--version-script=' + meson.current_source_dir() / 'exported.map', link_depends: exported,
+# A lookup of a seed's name may outlast its agent, so dlclose() must not unmap the library.
+libstarling = shared_library('starling', link_whole: [libsl_embed, libsl_agent], link_with: libsl_ports_base, dependencies: dep_lib,
+  link_args: '-Wl,-z,nodelete,--version-script=' + meson.current_source_dir() / 'exported.map', link_depends: exported,
   version: meson.project_version(), soversion: '0', install: true, install_tag: 'library')
 make_archive = [files('archive.sh'), find_program('ld'), find_program('objcopy'), find_program('ar')]
-libstarling_static = custom_target('libstarling.a', input: [exported, libsl_embed, libsl_protocol], output: 'libstarling.a',
-  command: [make_archive, '@OUTPUT@', '@INPUT0@', '@INPUT1@', '--', '@INPUT2@'], build_by_default: true, install: true,
+libstarling_static = custom_target('libstarling.a', input: [exported, libsl_embed, libsl_agent, libsl_ports_base, libsl_protocol],
+  output: 'libstarling.a',
+  command: [make_archive, '@OUTPUT@', '@INPUT0@', '@INPUT1@', '@INPUT2@', '--', '@INPUT3@', '@INPUT4@'],
+  build_by_default: true, install: true,
   install_dir: get_option('libdir'), install_tag: 'library')
 dep_libstarling = declare_dependency(link_with: libstarling, include_directories: include_directories('..'))
 # The dependency for projects that have this one in their subprojects/.

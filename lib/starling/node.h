@@ -4,6 +4,7 @@
  * A member of a Starling cluster inside your program. The library does no input or output: you give
  * it the frames that you receive and the time, and it calls a function of yours for each frame that
  * is to be sent. It has no threads and no globals, so a program can have any number of nodes.
+ * agent.h has a node that brings its own socket and thread.
  *
  * Life of a node: sl_node_create(), sl_node_join(); then sl_node_receive() for each frame, and
  * sl_node_poll() when its deadline has come; at the end sl_node_leave(), sl_node_destroy().
@@ -137,6 +138,14 @@ struct sl_node_options {
      * */
     void (*send_spare)(void *context, const void *frame, size_t frame_bytes,
                        const struct sl_endpoint *to, unsigned spare);
+
+    /* Changes of members' keys that begin with this text are events of type VALUE: "tag/" for tags,
+     * "" for all keys. NULL: none are. */
+    const char *watch;
+
+    /* The local address, if a router translates it to v4 or v6; port 0: none. */
+    struct sl_endpoint bound;
+    uint8_t reserved2[4];
 };
 
 /* Makes a node that is alone. 0; -EINVAL: an option is wrong; -ENOMEM. After an error *node is
@@ -147,7 +156,7 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
 /* Destroys the node without a leave, so the others will declare it dead. NULL is ignored. No other
  * thread may read it any more. If `event` calls this, the node ends when the function that led to
  * the event returns. 0; -EBUSY: a `retire` is pending, and the node stays: with liburcu, call
- * rcu_barrier() first; -EPERM: the node belongs to a DPDK port. */
+ * rcu_barrier() first; -EPERM: the node belongs to an agent or a DPDK port. */
 int sl_node_destroy(struct sl_node *node);
 
 /* Asks these addresses until the node has joined. One that answers is enough. 0; -EINVAL: more than

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include <starling/inline.h>
 #include <starling/sizes.h>
 
 #ifdef __cplusplus
@@ -59,7 +60,7 @@ enum sl_owner_why {
 #undef SL_OWNER_WHY_ENUM
 };
 
-static inline const char *sl_owner_why_name(uint64_t why)
+SL_INLINE const char *sl_owner_why_name(uint64_t why)
 {
     switch (why) {
 #define SL_OWNER_WHY_NAME(number, name, text) \
@@ -145,7 +146,7 @@ const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group);
 
 /* May this node serve the group now? Any thread. Read now_ns from the leases' clock for each burst
  * of packets, after they have arrived. */
-static inline bool sl_owner_may_serve(const uint64_t *deadline, uint64_t now_ns)
+SL_INLINE bool sl_owner_may_serve(const uint64_t *deadline, uint64_t now_ns)
 {
     return now_ns < __atomic_load_n(deadline, __ATOMIC_ACQUIRE);
 }

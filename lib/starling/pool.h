@@ -4,7 +4,7 @@
  * A pool: the members that are up and do one job, such as the caches of a zone, and a quick choice
  * among them. All nodes whose pools have the same members choose the same one for a key; when a
  * member goes or comes, nearly all keys stay where they are (Maglev hashing: Eisenbud et al., NSDI
- * 2016).
+ * 2016). Only when a pool passes 16,384 or 262,144 members do all keys move.
  *
  * A pool fails static. A node that has lost only its gossip, such as by a firewall rule, declares
  * all members dead, although they may be well. So members that fall silent stay in the pool, or
@@ -26,8 +26,6 @@
 extern "C" {
 #endif
 
-#define SL_POOL_MEMBERS_MAX 16384
-
 struct sl_pool; /* opaque */
 
 struct sl_pool_member {
@@ -37,7 +35,8 @@ struct sl_pool_member {
     uint32_t is_self;          /* 1: this node */
 };
 
-/* Makes an empty pool of 3.4 MB. zone: only members of this zone; NULL: of all. tag: only members
+/* Makes an empty pool with room for the node's max_members: 3.9 MB, or 35 MB for 130,000.
+ * zone: only members of this zone; NULL: of all. tag: only members
  * with this tag, such as "role=cache"; NULL: all. A member takes that tag by setting its key
  * tag/role to the bytes "cache" (state.h). 0; -EINVAL: `zone` is too long, or `tag` malformed;
  * -ENOMEM. After an error *pool is NULL. */
@@ -46,7 +45,8 @@ int sl_pool_create(const struct sl_node *node, const char *zone, const char *tag
 
 /* From the next refresh on, this node may be in the pool, too, if it is up, and has the pool's zone
  * and tag. This is for members that share work among themselves. A pool with this node in it does
- * not fail static, because the last survivor must take over. */
+ * not fail static, because the last survivor must take over. A node that has seeds and has not
+ * joined is in no pool. */
 void sl_pool_include_self(struct sl_pool *pool);
 
 /* Gives a new pool the members that sl_pool_members() returned in the program's last run. The pool
@@ -60,11 +60,12 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
 int sl_pool_destroy(struct sl_pool *pool);
 
 /* Does one step of at most 50 us towards the present members. Call it in each round of your loop:
- * it takes a few nanoseconds if nothing has changed. A change takes about 200 steps, and one more
- * for every 16 members of the cluster; readers see the former members until the last step.
+ * it takes a few nanoseconds if nothing has changed. A change takes about 200 steps (4,000 above
+ * 16,384 members), and one more for every 16 members of the cluster; readers see the former members
+ * until the last step.
  *
  * 1: the pool has changed; 0: it is up to date; -EINPROGRESS: call it again soon; -EAGAIN: the last
- * change's `retire` is still pending; -E2BIG: there are more members than SL_POOL_MEMBERS_MAX, and
+ * change's `retire` is still pending; -E2BIG: held and new members together exceed the room, and
  * some were left out. */
 int sl_pool_refresh(struct sl_pool *pool);
 

@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include <starling/inline.h>
+
 struct sl_retire_ticket {
     /* The program may use it until sl_retire_done(): room for a struct rcu_head. */
     uint64_t host_private[4];
@@ -18,12 +20,12 @@ struct sl_retire_ticket {
 typedef void (*sl_retire_fn)(void *host, struct sl_retire_ticket *ticket);
 
 /* Call it once for each ticket, in any thread, but not after the node or pool was destroyed. */
-static inline void sl_retire_done(struct sl_retire_ticket *ticket)
+SL_INLINE void sl_retire_done(struct sl_retire_ticket *ticket)
 {
     __atomic_store_n(&ticket->pending, 0, __ATOMIC_RELEASE);
 }
 
-static inline bool sl_retire_is_pending(const struct sl_retire_ticket *ticket)
+SL_INLINE bool sl_retire_is_pending(const struct sl_retire_ticket *ticket)
 {
     return __atomic_load_n(&ticket->pending, __ATOMIC_ACQUIRE) != 0;
 }

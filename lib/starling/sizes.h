@@ -11,4 +11,5 @@
 #define SL_SEEDS_MAX            64   /* seed addresses after name resolution */
 #define SL_KEY_BYTES_MAX        63   /* UTF-8 */
 #define SL_VALUE_BYTES_MAX      1024 /* less if a frame holds less */
+#define SL_MESSAGE_BYTES_MAX    512  /* a message to one member */
 #define SL_USER_EVENT_BYTES_MAX 512  /* an event's payload */

@@ -8,7 +8,7 @@
 
 #include <starling/endpoint.h>
 
-static inline struct sockaddr_in6 sl_endpoint_to_socket(const struct sl_endpoint *endpoint)
+SL_INLINE struct sockaddr_in6 sl_endpoint_to_socket(const struct sl_endpoint *endpoint)
 {
     struct sockaddr_in6 address;
     memset(&address, 0, sizeof(address));
@@ -18,7 +18,7 @@ static inline struct sockaddr_in6 sl_endpoint_to_socket(const struct sl_endpoint
     return address;
 }
 
-static inline struct sl_endpoint sl_endpoint_from_socket(const struct sockaddr_in6 *address)
+SL_INLINE struct sl_endpoint sl_endpoint_from_socket(const struct sockaddr_in6 *address)
 {
     return sl_endpoint_v6(address->sin6_addr.s6_addr, ntohs(address->sin6_port));
 }

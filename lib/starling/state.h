@@ -39,6 +39,30 @@ int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key,
 int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
                        int64_t *value);
 
+/* Copies the first `count` of a member's keys, in no particular order, and returns how many it has.
+ * Reserved keys are left out. */
+unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id,
+                           char (*keys)[SL_KEY_BYTES_MAX + 1], unsigned count);
+
+/* While a node drains, it stays a member, but is not up and is in no pool. 0, or an error of
+ * sl_node_set(). */
+int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
+
+/* Sends up to SL_MESSAGE_BYTES_MAX bytes to one member, maybe this one, which reports them
+ * (event.h, MESSAGE). It is one datagram: it may be lost or overtaken, and nothing confirms it.
+ * With the profile "lan" a node sends up to 18 KB of them a second, and drops those that arrive
+ * while its traffic is above 25 KB/s. Each counts 84 bytes more than its payload.
+ *
+ * The sender's name is proven, and other members cannot read the message, only where members sign
+ * and have keys. Elsewhere any holder of the cluster's key can send in any name.
+ *
+ * 0: it was sent; -EAGAIN: try again in some milliseconds, because the budget is used up, this node
+ * is joining, or the member's address has not answered yet and is now asked; -ENXIO: there is no
+ * such member; -EHOSTUNREACH: it is gone or revoked, or has no address of this node's family;
+ * -EMSGSIZE: longer than the limit, or than a frame; -ESHUTDOWN: leaving. */
+int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, const void *payload,
+                 size_t payload_bytes);
+
 /* Sends an event with a name and some bytes, which every member reports once (event.h, USER). 0;
  * -EINVAL: the name is malformed, or the payload longer than SL_USER_EVENT_BYTES_MAX; -EDQUOT,
  * -ENOSPC: this node, or all members, have sent too many lately; or an error of sl_node_set(). */

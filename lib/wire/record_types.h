@@ -36,7 +36,8 @@
     X(138, BUCKETS)     /* comparison of state items: buckets.h */                   \
     X(139, ASK)         /* a candidate wants groups: lease_record.h */               \
     X(140, GRANT)       /* a witness promises them */                                \
-    X(141, HANDOVER)    /* a group moves on purpose */
+    X(141, HANDOVER)    /* a group moves on purpose */                               \
+    X(142, MESSAGE)     /* a user's bytes for one member: lib/api/message.h */
 
 /* Parcels (lib/gossip/rumour/parcels.h). A node that does not know the type passes the record on.
  * Columns: number, name, what the engine does with a new one */

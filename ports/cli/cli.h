@@ -59,8 +59,8 @@ struct sl_cli_command {
 
 extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl_cli_events,
     sl_cli_join, sl_cli_leave, sl_cli_remove, sl_cli_tags, sl_cli_get, sl_cli_set, sl_cli_del,
-    sl_cli_state, sl_cli_watch, sl_cli_event, sl_cli_health, sl_cli_keygen, sl_cli_keyring,
-    sl_cli_cert, sl_cli_show, sl_cli_capture, sl_cli_reload, sl_cli_top;
+    sl_cli_state, sl_cli_watch, sl_cli_event, sl_cli_message, sl_cli_health, sl_cli_keygen,
+    sl_cli_keyring, sl_cli_cert, sl_cli_show, sl_cli_capture, sl_cli_reload, sl_cli_top;
 
 /* In dataplane/doctor/, because it reads the node's configuration. */
 extern const struct sl_cli_command sl_cli_doctor;

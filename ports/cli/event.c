@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "lib/api/limits.h"
 #include "lib/wire/identity.h"
@@ -36,19 +37,21 @@ static const char *refusal(int error)
 
 static const struct option options[] = {{"file", required_argument, NULL, 'f'}, SL_CLI_OPTIONS};
 
+/* Returns the name of the event or of the member. */
 static const char *take_arguments(struct sl_cli *cli, int argc, char **argv,
                                   struct sl_payload_source *payload)
 {
+    const bool is_event = cli->command == &sl_cli_event;
     payload->word = sl_payload_take_negative(&argc, argv);
     while (sl_cli_next_option(cli, argc, argv) != -1)
         payload->path = optarg;
     if (optind == argc)
-        sl_cli_usage(cli, "which event?");
+        sl_cli_usage(cli, "which %s?", is_event ? "event" : "member");
     const char *name = argv[optind++];
     if (!sl_name_is_valid(name, strlen(name)))
-        sl_cli_usage(
-            cli, "'%.80s' is not an event name, which has 1 to %d bytes and no control characters",
-            name, SL_NAME_BYTES_MAX);
+        sl_cli_usage(cli,
+                     "'%.80s' is not %s name, which has 1 to %d bytes and no control characters",
+                     name, is_event ? "an event" : "a member", SL_NAME_BYTES_MAX);
     if (payload->word == NULL && optind < argc)
         payload->word = argv[optind++];
     if (optind < argc)
@@ -87,4 +90,52 @@ const struct sl_cli_command sl_cli_event = {
     .refusal = refusal,
     .options = options,
     .run = run,
+};
+
+/* ---- a message to one member ---- */
+
+/* The node first asks an address that has never answered it. */
+#define SEND_TRIES    40
+#define SEND_PAUSE_US 50000
+
+static const char *send_refusal(int error)
+{
+    if (error == EAGAIN || error == EHOSTUNREACH)
+        return "the member does not answer, or the byte cap leaves no room; see `starling "
+               "members`, and try again";
+    return error == EMSGSIZE ? "the payload does not fit a frame; send a shorter one" : NULL;
+}
+
+static int run_send(struct sl_cli *cli, int argc, char **argv)
+{
+    struct sl_payload_source payload = {.what = "payload", .most = SL_MESSAGE_BYTES_MAX};
+    char data[SL_MESSAGE_BYTES_MAX + 1] = "";
+    size_t bytes;
+    const char *name = take_arguments(cli, argc, argv, &payload);
+    int code = sl_payload_take(cli, &payload, data, &bytes);
+    for (int i = 0; code == SL_CLI_OK && i < SEND_TRIES; i++) {
+        json_t *message = json_pack("{s:s}", "member", name);
+        sl_json_set_bytes(message, "payload", data, bytes);
+        code = sl_cli_try(cli, "send", message, NULL);
+        if (cli->client.refusal != EAGAIN)
+            break;
+        usleep(SEND_PAUSE_US);
+    }
+    if (code != SL_CLI_OK || cli->client.refusal != 0)
+        return code != SL_CLI_OK ? code : sl_cli_fail_refused(cli);
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:o}", "sent_to", sl_text_json(name)), 0);
+    printf("The node has sent the message to '%s'.\n", sl_text_safe(name).text);
+    return SL_CLI_OK;
+}
+
+const struct sl_cli_command sl_cli_message = {
+    .name = "send",
+    .arguments = "MEMBER [PAYLOAD]",
+    .summary = "Sends a message to one member, once; it may be lost.",
+    .help = "  --file PATH    takes the payload from a file, as it is; - is standard input\n"
+            "  Payloads have up to 512 bytes. `starling events --user` shows those that came.\n",
+    .refusal = send_refusal,
+    .options = options,
+    .run = run_send,
 };

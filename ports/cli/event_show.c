@@ -16,8 +16,8 @@ static bool write_field(FILE *out, const char *label, const json_t *e, const cha
 static void write_user(FILE *out, const json_t *e)
 {
     char bytes[SL_USER_EVENT_BYTES_MAX];
-    write_field(out, "", e, "event");
-    fprintf(out, "  time %" PRIu64, sl_json_number(e, "lamport_time"));
+    if (write_field(out, "", e, "event"))
+        fprintf(out, "  time %" PRIu64, sl_json_number(e, "lamport_time"));
     if (sl_json_has(e, "base64"))
         fprintf(out, "  (binary, %zd bytes)", sl_json_bytes(e, "payload", bytes, sizeof(bytes)));
     write_field(out, "", e, "payload");
@@ -45,7 +45,7 @@ void sl_event_write(FILE *out, const json_t *e)
     fprintf(out, "%-16s", sl_text_field(e, "type").text);
     if (!write_field(out, "", e, "name"))
         fputs("  -", out);
-    if (sl_json_is(e, "type", "user"))
+    if (sl_json_is(e, "type", "user") || sl_json_is(e, "type", "message"))
         write_user(out, e);
     else if (sl_json_has(e, "lasted_ns"))
         write_bfd(out, e);

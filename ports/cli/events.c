@@ -445,7 +445,9 @@ static bool is_wanted(const struct events *e, json_t *event)
         return false;
     if (e->only_traffic)
         return sl_json_is(event, "type", "traffic");
-    return sl_json_is(event, "type", "user") ? !e->no_users : !e->only_users;
+    const bool is_of_user =
+        sl_json_is(event, "type", "user") || sl_json_is(event, "type", "message");
+    return is_of_user ? !e->no_users : !e->only_users;
 }
 
 /* Shows the event, or holds it to be shown in order. */
@@ -624,7 +626,7 @@ const struct sl_cli_command sl_cli_events = {
     .help =
         "  --follow       then show new events as they come\n"
         "  --new          like --follow, but without the events from before this command\n"
-        "  --user         only events that members' users sent (`starling event`)\n"
+        "  --user         only events that members' users sent (`starling event` and `send`)\n"
         "  --members      all events except users' events\n"
         "  --traffic      only changes of the members that are up, or of their tags;\n"
         "                 `starling members --up` lists that set\n"

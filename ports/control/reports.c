@@ -329,10 +329,10 @@ static void add_details(json_t *line, const struct sl_node_event *e)
     const char *name = detail_name(e->type);
     if (name != NULL || e->detail[0] != '\0')
         json_object_set_new(line, name != NULL ? name : "detail", sl_text_json(e->detail));
-    if (e->type == SL_EVENT_USER) {
+    if (e->type == SL_EVENT_USER)
         json_object_set_new(line, "lamport_time", json_integer((json_int_t)e->lamport_time));
+    if (e->type == SL_EVENT_USER || e->type == SL_EVENT_MESSAGE)
         sl_json_set_bytes(line, "payload", e->payload, e->payload_bytes);
-    }
     if (sl_json_has(line, "group"))
         json_object_set_new(line, "cause", sl_text_json((const char *)e->payload));
     if (e->type == SL_EVENT_BFD_DOWN || e->type == SL_EVENT_BFD_UP)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/message.h"
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"
 #include "lib/base/hash.h"
@@ -210,6 +211,22 @@ static int event(struct sl_call *call)
                           offsetof(struct sl_user_event, bytes) + (size_t)(name_bytes + bytes));
 }
 
+static int send_message(struct sl_call *call)
+{
+    const int error =
+        sl_json_text(call->arguments, "member")[0] != '\0' ? take_query(call) : -ENXIO;
+    if (error != 0)
+        return error;
+    struct sl_user_message sent = {.to_id = call->query.owner_id};
+    const ssize_t bytes =
+        sl_json_bytes(call->arguments, "payload", sent.payload, SL_MESSAGE_BYTES_MAX);
+    if (bytes < 0)
+        return sl_call_refuse(call, EINVAL, "the payload must be text or base64 of up to %d bytes",
+                              SL_MESSAGE_BYTES_MAX);
+    sent.payload_bytes = (uint16_t)bytes;
+    return sl_call_submit(call, sl_message_send, &sent, sizeof(sent));
+}
+
 const struct sl_request sl_state_requests[] = {
     {"get", .run = get},
     {"state", .run = state},
@@ -218,5 +235,6 @@ const struct sl_request sl_state_requests[] = {
     {"set", .needs_admin = true, .run = set, .is_routine = true},
     {"del", .needs_admin = true, .run = del, .is_routine = true},
     {"event", .needs_admin = true, .run = event, .is_routine = true},
+    {"send", .needs_admin = true, .run = send_message, .is_routine = true},
     {.name = NULL},
 };

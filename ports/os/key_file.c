@@ -162,14 +162,20 @@ static size_t print_key(char *out, size_t room_bytes, const struct sl_group_key 
     return (size_t)length;
 }
 
+size_t sl_key_file_print(const struct sl_key_ring *ring, char text[SL_KEY_FILE_BYTES])
+{
+    strcpy(text, "# Keys of a Starling cluster. The first one seals frames; all are accepted.\n");
+    size_t length = strlen(text);
+    for (uint32_t i = 0; i < ring->count; i++)
+        length += print_key(text + length, SL_KEY_FILE_BYTES - length, &ring->keys[i]);
+    return length;
+}
+
 /* Fills an empty file. 0 or -errno. */
 static int write_keys(int fd, const struct sl_key_ring *ring)
 {
-    char text[SL_KEY_FILE_BYTES] =
-        "# Keys of a Starling cluster. The first one seals frames; all are accepted.\n";
-    size_t length = strlen(text);
-    for (uint32_t i = 0; i < ring->count; i++)
-        length += print_key(text + length, sizeof(text) - length, &ring->keys[i]);
+    char text[SL_KEY_FILE_BYTES];
+    const size_t length = sl_key_file_print(ring, text);
     errno = ENOSPC; /* a short write sets none */
     const int error = write(fd, text, length) == (ssize_t)length && fsync(fd) == 0 ? 0 : -errno;
     explicit_bzero(text, sizeof(text));

@@ -68,6 +68,9 @@ int sl_key_follower_read(const struct sl_key_follower *follower, struct sl_key_r
 int sl_key_follower_look(struct sl_key_follower *follower, uint64_t now_ns,
                          struct sl_key_ring *ring, char why[SL_KEY_FILE_WHY]);
 
+/* Writes the text of a file with these keys, and returns its length. */
+size_t sl_key_file_print(const struct sl_key_ring *ring, char text[SL_KEY_FILE_BYTES]);
+
 /* Creates a file with one new random key. 0; -EEXIST: there is a file; or another -errno. */
 int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_group_key *made);
 

@@ -149,7 +149,7 @@ static void write_event(enum sl_log_level level, const struct sl_log_event *even
 
 void sl_log_line(enum sl_log_level level, const char *format, ...)
 {
-    static const struct sl_log_event event = {.id = SL_LOG_ID_MESSAGE};
+    static const struct sl_log_event event = {.id = SL_LOG_ID_OTHER};
     va_list arguments;
     va_start(arguments, format);
     write_event(level, &event, format, arguments);

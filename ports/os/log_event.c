@@ -15,7 +15,7 @@ const char *sl_log_event_name(enum sl_log_id id)
         SL_LOG_EVENTS(SL_LOG_EVENT_NAME)
 #undef SL_LOG_EVENT_NAME
     }
-    return "message";
+    return "other";
 }
 
 static void add(struct sl_log_event *e, const char *mark, const char *name, const char *value)

@@ -19,7 +19,7 @@ __BEGIN_DECLS
  * numbers; a number or name that was once released is never changed, nor used again for something
  * else. */
 #define SL_LOG_EVENTS(X)                                                                    \
-    X(MESSAGE, 1, "message")             /* all lines that have no id of their own */       \
+    X(OTHER, 1, "other")                 /* all lines that have no id of their own */       \
     X(STARTED, 2, "started")             /* the node runs */                                \
     X(ENDING, 3, "ending")               /* a signal asked it to leave and end */           \
     X(REVOKED_END, 4, "revoked-end")     /* it ends because the authority has revoked it */ \
@@ -72,6 +72,9 @@ __BEGIN_DECLS
     X(PLANE_UP, 141, "plane-up")                                                            \
     X(PATH_DOWN, 142, "path-down")                                                          \
     X(PATH_UP, 143, "path-up")                                                              \
+    X(MESSAGE, 144, "message")                                                              \
+    X(VALUE, 145, "value")                                                                  \
+    X(LOG, 146, "log")                                                                      \
     X(OWNER_TAKEN, 150, "owner-taken")                                                      \
     X(OWNER_GIVEN, 151, "owner-given")                                                      \
     X(OWNER_OTHER, 152, "owner-other")                                                      \

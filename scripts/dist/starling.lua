@@ -116,6 +116,8 @@ field("event.version", "bytes", "End of the version")
 field("event.name_bytes", "uint8", "Length of the name")
 field("event.name", "string", "Event")
 field("event.payload", "bytes", "Payload")
+field("message.receiver", "uint64", "Receiver", base.HEX)
+field("message.payload", "bytes", "Payload")
 field("fact.revision", "uint64", "Revision")
 field("fact.signer", "uint16", "Signer", base.HEX)
 field("fact.operation", "uint8", "Operation", base.DEC, OPERATIONS)
@@ -429,6 +431,11 @@ local function handover(r)
     group_ids(r)
 end
 
+local function message(r)
+    r:id("message.receiver")
+    r:add("message.payload", r:left())
+end
+
 -- What items of state, events and facts begin with. Returns the lengths of key and value, and more of the form.
 local function item(r, version)
     r:add("item", 8)
@@ -527,6 +534,7 @@ local RECORDS = {
     [139] = { "ASK", ask },
     [140] = { "GRANT", grant },
     [141] = { "HANDOVER", handover },
+    [142] = { "MESSAGE", message },
     [192] = { "FACT", fact },
     [224] = { "STATE", state },
     [225] = { "EVENT", event },

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 
 #include "lib/api/service.h"
@@ -253,7 +254,7 @@ static void Fill(const Host &host, unsigned first, unsigned last)
 {
     auto *view = const_cast<struct sl_view *>(sl_engine_view(host.node->engine));
     for (unsigned i = first; i <= last; i++) {
-        const uint8_t ip[4] = {10, 0, (uint8_t)(i >> 8), (uint8_t)i};
+        const uint8_t ip[4] = {10, (uint8_t)(i >> 16), (uint8_t)(i >> 8), (uint8_t)i};
         const std::string name = "m" + std::to_string(i);
         struct sl_identity identity = {};
         uint32_t slot;
@@ -266,20 +267,39 @@ static void Fill(const Host &host, unsigned first, unsigned last)
     host.node->peer_changes++; /* the generation rises */
 }
 
-TEST(Pool, SaysThatMembersWereLeftOut)
+TEST(Pool, TakesAllMembersAndGivesEachOneKeys)
 {
     Network network;
     Host a(network, "a", 1);
-    a.options.max_members = 2 * SL_POOL_MEMBERS_MAX;
+    a.options.max_members = 70001;
     a.Start();
     Pool pool(a);
-    Fill(a, 1, SL_POOL_MEMBERS_MAX);
-    EXPECT_EQ(1, Refresh(pool.pool)) << "all have room";
-    EXPECT_EQ((unsigned)SL_POOL_MEMBERS_MAX, pool.Count());
-    EXPECT_EQ(0, Refresh(pool.pool));
-    Fill(a, SL_POOL_MEMBERS_MAX + 1, SL_POOL_MEMBERS_MAX + 1);
-    EXPECT_EQ(-E2BIG, Refresh(pool.pool));
-    EXPECT_EQ((unsigned)SL_POOL_MEMBERS_MAX, pool.Count());
+    Fill(a, 1, 70000);
+    ASSERT_EQ(1, Refresh(pool.pool));
+    ASSERT_EQ(70000u, pool.Count());
+    std::vector<char> picked(70000);
+    for (uint64_t key = 0; key < 1500000; key++)
+        picked[sl_pool_pick(pool.pool, key)->number] = 1;
+    EXPECT_EQ(0, std::count(picked.begin(), picked.end(), 0));
+    const sl_pool_member *last = sl_pool_members(pool.pool, nullptr) + 69999;
+    EXPECT_EQ(last, sl_pool_find(pool.pool, &last->v4));
+}
+
+TEST(Pool, HasItsOwnNodeOnlyOnceThatHasJoinedAndWhileItDoesNotDrain)
+{
+    Network network;
+    Host a(network, "a", 1), seed(network, "b", 2);
+    a.Start({&seed});
+    Pool pool(a);
+    sl_pool_include_self(pool.pool);
+    auto count = [&] { return Refresh(pool.pool), pool.Count(); };
+    EXPECT_FALSE(network.Until([&] { return count() > 0; }, 2000));
+    seed.Start();
+    EXPECT_TRUE(network.Until([&] { return count() == 2; }));
+    for (bool drains : {true, false}) {
+        ASSERT_EQ(0, sl_node_drain(a.node, network.now_ns, drains));
+        EXPECT_EQ(drains ? 1u : 2u, count());
+    }
 }
 
 TEST(Pool, ChangesInStepsAndKeepsItsMembersUntilTheLast)

@@ -126,3 +126,25 @@ TEST(EmbeddedState, EventsMayBeAsLongAsTheHeaderSays)
     EXPECT_EQ(-EINVAL, announce(name, payload + "p"));
     EXPECT_EQ(0, sl_node_announce(node, network.now_ns, "empty", nullptr, 0));
 }
+
+TEST(EmbeddedState, WatchedKeysAreEventsWhenTheyAreSetAndWhenTheyExpire)
+{
+    Network network;
+    Host a(network, "a", 1), b(network, "b", 2);
+    char keys[1][SL_KEY_BYTES_MAX + 1];
+    a.options.watch = "tag/";
+    a.Start();
+    b.Start({&a});
+    network.Run(1000);
+    const uint64_t id = sl_node_member_id(a.node, "b");
+    ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "load", "1", 1, 0));
+    ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "tag/role", "x", 1, 2000000000));
+    network.Run(1000);
+    EXPECT_EQ(1u, a.Count(SL_EVENT_VALUE, "b"));
+    EXPECT_EQ(2u, sl_node_list_keys(a.node, id, keys, 1));
+    network.Run(5000);
+    EXPECT_EQ(2u, a.Count(SL_EVENT_VALUE, "b"));
+    EXPECT_EQ(0u, b.Count(SL_EVENT_VALUE, "b"));
+    ASSERT_EQ(1u, sl_node_list_keys(a.node, id, keys, 1));
+    EXPECT_STREQ("load", keys[0]);
+}

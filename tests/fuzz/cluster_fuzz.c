@@ -541,6 +541,9 @@ static void announce(struct host *h, uint64_t how)
 {
     static const char *const keys[] = {"starling/service", "starling/want/k0", "tag/k0", "\xff"};
     sl_node_announce(h->node, run.now_ns, "e", value, how * 3);
+    struct sl_member to;
+    if (sl_node_members(h->node, how << 56, &to, 1) == 1)
+        sl_node_send(h->node, run.now_ns, to.id, value, how * 3);
     if (run.mode & LIAR) {
         sl_node_run(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)how);
         sl_node_run(h->node, run.now_ns, write_unchecked, keys[how % SL_COUNT_OF(keys)],

@@ -141,7 +141,7 @@ class Member(unittest.TestCase):
         peer.send(address(1), peer.frame(12, os.urandom(64)), n1)
         wait_for("n1 counts the frame of a key exchange", lambda: nodes.dropped("FRAME_TYPE") == 1)
         notice = struct.pack(">QQ", peer.id, peer.word)
-        peer.ask(address(1), Type.PING, body + wire.record(142, notice) + wire.record(193, notice), n1)
+        peer.ask(address(1), Type.PING, body + wire.record(143, notice) + wire.record(193, notice), n1)
         self.expect_to_stay(nodes, peer)
 
 

@@ -3,7 +3,7 @@
 """scripts/dist/starling.lua in tshark, on captures in tests/data:
 
 frames.pcap     a frame of each type, and a record of each type, signed and not, as the simulator's nodes sent them
-                (`starling-sim run --capture`; editcap picked them), and an OLD_COUNTER as it is once opened
+                (`starling-sim run --capture`; editcap picked them), an OLD_COUNTER as it is once opened, and a MESSAGE made by hand
 join.pcapng     a node joins by the one that `starling capture --decrypt` ran at; the last frames are still sealed
 """
 import os
@@ -66,6 +66,8 @@ class Dissector(unittest.TestCase):
         self.assertEqual(fact, [[["member/n5"], ["1"]]])
         event = decode(GOLDEN[0], "starling.event.name", only="starling.event.name")
         self.assertEqual(event, [[["deploy"]]])
+        message = decode(GOLDEN[0], "starling.message.payload", only="starling.message.receiver")
+        self.assertEqual(message, [[[b"hello".hex()]]])
         removed = decode(GOLDEN[0], "starling.member.status", only="starling.record == 5")
         self.assertEqual(removed, [[["3"]]])
 

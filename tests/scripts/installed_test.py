@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -45,6 +46,9 @@ class Installed(unittest.TestCase):
         for file in (cls.libraries / "pkgconfig").iterdir():
             file.write_text(re.sub("^prefix=.*", f"prefix={cls.headers.parents[1]}", file.read_text(), flags=re.M))
         cls.environment = dict(os.environ, PKG_CONFIG_PATH=str(cls.libraries / "pkgconfig"))
+        cls.keys = cls.top / "keys"
+        cls.keys.touch(0o600)
+        cls.keys.write_text("AES-128-GCM " + "1" * 64)
 
     def flags(self, *arguments, package="starling"):
         return run("pkg-config", *arguments, package, env=self.environment).split()
@@ -55,7 +59,7 @@ class Installed(unittest.TestCase):
         return out
 
     def start(self, program, name, address, *seed):
-        process = subprocess.Popen(["stdbuf", "-oL", program, name, address, *seed], stdout=subprocess.PIPE, text=True,
+        process = subprocess.Popen(["stdbuf", "-oL", program, name, address, *seed], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                                    env=dict(os.environ, LD_LIBRARY_PATH=str(self.libraries)))
         self.addCleanup(process.stdout.close)
         self.addCleanup(process.wait)
@@ -71,8 +75,8 @@ class Installed(unittest.TestCase):
     def test_members_over_udp_see_one_come_and_die(self):
         shared = self.compile("member.c", ["gcc"], *self.flags("--libs"))
         static = self.compile("member.c", ["gcc"], self.libraries / "libstarling.a", *self.flags("--static", "--libs")[2:])
-        first = self.start(shared, "first", "127.74.1.1")
-        second = self.start(static, "second", "127.74.1.2", "127.74.1.1")
+        first = self.start(shared, "first", "127.74.1.1:7947", self.keys)
+        second = self.start(static, "second", "127.74.1.2:7947", self.keys, "127.74.1.1")
         self.await_line(first, "^alive second")
         self.await_line(second, "^joined")
         second.send_signal(signal.SIGKILL)
@@ -125,6 +129,7 @@ class Installed(unittest.TestCase):
     def test_the_libraries_have_the_functions_of_their_headers_and_no_others(self):
         text = "".join(re.sub(r"/\*.*?\*/", "", header.read_text(), flags=re.S) for header in self.headers.iterdir())
         all_declared = set(re.findall(r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\);", text, re.M))
+        all_declared |= set(re.findall(r"^SL_INLINE .*?(\w+)\(", text, re.M))
         declared = {name for name in all_declared if not name.startswith("sl_dpdk_")}
         for library, names in (("libstarling.so", declared), ("libstarling-dpdk.so", all_declared)):
             with self.subTest(library=library):

@@ -349,6 +349,8 @@ static uint32_t write_filler(struct sim_lie *l)
         SL_RECORD_HEAD_BYTES + sim_lie_below(l, sim_lie_room(l) - SL_RECORD_HEAD_BYTES);
     lie_fill(l, sim_lie_end(l), length);
     sl_be32_store(sim_lie_end(l), (SL_RECORD_PAD + sim_lie_below(l, 16)) << 24 | length);
+    if (*sim_lie_end(l) == SL_RECORD_MESSAGE && length >= SL_RECORD_AT_ID + 8)
+        sl_be64_store(sim_lie_end(l) + SL_RECORD_AT_ID, l->world->directory.entries[l->to].id);
     return length;
 }
 

@@ -59,6 +59,11 @@ static bool has_answered(const struct sl_engine *e, uint32_t slot)
            sl_word_is_live(sl_view_slot_word(e->view, slot));
 }
 
+bool sl_answers_lack_pair(const struct sl_engine *e, uint32_t slot)
+{
+    return e->evidence.is_signed && e->config.keys.count > 0 && !has_answered(e, slot);
+}
+
 uint32_t sl_answers_number(struct sl_engine *e, uint32_t entries, uint32_t index)
 {
     uint32_t number = sl_next_number(&e->random, entries, index);

@@ -42,6 +42,9 @@ uint32_t sl_answers_asked(const struct sl_engine *e, const struct sl_input *inpu
 /* How is this member to be asked? 0: by the pair's key; SL_PROBE_EITHER: under the group key. */
 uint32_t sl_answers_way(const struct sl_engine *e, uint32_t slot);
 
+/* Must this member still answer by the pair's key, to show that both have that key? */
+bool sl_answers_lack_pair(const struct sl_engine *e, uint32_t slot);
+
 /* Without an authority, anybody who has the group key can invent thousands of members, and the real
  * ones would be probed once in an hour. So every other turn goes to a member that has answered by
  * the pair's key. SL_SLOT_NONE: any member may have this turn. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/api/contact.h"
 #include "lib/api/macros.h"
+#include "lib/api/message.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/leave.h"
 #include "lib/gossip/engine/records.h"
@@ -101,6 +102,8 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_summary(e, input);
         sl_haves_heard(e, input);
+        if (input->records[0] == SL_RECORD_MESSAGE)
+            sl_message_take(e, input);
     }
     SL_MODULES_WITH (sl_modules, after_frame, m)
         m->after_frame(e, input);

@@ -20,6 +20,7 @@ struct packed {
                                            name and payload */
 };
 
+_Static_assert(SL_MESSAGE_BYTES_MAX <= SL_USER_EVENT_BYTES_MAX, "an event holds a message");
 /* Users are promised that the feed remembers at least 4,096 events. */
 _Static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "raise SL_FEED_BITS");
 _Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX, "it fits a message");

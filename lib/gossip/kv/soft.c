@@ -49,6 +49,20 @@ static void tell_watches(const struct sl_engine *e, const struct sl_owned_change
                  change->cold->text + change->cold->key_bytes);
 }
 
+static void report_value(struct sl_engine *e, const struct sl_owned_cold *cold)
+{
+    const size_t prefix_bytes = strlen(e->config.watch);
+    struct sl_event event = {.type = SL_EVENT_VALUE,
+                             .id = cold->owner_id,
+                             .user = {.name = cold->text, .name_bytes = cold->key_bytes}};
+    const uint32_t slot = sl_view_find(e->view, cold->owner_id, &event.word);
+    if (slot == SL_SLOT_NONE || cold->key_bytes == 0 || cold->key_bytes < prefix_bytes ||
+        memcmp(cold->text, e->config.watch, prefix_bytes) != 0)
+        return;
+    event.cold = sl_view_cold(e->view, slot);
+    e->host.event(e->host.context, &event);
+}
+
 /* The sl_owned_changed_fn of soft state. */
 static void soft_changed(struct sl_engine *e, struct sl_owned *o,
                          const struct sl_owned_change *change)
@@ -68,6 +82,8 @@ static void soft_changed(struct sl_engine *e, struct sl_owned *o,
     }
     if (!change->is_same && !sl_watches_are_none(&e->watches))
         tell_watches(e, change);
+    if (e->config.has_watch && !sl_soft_is_under(cold->text, cold->key_bytes, SL_RESERVED_PREFIX))
+        report_value(e, cold);
 }
 
 /* ---- soft state as a kind of items ---- */

@@ -97,13 +97,14 @@ struct sl_engine {
     /* From this time on, all members have probed this node and validated its address. */
     uint64_t validated_ns;
 
-    struct sl_meter meter;        /* all sent and received, workers' traffic included */
-    struct sl_meter served_meter; /* the workers' served_bytes; not in `meter` */
-    struct sl_meter rumour_meter; /* part of `meter`: own rumours, in rounds and in PINGs */
-    struct sl_meter soft_meter;   /* part of `meter`: rounds of members' state */
-    struct sl_meter hard_meter;   /* part of `meter`: rounds of hard facts */
-    struct sl_meter repair_meter; /* part of `meter`: own questions about members' state */
-    struct sl_meter ping_meter;   /* part of `meter`: own PINGs */
+    struct sl_meter meter;         /* all sent and received, workers' traffic included */
+    struct sl_meter served_meter;  /* the workers' served_bytes; not in `meter` */
+    struct sl_meter rumour_meter;  /* part of `meter`: own rumours, in rounds and in PINGs */
+    struct sl_meter soft_meter;    /* part of `meter`: rounds of members' state */
+    struct sl_meter hard_meter;    /* part of `meter`: rounds of hard facts */
+    struct sl_meter repair_meter;  /* part of `meter`: own questions about members' state */
+    struct sl_meter message_meter; /* part of `meter`: users' messages */
+    struct sl_meter ping_meter;    /* part of `meter`: own PINGs */
     struct sl_meter
         answer_meters[SL_CLASS_COUNT]; /* part of `meter`: answers to validated members */
     struct sl_meter unvalidated_meter; /* part of `meter`: answers to all others */

@@ -19,6 +19,7 @@ const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group)
 
 unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsigned count)
 {
+    SL_NODE_LOCK(node);
     struct sl_owner_report all[SL_OWNER_GROUPS_MAX];
     const struct sl_engine *engine = sl_node_engine(node);
     const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;

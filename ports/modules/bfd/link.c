@@ -75,7 +75,7 @@ static const char *explain(int error)
 
 static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *config, int error)
 {
-    static const struct sl_log_event event = {.id = SL_LOG_ID_MESSAGE};
+    static const struct sl_log_event event = {.id = SL_LOG_ID_OTHER};
     struct sl_endpoint remote = sl_bfd_remote_endpoint(&config->path);
     sl_log_rate_line(link->refusals, sl_loop_now_ns(), SL_LOG_WARNING, &event,
                      "bfdd: cannot take its session with %s: %s", sl_endpoint_text(&remote).text,

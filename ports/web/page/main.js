@@ -86,7 +86,7 @@ function takeEvent(event) {
   events.push(event);
   if (events.length > EVENTS_MAX) events.shift();
   suspicions.add(event);
-  if (event.type !== "user") problems.want();
+  if (event.type !== "user" && event.type !== "message") problems.want();
   if (!members.apply(event)) list.want();
   frames.ask();
 }

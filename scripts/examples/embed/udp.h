@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The outside of a node for the other examples: a UDP socket and a clock, as in member.c. */
+/* The outside of a node for the examples with a loop of their own: a UDP socket and a clock. */
 #include <arpa/inet.h>
 #include <poll.h>
 #include <starling/node.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Seeds as text on their way to the engine, and how often their names are looked up.
-#include "dataplane/daemon/joiner.h"
+#include "ports/dns/joiner.h"
 
 #include <gtest/gtest.h>
 #include <netdb.h>
@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <vector>
 
+#include "dataplane/config/options.h"
 #include "lib/api/profile.h"
 
 namespace
@@ -32,7 +33,9 @@ class Joiner : public testing::Test
             return test->refusal;
         };
         EXPECT_EQ(sl_loop_open(&loop), 0);
-        EXPECT_EQ(sl_joiner_open(&joiner, &loop, &node, &options), 0);
+        EXPECT_EQ(sl_joiner_open(&joiner, &loop, &node,
+                                 {&config, options.seeds, &options.seed_count, options.udp_port}),
+                  0);
     }
 
     ~Joiner() override

@@ -30,7 +30,10 @@ class Reload : public CapturedLog
             return static_cast<Reload *>(context)->submit(*command);
         };
         EXPECT_EQ(sl_loop_open(&loop), 0);
-        EXPECT_EQ(sl_joiner_open(&joiner, &loop, &node, options.get()), 0);
+        EXPECT_EQ(sl_joiner_open(
+                      &joiner, &loop, &node,
+                      {&options->config, options->seeds, &options->seed_count, options->udp_port}),
+                  0);
         reload.argc = 3;
         reload.argv = argv;
         reload.options = options.get();

@@ -67,7 +67,7 @@ TEST_F(LogEvent, EachHasANumberAndANameOfItsOwn)
         EXPECT_LE(strlen(name), 32u) << "RFC 5424 allows no longer MSGID than this: " << name;
         EXPECT_EQ(sl_log_event_name((enum sl_log_id)number), std::string(name));
     }
-    const std::map<int, std::string> kept = {{1, "message"},         {6, "reload-failed"},
+    const std::map<int, std::string> kept = {{1, "other"},           {6, "reload-failed"},
                                              {103, "dead"},          {132, "neighbour-ok"},
                                              {201, "alarm-joining"}, {231, "alarm-revoked"}};
     for (const auto &[number, name] : kept)
@@ -104,7 +104,7 @@ TEST_F(LogEvent, TheJournalGetsAPriorityBeforeEachForm)
 
 TEST_F(LogEvent, TheLongestLineIsWhole)
 {
-    struct sl_log_event event = {SL_LOG_ID_MESSAGE, 0, ""};
+    struct sl_log_event event = {SL_LOG_ID_OTHER, 0, ""};
     sl_log_field(&event, "long", "%s", std::string(SL_LOG_FIELDS_BYTES - 7, '"').c_str());
     sl_log_field(&event, "left_out", "x");
     std::string text(2 * SL_LOG_LINE_BYTES_MAX, '\\');
@@ -132,7 +132,7 @@ TEST_F(LogEvent, LinesThatWereHeldBackAreAField)
     EXPECT_NE(said[0].find("\"id\":8,\"event\":\"drops\",\"text\":\"x\"}"), std::string::npos)
         << said[0];
     EXPECT_NE(said[1].find("(and 2 more like it)\",\"more\":2}"), std::string::npos) << said[1];
-    EXPECT_NE(said[2].find("\"id\":1,\"event\":\"message\""), std::string::npos) << said[2];
+    EXPECT_NE(said[2].find("\"id\":1,\"event\":\"other\""), std::string::npos) << said[2];
 }
 
 } // namespace

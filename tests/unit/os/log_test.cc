@@ -200,7 +200,7 @@ class LogRate : public CapturedLog
 {
   protected:
     struct sl_log_rate rate_ = {};
-    struct sl_log_event event_ = {SL_LOG_ID_MESSAGE, 0, ""};
+    struct sl_log_event event_ = {SL_LOG_ID_OTHER, 0, ""};
 };
 
 TEST_F(LogRate, FirstLineIsWrittenAtOnceAndTheLatestOfTheRestASecondLater)

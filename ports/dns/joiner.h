@@ -9,7 +9,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/config/options.h"
 #include "lib/api/macros.h"
 #include "lib/api/node_access.h"
 #include "ports/dns/resolver.h"
@@ -19,11 +18,19 @@ __BEGIN_DECLS
 
 #define SL_JOINER_EVERY_NS (60ull * SL_SECOND_NS)
 
+/* What these point to must outlive the joiner. Call sl_joiner_renew() after a change of seeds. */
+struct sl_joiner_options {
+    const struct sl_config *config;
+    const char (*seeds)[SL_SEED_BYTES_MAX + 1];
+    const uint32_t *seed_count;
+    uint32_t udp_port; /* of seeds without a port */
+};
+
 struct sl_joiner {
     struct sl_source source; /* due at the next resolution; never: no seeds */
     const struct sl_node_access *node;
     struct sl_resolver *resolver;
-    const struct sl_options *options;
+    struct sl_joiner_options options;
     bool alone;
     uint32_t added_count; /* the resolver's first seeds, which are not from the options */
     uint64_t results;     /* grows whenever the resolver has something new */
@@ -38,7 +45,7 @@ struct sl_joiner {
 
 /* Adds itself to the loop. node: takes the commands. 0 or -errno after logging one line. */
 int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_node_access *node,
-                   const struct sl_options *options);
+                   struct sl_joiner_options options);
 
 /* Begins to resolve the options' seeds, up to SL_SEEDS_MAX `added` ones, and those added before.
  * Without any, this node begins the cluster. 0, -EINVAL after logging one line, or the node's

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/daemon/joiner.h"
+#include "ports/dns/joiner.h"
 
 #include <errno.h>
 #include <string.h>
@@ -64,8 +64,8 @@ static void joiner_refresh(struct sl_joiner *j, uint64_t now_ns)
     }
     j->source.due_ns = now_ns + j->retry_ns;
     j->retry_ns *= 2;
-    if (j->retry_ns > j->options->config.join_retry_max_ns)
-        j->retry_ns = j->options->config.join_retry_max_ns;
+    if (j->retry_ns > j->options.config->join_retry_max_ns)
+        j->retry_ns = j->options.config->join_retry_max_ns;
 }
 
 static void joiner_run(struct sl_source *source, short ready)
@@ -92,10 +92,10 @@ static void joiner_end(struct sl_source *source)
 }
 
 int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_node_access *node,
-                   const struct sl_options *options)
+                   struct sl_joiner_options options)
 {
     *j = (struct sl_joiner){.node = node, .options = options};
-    int rc = sl_resolver_create(&j->resolver, (uint16_t)options->udp_port, NULL);
+    int rc = sl_resolver_create(&j->resolver, (uint16_t)options.udp_port, NULL);
     if (rc != 0)
         return rc;
     j->source = (struct sl_source){.fd = sl_resolver_fd(j->resolver),
@@ -116,7 +116,7 @@ static int joiner_resolve(struct sl_joiner *j, const char *const *seeds, uint32_
         return rc;
     }
     j->passed_count = 0;
-    j->retry_ns = j->options->config.join_retry_min_ns;
+    j->retry_ns = j->options.config->join_retry_min_ns;
     j->refreshed_ns = sl_loop_now_ns();
     j->source.due_ns = count > 0 ? j->refreshed_ns + j->retry_ns : UINT64_MAX;
     return count > 0 ? 0 : joiner_pass(j, NULL, 0);
@@ -134,7 +134,7 @@ static bool is_among(const char *seed, const char *const *seeds, uint32_t count)
  * added name without an address is dropped, or a typing error would be an alarm for ever. */
 int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t added_count)
 {
-    const uint32_t configured_count = j->options->seed_count;
+    const uint32_t configured_count = *j->options.seed_count;
     struct sl_seed_state old[SL_SEEDS_MAX];
     const char *all[2 * SL_SEEDS_MAX];
     uint32_t count = 0;
@@ -152,7 +152,7 @@ int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t adde
             all[count++] = old[i].text;
     }
     for (uint32_t i = 0; i < configured_count; i++)
-        all[count + i] = j->options->seeds[i];
+        all[count + i] = j->options.seeds[i];
     const int error = joiner_resolve(j, all, count + configured_count);
     if (error != -EINVAL)
         j->added_count = count;
@@ -171,7 +171,7 @@ void sl_joiner_note_move(struct sl_joiner *j)
 void sl_joiner_note_alone(struct sl_joiner *j, bool alone)
 {
     if (alone && !j->alone && j->source.due_ns != UINT64_MAX) {
-        j->retry_ns = j->options->config.join_retry_min_ns;
+        j->retry_ns = j->options.config->join_retry_min_ns;
         j->source.due_ns = sl_loop_now_ns() + j->retry_ns;
     }
     j->alone = alone;

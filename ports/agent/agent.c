@@ -1,0 +1,464 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A node of node.h under one mutex, with a thread that gives it frames and time. The program's
+ * threads run their own calls under that mutex, and none of its code ever runs under it. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "lib/gossip/node/core.h"
+#include "lib/starling/pool.h"
+#include "ports/agent/agent_private.h"
+#include "ports/os/clocks.h"
+#include "ports/os/signal_mask.h"
+
+#define MS_NS UINT64_C(1000000)
+
+/* Steps of pools in one go: some milliseconds. A pool among a few thousand members has then changed
+ * before the program can read the event that changes it. */
+#define POOL_STEPS 512
+
+/* The options of the first release. */
+#define OPTIONS_BYTES_LEAST (offsetof(struct sl_agent_options, is_insecure) + sizeof(uint64_t))
+
+/* ---- what the node calls ---- */
+
+static void lock(void *agent, bool takes)
+{
+    struct sl_agent *a = agent;
+    (takes ? pthread_mutex_lock : pthread_mutex_unlock)(&a->mutex);
+}
+
+static uint64_t read_clock(const struct sl_node *node)
+{
+    (void)node;
+    return sl_loop_now_ns();
+}
+
+static void wake_readers(struct sl_agent *a)
+{
+    a->is_readable = a->is_readable || eventfd_write(a->event_fd, 1) == 0;
+    pthread_cond_broadcast(&a->changed);
+}
+
+/* Before there is a node, the result of the start says what is wrong. */
+static void add_log_line(void *agent, enum sl_log_level level, const char *text)
+{
+    struct sl_agent *a = agent;
+    const char *name = sl_log_level_name(level);
+    const struct sl_event event = {
+        .type = SL_EVENT_LOG,
+        .user = {.name = name,
+                 .name_bytes = (uint8_t)strlen(name),
+                 .payload = text,
+                 .payload_bytes = (uint16_t)strnlen(text, SL_USER_EVENT_BYTES_MAX)},
+    };
+    if (a->node == NULL)
+        return;
+    SL_NODE_LOCK(a->node);
+    sl_feed_add(a->node->feed, &event, sl_time_ns(CLOCK_REALTIME));
+    wake_readers(a);
+}
+
+static void note_failure(void *agent, const char *why)
+{
+    add_log_line(agent, SL_LOG_ERROR, why);
+}
+
+/* This may be a thread of the program. */
+static void note_event(void *agent, const struct sl_node_event *event)
+{
+    const struct sl_log_sink sink = {add_log_line, agent}, *before = sl_log_divert(&sink);
+    sl_agent_watch_event(agent, event);
+    sl_log_divert(before);
+    wake_readers(agent);
+}
+
+/* true: steps are left. While the seeds have no address, the engine does not know that it is to
+ * join, and would put this node into its pools. */
+static bool refresh_pools(struct sl_agent *a)
+{
+    bool is_busy = a->node->engine->phase != SL_PHASE_ALONE;
+    for (int steps = 0; is_busy && steps < POOL_STEPS;) {
+        const int before = steps;
+        for (int i = 0; i < a->pool_count; i++) {
+            const int rc = sl_pool_refresh(a->pools[i]);
+            steps += rc == -EINPROGRESS || rc == 1;
+        }
+        is_busy = steps > before;
+    }
+    return is_busy;
+}
+
+static int run_command(struct sl_node *node, sl_command_run_fn run, const void *arguments,
+                       uint32_t bytes)
+{
+    struct sl_agent *a = node->options.context;
+    SL_NODE_LOCK(node);
+    if (a->must_stop)
+        return -ESHUTDOWN;
+    const uint64_t deadline_ns = sl_node_deadline(node);
+    const int rc = sl_node_run_here(node, sl_loop_now_ns(), run, arguments, bytes);
+    if (refresh_pools(a) || sl_node_deadline(node) < deadline_ns)
+        sl_wake_call(&a->loop.wake);
+    return rc;
+}
+
+/* ---- the threads ---- */
+
+static int submit(void *node, const struct sl_command *command)
+{
+    return run_command(node, command->run, command->arguments, command->bytes);
+}
+
+static void serve_node(struct sl_source *source, short ready)
+{
+    struct sl_agent *a = source->context;
+    SL_NODE_LOCK(a->node);
+    if (ready != 0)
+        sl_agent_udp_receive(a);
+    source->due_ns = sl_node_poll(a->node, sl_loop_now_ns());
+    if (refresh_pools(a)) /* other threads get the mutex in between */
+        source->due_ns = sl_loop_now_ns() + MS_NS;
+    if (!a->must_stop)
+        return;
+    close(source->fd);
+    source->fd = -1;
+    a->is_stopped = true;
+    wake_readers(a);
+}
+
+static void tick(struct sl_source *source, short ready)
+{
+    struct sl_agent *a = source->context;
+    (void)ready;
+    SL_NODE_LOCK(a->node);
+    const uint64_t now_ns = sl_loop_now_ns();
+    source->due_ns = now_ns + SL_KEY_FILE_LOOK_MS * MS_NS;
+    if (sl_node_set_unix_time(a->node, now_ns, sl_time_ns(CLOCK_REALTIME)) == 0)
+        sl_agent_watch(a, now_ns);
+}
+
+static void *run_node(void *agent)
+{
+    struct sl_agent *a = agent;
+    const struct sl_log_sink sink = {add_log_line, a};
+    sl_log_divert(&sink);
+    while (!a->is_stopped) /* only this thread writes it */
+        sl_loop_turn(&a->loop, -1);
+    return NULL;
+}
+
+static void release(struct sl_agent *a)
+{
+    if (a->has_thread)
+        pthread_join(a->thread, NULL);
+    if (a->has_disk_thread)
+        sl_disk_thread_close(&a->disk);
+    sl_loop_close(&a->loop);
+    while (a->pool_count > 0)
+        sl_pool_destroy(a->pools[--a->pool_count]);
+    if (a->node != NULL)
+        a->node->lock = NULL; /* it is a plain node again */
+    sl_node_destroy(a->node);
+    if (a->socket.fd >= 0)
+        close(a->socket.fd);
+    if (a->event_fd >= 0)
+        close(a->event_fd);
+    pthread_cond_destroy(&a->changed);
+    pthread_mutex_destroy(&a->mutex);
+    free(a->key_path);
+    explicit_bzero(&a->file_keys, sizeof(a->file_keys));
+    free(a);
+}
+
+static void *deliver_events(void *agent)
+{
+    struct sl_agent *a = agent;
+    struct sl_node_event event;
+    while (!a->is_abandoned && sl_agent_next_event(a, -1, &event) == 0)
+        a->event(a->context, &event);
+    if (a->is_abandoned) {
+        pthread_detach(pthread_self());
+        release(a);
+    }
+    return NULL;
+}
+
+/* ---- the start ---- */
+
+/* Sets *first to the first seed that is an address. */
+static int take_seeds(struct sl_agent *a, const char *const *texts, struct sl_endpoint *first,
+                      char *why)
+{
+    for (struct sl_seed seed; texts != NULL && *texts != NULL; texts++) {
+        if (a->seed_count == SL_SEEDS_MAX)
+            return sl_node_refuse(why, "there are more than 64 seeds; a few are enough");
+        if (sl_seed_parse(*texts, SL_UDP_PORT, &seed, why, SL_WHY_BYTES) != 0)
+            return -EINVAL;
+        strcpy(a->seeds[a->seed_count++], seed.text);
+        if (!sl_endpoint_is_set(first))
+            *first = seed.endpoint;
+    }
+    return 0;
+}
+
+/* Copies the node's options, with the agent's functions in place of the program's. */
+static int take_options(struct sl_agent *a, const struct sl_agent_options *o,
+                        struct sl_node_options *n, char *why)
+{
+    if (o == NULL || o->size_bytes < OPTIONS_BYTES_LEAST || o->size_bytes > sizeof(*o))
+        return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_agent_options)");
+    if (sl_node_copy_options(o->node, n, why) != 0)
+        return -EINVAL;
+    if ((o->key_file != NULL) + (n->keys != NULL) + (o->is_insecure != 0) != 1)
+        return sl_node_refuse(why, "give a key file, which `starling keygen FILE` makes, or keys, "
+                                   "or choose to be insecure; but only one of these");
+    if (n->v4.port != 0 || n->v6.port != 0 || n->second.port != 0)
+        return sl_node_refuse(why, "an agent has one address; set it by options.listen");
+    a->event = n->event;
+    a->context = n->context;
+    n->size_bytes = sizeof(*n);
+    n->context = a;
+    n->send = sl_agent_udp_send;
+    n->event = note_event;
+    n->failed = note_failure;
+    n->random = NULL;
+    n->lend = NULL;
+    n->take_back = n->release = NULL;
+    n->retire = NULL;
+    n->allocate = NULL;
+    n->send_spare = NULL;
+    return 0;
+}
+
+static int create_node(struct sl_agent *a, const struct sl_agent_options *o, char *why)
+{
+    char keys[SL_KEY_FILE_BYTES];
+    struct sl_node_options node;
+    struct sl_tags_change tags = {"", ""};
+    struct sl_endpoint seed = {.port = 0};
+    int rc = take_options(a, o, &node, why);
+    if (rc == 0)
+        rc = take_seeds(a, o->seeds, &seed, why);
+    if (rc == 0 && o->tags != NULL)
+        rc = sl_tags_add(tags.after, o->tags, why, SL_WHY_BYTES);
+    if (rc == 0)
+        rc = sl_agent_udp_open(a, o, &seed, &node, why);
+    if (rc == 0 && o->key_file != NULL) {
+        node.keys = keys;
+        rc = sl_agent_watch_keys(a, o->key_file, keys, why);
+    }
+    if (rc == 0)
+        rc = sl_node_create(&node, sl_loop_now_ns(), &a->node, why);
+    explicit_bzero(keys, sizeof(keys));
+    if (rc != 0)
+        return rc;
+    a->node->lock = lock;
+    a->node->run = run_command;
+    a->node->read_clock = read_clock;
+    SL_LOG(SL_LOG_NOTICE, "'%s' listens at %s", node.name, sl_endpoint_text(&node.bound).text);
+    return tags.after[0] != '\0' ? run_command(a->node, sl_tags_reconfigure, &tags, sizeof(tags))
+                                 : 0;
+}
+
+/* The threads wait for the mutex, so they see all that is written here. */
+static int start_threads(struct sl_agent *a)
+{
+    const struct sl_joiner_options seeds = {&a->node->engine->config, a->seeds, &a->seed_count,
+                                            SL_UDP_PORT};
+    SL_NODE_LOCK(a->node);
+    a->access = (struct sl_node_access){.context = a->node, .submit = submit};
+    a->accepted_ns = sl_loop_now_ns();
+    (void)sl_loop_add(&a->loop, &a->socket); /* a new loop has room */
+    (void)sl_loop_add(&a->loop, &a->tick);
+    int rc = sl_joiner_open(&a->joiner, &a->loop, &a->access, seeds);
+    if (rc == 0)
+        rc = sl_joiner_renew(&a->joiner, NULL, 0);
+    if (rc == 0)
+        rc = -pthread_create(&a->thread, NULL, run_node, a);
+    a->has_thread = rc == 0;
+    if (rc == 0 && a->event != NULL) {
+        rc = -pthread_create(&a->event_thread, NULL, deliver_events, a);
+        a->has_event_thread = rc == 0;
+    }
+    return rc;
+}
+
+static int start(struct sl_agent *a, const struct sl_agent_options *options, char *why)
+{
+    *a = (struct sl_agent){
+        .pid = getpid(),
+        .event_fd = -1,
+        .socket = {.fd = -1, .events = POLLIN, .wants_news = true, .run = serve_node, .context = a},
+        .tick = {.fd = -1, .run = tick, .context = a},
+        .mutex = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP,
+        .changed = PTHREAD_COND_INITIALIZER,
+    };
+    int rc = sl_loop_open(&a->loop);
+    if (rc == 0 && (a->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0)
+        rc = -errno;
+    if (rc == 0)
+        rc = create_node(a, options, why);
+    return rc != 0 ? rc : start_threads(a);
+}
+
+int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out,
+                   char why[SL_WHY_BYTES])
+{
+    char sentence[SL_WHY_BYTES] = "";
+    if (out == NULL)
+        return sl_node_refuse(why, "the place for the agent is NULL");
+    struct sl_agent *a = *out = malloc(sizeof(*a));
+    if (a == NULL)
+        return sl_node_lacks_memory(why);
+    const struct sl_log_sink sink = {add_log_line, a}, *sink_before = sl_log_divert(&sink);
+    const sigset_t mask_before = sl_block_signals();
+    const int rc = start(a, options, sentence);
+    pthread_sigmask(SIG_SETMASK, &mask_before, NULL);
+    sl_log_divert(sink_before);
+    if (rc == 0)
+        return 0;
+    sl_agent_destroy(a);
+    *out = NULL;
+    (void)sl_node_refuse(why, sentence[0] != '\0' ? sentence : strerror(-rc));
+    return rc;
+}
+
+/* ---- the program's calls ---- */
+
+static struct timespec deadline_in(int timeout_ms)
+{
+    const uint64_t ns =
+        timeout_ms < 0 ? UINT64_MAX / 2 : sl_loop_now_ns() + (uint64_t)timeout_ms * MS_NS;
+    return (struct timespec){(time_t)(ns / SL_SECOND_NS), (long)(ns % SL_SECOND_NS)};
+}
+
+/* false: the deadline has passed, or the agent has stopped. */
+static bool await_change(struct sl_agent *a, const struct timespec *deadline)
+{
+    return !a->is_stopped &&
+           pthread_cond_clockwait(&a->changed, &a->mutex, CLOCK_MONOTONIC, deadline) == 0;
+}
+
+static int join_result(const struct sl_agent *a)
+{
+    if (sl_guard_is_off(&a->node->guard))
+        return -ENOTRECOVERABLE;
+    if (a->must_stop || a->node->engine->phase >= SL_PHASE_LEAVING)
+        return -ESHUTDOWN;
+    if (a->node->engine->phase == SL_PHASE_MEMBER)
+        return 0;
+    return a->join_error != 0 ? a->join_error : -EINPROGRESS;
+}
+
+int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char why[SL_WHY_BYTES])
+{
+    const struct timespec deadline = deadline_in(timeout_ms);
+    if (a == NULL)
+        return -EBADF;
+    SL_NODE_LOCK(a->node);
+    while (join_result(a) == -EINPROGRESS && await_change(a, &deadline))
+        continue;
+    const int rc = join_result(a);
+    if (rc != 0)
+        (void)sl_node_refuse(why, rc == a->join_error  ? a->join_why
+                                  : rc == -EINPROGRESS ? "the node is still joining"
+                                                       : "the node has ended");
+    return rc;
+}
+
+struct sl_node *sl_agent_node(const struct sl_agent *a)
+{
+    return a != NULL ? a->node : NULL;
+}
+
+int sl_agent_fd(const struct sl_agent *a)
+{
+    return a != NULL ? a->event_fd : -EBADF;
+}
+
+int sl_agent_next_event(struct sl_agent *a, int timeout_ms, struct sl_node_event *event)
+{
+    const struct timespec deadline = deadline_in(timeout_ms);
+    eventfd_t unused;
+    if (a == NULL || event == NULL)
+        return a == NULL ? -EBADF : -EINVAL;
+    SL_NODE_LOCK(a->node);
+    bool may_wait = timeout_ms != 0;
+    while (!sl_feed_next(a->node->feed, &a->cursor, event)) {
+        if (a->is_stopped)
+            return -ESHUTDOWN;
+        if (!may_wait) {
+            a->is_readable = a->is_readable && eventfd_read(a->event_fd, &unused) != 0;
+            return -EAGAIN;
+        }
+        may_wait = await_change(a, &deadline);
+    }
+    return 0;
+}
+
+/* Each step takes the mutex anew, because all of them together take long in a large cluster. */
+int sl_agent_pool(struct sl_agent *a, const char *zone, const char *tag, bool with_self)
+{
+    struct sl_pool *pool;
+    int rc = sl_pool_create(sl_agent_node(a), zone, tag, &pool);
+    if (rc != 0)
+        return rc;
+    if (with_self)
+        sl_pool_include_self(pool);
+    do {
+        SL_NODE_LOCK(a->node);
+        rc = join_result(a) == 0 ? sl_pool_refresh(pool) : 0;
+    } while (rc == -EINPROGRESS);
+    SL_NODE_LOCK(a->node);
+    if (a->pool_count == SL_AGENT_POOLS_MAX) {
+        sl_pool_destroy(pool);
+        return -EMFILE;
+    }
+    a->pools[a->pool_count++] = pool;
+    (void)refresh_pools(a);
+    return a->pool_count - 1;
+}
+
+uint64_t sl_agent_pick(struct sl_agent *a, int pool, uint64_t key)
+{
+    SL_NODE_LOCK(sl_agent_node(a));
+    if (a == NULL || a->must_stop || pool < 0 || pool >= a->pool_count)
+        return 0;
+    const struct sl_pool_member *member = sl_pool_pick(a->pools[pool], key);
+    return member != NULL ? member->id : 0;
+}
+
+void sl_agent_stop(struct sl_agent *a, int leave_ms)
+{
+    const struct timespec deadline = deadline_in(leave_ms);
+    if (a == NULL || a->pid != getpid() || !a->has_thread)
+        return;
+    SL_NODE_LOCK(a->node);
+    /* A node that has not joined might announce the leave of another one with its name. */
+    if (leave_ms != 0 && join_result(a) == 0)
+        (void)sl_node_leave(a->node, 0);
+    while (a->node->engine->phase == SL_PHASE_LEAVING && !sl_guard_is_off(&a->node->guard) &&
+           await_change(a, &deadline))
+        continue;
+    a->must_stop = true;
+    sl_wake_call(&a->loop.wake);
+    while (!a->is_stopped)
+        pthread_cond_wait(&a->changed, &a->mutex);
+}
+
+void sl_agent_destroy(struct sl_agent *a)
+{
+    if (a == NULL || a->pid != getpid())
+        return;
+    sl_agent_stop(a, 0);
+    if (a->has_event_thread && pthread_equal(pthread_self(), a->event_thread)) {
+        a->is_abandoned = true;
+        return;
+    }
+    if (a->has_event_thread)
+        pthread_join(a->event_thread, NULL);
+    release(a);
+}

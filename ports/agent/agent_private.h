@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+#include "lib/base/refuse.h"
+#include "lib/embed/embedded.h"
+#include "lib/starling/agent.h"
+#include "ports/dns/joiner.h"
+#include "ports/os/disk_thread.h"
+#include "ports/os/key_file.h"
+#include "ports/os/log.h"
+#include "ports/os/plain_text.h"
+
+struct sl_agent {
+    /* Constant after the start. */
+    struct sl_node *node;
+    void (*event)(void *context, const struct sl_node_event *event);
+    void *context;
+    pid_t pid;
+    int event_fd;
+    pthread_t thread, event_thread;
+    bool has_thread, has_event_thread, has_disk_thread;
+    char *key_path; /* NULL: there is no key file */
+    uint32_t seed_count;
+    char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1];
+
+    /* The node's thread alone uses these. `disk` owns the three after it while its job runs. */
+    struct sl_loop loop;
+    struct sl_source socket, tick;
+    struct sl_node_access access;
+    struct sl_joiner joiner;
+    struct sl_disk_thread disk;
+    struct sl_key_follower key_file;
+    struct sl_key_ring file_keys;
+    char file_why[SL_KEY_FILE_WHY];
+    int file_error;                   /* the one that was logged last */
+    uint64_t accepted, accepted_ns;   /* frames so far, and when that number last rose */
+    uint64_t drops[SL_DROP_COUNT];    /* as last logged */
+    uint64_t quiet_ns[SL_DROP_COUNT]; /* no further line about such drops until then */
+
+    bool is_abandoned; /* the event thread alone uses it: `event` has destroyed the agent */
+
+    /* Guards the node and all below. Recursive, because the node's functions take it, too. */
+    pthread_mutex_t mutex;
+    pthread_cond_t changed; /* there is a new event, or the agent has stopped */
+    struct sl_event_cursor cursor;
+    bool is_readable; /* event_fd is */
+    bool must_stop, is_stopped;
+    int join_error; /* 0: no reason is known why the node does not join */
+    char join_why[SL_WHY_BYTES];
+    int pool_count;
+    struct sl_pool *pools[SL_AGENT_POOLS_MAX];
+};
+
+/* ---- udp.c ---- */
+
+/* Sets a->socket.fd and the addresses of `node`. seed: port 0: none. 0, or -errno and `why`. */
+int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *options,
+                      const struct sl_endpoint *seed, struct sl_node_options *node, char *why);
+void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to);
+/* Passes a burst of waiting frames to the node. */
+void sl_agent_udp_receive(struct sl_agent *a);
+
+/* ---- watch.c: all but the first need the mutex ---- */
+
+/* Reads the key file into `keys`, and starts the thread that follows it. 0, or -errno and `why`. */
+int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
+                        char *why);
+void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event);
+/* Call it every SL_KEY_FILE_LOOK_MS. */
+void sl_agent_watch(struct sl_agent *a, uint64_t now_ns);

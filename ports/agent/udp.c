@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* An agent's socket. It is bound to one address, because members accept a node's frames only from
+ * the address that it claims. */
+#include <errno.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "lib/starling/socket.h"
+#include "ports/agent/agent_private.h"
+
+#define BURST_FRAMES 64
+
+/* IPv4 has sockets of its own family, because a kernel may lack IPv6. */
+union address {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
+
+static union address address_of(const struct sl_endpoint *endpoint)
+{
+    union address address = {.v6 = sl_endpoint_to_socket(endpoint)};
+    if (sl_endpoint_is_v4(endpoint)) {
+        address.v4.sin_family = AF_INET;
+        memcpy(&address.v4.sin_addr, endpoint->ip + sizeof(SL_V4_PREFIX), 4);
+    }
+    return address;
+}
+
+static struct sl_endpoint endpoint_of(const union address *a)
+{
+    if (a->any.sa_family == AF_INET6)
+        return sl_endpoint_from_socket(&a->v6);
+    return sl_endpoint_v4((const uint8_t *)&a->v4.sin_addr, ntohs(a->v4.sin_port));
+}
+
+/* Returns a socket that bind() or connect() has attached to *at, or -errno. Sets *at to the
+ * socket's local address. */
+static int open_socket(__typeof__(bind) *attach, struct sl_endpoint *at)
+{
+    union address address = address_of(at);
+    socklen_t bytes = sizeof(address);
+    const int fd = socket(address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0)
+        return -errno;
+    if (attach(fd, &address.any, bytes) != 0 || getsockname(fd, &address.any, &bytes) != 0) {
+        const int error = errno;
+        close(fd);
+        return -error;
+    }
+    *at = endpoint_of(&address);
+    return fd;
+}
+
+/* Replaces *at by the local address from which the kernel would send there. Nothing is sent. */
+static bool find_source(struct sl_endpoint *at)
+{
+    const int fd = sl_endpoint_is_set(at) ? open_socket(connect, at) : -1;
+    return fd >= 0 && close(fd) == 0;
+}
+
+static bool find_host(const char *host, const struct sl_endpoint *seed, struct sl_endpoint *out)
+{
+    const bool is_any_v4 = host[0] == '\0' || strcmp(host, "0.0.0.0") == 0;
+    const bool is_any_v6 = host[0] == '\0' || strcmp(host, "::") == 0;
+    if (!is_any_v4 && !is_any_v6)
+        return sl_lookup(host, SL_UDP_PORT, out, 1) == 1;
+    /* Only a default route leads to the addresses for documentation (RFC 5737, RFC 3849). */
+    const struct sl_endpoint targets[] = {
+        *seed, sl_endpoint_v4((const uint8_t[4]){203, 0, 113, 1}, SL_UDP_PORT),
+        sl_endpoint_v6((const uint8_t[16]){0x20, 0x01, 0x0d, 0xb8, 0xff}, SL_UDP_PORT)};
+    for (size_t i = 0; i < SL_COUNT_OF(targets); i++) {
+        *out = targets[i];
+        if ((sl_endpoint_is_v4(out) ? is_any_v4 : is_any_v6) && find_source(out))
+            return true;
+    }
+    return false;
+}
+
+static int parse(const char *text, const struct sl_endpoint *seed, struct sl_endpoint *out,
+                 char *why)
+{
+    char host[NI_MAXHOST];
+    uint64_t port;
+    const int bracket = text[0] == '[';
+    const char *end = strstr(text, bracket ? "]:" : ":");
+    const char *digits = end != NULL ? end + bracket + 1 : "";
+    if (!sl_digits_parse(&digits, &port) || *digits != '\0' || port > UINT16_MAX)
+        return sl_refuse(EINVAL, why, SL_WHY_BYTES,
+                         "'%.80s' is no address; write HOST:PORT, [IPV6]:PORT or :PORT", text);
+    snprintf(host, sizeof(host), "%.*s", (int)(end - text) - bracket, text + bracket);
+    if (!find_host(host, seed, out))
+        return sl_refuse(EADDRNOTAVAIL, why, SL_WHY_BYTES,
+                         "neither DNS nor a route gives an IP address for '%.80s'; write one",
+                         text);
+    out->port = (uint16_t)port;
+    return 0;
+}
+
+int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
+                      const struct sl_endpoint *seed, struct sl_node_options *node, char *why)
+{
+    int rc = parse(o->listen != NULL ? o->listen : ":7947", seed, &node->bound, why);
+    struct sl_endpoint claimed = node->bound;
+    if (rc == 0 && o->advertise != NULL)
+        rc = parse(o->advertise, seed, &claimed, why);
+    if (rc != 0)
+        return rc;
+    rc = open_socket(bind, &node->bound);
+    if (rc < 0)
+        return sl_refuse(-rc, why, SL_WHY_BYTES,
+                         "cannot listen at '%.80s': %s; choose another address or port",
+                         o->listen != NULL ? o->listen : ":7947", strerror(-rc));
+    a->socket.fd = rc;
+    if (claimed.port == 0)
+        claimed.port = node->bound.port;
+    *(sl_endpoint_is_v4(&claimed) ? &node->v4 : &node->v6) = claimed;
+    return 0;
+}
+
+void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to)
+{
+    const struct sl_agent *a = agent;
+    const union address address = address_of(to);
+    if (sendto(a->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) < 0)
+        sl_count(&a->node->own->counters.drops[SL_DROP_TX_FULL], 1);
+}
+
+void sl_agent_udp_receive(struct sl_agent *a)
+{
+    uint64_t frame[SL_FRAME_BYTES_MAX / 8];
+    for (int i = 0; i < BURST_FRAMES; i++) {
+        union address address;
+        socklen_t room = sizeof(address);
+        const ssize_t bytes = recvfrom(a->socket.fd, frame, sizeof(frame), 0, &address.any, &room);
+        if (bytes < 0)
+            return;
+        const struct sl_endpoint from = endpoint_of(&address);
+        sl_node_receive(a->node, sl_loop_now_ns(), frame, (size_t)bytes, sizeof(frame), &from);
+    }
+}

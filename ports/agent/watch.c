@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What an agent looks after: its key file, the frames that it refuses, and a join that fails. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+
+#include "lib/gossip/node/core.h"
+#include "ports/agent/agent_private.h"
+
+/* A joiner has asked four times by then. */
+#define SILENCE_NS (3 * SL_SECOND_NS)
+/* Time between two lines about one kind of drops, because anybody can cause these. */
+#define QUIET_NS   (60 * SL_SECOND_NS)
+
+static int open_file(void *path)
+{
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    return fd < 0 ? -errno : fd;
+}
+
+/* The disk thread's job. */
+static int look_at_file(void *agent)
+{
+    struct sl_agent *a = agent;
+    return sl_key_follower_look(&a->key_file, sl_loop_now_ns(), &a->file_keys, a->file_why);
+}
+
+int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
+                        char *why)
+{
+    if ((a->key_path = strdup(path)) == NULL)
+        return -ENOMEM;
+    a->key_file = (struct sl_key_follower){.open = open_file,
+                                           .context = a->key_path,
+                                           .path = a->key_path,
+                                           .user = sl_key_user_of_process()};
+    int rc = sl_key_follower_read(&a->key_file, &a->file_keys, a->file_why);
+    if (rc != 0)
+        return sl_refuse(-rc, why, SL_WHY_BYTES, "%s", a->file_why);
+    sl_key_file_print(&a->file_keys, keys);
+    a->disk = (struct sl_disk_thread){.job = look_at_file, .context = a};
+    rc = sl_disk_thread_open(&a->disk);
+    a->has_disk_thread = rc == 0;
+    return rc;
+}
+
+static void follow_keys(struct sl_agent *a)
+{
+    char keys[SL_KEY_FILE_BYTES];
+    int rc = -EINPROGRESS;
+    const bool hangs = sl_disk_thread_take(&a->disk, &rc) && a->disk.began_ns != 0;
+    if (rc == 0 &&
+        (a->file_error != 0 || !sl_key_ring_equal(&a->file_keys, a->node->sealing->node.ring))) {
+        sl_key_file_print(&a->file_keys, keys);
+        rc = sl_node_set_keys(a->node, keys, a->file_why);
+        explicit_bzero(keys, sizeof(keys));
+        if (rc == 0)
+            SL_LOG(SL_LOG_NOTICE, "key file %s has changed: this node seals with %04x", a->key_path,
+                   a->file_keys.keys[0].id);
+    }
+    if (rc != 0 && rc != -EINPROGRESS && rc != -EAGAIN && rc != a->file_error)
+        SL_LOG(SL_LOG_WARNING, "%s; this node keeps its keys",
+               hangs ? "key file: its file system does not answer" : a->file_why);
+    if (rc != -EINPROGRESS)
+        a->file_error = rc;
+    if (a->disk.began_ns == 0)
+        sl_disk_thread_begin(&a->disk);
+}
+
+static const char *const advice[SL_DROP_COUNT] = {
+    [SL_DROP_KEY_UNKNOWN] = "give all members the same key file",
+    [SL_DROP_NOT_SEALED] = "give all members the same key file",
+    [SL_DROP_CLUSTER_OTHER] = "compare the cluster's name there and here",
+    [SL_DROP_DUPLICATE_NODE] = "give each node a name of its own",
+    [SL_DROP_FRAME_VERSION] = "run the same release at all members",
+    [SL_DROP_CLAIM_UNSIGNED] = "let all members sign, under one authority",
+    [SL_DROP_MEMBERS_FULL] = "raise max_members at all members",
+    [SL_DROP_STATE_FULL] = "set fewer keys, or raise max_members at all members",
+    [SL_DROP_TX_FULL] = "the kernel refuses to send: see routes, firewall and the seeds' family",
+};
+
+static void log_drops(struct sl_agent *a, enum sl_drop reason, uint64_t now_ns)
+{
+    struct sl_node_own *own = a->node->own;
+    const uint64_t count = own->counters.drops[reason] + a->node->engine->counters.drops[reason];
+    struct sl_endpoint from = {.port = 0};
+    uint16_t key_id;
+    if (advice[reason] == NULL || count == a->drops[reason] || now_ns < a->quiet_ns[reason])
+        return;
+    const bool has_sender = sl_refused_take(&own->lane.refused[reason], &from, &key_id);
+    SL_LOG(SL_LOG_WARNING, "dropped%s%s: %s; %s", has_sender ? " from " : "",
+           sl_endpoint_text(&from).text, sl_drop_text(reason), advice[reason]);
+    a->drops[reason] = count;
+    a->quiet_ns[reason] = now_ns + QUIET_NS;
+}
+
+static int explain_silence(struct sl_agent *a, uint64_t now_ns)
+{
+    char key[16] = "no key";
+    if (a->node->sealing != NULL)
+        snprintf(key, sizeof(key), "key %04x", a->node->sealing->node.ring->keys[0].id);
+    if (a->node->engine->phase == SL_PHASE_ALONE)
+        return sl_refuse(EHOSTUNREACH, a->join_why, SL_WHY_BYTES,
+                         "DNS has given no address for any seed, such as '%.80s'; correct the name",
+                         a->seeds[0]);
+    if (now_ns < a->quiet_ns[SL_DROP_KEY_UNKNOWN])
+        return sl_refuse(ENOKEY, a->join_why, SL_WHY_BYTES,
+                         "no seed answers, and frames come in under a key that this node lacks (it "
+                         "has %s); give it a member's key file",
+                         key);
+    return sl_refuse(
+        EHOSTUNREACH, a->join_why, SL_WHY_BYTES,
+        "no seed answers: none runs, a firewall drops UDP, they have another key or cluster name "
+        "(this node has %s and '%s'), or the seed has this node's name and IP address",
+        key, a->node->engine->config.cluster_name);
+}
+
+/* A node that is one of several seeds begins a cluster if its key is wrong. It logs the silence,
+ * too. A node whose name is taken asks seldom, so that reason stays until it has joined. */
+static void watch_join(struct sl_agent *a, uint64_t now_ns)
+{
+    uint64_t accepted = 0;
+    for (int traffic = 0; traffic < SL_CLASS_COUNT; traffic++)
+        accepted += a->node->own->counters.rx_frames[traffic];
+    if (accepted != a->accepted)
+        a->accepted_ns = now_ns;
+    a->accepted = accepted;
+    if (a->join_error == -EEXIST)
+        return;
+    const bool seeks =
+        a->node->engine->phase < SL_PHASE_MEMBER || (accepted == 0 && a->joiner.passed_count > 1);
+    const int error =
+        seeks && now_ns >= a->accepted_ns + SILENCE_NS ? explain_silence(a, now_ns) : 0;
+    if (error != 0 && error != a->join_error)
+        SL_LOG(SL_LOG_ERROR, "%s", a->join_why);
+    a->join_error = error;
+}
+
+void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
+{
+    if (event->type == SL_EVENT_SELF_JOINED) {
+        a->join_error = 0;
+    } else if (event->type == SL_EVENT_CUT_OFF) {
+        SL_LOG(SL_LOG_ERROR, "no other member answers; see this machine's network and firewall");
+    } else if (event->type == SL_EVENT_CONFLICT_YIELD) {
+        a->join_error =
+            sl_refuse(EEXIST, a->join_why, SL_WHY_BYTES,
+                      "the member at %s has the name '%s'; end it, or give this node another name",
+                      sl_endpoint_text(&event->endpoint).text, a->node->engine->config.name);
+        SL_LOG(SL_LOG_ERROR, "%s", a->join_why);
+    }
+}
+
+void sl_agent_watch(struct sl_agent *a, uint64_t now_ns)
+{
+    if (a->node->engine->phase >= SL_PHASE_LEAVING || sl_guard_is_off(&a->node->guard))
+        return;
+    if (a->key_path != NULL)
+        follow_keys(a);
+    for (enum sl_drop reason = 0; reason < SL_DROP_COUNT; reason++)
+        log_drops(a, reason, now_ns);
+    watch_join(a, now_ns);
+    sl_joiner_note_alone(&a->joiner, sl_view_summary(a->node->engine->view)->live_count <= 1);
+}

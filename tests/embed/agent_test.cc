@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Nodes that run by themselves, on loopback with ports that the kernel chooses. */
+#include <gtest/gtest.h>
+#include <malloc.h>
+#include <poll.h>
+#include <starling/agent.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include <atomic>
+#include <filesystem>
+#include <future>
+#include <thread>
+
+#include "tests/unit/temp_dir.h"
+
+namespace
+{
+
+constexpr int kPatienceMs = 30000;
+const std::string kOld = "AES-128-GCM " + std::string(64, '1') + "\n";
+const std::string kNew = "AES-128-GCM " + std::string(64, '2') + "\n";
+
+struct Agent {
+    explicit Agent(const char *name)
+    {
+        node.size_bytes = sizeof(node);
+        node.cluster = "test";
+        node.name = name;
+        node.keys = kOld.c_str();
+        node.max_members = 64;
+        options.size_bytes = sizeof(options);
+        options.node = &node;
+        options.listen = "127.0.0.1:0";
+    }
+    ~Agent()
+    {
+        sl_agent_destroy(agent);
+    }
+    int Start(const std::string &seed = "")
+    {
+        const char *seeds[] = {seed.empty() ? nullptr : seed.c_str(), nullptr};
+        options.seeds = seeds;
+        return sl_agent_start(&options, &agent, why);
+    }
+    int Wait()
+    {
+        return sl_agent_wait_joined(agent, kPatienceMs, why);
+    }
+    sl_node *Node() const
+    {
+        return sl_agent_node(agent);
+    }
+    uint64_t Id() const
+    {
+        return sl_node_member_id(Node(), node.name);
+    }
+    sl_endpoint Claimed() const
+    {
+        sl_member self = {};
+        sl_node_member(Node(), Id(), &self);
+        return self.v4.port != 0 ? self.v4 : self.v6;
+    }
+    std::string At(const std::string &host = "127.0.0.1") const
+    {
+        return host + ":" + std::to_string(Claimed().port);
+    }
+    /* Reads events up to one of this type that has the text in its name or payload. */
+    bool Sees(uint32_t type, const char *text = "")
+    {
+        for (sl_node_event e; sl_agent_next_event(agent, kPatienceMs, &e) == 0;) {
+            if (e.type == type && (strstr(e.name, text) || strstr((char *)e.payload, text)))
+                return true;
+        }
+        return false;
+    }
+
+    sl_node_options node = {};
+    sl_agent_options options = {};
+    sl_agent *agent = nullptr;
+    char why[SL_WHY_BYTES] = "";
+};
+
+TEST(Agent, JoinsByNameWithItsTagsAndLeaves)
+{
+    Agent a("a"), b("b");
+    b.options.tags = "role=cache";
+    ASSERT_EQ(a.Start(), 0) << a.why;
+    const int pool = sl_agent_pool(a.agent, nullptr, "role=cache", true);
+    ASSERT_EQ(b.Start(a.At("localhost")), 0) << b.why;
+    ASSERT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
+    EXPECT_EQ(b.Wait(), 0);
+    ASSERT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
+    EXPECT_EQ(sl_agent_pick(a.agent, pool, 1), b.Id());
+    EXPECT_EQ(sl_agent_pick(a.agent, pool + 1, 1), 0u);
+    sl_agent_stop(b.agent, kPatienceMs);
+    ASSERT_TRUE(a.Sees(SL_EVENT_MEMBER_LEFT, "b"));
+    EXPECT_EQ(sl_agent_pick(a.agent, pool, 1), 0u);
+    EXPECT_EQ(sl_node_drain(b.Node(), 0, true), -ESHUTDOWN);
+    EXPECT_EQ(sl_node_destroy(b.Node()), -EPERM);
+}
+
+TEST(Agent, FindsItsIpv6AddressByTheRouteToItsSeed)
+{
+    Agent a("a"), b("b");
+    a.options.listen = "[::1]:0";
+    b.options.listen = ":0";
+    const int rc = a.Start();
+    if (rc == -EADDRNOTAVAIL || rc == -EAFNOSUPPORT)
+        GTEST_SKIP() << "loopback has no IPv6";
+    ASSERT_EQ(b.Start(a.At("[::1]")), 0) << b.why;
+    EXPECT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
+}
+
+TEST(Agent, ClaimsItsAdvertisedAddressAndKnowsItsLocalOneAmongTheSeeds)
+{
+    Agent a("a");
+    const std::string local = "127.74.8.1:" + std::to_string(10000 + getpid() % 20000);
+    a.options.listen = local.c_str();
+    a.options.advertise = "127.74.8.2:1234";
+    ASSERT_EQ(a.Start(local), 0) << a.why;
+    EXPECT_TRUE(a.Sees(SL_EVENT_SELF_JOINED));
+    EXPECT_EQ(a.Claimed().port, 1234);
+    EXPECT_EQ(a.Claimed().ip[15], 2);
+}
+
+TEST(Agent, SaysWhyItDoesNotStart)
+{
+    const std::pair<const char *, void (*)(Agent &)> cases[] = {
+        {"keygen", [](Agent &a) { a.node.keys = nullptr; }},
+        {"only one", [](Agent &a) { a.options.is_insecure = 1; }},
+        {"there is none", [](Agent &a) { a.node.keys = nullptr, a.options.key_file = "/no/keys"; }},
+        {"HOST:PORT", [](Agent &a) { a.options.listen = "127.0.0.1"; }},
+        {"HOST:PORT", [](Agent &a) { a.options.listen = "[::1]:65536"; }},
+        {"one family", [](Agent &a) { a.options.advertise = "[::1]:0"; }},
+        {"options.name", [](Agent &a) { a.node.name = nullptr; }},
+        {"NULL", [](Agent &a) { a.options.node = nullptr; }},
+        {"size_bytes", [](Agent &a) { a.options.size_bytes = 0; }},
+    };
+    for (const auto &[text, spoil] : cases) {
+        Agent a("a");
+        spoil(a);
+        EXPECT_LT(a.Start(), 0) << text;
+        EXPECT_EQ(a.agent, nullptr);
+        EXPECT_TRUE(strstr(a.why, text)) << a.why;
+    }
+}
+
+TEST(Agent, SaysWhyItDoesNotJoinAndIsInNoPool)
+{
+    Agent a("a"), twin("a"), wrong("b"), asked("c"), asker("d"), lost("e");
+    twin.options.listen = "127.0.0.2:0";
+    wrong.node.keys = asked.node.keys = kNew.c_str();
+    ASSERT_EQ(a.Start(), 0);
+    for (Agent *joiner : {&twin, &wrong, &asked})
+        ASSERT_EQ(joiner->Start(a.At()), 0);
+    ASSERT_EQ(asker.Start(asked.At()), 0);
+    ASSERT_EQ(lost.Start("no..name"), 0) << "the C library refuses it without asking DNS";
+    EXPECT_EQ(wrong.Wait(), -EHOSTUNREACH);
+    EXPECT_TRUE(strstr(wrong.why, "another key or cluster name (this node has key ")) << wrong.why;
+    EXPECT_TRUE(a.Sees(SL_EVENT_LOG, "a key that this node does not have"));
+    EXPECT_TRUE(asked.Sees(SL_EVENT_LOG, "a key that this node lacks"));
+    EXPECT_EQ(asked.Wait(), -ENOKEY);
+    EXPECT_TRUE(lost.Sees(SL_EVENT_LOG, "no address for any seed"));
+    EXPECT_EQ(twin.Wait(), -EEXIST) << twin.why;
+    for (Agent *each : {&a, &twin, &wrong, &lost}) {
+        const int pool = sl_agent_pool(each->agent, nullptr, nullptr, true);
+        EXPECT_EQ(sl_agent_pick(each->agent, pool, 1), each == &a ? a.Id() : 0) << each->node.name;
+    }
+}
+
+TEST(Agent, FollowsItsKeyFileAndSurvivesABadOne)
+{
+    TempDir dir;
+    Agent a("a"), b("b");
+    const std::string path = dir.write("keys", kNew);
+    chmod(path.c_str(), 0600);
+    a.node.keys = nullptr;
+    a.options.key_file = path.c_str();
+    ASSERT_EQ(a.Start(), 0) << a.why;
+    dir.write("keys", kOld);
+    ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "has changed"));
+    dir.write("keys", "nonsense");
+    ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "keeps its keys"));
+    ASSERT_EQ(b.Start(a.At()), 0);
+    EXPECT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
+}
+
+TEST(Agent, ItsDescriptorIsReadableWhileEventsWaitAndASlowReaderSeesAGap)
+{
+    Agent a("a");
+    sl_node_event e;
+    ASSERT_EQ(a.Start(), 0);
+    pollfd fd = {sl_agent_fd(a.agent), POLLIN, 0};
+    while (sl_agent_next_event(a.agent, 0, &e) == 0)
+        continue;
+    const uint64_t last = e.sequence;
+    EXPECT_EQ(poll(&fd, 1, 0), 0);
+    for (int i = 0; i < 1000; i++)
+        ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), e.payload, SL_MESSAGE_BYTES_MAX), 0);
+    EXPECT_EQ(poll(&fd, 1, 0), 1);
+    ASSERT_EQ(sl_agent_next_event(a.agent, 0, &e), 0);
+    EXPECT_GT(e.sequence, last + 1);
+}
+
+TEST(Agent, ACallbackGetsNoSignalsAndMayBlockCallAndDestroy)
+{
+    static std::promise<void> may_go_on, has_ended;
+    may_go_on = {};
+    has_ended = {};
+    Agent a("a"), b("b");
+    a.node.context = &a;
+    a.node.event = [](void *context, const sl_node_event *) {
+        Agent *own = static_cast<Agent *>(context);
+        sigset_t mask;
+        pthread_sigmask(SIG_BLOCK, nullptr, &mask);
+        EXPECT_TRUE(sigismember(&mask, SIGTERM));
+        may_go_on.get_future().wait();
+        EXPECT_EQ(sl_node_set(own->Node(), 0, "k", "v", 1, 0), 0);
+        sl_agent_stop(own->agent, kPatienceMs);
+        sl_agent_destroy(std::exchange(own->agent, nullptr));
+        has_ended.set_value();
+    };
+    ASSERT_EQ(a.Start(), 0);
+    EXPECT_EQ(b.Start(a.At()), 0);
+    EXPECT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
+    may_go_on.set_value();
+    has_ended.get_future().wait();
+}
+
+TEST(Agent, EightThreadsCallItWhileTwoStopIt)
+{
+    Agent a("a"), b("b");
+    a.node.watch = "";
+    ASSERT_EQ(a.Start(), 0);
+    std::vector<std::thread> threads;
+    ASSERT_EQ(b.Start(a.At()), 0);
+    for (int i = 0; i < 8; i++) {
+        threads.emplace_back([&] {
+            const int pool = sl_agent_pool(a.agent, nullptr, nullptr, true);
+            sl_member members[2];
+            sl_node_event e;
+            for (int64_t n = 0; sl_agent_next_event(a.agent, 1, &e) != -ESHUTDOWN; n++) {
+                sl_node_set_number(b.Node(), 0, "n", n, 0);
+                sl_node_send(a.Node(), 0, sl_agent_pick(a.agent, pool, (uint64_t)n), "job", 3);
+                sl_node_get(a.Node(), b.Id(), "n", nullptr, 0);
+                sl_node_list_keys(a.Node(), b.Id(), nullptr, 0);
+                sl_node_members(a.Node(), 0, members, 2);
+                sl_node_is_up(a.Node(), b.Id());
+                sl_node_counters(a.Node(), nullptr, 0);
+            }
+        });
+    }
+    for (int i = 0; i < 100; i++)
+        EXPECT_TRUE(b.Sees(SL_EVENT_MESSAGE, "job"));
+    threads.emplace_back([&] { sl_agent_stop(a.agent, kPatienceMs); });
+    sl_agent_stop(a.agent, kPatienceMs);
+    for (std::thread &thread : threads)
+        thread.join();
+}
+
+TEST(Agent, AChildThatCleansUpDoesNotEndItsParentsNode)
+{
+    Agent a("a");
+    int status;
+    ASSERT_EQ(a.Start(), 0);
+    const pid_t child = fork();
+    if (child == 0) {
+        sl_agent_stop(a.agent, -1);
+        sl_agent_destroy(a.agent);
+        execlp("true", "true", nullptr);
+        _exit(1);
+    }
+    ASSERT_EQ(waitpid(child, &status, 0), child);
+    EXPECT_EQ(status, 0);
+    EXPECT_EQ(a.Wait(), 0);
+}
+
+long Entries(const char *folder)
+{
+    return std::distance(std::filesystem::directory_iterator(folder), {});
+}
+
+/* STARTS=1000 makes it longer. */
+TEST(Agent, StartsAndStopsLeaveNothingBehind)
+{
+    TempDir dir;
+    const std::string path = dir.write("keys", kOld);
+    chmod(path.c_str(), 0600);
+    auto live = [&](int times) {
+        while (times-- > 0) {
+            Agent a("a");
+            a.node.keys = nullptr;
+            a.node.event = [](void *, const sl_node_event *) {};
+            a.options.key_file = path.c_str();
+            ASSERT_EQ(a.Start("127.0.0.1:9"), 0) << a.why;
+            ASSERT_EQ(sl_agent_pool(a.agent, nullptr, nullptr, true), 0);
+        }
+    };
+    auto heap_bytes = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+    live(10);
+    const long files = Entries("/proc/self/fd"), threads = Entries("/proc/self/task");
+    const size_t before = heap_bytes();
+    live(getenv("STARTS") != nullptr ? atoi(getenv("STARTS")) : 30);
+    EXPECT_LE(heap_bytes(), before + 16384) << "malloc() caches a little";
+    EXPECT_LE(Entries("/proc/self/fd"), files);
+    while (Entries("/proc/self/task") > threads) /* a joined thread is listed a moment longer */
+        std::this_thread::yield();
+}
+
+} // namespace

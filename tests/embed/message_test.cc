@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Messages to one member. */
+#include <gtest/gtest.h>
+#include <starling/state.h>
+
+#include "lib/embed/embedded.h"
+#include "lib/gossip/node/core.h"
+#include "tests/embed/credentials.h"
+#include "tests/embed/network.h"
+
+namespace
+{
+
+uint64_t IdOf(const Host &host)
+{
+    return host.node->engine->self_id;
+}
+
+int Send(Host &from, uint64_t to_id, size_t bytes)
+{
+    return sl_node_send(from.node, 0, to_id, std::string(bytes, 'p').data(), bytes);
+}
+
+/* Sends a record of this length past the sender's checks, under the group key. */
+void Forge(Host &from, const Host &to, uint64_t named_id, uint32_t length)
+{
+    sl_buffer buffer;
+    uint32_t at;
+    ASSERT_TRUE(sl_engine_begin(from.node->engine, SL_FRAME_GOSSIP, 0, &buffer, &at));
+    sl_be32_store(buffer.bytes + at, 142u << 24 | length);
+    sl_be64_store(buffer.bytes + at + 4, named_id);
+    sl_engine_send(from.node->engine, &buffer, at + length, SL_CLASS_BULK, &to.endpoint, 1);
+}
+
+uint64_t Drops(const Host &host, sl_drop reason)
+{
+    return host.node->engine->counters.drops[reason] + host.node->own->counters.drops[reason];
+}
+
+TEST(Message, ReachesOnlyItsMember)
+{
+    Network network;
+    auto hosts = Cluster(network, 3);
+    Host &a = *hosts[0], &b = *hosts[1];
+    const uint64_t id = IdOf(b);
+    ASSERT_TRUE(network.Until([&] { return Send(a, id, 512) == 0; }));
+    ASSERT_TRUE(network.Until([&] { return b.events.back().type == SL_EVENT_MESSAGE; }));
+    EXPECT_EQ(b.events.back().payload, std::string(512, 'p'));
+    EXPECT_EQ(Send(a, id, 513), -EMSGSIZE);
+    EXPECT_EQ(Send(a, id + 1, 1), -ENXIO);
+    b.Kill();
+    network.Run(10000);
+    EXPECT_EQ(hosts[2]->Count(SL_EVENT_MESSAGE, "a"), 0u);
+    EXPECT_EQ(Send(a, id, 1), -EHOSTUNREACH);
+}
+
+TEST(Message, ItsReceiverChecksLengthSenderAndReceiver)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    Host &a = *hosts[0], &b = *hosts[1], stranger(network, "x", 9);
+    stranger.Start();
+    for (uint32_t length : {11u, 12u, 12u + 512, 12u + 513, 1100u})
+        Forge(a, b, IdOf(b), length);
+    Forge(a, b, IdOf(a), 20);
+    Forge(stranger, b, IdOf(b), 20);
+    network.Run(10);
+    EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 2u);
+    EXPECT_EQ(Drops(b, SL_DROP_RECORD_MALFORMED), 3u);
+    EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REFUSED), 2u);
+}
+
+TEST(Message, GoesOnlyToAnAddressThatHasAnswered)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    Host &a = *hosts[0], c(network, "c", 3);
+    network.cut.insert({&c, &a});
+    c.Start({hosts[1].get()});
+    network.Run(2000);
+    EXPECT_EQ(Send(a, IdOf(c), 1), -EAGAIN);
+    network.cut.clear();
+    EXPECT_TRUE(network.Until([&] { return Send(a, IdOf(c), 1) == 0; }));
+}
+
+TEST(Message, NeedsThePairsKeyWhereMembersSign)
+{
+    Network network;
+    Host a(network, "a", 1), b(network, "b", 2);
+    const Credentials of_a("a", 1, 1800000000), of_b("b", 2, 1800000000);
+    const std::string keys = "AES-128-GCM " + std::string(64, '1');
+    of_a.Give(a.options);
+    of_b.Give(b.options);
+    a.options.keys = b.options.keys = keys.c_str();
+    a.Start();
+    b.Start({&a});
+    unsigned sent = 0;
+    ASSERT_TRUE(network.Until([&] { return (sent += Send(b, IdOf(a), 1) == 0) > 0; }));
+    Forge(b, a, IdOf(a), 20);
+    network.Run(10);
+    EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent);
+    EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_REFUSED), 1u);
+}
+
+TEST(Message, AFloodByAllStaysInTheBudgetsAndAMemberStillJoins)
+{
+    Network network;
+    auto hosts = Cluster(network, 9);
+    Host &a = *hosts[0], late(network, "late", 20);
+    const uint64_t cap = a.node->engine->config.byte_cap, seconds = 3;
+    uint64_t sent_bytes = 0, taken_bytes = 0;
+    for (uint64_t ms = 0; ms < 1000 * seconds; ms += 10, network.Run(10)) {
+        for (size_t i = 1; i < hosts.size(); i++) {
+            for (int k = 0; k < 10 && Send(*hosts[i], IdOf(a), 500) == 0; k++)
+                sent_bytes += 584;
+        }
+        if (ms == 1500)
+            late.Start({&a});
+    }
+    for (const auto &host : hosts) {
+        taken_bytes += 584 * a.Count(SL_EVENT_MESSAGE, host->name);
+        EXPECT_EQ(host->Count(SL_EVENT_MEMBER_SUSPECT, "a"), 0u);
+        EXPECT_TRUE(late.Sees(*host));
+    }
+    EXPECT_LE(sent_bytes, 8 * seconds * cap * 3 / 16);
+    EXPECT_GT(sent_bytes, seconds * cap);
+    EXPECT_LE(taken_bytes, seconds * cap / 4);
+    EXPECT_GT(taken_bytes, seconds * cap / 8);
+}
+
+} // namespace
