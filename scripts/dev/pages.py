@@ -12,7 +12,7 @@ MAX_COLUMNS = 120
 MAX_LINES = {"README.md": 120, "CHANGELOG.md": 40}
 MAX_DOCS_LINES = 150
 # scripts/dev/newcomer runs the blocks marked sh. A block without a known mark would be left out unnoticed.
-MARKS = ("sh", "console", "ini", "text", "c", "yaml")
+MARKS = ("sh", "console", "ini", "text", "c", "go", "yaml")
 
 
 def split(page):

@@ -82,6 +82,30 @@ class Installed(unittest.TestCase):
         second.send_signal(signal.SIGKILL)
         self.await_line(first, "^dead second")
 
+    def with_go(self, folder, *command):
+        if shutil.which("go") is None or not os.path.isdir("/usr/share/gocode/src/github.com/hashicorp/memberlist"):
+            self.skipTest("Go or memberlist is not installed")
+        # Go's cache ignores headers and pkg-config's answers, so a flag that differs in each run makes it compile the package.
+        variables = dict(self.environment, LD_LIBRARY_PATH=str(self.libraries), GOCACHE=os.path.abspath(f"{BUILD}/go-cache"),
+                         CGO_CPPFLAGS=f"-I{self.top}", GOPROXY="off",
+                         GOPATH=str(self.top / "gopath"), GOFLAGS="-buildvcs=false", CC="gcc", CXX="g++")
+        return run(*command, cwd=ROOT / folder, env=variables)
+
+    def test_the_go_package_passes_vet_and_its_tests_with_the_race_detector(self):
+        self.assertEqual("", self.with_go(".", "gofmt", "-l", "ports/go", "scripts/examples/go", "tests/go"))
+        self.with_go("ports/go", "go", "test", "-race", "-vet=all", "-timeout=60s")
+        self.with_go("tests/go", "go", "build", "-o", self.top / "pick")
+
+    def test_members_in_go_and_c_meet(self):
+        self.with_go("scripts/examples/go", "go", "build", "-o", self.top / "member-go", "./member")
+        first = self.start(self.top / "member-go", "first", "127.74.4.1:7947", self.keys)
+        self.start(self.compile("member.c", ["gcc"], *self.flags("--libs")), "second", ":0", self.keys, "127.74.4.1")
+        self.await_line(first, " up second")
+
+    def test_the_demo_counts_lost_jobs_with_both_libraries(self):
+        said = self.with_go(".", "scripts/demos/demo-shard", "--processes=3", "--kills=1")
+        self.assertRegex(said, r"memberlist: \d+ jobs.*\nstarling: \d+ jobs")
+
     def test_a_program_in_cpp_lists_the_members(self):
         members = self.compile("members.cc", ["g++", "-std=c++17"], *self.flags("--libs"))
         first = self.start(members, "first", "127.74.2.1")

@@ -30,6 +30,6 @@ test('standard-files', find_program('python3'),
 test('dissector', find_program('python3'), args: files('dissector_test.py'), suite: 'tools', timeout: 120)
 test('examples', find_program('python3'), args: files('examples_test.py'), suite: 'scripts')
 test('installed', find_program('python3'), args: [files('installed_test.py'), meson.project_build_root()], suite: 'tools',
-  depends: libraries, timeout: 120)
+  depends: libraries, timeout: 400)
 test('subproject', find_program('python3'), args: files('subproject_test.py'), suite: 'tools')
 test('abi', find_program('python3'), args: meson.project_source_root() / 'scripts/dev/abi', suite: 'tools')

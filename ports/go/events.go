@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: BSD-3-Clause
+
+package starling
+
+// #include <starling/agent.h>
+import "C"
+import "unsafe"
+
+// EventType is one of the constants below, or another name that starling-alarms(7) lists.
+type EventType string
+
+// The types that most programs need.
+const (
+	Up      EventType = "up"      // Member may get traffic now
+	Down    EventType = "down"    // Member has died, has left, drains, or is out of reach
+	Value   EventType = "value"   // Member has set the key Detail, or it is gone; call Get
+	Message EventType = "message" // Member has sent Payload to this node
+	User    EventType = "user"    // Member has announced Detail with Payload to all
+	Lost    EventType = "lost"    // events are missing here; read members and values again
+)
+
+// Event is something that a node has learned.
+type Event struct {
+	Type           EventType
+	Member, Detail string
+	Payload        []byte
+}
+
+// Events returns the node's one channel of events, which Close closes. It need not be read: once
+// some thousand events wait, one of type Lost replaces further ones.
+func (n *Node) Events() <-chan Event { return n.events }
+
+// put keeps the channel's last place for Lost.
+func (n *Node) put(event Event) {
+	if room := cap(n.events) - len(n.events); room > 1 {
+		n.events <- event
+	} else if room == 1 {
+		n.events <- Event{Type: Lost}
+	}
+}
+
+func (n *Node) readEvents(log func(level, text string)) {
+	defer close(n.drained)
+	defer close(n.events)
+	var e C.struct_sl_node_event
+	for last := e.sequence; C.sl_agent_next_event(n.agent, -1, &e) == 0; last = e.sequence {
+		if e.sequence != last+1 {
+			n.put(Event{Type: Lost})
+		}
+		kind, detail := EventType(C.GoString(C.sl_event_name(e._type))), C.GoString(&e.detail[0])
+		payload := C.GoBytes(unsafe.Pointer(&e.payload), C.int(e.payload_bytes))
+		if e._type != C.SL_EVENT_LOG {
+			n.put(Event{kind, C.GoString(&e.name[0]), detail, payload})
+		} else if log != nil {
+			log(detail, string(payload))
+		}
+	}
+}

@@ -1,0 +1,7 @@
+module examples
+
+go 1.19
+
+require starling.invalid/starling v0.0.0
+
+replace starling.invalid/starling => ../../../ports/go
