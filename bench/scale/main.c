@@ -153,16 +153,23 @@ struct event {
 static struct node *nodes, *node; /* all, and the one whose turn it is */
 static struct event **calendar;   /* a list for each tick */
 static uint32_t tick, survivors;  /* the engines from number `survivors` on crash */
+static uint32_t *knowers;         /* for each member, the survivors that know of its death */
 static struct sl_prng prng;
 
 static struct {
-    uint64_t known; /* pairs of a survivor and a death that it knows of */
+    uint64_t known;        /* pairs of a survivor and a death that it knows of */
+    uint32_t widely_known; /* deaths that 99 % of the survivors know of */
     uint64_t false_deaths, bytes, most_bytes, longest_step_ns, trace;
 } seen;
 
 static uint64_t now_ns(void)
 {
     return SL_SECOND_NS + tick * TICK_NS;
+}
+
+static double since_crash_s(void)
+{
+    return (double)(tick - CRASH_TICK) / TICKS_PER_S;
 }
 
 static bool is_down(uint32_t member)
@@ -225,10 +232,14 @@ static void note_event(void *context, const struct sl_event *e)
     (void)context;
     if (e->type != SL_EVENT_MEMBER_DEAD || !sl_word_is_live(e->previous_word))
         return;
-    if (is_down(*cell_of(e->id) - 1))
-        seen.known++;
-    else
-        seen.false_deaths++;
+    const uint32_t member = *cell_of(e->id) - 1;
+    seen.false_deaths += !is_down(member);
+    seen.known += is_down(member);
+    /* The first probe of a member comes after a random time, so single crashes differ by a second.
+     */
+    if (is_down(member) && ++knowers[member] == (survivors * 99 + 99) / 100 &&
+        ++seen.widely_known == (crash_count + 1) / 2)
+        printf("median crash known to 99 %%: %.2f s\n", since_crash_s());
 }
 
 static void retire(void *context, struct sl_retire_ticket *ticket)
@@ -394,8 +405,7 @@ static bool play(void)
     for (; tick < seconds * TICKS_PER_S && reached < SL_COUNT_OF(percents); tick++) {
         play_tick();
         if (pairs > 0 && seen.known * 100 >= pairs * percents[reached])
-            printf("known to %u %%: %.2f s\n", percents[reached++],
-                   (double)(tick - CRASH_TICK) / TICKS_PER_S);
+            printf("%u %% of all deaths known: %.2f s\n", percents[reached++], since_crash_s());
     }
     printf("false deaths: %" PRIu64 "\n", seen.false_deaths);
     printf("mean traffic: %.2f KB/s\n", (double)seen.bytes / survivors / tick * TICKS_PER_S / 1e3);
@@ -427,6 +437,7 @@ int main(int argc, char **argv)
     survivors = engine_count - crash_count / copies;
     prng.state = seed;
     nodes = pieces_map(engine_count * sizeof(*nodes));
+    knowers = pieces_map(member_count * sizeof(*knowers));
     calendar = pieces_map((seconds + 1) * TICKS_PER_S * sizeof(*calendar));
     make_members();
     configure(is_whole);

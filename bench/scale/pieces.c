@@ -2,6 +2,7 @@
 #include "bench/scale/pieces.h"
 
 #include <err.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -31,6 +32,9 @@ void *pieces_map(size_t bytes)
 
 uint8_t *pieces_create(size_t bytes)
 {
+    /* A new node's list is long for a moment, and the next node needs that memory again. */
+    mallopt(M_MMAP_THRESHOLD, 1 << 24);
+    mallopt(M_TRIM_THRESHOLD, 1 << 26);
     region_bytes = bytes;
     states = pieces_map(bytes / PIECE_BYTES);
     base = pieces_map(bytes);

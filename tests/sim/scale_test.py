@@ -36,7 +36,7 @@ class Engines(unittest.TestCase):
         self.assertEqual(scale("--crash=3"), scale("--crash=3", "--fold=1000"))
 
     def expect_like_simulator(self, percent, *flags):
-        took_ms = 1000 * float(scale(f"--crash={10 * percent}", *flags)["known to 99 %"])
+        took_ms = 1000 * float(scale(f"--crash={10 * percent}", *flags)["99 % of all deaths known"])
         for factor, is_met in ((0.7, False), (1.4, True)):
             self.assertEqual(is_met, simulator_meets("start formed", f"run {took_ms * factor + 200:.0f}ms", f"at 100ms crash {percent}%",
                                                      f"expect dead crashed at 99% within {took_ms * factor:.0f}ms"))
