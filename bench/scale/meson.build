@@ -1,7 +1,7 @@
 # A copy of lib/ that reports each store (pieces.h). These options are gcc's, and do not go together with a real sanitizer.
 has_scale = cc.get_id() == 'gcc' and get_option('b_sanitize') == 'none' and not get_option('b_lto')
 if has_scale
-  libsl_watched = static_library('sl_watched', lib_sources, include_directories: root_inc, dependencies: dep_lib,
+  libsl_watched = static_library('sl_watched', lib_sources, version_source, include_directories: root_inc, dependencies: dep_lib,
     c_args: ['-fsanitize=kernel-address', '-U__SANITIZE_ADDRESS__', '-U_FORTIFY_SOURCE', '--param=asan-instrument-reads=0',
       '--param=asan-instrumentation-with-call-threshold=0', '--param=asan-stack=0', '--param=asan-globals=0'],
     override_options: 'optimization=2', build_by_default: false)
