@@ -271,29 +271,57 @@ static void daemon_with_keys(struct sl_daemon *d)
     explicit_bzero(&d->credentials, sizeof(d->credentials));
 }
 
-int sl_daemon_check(struct sl_options *options)
+static void take_options(struct sl_daemon *d, struct sl_options *options)
+{
+    d->options = options;
+    sl_both_ports_take_options(d);
+    d->control = (struct sl_control_place){.path = options->control_socket,
+                                           .group = options->control_group,
+                                           .mode = options->control_mode,
+                                           .admin_group = options->control_admin_group};
+}
+
+static int check_keys(struct sl_daemon *d)
+{
+    char path[PATH_MAX];
+    int rc = daemon_credentials(d);
+    if (rc == 0 && sl_key_keeper_find_file(d->options->key_file, path))
+        rc = sl_key_keeper_open(&d->keys, d->options, d->sandbox.group,
+                                sl_daemon_realtime_ns() / SL_SECOND_NS);
+    else if (rc == 0)
+        SL_LOG(SL_LOG_WARNING,
+               "security.keys = %s is not checked: a name without a slash is a systemd "
+               "credential, which only the service sees",
+               d->options->key_file);
+    sl_key_keeper_close(&d->keys);
+    return rc;
+}
+
+enum sl_exit sl_daemon_check(struct sl_options *options)
 {
     static struct sl_daemon d;
-    char path[PATH_MAX];
-    d.options = options;
+    take_options(&d, options);
     int rc = sl_sandbox_prepare(&d.sandbox, options);
     if (rc == 0)
-        rc = daemon_credentials(&d);
-    /* Only the service sees a systemd credential. */
-    if (rc == 0 && sl_key_keeper_find_file(options->key_file, path))
-        rc = sl_key_keeper_open(&d.keys, options, d.sandbox.group,
-                                sl_daemon_realtime_ns() / SL_SECOND_NS);
-    sl_key_keeper_close(&d.keys);
+        rc = sl_control_place_check(&d.control);
+    SL_MODULES_WITH (sl_daemon_modules, check, m)
+        rc = rc != 0 ? rc : m->check(&d);
+    if (rc == 0)
+        rc = check_keys(&d);
+    if (rc == 0)
+        rc = sl_platform_plan(d.platforms, d.planes, d.plane_count);
     explicit_bzero(&d.credentials, sizeof(d.credentials));
-    return rc;
+    if (rc != 0)
+        return SL_EXIT_OPTIONS;
+    return sl_platform_check_machine(d.platforms, d.plane_count) == 0 ? SL_EXIT_DONE
+                                                                      : SL_EXIT_FAILED;
 }
 
 enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, char *const argv[])
 {
     static struct sl_daemon d; /* larger than a stack should hold */
     d.status = SL_EXIT_FAILED;
-    d.options = options;
-    sl_both_ports_take_options(&d);
+    take_options(&d, options);
     d.seeds.options = options;
     d.reload = (struct sl_reload){.argc = argc,
                                   .argv = argv,
@@ -302,10 +330,6 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
                                   .node = &d.node,
                                   .service = &d.service};
     d.signals = signals;
-    d.control = (struct sl_control_place){.path = options->control_socket,
-                                          .group = options->control_group,
-                                          .mode = options->control_mode,
-                                          .admin_group = options->control_admin_group};
     if (sl_sandbox_prepare(&d.sandbox, options) != 0)
         return SL_EXIT_OPTIONS;
     sl_firewall_report_start(&d.firewall, options);

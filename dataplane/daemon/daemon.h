@@ -22,6 +22,7 @@ enum sl_exit {
  * argv: to read the configuration again. Once per process, because EAL cannot start twice. */
 enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, char *const argv[]);
 
-/* Reads the user, keys and certificates that the options name, as a start does. It opens no port,
- * so a node may be running. Returns 0, or -errno after logging one line. */
-int sl_daemon_check(struct sl_options *options);
+/* Makes those checks of a start that change nothing, so a node may be running. Logs the first
+ * error. SL_EXIT_OPTIONS: it is in the options, or in a file, user or group that they name.
+ * SL_EXIT_FAILED: these are valid, but do not fit this machine's devices or CPUs. */
+enum sl_exit sl_daemon_check(struct sl_options *options);

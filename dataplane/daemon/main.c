@@ -69,19 +69,21 @@ static int load(struct sl_options *options, int signals, int argc, char *argv[],
     }
 }
 
-/* The file may be meant for another machine, so a missing address is no error. */
+/* A missing address is no error, because a node waits for it. */
 static enum sl_exit check(struct sl_options *options)
 {
     char lack[128];
-    if (sl_daemon_check(options) != 0)
-        return SL_EXIT_OPTIONS;
-    printf("%s: the configuration is valid\n",
-           options->file[0] != '\0' ? options->file : "starlingd");
+    const enum sl_exit status = sl_daemon_check(options);
+    if (status == SL_EXIT_OPTIONS)
+        return status;
+    printf("%s: the configuration is valid%s\n",
+           options->file[0] != '\0' ? options->file : "starlingd",
+           status == SL_EXIT_DONE ? "" : ", but the node would not start on this machine");
     if (lacks_addresses(options)) {
         sl_machine_address_say_lack(options, lack, sizeof(lack));
         printf("The node would wait until this machine has %s.\n", lack);
     }
-    return SL_EXIT_DONE;
+    return status;
 }
 
 int main(int argc, char *argv[])

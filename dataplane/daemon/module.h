@@ -34,6 +34,9 @@ struct sl_task {
 /* Any function may be NULL. Those with a number as result return 0, or -errno after logging one
  * line. They are called in this order. */
 struct sl_daemon_module {
+    /* The only call of `starlingd --check`, and not made by a start. Reads the files and users that
+     * the options name. It changes nothing on the machine, where a node may be running. */
+    int (*check)(struct sl_daemon *d);
     /* Names the files and sockets of root's that it opens later (ports/os/opener.h). */
     void (*add_jobs)(const struct sl_daemon *d);
     /* The process has no threads and no secrets yet, so this may fork. -EADDRINUSE: another node

@@ -117,21 +117,21 @@ static int eal_lcores(const struct sl_eal_config *config, char *out, size_t out_
 }
 
 /* Checked here, because EAL would only print its usage. */
-static int check_cpus(const struct sl_eal_config *config)
+int sl_eal_check_cpus(const uint16_t *cpus, uint32_t cpu_count)
 {
     cpu_set_t allowed, none;
     char all[ARGUMENT_BYTES / 2];
     CPU_ZERO(&none);
-    if (config->cpu_count > 0)
+    if (cpu_count > 0)
         sl_cpus_usable(&allowed);
-    for (uint32_t i = 0; i < config->cpu_count; i++) {
-        if (CPU_ISSET(config->cpus[i], &allowed))
+    for (uint32_t i = 0; i < cpu_count; i++) {
+        if (CPU_ISSET(cpus[i], &allowed))
             continue;
         list_cpus(&allowed, &none, all, sizeof(all));
         SL_LOG(SL_LOG_ERROR,
                "workers.cpus: this process may not use CPU %u, which is missing or outside its "
                "cgroup's cpuset; choose from %s",
-               config->cpus[i], all);
+               cpus[i], all);
         return -EINVAL;
     }
     return 0;
@@ -227,7 +227,7 @@ static int build(struct arguments *a, const struct sl_eal_config *config, bool h
 
 static int prepare(struct arguments *a, const struct sl_eal_config *config, bool *huge)
 {
-    int rc = check_cpus(config);
+    int rc = sl_eal_check_cpus(config->cpus, config->cpu_count);
     if (rc != 0)
         return rc;
     rc = choose_pages(config);

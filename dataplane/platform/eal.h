@@ -28,6 +28,9 @@ struct sl_eal_config {
 int sl_eal_start(const struct sl_eal_config *config);
 void sl_eal_stop(void);
 
+/* 0 if this process may use all of these CPUs, else -EINVAL after logging one line. */
+int sl_eal_check_cpus(const uint16_t *cpus, uint32_t cpu_count);
+
 static inline unsigned sl_eal_lcore(unsigned worker)
 {
     return worker + 1;

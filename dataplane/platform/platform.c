@@ -346,11 +346,33 @@ static int platform_port(struct sl_platform *s)
     return rc;
 }
 
-int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count)
+int sl_platform_plan(struct sl_platform *all, struct sl_options *const *options, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
         all[i] = (struct sl_platform){.options = options[i], .workers = options[i]->workers + 1};
-    int rc = platform_check_memory(all, count);
+    return platform_check_memory(all, count);
+}
+
+int sl_platform_check_machine(const struct sl_platform *all, uint32_t count)
+{
+    uint32_t missing = 0;
+    for (const struct sl_platform *s = all; s < all + count; s++) {
+        if (all[0].options->lacks_address && all[count - 1].options->lacks_address)
+            break; /* the node would wait for an address */
+        int rc = platform_check_device(s->options);
+        if (rc == 0)
+            rc = platform_check_address(s->options);
+        if (rc != 0 && rc != -EAGAIN)
+            return rc;
+        missing += rc != 0;
+    }
+    return missing == count ? -ENODEV
+                            : sl_eal_check_cpus(all->options->cpus, all->options->cpu_count);
+}
+
+int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count)
+{
+    int rc = sl_platform_plan(all, options, count);
     if (rc == 0)
         rc = platform_eal(all, count);
     for (uint32_t i = 0; i < count && rc == 0; i++) {

@@ -23,6 +23,12 @@ struct sl_platform {
  * `count` planes. Of two ports one may be lost. */
 int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
 
+/* The checks of sl_platform_open() that change nothing, for use in its place. The first fills `all`
+ * and checks that eal.memory_mb is enough; the second then checks devices and CPUs. 0, or -errno
+ * after logging. */
+int sl_platform_plan(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
+int sl_platform_check_machine(const struct sl_platform *all, uint32_t count);
+
 /* Closes the port and opens it on the interface that has its name now. Workers must not use it, nor
    hold its packets. missed: frames that the old port lost. 0, or -errno after logging one line;
    then the port is closed. */

@@ -101,6 +101,25 @@ static int find_group(const char *path, const char *key, const char *name, gid_t
     return -EINVAL;
 }
 
+static int find_groups(const struct sl_control_place *place, gid_t *group, gid_t *admins)
+{
+    const int error = find_group(place->path, "group", place->group, group);
+    return error != 0 ? error : find_group(place->path, "admin_group", place->admin_group, admins);
+}
+
+int sl_control_place_check(const struct sl_control_place *place)
+{
+    char path[PATH_BYTES];
+    struct stat file;
+    gid_t group, admins;
+    snprintf(path, sizeof(path), "%s", place->path);
+    if (lstat(path, &file) == 0 && !S_ISSOCK(file.st_mode))
+        return log_failure(path, "replace a file that is not a socket", EEXIST);
+    if (access(dirname(dirname(path)), F_OK) != 0) /* a start makes only the last directory */
+        return log_failure(place->path, "make its directory", errno);
+    return find_groups(place, &group, &admins);
+}
+
 /* Lets READ_GROUP, if it exists, connect like the file's group, whose members are admins by
  * default. A second group needs an access control list: see acl(5). */
 static void admit_readers(const struct sl_control_place *place, const char *name)
@@ -157,9 +176,7 @@ static int bind_and_listen(struct sl_control_listener *l, const struct sl_contro
     strcpy(address.sun_path, l->path);
     struct stat file = {.st_ino = 0};
     gid_t group, admins;
-    int error = find_group(l->path, "group", place->group, &group);
-    if (error == 0)
-        error = find_group(l->path, "admin_group", place->admin_group, &admins);
+    int error = find_groups(place, &group, &admins);
     if (error)
         return error;
     if (fchmod(l->fd, place->mode) != 0 ||

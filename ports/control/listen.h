@@ -29,6 +29,9 @@ struct sl_control_place {
     const char *admin_group; /* the group whose members may change the node; "": the file's group */
 };
 
+/* Checks the path and the groups, and changes nothing. 0, or -errno after logging one line. */
+int sl_control_place_check(const struct sl_control_place *place);
+
 struct sl_control_listener {
     int fd; /* non-blocking */
     struct sl_control_rights rights;

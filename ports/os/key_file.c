@@ -43,8 +43,8 @@ static int refuse_unread(const char *path, int error, char *why)
             path, path);
     if (error == EACCES)
         return sl_refuse(EACCES, why, SL_KEY_FILE_WHY,
-                         "key file %s: user %u may not read it; give this user the file and its "
-                         "folder (`chown %u`)",
+                         "key file %s: user %u may not read it; run as root, or, if this user is "
+                         "to start the node, give it the file and its folder (`chown %u`)",
                          path, geteuid(), geteuid());
     const char *reason =
         error == EISDIR      ? SL_IS_A_FOLDER

@@ -17,6 +17,8 @@ import urllib.request
 PROGRAMS = sys.argv[1:]
 EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starlingd.conf.example"
 PAGE = EXAMPLE.parents[2] / "docs/first-cluster.md"
+POLLED = "--port.spec=af_packet:no-such-card --port.address=192.0.2.9/24"
+OWNER = "[node]\nname = a\n[owners]\nwitnesses = a, b, c\n[owner vip]\ncandidates = a, b\n"
 UID = 61234
 AS_USER = {"user": UID, "group": UID, "extra_groups": []} if os.geteuid() == 0 else {}
 
@@ -64,9 +66,10 @@ class FirstMinutes(unittest.TestCase):
 
     def test_what_the_trial_suggests_works_and_ctrl_c_leaves_nothing(self):
         with subprocess.Popen(["env", "--default-signal", "./starling-trial"], cwd=self.home, stdout=subprocess.PIPE,
-                              text=True, start_new_session=True, **AS_USER) as trial:
+                              stderr=subprocess.PIPE, umask=0o777, text=True, start_new_session=True, **AS_USER) as trial:
             try:
                 text = self.read_until(trial, "Ctrl-C")
+                folder = re.search(r"/tmp/starling-trial\.\w+", text)[0]
                 for line in wording(PAGE.read_text(encoding="utf-8")).partition("```")[0].splitlines():
                     self.assertIn(line, wording(text.replace(self.home + "/", "")))
                 steps = dict(re.findall(r"^  (\w.*?)  +(.*)$", text, re.M))
@@ -78,11 +81,14 @@ class FirstMinutes(unittest.TestCase):
                     self.assertNotIn("loopback", json.dumps(json.load(answer)))
                 self.sh(steps["crash node3"])
                 self.read_until(trial, r"dead +node3")
-                self.read_until(trial, r"up +node3")
+                self.sh("kill -9 " + " ".join(processes_with(f"{folder}/node1.conf")))
+                self.read_until(trial, "node1 runs again")
+                self.eventually(lambda: "node3" in self.sh(steps["list the members"] + " --up --names").stdout)
+                self.eventually(lambda: processes_with(f"{folder}/node1.sock\0events"))
             finally:
                 os.killpg(trial.pid, signal.SIGINT)
             self.assertEqual(trial.wait(), 0)
-        folder = re.search(r"/tmp/starling-trial\.\w+", text)[0]
+            self.assertEqual(trial.stderr.read(), "")
         self.eventually(lambda: not processes_with(folder))
         self.assertFalse(os.path.exists(folder))
         if AS_USER:
@@ -113,6 +119,40 @@ class FirstMinutes(unittest.TestCase):
             status, said = self.check(more, flags)
             self.assertEqual(status, 2, said)
             self.assertIn(cause, said)
+
+    def test_check_reads_the_files_users_and_groups_of_every_section(self):
+        self.sh("./starling keygen keys; ./starling cert authority ca; touch unread; chmod 0 unread")
+        store = "--security.authority=./ca.pub --authority.store=https://127.0.0.1:1"
+        for more, flags, cause in (
+                ("", "--security.authority=/no/such/file", "/no/such/file"),
+                ("", "--security.keys=./unread", "run as root"),
+                ("", f"{store} --authority.ca=/no/such/file", "/no/such/file"),
+                ("[bfd]\npeers = 192.0.2.2\nauth = sha1\npassword_file = /no/such/file\n", POLLED, "/no/such/file"),
+                (OWNER + "check = true\ncheck_user = no-such-user\n", "", "no user 'no-such-user'"),
+                ("", "--control.group=no-such-group", "no group"),
+                ("", "--control.admin_group=no-such-group", "no group"),
+                ("", "--control.socket=/no/such/socket", "cannot make its directory"),
+                ("", f"--control.socket={self.home}/conf", "not a socket"),
+                ("", "--max_members=1000000 --memory_mb=64", "too few")):
+            with self.subTest(more + flags):
+                status, said = self.check(more, flags)
+                self.assertEqual(status, 2, said)
+                self.assertIn(cause, said)
+
+    def test_check_says_what_the_machine_lacks_and_fails_only_if_a_start_would(self):
+        self.sh("./starling keygen keys")
+        for more, flags, expected, cause in (
+                ("", POLLED, 1, "no interface no-such-card"),
+                ("", "--workers.cpus=1023", 1, "CPU 1023"),
+                ("", "--port.spec=udp:no-such-card", 0, "would wait"),
+                ("", "--port.address=127.0.0.1/8 --port.b.spec=udp:no-such-card", 0, "no-such-card"),
+                (OWNER + "address = 192.0.2.100/24\ninterface = no-such-card\n", "", 0, "no-such-card"),
+                ("", "--security.keys=credential", 0, "not checked")):
+            with self.subTest(more + flags):
+                status, said = self.check(more, flags)
+                self.assertEqual(status, expected, said)
+                self.assertIn(cause, said)
+                self.assertIn("the configuration is valid", said)
 
     def test_print_config_has_each_section_once(self):
         sections = re.findall(r"^\[.*", self.sh("./starlingd --print-config").stdout, re.M)

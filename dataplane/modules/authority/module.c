@@ -2,6 +2,7 @@
 /* The authority and its hard facts in starlingd. */
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/daemon/daemon_private.h"
@@ -46,6 +47,21 @@ static int load_key(struct sl_daemon *d)
     memcpy(o->store.cluster, o->config.cluster_name, sizeof(o->store.cluster));
     o->config.authority = &o->store.authority;
     return 0;
+}
+
+/* A node starts without the files for its store, but cannot read the store then. */
+static int check(struct sl_daemon *d)
+{
+    const struct sl_authority_store *store = &d->options->store;
+    const char *const paths[] = {store->ca, store->certificate, store->key, store->password_file};
+    for (size_t i = 0; i < SL_COUNT_OF(paths); i++) {
+        if (paths[i][0] == '\0' || access(paths[i], R_OK) == 0)
+            continue;
+        SL_LOG(SL_LOG_ERROR, "[authority]: cannot read %s: %s; correct the path, or run as root",
+               paths[i], strerror(errno));
+        return -EINVAL;
+    }
+    return load_key(d);
 }
 
 static int list_facts(void *context, uint64_t *after, struct sl_fact *out, uint32_t count)
@@ -166,6 +182,7 @@ static const struct sl_task tasks[] = {
 };
 
 const struct sl_daemon_module sl_authority_daemon_module = {
+    .check = check,
     .add_jobs = add_jobs,
     .open = load_key,
     .expose = expose,

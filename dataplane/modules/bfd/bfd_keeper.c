@@ -187,9 +187,7 @@ static int read_line(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
     return error;
 }
 
-/* Reads the password's file, if there is to be authentication. 0, or -errno after logging one line
- * that says what to do; `out` is then as before. */
-static int bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_auth *out)
+int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_auth *out)
 {
     struct sl_bfd_auth auth = {.type = types[options->auth], .key_id = (uint8_t)options->key_id};
     int error = auth.type == SL_BFD_AUTH_NONE ? 0 : read_line(options->password_file, auth.key);
@@ -299,7 +297,7 @@ static int set_own(struct sl_bfd_keeper *k, uint32_t i)
 int sl_bfd_keeper_start(struct sl_bfd_keeper *k, struct sl_runtime *runtime)
 {
     k->runtime = runtime;
-    int error = bfd_password_read(&k->options->bfd, &k->auth);
+    int error = sl_bfd_password_read(&k->options->bfd, &k->auth);
     if (error == 0)
         error = sl_bfd_judges_start(&k->judges, runtime);
     for (uint32_t i = 0; i < k->options->bfd.peers.count && error == 0; i++) {
@@ -339,7 +337,7 @@ static void change_peers(struct sl_bfd_keeper *k, const struct sl_prefixes *fres
 static int change_password(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
                            const struct sl_options_bfd *fresh)
 {
-    int error = bfd_password_read(fresh, &k->auth);
+    int error = sl_bfd_password_read(fresh, &k->auth);
     if (error != 0)
         return error;
     running->auth = fresh->auth;

@@ -86,4 +86,8 @@ uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, stru
 /* The opener's job (ports/os/opener.h) for SL_BFD_PASSWORD_KEY. arguments: those of starlingd. */
 int sl_bfd_password_open(const char *key, const void *arguments);
 
+/* Reads the password's file, if there is to be authentication. 0, or -errno after logging one line
+ * that says what to do; `out` is then as before. */
+int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_auth *out);
+
 __END_DECLS

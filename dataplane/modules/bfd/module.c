@@ -12,6 +12,11 @@
 
 struct sl_bfd_keeper sl_daemon_bfd = {.dialled = -1};
 
+static int check(struct sl_daemon *d)
+{
+    return sl_bfd_password_read(&d->options->bfd, &sl_daemon_bfd.auth);
+}
+
 static void add_jobs(const struct sl_daemon *d)
 {
     sl_opener_add(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
@@ -101,6 +106,7 @@ static void close_module(void)
 }
 
 const struct sl_daemon_module sl_bfd_daemon_module = {
+    .check = check,
     .add_jobs = add_jobs,
     .open = open_module,
     .configure = configure,

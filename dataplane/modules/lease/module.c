@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Leases in starlingd. */
 #include <errno.h>
+#include <net/if.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +15,30 @@
 #include "ports/os/log.h"
 
 static struct sl_owner_keeper keeper = {.lock.fd = -1, .mover.socket = -1, .vm_clock = -1};
+
+/* A node starts without these, but cannot hold the group. An interface may still appear. */
+static int check(struct sl_daemon *d)
+{
+    const struct sl_options *o = d->options;
+    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+        const struct sl_options_group *g = &o->groups[i];
+        if (!sl_mover_is_candidate(o, i))
+            continue;
+        if (g->interface[0] != '\0' && if_nametoindex(g->interface) == 0)
+            SL_LOG(SL_LOG_WARNING,
+                   "[owner %s]: this node cannot hold the group until the machine has an "
+                   "interface '%s'; see `ip link`",
+                   o->leases[i].name, g->interface);
+        if (g->check_user[0] != '\0' && getpwnam(g->check_user) == NULL) {
+            SL_LOG(SL_LOG_ERROR,
+                   "[owner %s]: no user '%s' on this machine; make it (useradd --system), or "
+                   "change check_user",
+                   o->leases[i].name, g->check_user);
+            return -EINVAL;
+        }
+    }
+    return 0;
+}
 
 static int prepare(struct sl_daemon *d)
 {
@@ -155,6 +181,7 @@ static void close_module(void)
 }
 
 const struct sl_daemon_module sl_lease_daemon_module = {
+    .check = check,
     .prepare = prepare,
     .expose = expose,
     .tasks = tasks,
