@@ -284,6 +284,7 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
     r->loop.engine = sl_engine_create(&arena, c->config, NULL, &host, sl_random_key(&r->random),
                                       c->wall_s, r->host.now_ns);
     SL_ASSERT(r->loop.engine != NULL);
+    sl_engine_keep_slices(r->loop.engine, &r->slices);
     r->host.view = sl_engine_view(r->loop.engine);
     r->host.self_id = sl_engine_self_id(r->loop.engine);
     return 0;

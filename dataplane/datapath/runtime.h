@@ -66,6 +66,7 @@ struct sl_runtime {
     struct sl_command_ring commands; /* submitter: the control thread */
     struct sl_reclaim reclaim;
     struct sl_broadcast *feed;
+    struct sl_slices slices;
     void *arena;
     size_t mapped_bytes;      /* of `arena`, if that is not DPDK's memory; else 0 */
     struct sl_idle_bell bell; /* only if frames, commands and timers are all the node's work */

@@ -244,5 +244,7 @@ void sl_dpdk_control_stop(struct sl_dpdk_control *c)
 
 void sl_dpdk_control_destroy(struct sl_dpdk_control *c)
 {
+    if (c != NULL)
+        free(c->inspection.accusations);
     free(c);
 }

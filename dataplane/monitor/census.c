@@ -40,6 +40,12 @@ enum sl_member_status sl_census_status(const struct sl_engine *engine,
     }
 }
 
+bool sl_census_is_unwell(const struct sl_engine *engine, uint64_t id, enum sl_member_status status)
+{
+    return status != SL_STATUS_ALIVE || sl_engine_path(engine, id, 0) == SL_PATH_DOWN ||
+           sl_engine_path(engine, id, 1) == SL_PATH_DOWN;
+}
+
 static uint64_t mix_endpoint(uint64_t seed, const struct sl_endpoint *endpoint)
 {
     uint64_t ip[2];
@@ -57,29 +63,46 @@ static void name_overdue(struct sl_census *c, const struct sl_cold *cold)
                  cold->name_bytes, cold->text);
 }
 
-static void count(struct sl_census *c, const struct sl_engine *engine,
-                  const struct sl_setup_note *own)
+static void count_slice(struct sl_census *c, const struct sl_runtime *runtime, uint32_t slice)
 {
+    const struct sl_engine *engine = runtime->loop.engine;
+    struct sl_census_slice *s = &c->slices[slice];
     struct sl_view_range range;
     struct sl_view_item item;
-    uint64_t up = sl_engine_tag_changes(engine);
-    c->overdue[0] = '\0';
-    memset(c->by_status, 0, sizeof(c->by_status));
-    memset(&c->setup, 0, sizeof(c->setup));
-    sl_view_range_begin(&range, sl_engine_view(engine), 0, UINT64_MAX);
+    memset(s, 0, sizeof(*s));
+    sl_view_range_begin(&range, sl_engine_view(engine), slice * SL_SLICE_IDS,
+                        (slice + 1) * SL_SLICE_IDS - 1);
     while (sl_view_range_next(&range, &item)) {
         const enum sl_member_status status = sl_census_status(engine, &item);
         const struct sl_identity identity = sl_cold_identity(item.cold);
-        c->by_status[status]++;
-        if (status == SL_STATUS_PENDING && sl_engine_is_overdue(engine, item.slot))
+        s->by_status[status]++;
+        s->has_unwell |= sl_census_is_unwell(engine, item.id, status);
+        if (status == SL_STATUS_PENDING && sl_engine_is_overdue(engine, item.slot)) {
             name_overdue(c, item.cold);
+            s->has_alarm = true;
+        }
         if (sl_word_is_live(item.word))
-            sl_setup_watch_compare(&c->setup, own, &identity);
+            s->has_alarm |= sl_setup_watch_compare(&c->setup, &runtime->setup, &identity);
         if (status > SL_STATUS_SUSPECT)
             continue;
         const struct sl_endpoint second = sl_cold_second(item.cold);
-        up +=
+        s->up +=
             mix_endpoint(mix_endpoint(mix_endpoint(item.id, &identity.v4), &identity.v6), &second);
+    }
+}
+
+static void count(struct sl_census *c, const struct sl_runtime *runtime)
+{
+    uint64_t up = sl_engine_tag_changes(runtime->loop.engine);
+    c->overdue[0] = '\0';
+    memset(c->by_status, 0, sizeof(c->by_status));
+    memset(&c->setup, 0, sizeof(c->setup));
+    for (uint32_t i = 0; i < SL_SLICES; i++) {
+        if (c->slices[i].has_alarm || sl_slice_has_changed(&runtime->slices, i, c->generation))
+            count_slice(c, runtime, i);
+        for (uint32_t status = 0; status < SL_STATUS_COUNT; status++)
+            c->by_status[status] += c->slices[i].by_status[status];
+        up += c->slices[i].up;
     }
     c->has_changed |= up != c->up;
     c->up = up;
@@ -92,10 +115,10 @@ void sl_census_take(struct sl_census *c, struct sl_runtime *runtime)
     const uint64_t now_ns = sl_clock_now(&runtime->clock);
     if (now_ns < c->due_ns || (c->due_ns != 0 && generation == c->generation))
         return;
-    c->generation = generation;
     urcu_qsbr_thread_online();
-    count(c, engine, &runtime->setup);
+    count(c, runtime);
     urcu_qsbr_thread_offline();
+    c->generation = generation;
     c->due_ns = now_ns + 1 + sl_clock_rest_ns(sl_clock_now(&runtime->clock) - now_ns);
 }
 

@@ -15,6 +15,14 @@ __BEGIN_DECLS
 
 #define SL_CENSUS_EVENT_NS 100000000ull /* least time between two events */
 
+/* What the members of one slice add to the census. */
+struct sl_census_slice {
+    uint32_t by_status[SL_NODE_STATUSES];
+    uint64_t up;
+    bool has_unwell; /* by sl_census_is_unwell() */
+    bool has_alarm;  /* a member is overdue or has other settings, so each count needs its name */
+};
+
 struct sl_census {
     uint64_t generation; /* sl_engine_generation() before the members were counted */
     uint64_t due_ns;     /* earliest time of the next count; 0: never counted */
@@ -25,13 +33,17 @@ struct sl_census {
     uint64_t event_ns; /* earliest time of the next event */
     char overdue[100]; /* names of members whose tags have not come, as many as fit */
     struct sl_setup_watch setup; /* live members whose settings differ */
+    struct sl_census_slice slices[SL_SLICES];
 };
 
 /* Returns the member's status as users see it. The thread must be RCU-online. */
 enum sl_member_status sl_census_status(const struct sl_engine *engine,
                                        const struct sl_view_item *member);
 
-/* Counts the members if anything has changed since the last call. */
+/* Whether `status` is not "alive", or the member has a path down. The thread must be RCU-online. */
+bool sl_census_is_unwell(const struct sl_engine *engine, uint64_t id, enum sl_member_status status);
+
+/* Counts the members of the slices that have changed since the last count. */
 void sl_census_take(struct sl_census *census, struct sl_runtime *runtime);
 
 /* Hands a command to the engine's core, and does not wait for it. 0 or -errno. */

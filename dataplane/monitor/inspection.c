@@ -81,6 +81,41 @@ static void version_fill(struct sl_member_info *m, const struct sl_identity *ide
         snprintf(m->version, sizeof(m->version), "%u.%u.%u", v[0], v[1], v[2]);
 }
 
+/* Reads each event once, however many members are listed. false: no memory. */
+static bool index_accusations(struct sl_inspection *n)
+{
+    const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
+    struct sl_node_event event;
+    if (n->accusations == NULL)
+        n->accusations = calloc(n->config->max_members, sizeof(*n->accusations));
+    if (n->accusations == NULL)
+        return false;
+    for (uint64_t at = n->indexed.position; sl_feed_next(n->runtime->feed, &n->indexed, &event);
+         at = n->indexed.position) {
+        const uint32_t slot =
+            event.accuser_id != 0 ? sl_view_find(view, event.id, NULL) : SL_SLOT_NONE;
+        if (slot != SL_SLOT_NONE)
+            n->accusations[slot] = at;
+    }
+    return true;
+}
+
+/* Takes the accuser from the event that set the member's word, if the feed still has that. */
+static void accuser_fill(struct sl_inspection *n, struct sl_member_info *m, uint32_t slot)
+{
+    const bool is_accused = sl_word_status(m->word) == SL_SUSPECT || m->status == SL_STATUS_DEAD ||
+                            m->status == SL_STATUS_REMOVED;
+    if (!is_accused || !index_accusations(n))
+        return;
+    struct sl_event_cursor cursor = {.position = n->accusations[slot]};
+    struct sl_node_event event;
+    if (sl_feed_next(n->runtime->feed, &cursor, &event) && event.id == m->id &&
+        event.word == m->word) {
+        m->accuser_id = event.accuser_id;
+        strcpy(m->accuser, event.accuser);
+    }
+}
+
 /* The thread must be RCU-online. */
 static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
                         const struct sl_view_item *item)
@@ -111,25 +146,60 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
     m->revoked = m->status == SL_STATUS_REVOKED;
     m->service = (uint8_t)sl_service_of(engine, m->id);
     m->refused = sl_engine_refused(engine, m->id);
+    accuser_fill(n, m, item->slot);
 }
 
-static int node_members(void *context, uint64_t after_id, struct sl_member_info *out,
-                        uint32_t count)
+static bool may_skip(const struct sl_inspection *n, const struct sl_member_query *q, uint32_t slice)
+{
+    if (q->slices != NULL && !q->slices[slice])
+        return true;
+    return q->only_unwell && !n->census.slices[slice].has_unwell &&
+           !sl_slice_has_changed(&n->runtime->slices, slice, n->census.generation);
+}
+
+static int node_search(void *context, const struct sl_member_query *q, struct sl_member_info *out,
+                       uint32_t count)
 {
     struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
     struct sl_view_range range;
     struct sl_view_item item;
+    uint64_t after_id = q->after_id, last_id = UINT64_MAX;
     uint32_t found = 0;
-    if (after_id == UINT64_MAX)
-        return 0;
+    if (q->name != NULL) {
+        const struct sl_cluster cluster = sl_cluster_from_name(n->config->cluster_name);
+        last_id = sl_member_id(&cluster, q->name, strlen(q->name));
+        after_id = RTE_MAX(after_id, last_id - 1);
+    }
     urcu_qsbr_thread_online();
-    sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, UINT64_MAX);
-    while (found < count && sl_view_range_next(&range, &item))
-        member_fill(n, &out[found++], &item);
+    for (uint64_t end_id; after_id < last_id && found < count; after_id = end_id) {
+        end_id = RTE_MIN(last_id, (after_id + 1) | (SL_SLICE_IDS - 1));
+        if (may_skip(n, q, (uint32_t)(end_id / SL_SLICE_IDS)))
+            continue;
+        sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, end_id);
+        while (found < count && sl_view_range_next(&range, &item)) {
+            if (!q->only_unwell ||
+                sl_census_is_unwell(engine, item.id, sl_census_status(engine, &item)))
+                member_fill(n, &out[found++], &item);
+        }
+    }
     urcu_qsbr_thread_offline();
-    sl_feed_accusers(n->runtime->feed, out, found);
     return (int)found;
+}
+
+static int node_members(void *context, uint64_t after_id, struct sl_member_info *out,
+                        uint32_t count)
+{
+    return node_search(context, &(struct sl_member_query){.after_id = after_id}, out, count);
+}
+
+static uint64_t node_changes(void *context, uint64_t since, bool slices[SL_SLICES])
+{
+    const struct sl_runtime *r = ((struct sl_inspection *)context)->runtime;
+    const uint64_t generation = sl_engine_generation(r->loop.engine);
+    for (uint32_t i = 0; i < SL_SLICES; i++)
+        slices[i] = sl_slice_has_changed(&r->slices, i, since);
+    return generation;
 }
 
 static void self_fill(struct sl_inspection *n, struct sl_member_info *self)
@@ -246,6 +316,8 @@ struct sl_node_access sl_inspection_access(struct sl_inspection *inspection)
         .histogram = node_histogram,
         .refused = node_refused,
         .members = node_members,
+        .search = node_search,
+        .changes = node_changes,
         .event = node_event,
     };
     sl_inspection_add_state(&access);

@@ -18,6 +18,10 @@ struct sl_inspection {
     /* Internal: whether a live member has addresses of both families, and when to look again. */
     bool has_bridge;
     uint64_t bridge_due_ns;
+    /* By member slot: the feed's position of the last event with an accuser, up to `indexed`.
+     * NULL until an accused member is listed. The owner frees it. */
+    uint64_t *accusations;
+    struct sl_event_cursor indexed;
 };
 
 /* Sets the functions for members, events, soft state and captures, and those of the modules that

@@ -11,18 +11,21 @@ static const struct {
     [SL_SETUP_FRAME_BYTES] = {"protocol.frame_bytes", "long values may not reach all members"},
 };
 
-void sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_note *own,
+bool sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_note *own,
                             const struct sl_identity *member)
 {
     const struct sl_setup_note note = sl_identity_setup_note(member);
+    bool differs = false;
     for (uint32_t key = 0; key < SL_SETUP_KEYS; key++) {
         if (note.digests[key] == 0 || note.digests[key] == own->digests[key])
             continue;
+        differs = true;
         if (w->names[key][0] == '\0')
             memcpy(w->names[key], member->name, member->name_bytes);
         if (key == SL_SETUP_PROFILE) /* the other settings follow from it */
-            return;
+            break;
     }
+    return differs;
 }
 
 void sl_setup_watch_report(const struct sl_setup_watch *w, struct sl_alarms *alarms)

@@ -12,7 +12,8 @@ struct sl_setup_watch {
     char names[SL_SETUP_KEYS][SL_NAME_BYTES_MAX + 1]; /* a member that differs; empty: none */
 };
 
-void sl_setup_watch_compare(struct sl_setup_watch *watch, const struct sl_setup_note *own,
+/* Returns whether the member differs. */
+bool sl_setup_watch_compare(struct sl_setup_watch *watch, const struct sl_setup_note *own,
                             const struct sl_identity *member);
 
 /* Raises an alarm for each key in which a member differs, and clears those of the other keys. */

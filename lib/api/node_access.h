@@ -20,6 +20,7 @@
 #include "lib/api/node_keys.h"
 #include "lib/api/planes.h"
 #include "lib/api/service.h"
+#include "lib/api/slices.h"
 #include "lib/api/soft_state.h"
 #include "lib/starling/endpoint.h"
 #include "lib/starling/word.h"
@@ -90,6 +91,14 @@ struct sl_member_info {
     char zone[SL_ZONE_BYTES_MAX + 1];    /* never empty: "default" */
     char accuser[SL_NAME_BYTES_MAX + 1]; /* empty: none, or its name was not known */
     char tags[SL_TAGS_BYTES_MAX + 1];    /* lines key=value */
+};
+
+/* Which members a caller needs, so that the node may skip the others. All zero: all members. */
+struct sl_member_query {
+    uint64_t after_id;  /* only greater ids: the last one of the page before */
+    const char *name;   /* only the member of this name */
+    const bool *slices; /* SL_SLICES flags: only members of these slices */
+    bool only_unwell;   /* only members whose status is not "alive", or that have a path down */
 };
 
 #define SL_NODE_ALARMS_MAX   24
@@ -263,6 +272,12 @@ struct sl_node_access {
        ids; returns how many (fewer than `count`: the last page). A member that stays known is on
        exactly one page. */
     int (*members)(void *context, uint64_t after_id, struct sl_member_info *out, uint32_t count);
+    /* Like `members`, for the members of a query. */
+    int (*search)(void *context, const struct sl_member_query *query, struct sl_member_info *out,
+                  uint32_t count);
+    /* Sets a flag for each slice that has changed after the revision `since`; 0: for all slices.
+     * Returns the present revision. */
+    uint64_t (*changes)(void *context, uint64_t since, bool slices[SL_SLICES]);
     /* Copies the event after the cursor and moves the cursor; returns 1, or 0: there is none yet.
      */
     int (*event)(void *context, struct sl_event_cursor *cursor, struct sl_node_event *out);

@@ -366,6 +366,11 @@ static int event_exec_compare(const struct sl_cli *cli, const char *program, boo
 #define RERUN_FIRST_NS      125000000ull
 #define RERUN_DOUBLINGS_MAX 5
 
+/* With --members, a program that is behind by more events gets one "compare" in their place. The
+ * backlog is measured once in BACKLOG_EVERY events. */
+#define BACKLOG_MAX   4096
+#define BACKLOG_EVERY 64
+
 struct events {
     struct sl_cli *cli;
     const char *program;          /* runs for each event; NULL: events are printed */
@@ -375,6 +380,7 @@ struct events {
     bool may_differ;   /* the program's list of members may be outdated */
     uint64_t wait_ns;  /* 0: each is shown when it comes */
     uint64_t last;     /* sequence number of the last event received */
+    uint64_t skips_to; /* sequence number of the last event of a backlog that is skipped */
     uint64_t missed;   /* since the last event that was taken */
     uint64_t done_ns;  /* when the last event that is held is due */
     uint64_t rerun_ns; /* when the program runs again because it failed; 0: it did not */
@@ -450,6 +456,27 @@ static bool is_wanted(const struct events *e, json_t *event)
     return is_of_user ? !e->no_users : !e->only_users;
 }
 
+/* Returns the sequence number of the node's newest event; 0: it has none, or does not answer. */
+static uint64_t ask_newest(const struct sl_cli *cli)
+{
+    json_auto_t *info = NULL;
+    return ask_aside(cli, "info", NULL, &info) == SL_CLI_OK ? sl_json_number(info, "sequence") : 0;
+}
+
+/* Returns whether the last event is skipped. A large join would keep a program busy for minutes. */
+static bool skip_backlog(struct events *e)
+{
+    if (e->program == NULL || !e->is_followed || !e->no_users)
+        return false;
+    if (e->last > e->skips_to && e->last % BACKLOG_EVERY == 0) {
+        const uint64_t newest = ask_newest(e->cli);
+        e->skips_to = newest > e->last + BACKLOG_MAX ? newest : 0;
+    }
+    e->missed += e->last <= e->skips_to;
+    e->may_differ |= e->last == e->skips_to;
+    return e->last <= e->skips_to;
+}
+
 /* Shows the event, or holds it to be shown in order. */
 static int take(struct events *e, json_t *event)
 {
@@ -460,7 +487,7 @@ static int take(struct events *e, json_t *event)
     e->missed += missed;
     e->may_differ |= missed != 0 || sl_json_is(event, "type", "joined");
     e->last = sequence;
-    if (!is_wanted(e, event))
+    if ((!e->skips_old && skip_backlog(e)) || !is_wanted(e, event))
         return SL_CLI_OK;
     if (e->program != NULL && sl_json_is(event, "type", "traffic")) {
         json_decref(e->traffic);
@@ -560,7 +587,7 @@ static int receive_for_ever(struct events *e)
             continue;
         failures = 0;
         if (client->life != shared->life)
-            e->last = shared->last = 0;
+            e->last = e->skips_to = shared->last = 0;
         shared->life = client->life;
         __atomic_store_n(&shared->is_gone, 0, __ATOMIC_RELAXED);
         int code = receive_all(e);
@@ -581,15 +608,20 @@ static uint64_t parse_wait(const struct sl_cli *cli, const char *text)
     return wait_ns;
 }
 
-static const struct option options[] = {
-    {"follow", no_argument, NULL, 'f'},     {"new", no_argument, NULL, 'n'},
-    {"user", no_argument, NULL, 'u'},       {"members", no_argument, NULL, 'm'},
-    {"traffic", no_argument, NULL, 'T'},    {"wait", required_argument, NULL, 'w'},
-    {"exec", required_argument, NULL, 'x'}, SL_CLI_OPTIONS};
+static const struct option options[] = {{"follow", no_argument, NULL, 'f'},
+                                        {"new", no_argument, NULL, 'n'},
+                                        {"user", no_argument, NULL, 'u'},
+                                        {"members", no_argument, NULL, 'm'},
+                                        {"traffic", no_argument, NULL, 'T'},
+                                        {"wait", required_argument, NULL, 'w'},
+                                        {"exec", required_argument, NULL, 'x'},
+                                        {"recent", no_argument, NULL, 'r'},
+                                        SL_CLI_OPTIONS};
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     struct events events = {.cli = cli};
+    bool is_recent = false;
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
         events.is_followed |= letter == 'f' || letter == 'n';
@@ -597,6 +629,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         events.only_users |= letter == 'u' || letter == 'w';
         events.no_users |= letter == 'm';
         events.only_traffic |= letter == 'T';
+        is_recent |= letter == 'r';
         if (letter == 'w')
             events.wait_ns = parse_wait(cli, optarg);
         if (letter == 'x')
@@ -605,10 +638,12 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (events.only_users + events.no_users + events.only_traffic > 1)
         sl_cli_usage(cli,
                      "--members, --traffic, and --user or --wait exclude each other; choose one");
-    if (events.program != NULL && events.wait_ns != 0)
-        sl_cli_usage(cli, "--exec takes events as they come; leave out --wait");
+    if (events.program != NULL && (events.wait_ns != 0 || is_recent))
+        sl_cli_usage(cli, "--exec takes events as they come; leave out --wait and --recent");
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    const uint64_t newest = is_recent ? ask_newest(cli) : 0;
+    events.last = newest > BACKLOG_MAX ? newest - BACKLOG_MAX : 0;
     setvbuf(stdout, NULL, _IOLBF, 0); /* so that the reader of a pipe gets each event at once */
     if (events.program != NULL)
         events.follower = event_exec_prepare(cli);
@@ -627,6 +662,7 @@ const struct sl_cli_command sl_cli_events = {
         "  --follow       then show new events as they come\n"
         "  --new          like --follow, but without the events from before this command\n"
         "  --user         only events that members' users sent (`starling event` and `send`)\n"
+        "  --recent       go back 4,096 events at most\n"
         "  --members      all events except users' events\n"
         "  --traffic      only changes of the members that are up, or of their tags;\n"
         "                 `starling members --up` lists that set\n"

@@ -136,6 +136,11 @@ int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_li
             code = sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for %zu members", members->count);
     }
     members->sequence = sl_json_number(line, "sequence");
+    members->revision = sl_json_number(line, "revision");
+    const json_t *slices = json_object_get(line, "slices");
+    memset(members->slices, slices == NULL, sizeof(members->slices));
+    for (size_t i = 0; i < json_array_size(slices); i++)
+        members->slices[(size_t)json_integer_value(json_array_get(slices, i)) % SL_SLICES] = true;
     return code;
 }
 
@@ -160,7 +165,9 @@ static void compare(const char *name, const struct sl_member_list *members,
 int sl_member_match(struct sl_cli *cli, const char *name, struct sl_member_match *out)
 {
     struct sl_member_list members = {0};
-    const int code = sl_member_list_fetch(cli, NULL, &members);
+    int code = sl_member_list_fetch(cli, json_pack("{s:o}", "name", sl_text_json(name)), &members);
+    if (code == SL_CLI_OK && (members.count != 1 || strcmp(members.all[0].name, name) != 0))
+        code = sl_member_list_fetch(cli, json_pack("{s:s}", "form", "name"), &members);
     *out = (struct sl_member_match){0};
     if (code == SL_CLI_OK)
         compare(name, &members, out);

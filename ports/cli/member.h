@@ -30,8 +30,10 @@ sl_member_order sl_member_order_of(const char *word);
 struct sl_member_list {
     struct sl_member_info *all; /* in the order of ids; the caller frees it */
     size_t count, room;
-    json_t *lines;     /* an array that gets each member's JSON as a string; or NULL */
-    uint64_t sequence; /* the members include the event with this number */
+    json_t *lines;          /* an array that gets each member's JSON as a string; or NULL */
+    uint64_t sequence;      /* the members include the event with this number */
+    uint64_t revision;      /* for `since` in the next filter */
+    bool slices[SL_SLICES]; /* those that the list covers */
 };
 
 /* Adds the members that match `filter` (PROTOCOL.md), and frees that; NULL: all. SL_CLI_OK, or an

@@ -225,6 +225,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 {
     const struct wishes wishes = take_options(cli, argc, argv);
     struct sl_member_list members = {.lines = cli->json ? json_array() : NULL};
+    if (wishes.names && !cli->json && wishes.order == sl_member_order_of("name"))
+        json_object_set_new(wishes.filter, "form", json_string("name"));
     int code = sl_member_list_fetch(cli, wishes.filter, &members);
     if (code == SL_CLI_OK && !cli->json && members.count > 0)
         qsort(members.all, members.count, sizeof(*members.all), wishes.order);

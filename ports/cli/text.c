@@ -114,8 +114,8 @@ static int write_json(const char *text, size_t bytes, void *out)
 {
     const char *end = text + bytes, *written = text;
     while (text < end) {
-        uint32_t code;
-        size_t taken = sl_character(text, &code);
+        uint32_t code = (uint8_t)*text;
+        size_t taken = code < 0x80 ? 1 : sl_character(text, &code);
         if ((taken > 1 || code == 0x7f) && sl_character_is_unsafe(code)) {
             fwrite(written, 1, (size_t)(text - written), out);
             if (code > 0xffff)

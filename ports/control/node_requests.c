@@ -2,6 +2,7 @@
 /* Requests about the node itself, its members and its events. */
 #include <errno.h>
 #include <fnmatch.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,9 +14,11 @@
 #include "ports/control/problems.h"
 #include "ports/control/reports.h"
 #include "ports/control/times.h"
+#include "ports/os/plain_text.h"
 
 #define PATTERN_BYTES_MAX 320   /* of a filter, because a longer one could take long to match */
 #define CAPTURED_BYTES    32768 /* of packets in one run */
+#define ROW_BYTES         1024  /* more than any member takes in the form "row" */
 
 /* ---- the node ---- */
 
@@ -254,8 +257,55 @@ static int begin_members(struct sl_call *call, const struct filter *filter)
         return sl_call_refuse(call, ENOTCONN,
                               "this node has not joined yet, so it does not know which members are "
                               "up; `starling info` says why");
-    return sl_call_answer(call, json_pack("{s:I, s:I}", "life", (json_int_t)sl_control_life(),
-                                          "sequence", (json_int_t)node.last_event));
+    bool *slices = call->memory = calloc(SL_SLICES, sizeof(bool));
+    if (slices == NULL)
+        return -ENOMEM;
+    const uint64_t revision =
+        call->node->changes(call->node->context, sl_json_number(call->arguments, "since"), slices);
+    json_t *listed = sl_json_has(call->arguments, "since") ? json_array() : NULL;
+    for (uint32_t i = 0; listed != NULL && i < SL_SLICES; i++) {
+        if (slices[i])
+            json_array_append_new(listed, json_integer(i));
+    }
+    return sl_call_answer(call,
+                          json_pack("{s:I, s:I, s:I, s:o*}", "life", (json_int_t)sl_control_life(),
+                                    "sequence", (json_int_t)node.last_event, "revision",
+                                    (json_int_t)revision, "slices", listed));
+}
+
+/* Whether all that a row leaves out has its usual value. */
+static bool fits_row(const struct sl_member_info *m)
+{
+    return m->status == SL_STATUS_ALIVE && m->up && !m->self && !m->indirect && !m->tags_are_cut &&
+           m->refused == 0 && m->second.port == 0 && m->paths[0] == SL_PATH_NONE &&
+           (m->v4.port == 0 || m->v6.port == 0);
+}
+
+/* Sends an item with one field. Plain ASCII is written directly, because jansson would take twice
+ * as long as it takes to find the member. */
+static void put_short(struct sl_call *call, const char *field, const char *text)
+{
+    char line[2 * ROW_BYTES], *at = stpcpy(stpcpy(stpcpy(line, "{\""), field), "\": \"");
+    const char *c = text;
+    for (; *c == '\n' || (*c >= ' ' && *c <= '~' && *c != '"' && *c != '\\'); c++)
+        at = *c == '\n' ? stpcpy(at, "\\n") : mempcpy(at, c, 1);
+    if (*c == '\0')
+        sl_call_write(call, line, (size_t)(stpcpy(at, "\"}\n") - line));
+    else
+        sl_call_put(call, json_pack("{s:o}", field, sl_text_json(text)));
+}
+
+static void put_member(struct sl_call *call, const struct sl_member_info *m, const char *form)
+{
+    char row[ROW_BYTES];
+    if (strcmp(form, "name") == 0 && !m->self)
+        return put_short(call, "name", m->name);
+    if (strcmp(form, "row") != 0 || !fits_row(m))
+        return sl_call_put(call, sl_member_json(m));
+    snprintf(row, sizeof(row), "%016" PRIx64 "\n%s\n%s\n%s\n%" PRIu64 "\n%" PRIu32 "\n%s\n%s",
+             m->id, m->name, m->zone, sl_endpoint_text(sl_member_endpoint(m)).text,
+             sl_word_generation(m->word), sl_word_refutations(m->word), m->version, m->tags);
+    put_short(call, "row", row);
 }
 
 static int members(struct sl_call *call)
@@ -263,18 +313,24 @@ static int members(struct sl_call *call)
     struct sl_member_info page[SL_CALL_ITEMS] = {0};
     struct filter filter = {0};
     const uint64_t id = sl_json_id(call->arguments, "id");
+    const char *form = sl_json_text(call->arguments, "form");
     int error = take_filter(call, &filter);
     if (error == 0 && call->is_first && filter.id == NULL)
         error = begin_members(call, &filter);
     if (error != 0)
         return error;
-    const int count = filter.id != NULL ? call->node->members(call->node->context, id - 1, page, 1)
-                                        : call->node->members(call->node->context, call->after,
-                                                              page, SL_CALL_ITEMS);
+    const struct sl_member_query query = {
+        .after_id = filter.id != NULL ? id - 1 : call->after,
+        .name = filter.name != NULL && strpbrk(filter.name, "*?[\\") == NULL ? filter.name : NULL,
+        .slices = call->memory,
+        .only_unwell =
+            filter.is_silent || (filter.status != NULL && strcmp(filter.status, "alive") != 0)};
+    const int count = call->node->search(call->node->context, &query, page,
+                                         filter.id != NULL ? 1 : SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
         call->after = page[i].id;
         if ((filter.id == NULL || page[i].id == id) && matches(call->node, &filter, &page[i]))
-            sl_call_put(call, sl_member_json(&page[i]));
+            put_member(call, &page[i], form);
     }
     return sl_call_page(count);
 }

@@ -30,7 +30,7 @@ struct group {
     struct sl_member_info first[NAMED_MAX]; /* sorted by name */
 };
 
-/* The node and its members, as far as they have been read. */
+/* The node and its unwell members, as far as they have been read. */
 struct survey {
     struct sl_node_info info;
     struct group of_status[SL_STATUS_COUNT];
@@ -276,7 +276,7 @@ static void say_failures(json_t *title, const struct survey *s)
 
 static void say_without_failures(json_t *title, const struct survey *s)
 {
-    const uint32_t alive = s->of_status[SL_STATUS_ALIVE].count, alarms = s->info.alarm_count;
+    const uint32_t alive = s->info.members_by_status[SL_STATUS_ALIVE], alarms = s->info.alarm_count;
     if (s->of_status[SL_STATUS_SUSPECT].count > 0) {
         say_members(title, &s->of_status[SL_STATUS_SUSPECT], ARE_SILENT);
     } else if (alarms > 0) {
@@ -345,9 +345,9 @@ int sl_problems_answer(struct sl_call *call)
     if (call->is_first && (call->memory = calloc(1, sizeof(struct survey))) == NULL)
         return -ENOMEM;
     struct survey *s = call->memory;
+    const struct sl_member_query query = {.after_id = call->after, .only_unwell = true};
     const int error = call->is_first ? node->info(node->context, &s->info) : 0;
-    const int count =
-        error != 0 ? error : node->members(node->context, call->after, page, SL_CALL_ITEMS);
+    const int count = error != 0 ? error : node->search(node->context, &query, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
         call->after = page[i].id;
         note(s, &page[i]);

@@ -212,6 +212,7 @@ json_t *sl_info_json(const struct sl_node_info *info)
         "max_members", (json_int_t)info->max_members, "workers", (json_int_t)info->workers,
         "members", members_json(info), "security", sl_text_json(info->security), "revocation",
         revocation_json(info), "alarms", alarms_json(info));
+    json_object_set_new(rest, "sequence", json_integer((json_int_t)info->last_event));
     if (info->waits_for[0] != '\0')
         json_object_set_new(rest, "waits_for", sl_text_json(info->waits_for));
     if (info->second_port[0] != '\0') {
@@ -241,6 +242,7 @@ void sl_info_read(const json_t *json, struct sl_node_info *info)
     *info = (struct sl_node_info){
         .uptime_ns = sl_json_number(json, "uptime_ns"),
         .view_hash = sl_json_id(json, "view_hash"),
+        .last_event = sl_json_number(json, "sequence"),
         .revocation = sl_json_number(revocation, "revision"),
         .phase = number_of(sl_json_text(json, "phase"), sl_phase_name, SL_PHASE_LEFT + 1),
         .max_members = (uint32_t)sl_json_number(json, "max_members"),

@@ -2,6 +2,8 @@
 #include "ports/web/answer.h"
 
 #include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -74,16 +76,21 @@ static void run(struct sl_source *source, short ready)
 }
 
 static struct sl_http_answer *begin(struct sl_http_answers *answers,
-                                    const struct sl_http_resource *resource)
+                                    const struct sl_http_resource *resource, uint64_t since)
 {
     uint64_t now_ns = sl_loop_now_ns();
     struct sl_http_answer *a = calloc(1, sizeof(*a));
     if (a == NULL)
         return NULL;
-    *a = (struct sl_http_answer){.owner = answers, .resource = resource};
+    *a = (struct sl_http_answer){.owner = answers, .resource = resource, .since = since};
+    struct sl_http_resource asked = *resource;
+    char number[24];
+    snprintf(number, sizeof(number), "%" PRIu64, since);
+    if (resource->takes_since)
+        asked.arguments[0] = number;
     a->fresh_until_ns = now_ns + (resource->is_urgent ? SL_HTTP_URGENT_NS : SL_HTTP_FRESH_NS);
     a->fd = memfd_create("answer", MFD_CLOEXEC);
-    if (a->fd < 0 || sl_http_reader_start(&a->reader, answers->cli, resource, a->fd) != 0) {
+    if (a->fd < 0 || sl_http_reader_start(&a->reader, answers->cli, &asked, a->fd) != 0) {
         if (a->fd >= 0)
             close(a->fd);
         free(a);
@@ -103,14 +110,15 @@ static struct sl_http_answer *begin(struct sl_http_answers *answers,
 }
 
 struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *answers,
-                                           const struct sl_http_resource *resource)
+                                           const struct sl_http_resource *resource, uint64_t since)
 {
     struct sl_http_answer *a = answers->newest;
     while (a != NULL && a->resource != resource)
         a = a->older;
-    bool is_usable = a != NULL && (a->reader.pid != 0 || sl_loop_now_ns() < a->fresh_until_ns);
+    bool is_usable = a != NULL && (a->reader.pid != 0 ||
+                                   (sl_loop_now_ns() < a->fresh_until_ns && a->since <= since));
     if (!is_usable)
-        a = begin(answers, resource);
+        a = begin(answers, resource, since);
     if (a != NULL)
         a->clients++;
     return a;

@@ -21,6 +21,7 @@ struct sl_http_answer {
     struct sl_http_answers *owner;
     struct sl_http_answer *older;
     const struct sl_http_resource *resource;
+    uint64_t since; /* for a resource that takes it; else 0 */
     struct sl_http_reader reader;
     int status; /* the HTTP status; 0: not complete */
     int fd;
@@ -38,7 +39,8 @@ struct sl_http_answers {
     void *context;
 };
 
-/* The client gives it back by sl_http_answer_leave(). NULL: no process or memory for it. */
+/* The client gives it back by sl_http_answer_leave(). NULL: no process or memory for it.
+ * A resource has one reader at a time, so the answer may be for another `since`. */
 struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *answers,
-                                           const struct sl_http_resource *resource);
+                                           const struct sl_http_resource *resource, uint64_t since);
 void sl_http_answer_leave(struct sl_http_answer *answer);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/web/resource.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/api/macros.h"
 #include "ports/cli/fail.h"
+#include "ports/cli/text.h"
 #include "ports/web/document.h"
 
 static int print_problems(struct sl_cli *cli, int argc, char **argv)
@@ -16,6 +18,28 @@ static int print_problems(struct sl_cli *cli, int argc, char **argv)
 }
 
 static const struct sl_cli_command problems = {.name = "problems", .run = print_problems};
+
+/* Passes on the node's lines as they come, so that a long list takes no memory here. */
+static int print_changes(struct sl_cli *cli, int argc, char **argv)
+{
+    const json_int_t since = atoll(argv[argc - 1]);
+    json_auto_t *line = NULL;
+    bool more = true;
+    int code = sl_cli_send(cli, "members", json_pack("{s:I, s:s}", "since", since, "form", "row"));
+    printf("{\"schema\": %d, \"since\": %lld, \"members\": [", SL_CLI_SCHEMA, since);
+    for (size_t i = 0;
+         code == SL_CLI_OK && (code = sl_cli_receive(cli, &line, &more)) == SL_CLI_OK && more;
+         i++) {
+        fputs(i > 0 ? ",\n" : "\n", stdout);
+        sl_text_json_put(cli->client.line, stdout);
+    }
+    fputs("], ", stdout);
+    sl_text_json_write(line, JSON_EMBED, stdout);
+    puts("}");
+    return code;
+}
+
+static const struct sl_cli_command changes = {.name = "changes", .run = print_changes};
 
 /* A seed with a wrong key begins a cluster of its own, perhaps with a few others like it. Dead
  * members count, so that a node stays ready when the others fail. */
@@ -81,7 +105,7 @@ static const struct sl_http_resource resources[] = {
      .policy = SL_HTTP_POLICY},
     {.path = "/v1/events",
      .command = &sl_cli_events,
-     .arguments = {"--follow"},
+     .arguments = {"--follow", "--recent"},
      .type = "text/event-stream",
      .policy = SL_HTTP_POLICY,
      .is_endless = true},
@@ -96,6 +120,11 @@ static const struct sl_http_resource resources[] = {
      .type = "application/json",
      .policy = SL_HTTP_POLICY,
      .is_urgent = true},
+    {.path = "/v1/members/changes",
+     .command = &changes,
+     .type = "application/json",
+     .policy = SL_HTTP_POLICY,
+     .takes_since = true},
     JSON("/v1/info", sl_cli_info),
     JSON("/v1/members", sl_cli_members),
     JSON("/v1/problems", problems),

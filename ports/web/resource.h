@@ -17,6 +17,7 @@ struct sl_http_resource {
     const char *policy;  /* what a browser may do with it: Content-Security-Policy */
     bool is_endless;     /* a line for each event, as it comes */
     bool is_urgent;      /* its answer is shared only for SL_HTTP_URGENT_NS */
+    bool takes_since;    /* the command's argument is the number in "?since=", or 0 */
     bool is_openmetrics; /* only for clients that accept this format */
 };
 

@@ -460,7 +460,10 @@ static bool follow(struct client *c, const struct sl_http_resource *resource)
 /* False: there is no process or memory for the reader. */
 static bool fetch(struct client *c, const struct sl_http_resource *resource)
 {
-    c->answer = sl_http_answers_get(&server.answers, resource);
+    const char *since = MHD_lookup_connection_value(c->connection, MHD_GET_ARGUMENT_KIND, "since");
+    c->answer =
+        sl_http_answers_get(&server.answers, resource,
+                            resource->takes_since && since != NULL ? strtoull(since, NULL, 10) : 0);
     if (c->answer != NULL && c->answer->status != 0)
         pass_answer(c);
     return c->answer != NULL;

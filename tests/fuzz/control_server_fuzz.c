@@ -66,6 +66,19 @@ static int members(void *context, uint64_t after_id, struct sl_member_info *out,
     return (int)copied;
 }
 
+static int search(void *context, const struct sl_member_query *query, struct sl_member_info *out,
+                  uint32_t count)
+{
+    return members(context, query->after_id, out, count);
+}
+
+static uint64_t changes(void *context, uint64_t since, bool slices[SL_SLICES])
+{
+    (void)context;
+    slices[0] = true;
+    return since;
+}
+
 static int event(void *context, struct sl_event_cursor *cursor, struct sl_node_event *out)
 {
     (void)context;
@@ -274,6 +287,8 @@ static void begin(void)
     static struct sl_node_access node = {.info = info,
                                          .stats = stats,
                                          .members = members,
+                                         .search = search,
+                                         .changes = changes,
                                          .event = event,
                                          .join = join,
                                          .seeds = seeds,

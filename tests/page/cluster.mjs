@@ -48,7 +48,10 @@ export class Cluster {
   #lists = new EventEmitter(); // "asked", with a function that sends the list
   #answers = {
     "v1/info": () => this.#info(),
-    "v1/members": () => ({ schema: 1, life: LIFE, sequence: this.events.length, members: this.members }),
+    "v1/members/changes": () => ({
+      ...{ schema: 1, life: LIFE, sequence: this.events.length, members: this.members },
+      ...{ since: 0, revision: 1, slices: [0] },
+    }),
     "v1/problems": () => this.verdict ?? this.#problems(),
     "v1/stats": () => this.#stats(),
     "v1/neighbours": () => ({ schema: 1, neighbours: this.#neighbours() }),
@@ -63,7 +66,7 @@ export class Cluster {
   /** Returns the address of the page in this file. */
   async start(page, port = 0) {
     this.server = createServer((request, answer) => {
-      const what = request.url.slice(1);
+      const what = request.url.slice(1).split("?")[0];
       if (what === "") {
         return answer.setHeader("Content-Type", "text/html; charset=utf-8").end(readFileSync(page));
       }
@@ -72,7 +75,7 @@ export class Cluster {
       answer.writeHead(body ? 200 : 409, { "Content-Type": "application/json" });
       const text = JSON.stringify(body?.() ?? { schema: 1, error: { text: "the node refused: it has none" } });
       const send = (other = text) => answer.end(other);
-      if (what !== "v1/members" || !this.#lists.emit("asked", send)) send();
+      if (what !== "v1/members/changes" || !this.#lists.emit("asked", send)) send();
     });
     await new Promise((done) => this.server.listen(port, "127.0.0.1", done));
     return `http://127.0.0.1:${this.server.address().port}/`;

@@ -25,13 +25,30 @@ const event = (type, id, more) => ({
 
 function membersOf(...list) {
   const members = new Members();
-  members.replace(list);
+  members.replace({ life: 7, since: 0, revision: 5, slices: [...Array(1024).keys()], members: list });
   members.settle();
   return members;
 }
 
 const numbered = (...events) => events.map((one, i) => ({ ...one, life: 7, sequence: i + 1 }));
 const statusesOf = (members) => [...members.byId.values()].map((one) => one.status);
+
+test("a list replaces only its slices, and a row all that was known of its member", () => {
+  const members = membersOf(member("000a", { status: "dead", accuser: "x" }), member("003b"), member("004c"));
+  const row = ["000a", "n1", "east", "10.0.0.1:7947", 11, 2, "0.1.0", "a=1", "b=2"].join("\n");
+  assert.ok(members.replace({ life: 7, since: 5, revision: 6, slices: [0], members: [{ row }] }));
+  assert.deepEqual([...members.byId.keys()].sort(), ["000a", "004c"]);
+  const { status, accuser, generation, tags_text } = members.byId.get("000a");
+  assert.deepEqual([status, accuser, generation, tags_text], ["alive", null, 11, "a=1\nb=2"]);
+});
+
+test("changes that leave a gap, or are of another process, are refused", () => {
+  const members = membersOf(member("a"));
+  assert.equal(members.replace({ life: 7, since: 6 }), false);
+  assert.equal(members.revision, 5);
+  assert.equal(members.replace({ life: 8, since: 5 }), false);
+  assert.equal(members.revision, 0);
+});
 
 test("an old event does not change a newer list", () => {
   const members = membersOf(
@@ -116,7 +133,7 @@ test("the node's counts show that a list is outdated, though no event has said s
 
 /** How long the page waits until it asks again, if a request took 10 s and got this answer. All time is simulated. */
 function waitAfterSlow(context, answer) {
-  const list = new List();
+  const list = new List(() => "members");
   let now_ms = 0;
   let answered_ms = null;
   context.mock.method(performance, "now", () => now_ms);
@@ -179,7 +196,7 @@ test("many of a zone that fall silent together are one line", () => {
 });
 
 test("each cell has a place of its own, within the width, and is found there", () => {
-  for (const sizes of [[3], [4, 3, 3], [3334, 3333, 3333], [9000, 1, 999], Array(40).fill(25)]) {
+  for (const sizes of [[3], [4, 3, 3], [3334, 3333, 3333], [9000, 1, 999], Array(40).fill(25), [130_000], Array(3250).fill(40)]) {
     const zones = sizes.map((size, i) => ({ name: `zone-${i}`, members: Array(size).fill(null) }));
     const layout = layOut(zones, 1400, 500);
     assert.ok(layout.height <= 500);

@@ -64,7 +64,7 @@ test("keeps a death that overtook the list of members", () =>
 test("shows a member that its node no longer reaches, though it gets an older list first", () =>
   visit(new Cluster(10), async (page, cluster, address) => {
     await shows(page, "#title", /All 10/);
-    const oldList = await (await fetch(`${address}v1/members`)).text();
+    const oldList = await (await fetch(`${address}v1/members/changes`)).text();
     cluster.members[4].status = "unreachable";
     cluster.send({ type: "traffic", name: "node-1", id: cluster.members[0].id });
     (await cluster.holdList())(oldList);
@@ -94,7 +94,7 @@ test("shows the node's own alarms, with what to do", () => {
 test("takes names, tags and values of strangers as text", () => {
   const hostile = "<img src=x onerror=alert(1)></script><script>alert(2)</script>\u{202e}\"'&";
   const cluster = new Cluster(3);
-  Object.assign(cluster.members[1], { name: hostile, zone: hostile, tags: { [hostile]: hostile } });
+  Object.assign(cluster.members[1], { name: hostile, zone: hostile, tags_text: `${hostile}=${hostile}` });
   cluster.state = [{ member_id: cluster.members[1].id, key: hostile, value: hostile, base64: null }];
   return visit(cluster, async (page) => {
     await shows(page, "#found", /3 of 3/);

@@ -15,7 +15,8 @@ import unittest
 import unittest.mock
 
 BUILD = sys.argv[1]
-Crowd = runpy.run_path(str(pathlib.Path(__file__).resolve().parents[2] / "scripts/bench/crowd-figures"))["Crowd"]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+Crowd = runpy.run_path(str(ROOT / "scripts/bench/crowd-figures"))["Crowd"]
 
 
 def scale(*flags):
@@ -75,6 +76,82 @@ class AmongTheCrowd(unittest.TestCase):
                 run.logged(rf"(?s)(joining: {progress}.*){{6}}")
                 run.wait(lambda: re.search(progress, run.starling("info")))
                 self.assertNotRegex(run.log.read_text(), "seed|byte-cap")
+
+
+def ask(run, request, **fields):
+    """Returns the items and the last line of an answer."""
+    with socket.socket(socket.AF_UNIX) as node, node.makefile() as lines:
+        node.connect(f"{run.folder}/socket")
+        node.sendall(json.dumps({"request": request, **fields}).encode() + b"\n")
+        items = []
+        while "ok" not in (line := json.loads(next(lines))):
+            items.append(line)
+        return items, line
+
+
+class Consumers(unittest.TestCase):
+    def test_the_changed_slices_keep_a_copy_right(self):
+        def whole():
+            return {one["id"]: one for one in ask(run, "members")[0]}
+
+        def catches_up():
+            nonlocal copy, last
+            items, last = ask(run, "members", since=last["revision"])
+            self.assertLess(len(items), 500)
+            copy = {id_: one for id_, one in copy.items() if int(id_, 16) >> 54 not in last["slices"]}
+            copy.update((one["id"], one) for one in items)
+            return copy == whole()
+
+        with Crowd(BUILD, 2000) as run:
+            run.wait(lambda: run.logged("joined") and run.info()["members"]["up"] == 2001)
+            last, copy = ask(run, "members", since=0)[1], whole()
+            run.order("restart 10")
+            run.wait(lambda: copy != whole())
+            run.order("crash 10")
+            run.wait(lambda: run.info()["members"]["dead"] == 10)
+            run.wait(catches_up)
+            dead = ask(run, "members", status="dead")[0]
+            self.assertEqual(dead, ask(run, "members", status="dead", silent=True)[0])
+            self.assertEqual([bool(one["accuser_name"]) for one in dead], [True] * 10)
+            self.assertEqual(ask(run, "members", name=dead[0]["name"])[0], dead[:1])
+            self.assertEqual(ask(run, "members", name="nobody")[0], [])
+            for command in ("remove", dead[0]["name"]), ("tags", "set", "role=new"), ("health", "draining"):
+                run.starling(*command)
+                run.wait(catches_up)
+
+    def hook(self, number):
+        """Returns a folder with a program of docs/hooks.md, which writes its files there and counts its runs."""
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        text = re.findall(r"(?s)#!/bin/sh\n(.*?)```", (ROOT / "docs/hooks.md").read_text())[number]
+        (folder / "hook").write_text(f"#!/bin/sh\necho >>{folder}/runs\n" + text.replace("/run/", f"{folder}/"))
+        (folder / "hook").chmod(0o755)
+        return folder
+
+    def test_the_simple_hook_keeps_its_file_while_the_node_joins(self):
+        folder = self.hook(0)
+        (folder / "backends").write_text("old\n")
+        with Crowd(BUILD, 10000, node_flags=["--byte_cap_joining=50KB"]) as run:
+            run.logged("joining: it has fetched")
+            with unittest.mock.patch.dict(os.environ, PATH=f"{BUILD}:{os.defpath}", STARLING_SOCKET=f"{run.folder}/socket"):
+                self.assertIn("not joined", subprocess.run(folder / "hook", capture_output=True, text=True).stderr)
+        self.assertEqual((folder / "backends").read_text(), "old\n")
+
+    def test_the_hook_for_large_clusters_skips_the_join_and_follows_changes(self):
+        folder = self.hook(1)
+        journal = folder / "backends.journal"
+
+        def up_count():
+            return list(dict(line.split()[::-1] for line in journal.read_text().splitlines()).values()).count("up")
+
+        with Crowd(BUILD, 10000) as run:
+            run.wait(lambda: run.logged("joined") and run.info()["sequence"] > 20000)
+            self.assertLess(len(run.starling("events", "--recent").splitlines()), 5000)
+            run.start("starling", "--socket", f"{run.folder}/socket", "events", "--follow", "--members", "--exec", folder / "hook")
+            run.wait(lambda: journal.exists() and up_count() == 10001)
+            run.order("crash 5")
+            run.wait(lambda: up_count() == 9996)
+            run.wait(lambda: journal.read_text().count("down ") >= 5)
+            self.assertLess((folder / "runs").stat().st_size, 500)
 
 
 if __name__ == "__main__":

@@ -48,6 +48,12 @@ class FakeNode
         node_.members = [](void *c, uint64_t after, struct sl_member_info *out, uint32_t count) {
             return self(c)->page(after, out, count);
         };
+        node_.search = [](void *c, const sl_member_query *query, sl_member_info *out,
+                          uint32_t count) { return self(c)->page(query->after_id, out, count); };
+        node_.changes = [](void *, uint64_t since, bool *slices) {
+            std::fill_n(slices, SL_SLICES, true);
+            return since + 1;
+        };
         node_.event = [](void *c, struct sl_event_cursor *cursor, struct sl_node_event *out) {
             return self(c)->read_event(cursor, out);
         };

@@ -5,7 +5,6 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
-#include "lib/starling/word.h"
 #include "lib/store/view/cold.h"
 #include "lib/wire/stand_in.h"
 
@@ -121,38 +120,4 @@ bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *curso
     memcpy(out->detail, user, p.user_bytes);
     memcpy(out->payload, user + p.user_bytes, p.payload_bytes);
     return true;
-}
-
-static bool is_accused(const struct sl_member_info *member)
-{
-    return sl_word_status(member->word) == SL_SUSPECT || member->status == SL_STATUS_DEAD ||
-           member->status == SL_STATUS_REMOVED;
-}
-
-/* Fills in the accuser, if the event is the accusation that set the member's word. */
-static void take_accuser(struct sl_member_info *members, uint32_t count, const struct packed *p)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        struct sl_member_info *m = &members[i];
-        if (m->id != p->id || m->word != p->word || !is_accused(m))
-            continue;
-        memset(m->accuser, 0, sizeof(m->accuser));
-        m->accuser_id = p->accuser_id;
-        memcpy(m->accuser, p->text + p->name_bytes, p->accuser_bytes);
-    }
-}
-
-void sl_feed_accusers(const struct sl_broadcast *feed, struct sl_member_info *members,
-                      uint32_t count)
-{
-    struct sl_event_cursor cursor = {0};
-    struct packed p;
-    bool any = false;
-    for (uint32_t i = 0; i < count; i++)
-        any |= is_accused(&members[i]);
-    while (any && next(feed, &cursor, &p)) {
-        /* Most events are about members of other pages. */
-        if (p.accuser_id != 0 && p.id >= members[0].id && p.id <= members[count - 1].id)
-            take_accuser(members, count, &p);
-    }
 }

@@ -24,10 +24,4 @@ void sl_feed_add(struct sl_broadcast *feed, const struct sl_event *event, uint64
 bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor,
                   struct sl_node_event *out);
 
-/* Any thread: fills in the accusers of members that are suspect or dead, from the events that are
- * still remembered. Takes one pass over the feed, if there is such a member. The members must be in
- * the order of their ids. */
-void sl_feed_accusers(const struct sl_broadcast *feed, struct sl_member_info *members,
-                      uint32_t count);
-
 __END_DECLS

@@ -207,7 +207,7 @@ static uint32_t turn_all(struct sl_engine *e, enum sl_pending_state from, enum s
     }
     if (count > 0) {
         e->pending.progress_ns = e->now_ns;
-        sl_engine_note_change(e);
+        sl_engine_note_change(e, 0);
     }
     return count;
 }

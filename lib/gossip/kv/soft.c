@@ -73,7 +73,7 @@ static void soft_changed(struct sl_engine *e, struct sl_owned *o,
     if (sl_service_is_key(cold->text, cold->key_bytes))
         sl_service_note(e, change);
     if (is_tag) {
-        sl_engine_note_change(e);
+        sl_engine_note_change(e, cold->owner_id);
         sl_pending_note_tag(e, change);
     }
     if (is_tag || sl_soft_is_under(cold->text, cold->key_bytes, SL_RESERVED_PREFIX)) {

@@ -56,6 +56,7 @@ static void describe_self(struct sl_engine *e)
 void sl_self_publish_word(struct sl_engine *e, uint64_t word)
 {
     e->self_word = word;
+    sl_engine_mark_slice(e, e->self_id);
     __atomic_store_n(&sl_view_summary_mutable(e->view)->self_word, word, __ATOMIC_RELAXED);
 }
 

@@ -98,13 +98,26 @@ void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes)
                      __ATOMIC_RELAXED);
 }
 
+void sl_engine_keep_slices(struct sl_engine *e, struct sl_slices *slices)
+{
+    e->slices = slices;
+}
+
+/* Stores the next generation, so that a reader that comes amid this step reads the slice again. */
+void sl_engine_mark_slice(struct sl_engine *e, uint64_t id)
+{
+    if (e->slices != NULL)
+        __atomic_store_n(id != 0 ? &e->slices->each[id / SL_SLICE_IDS] : &e->slices->all,
+                         e->generation + 1, __ATOMIC_RELAXED);
+}
+
 void sl_engine_note_member(struct sl_engine *e, uint32_t slot)
 {
     if (slot != SL_SLOT_NONE && e->up.noted_count < SL_STEP_RECORDS_MAX)
         e->up.noted[e->up.noted_count++] = slot;
     else
         e->up.slots_left = e->config.max_members;
-    sl_engine_note_change(e);
+    sl_engine_note_change(e, slot != SL_SLOT_NONE ? sl_view_slot_id(e->view, slot) : 0);
 }
 
 /* The key that this node waits for may announce maintenance. A node that keeps no keys leaves the

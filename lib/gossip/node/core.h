@@ -9,6 +9,7 @@
 #include "lib/api/engine.h"
 #include "lib/api/host.h"
 #include "lib/api/service.h"
+#include "lib/api/slices.h"
 #include "lib/api/watches.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
@@ -79,6 +80,7 @@ struct sl_engine {
     uint64_t wall_us;         /* microseconds since 1970 when the engine's clock was 0 */
     bool has_changed;         /* `generation` is to rise */
     uint64_t generation;      /* sl_engine_generation(); others load it */
+    struct sl_slices *slices; /* NULL: the host wants none */
 
     /* Workers read it for each frame, so it shares no cache line with what each step writes. */
     struct sl_fast fast __attribute__((aligned(SL_CACHE_LINE)));
@@ -130,10 +132,14 @@ static inline uint32_t sl_next_number(struct sl_random *random, uint32_t entries
 /* Adds one to a statistic, which other threads may load. */
 #define SL_STAT(engine, name) sl_count(&(engine)->stats.name, 1)
 
-/* Notes that a member has another tag, or is reached in another plane. */
-static inline void sl_engine_note_change(struct sl_engine *e)
+/* Marks the slice of the member `id` as changed. id 0: all slices. */
+void sl_engine_mark_slice(struct sl_engine *e, uint64_t id);
+
+/* Notes that the member `id` has another tag, or is reached in another plane. id 0: any member. */
+static inline void sl_engine_note_change(struct sl_engine *e, uint64_t id)
 {
     e->has_changed = true;
+    sl_engine_mark_slice(e, id);
 }
 
 /* Notes that the member may have gone up or down, or has another address. SL_SLOT_NONE: any member

@@ -71,7 +71,7 @@ static void set_strikes(struct sl_engine *e, uint32_t slot, uint32_t plane, uint
                      __ATOMIC_RELAXED);
     __atomic_store_n(plane == 0 ? &e->stats.paths_a_down : &e->stats.paths_b_down,
                      p->fresh + p->reported, __ATOMIC_RELAXED);
-    sl_engine_note_change(e);
+    sl_engine_note_change(e, sl_view_slot_id(e->view, slot));
 }
 
 void sl_planes_forget(struct sl_engine *e, uint32_t slot, uint32_t plane)
@@ -101,7 +101,7 @@ static void set_state(struct sl_engine *e, uint32_t plane, enum sl_plane_state s
     };
     __atomic_store_n(&e->planes->paths.states[plane], (uint8_t)state, __ATOMIC_RELAXED);
     e->planes->all[plane].recent = 0;
-    sl_engine_note_change(e);
+    sl_engine_note_change(e, 0);
     if (is_up == was_up)
         return;
     e->planes->all[plane].fresh_most = e->planes->all[plane].fresh;

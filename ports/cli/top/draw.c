@@ -178,12 +178,17 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
                          int lines)
 {
     int widths[SL_TOP_COLUMNS];
-    struct sl_top_row *rows = calloc(node->roster.members.count + 1, sizeof(*rows));
+    struct sl_top_row *rows = calloc(node->roster.count + 1, sizeof(*rows));
     if (rows == NULL || lines < 2)
         return free(rows);
-    size_t count = sl_top_roster_rows(&node->roster, view->filter, view->order, rows);
+    const size_t wanted = view->chosen + 2 * (size_t)lines;
+    size_t count = sl_top_roster_rows(&node->roster, view->filter, view->order, wanted, rows);
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
     choose(view, rows, count, (size_t)lines - 2);
+    if (view->first + view->page > wanted) { /* the chosen member has moved far down */
+        sl_top_roster_rows(&node->roster, view->filter, view->order, count, rows);
+        choose(view, rows, count, (size_t)lines - 2);
+    }
     set_widths(widths);
     draw_headings(row, view->order, widths);
     for (size_t i = 0; i < view->page && view->first + i < count; i++)

@@ -11,19 +11,14 @@
 #include "ports/cli/fail.h"
 #include "ports/os/clocks.h"
 
-/* Members are many, so they are read only after an event, and otherwise every MEMBERS_EVERY reads,
- * because changes of tags cause no events. */
-#define MEMBERS_EVERY 10
-
 /* State that only the reader's thread uses. */
 struct work {
     struct sl_top_reader *reader;
     struct sl_cli cli;
     char failure[SL_CLI_FAILURE_BYTES];
-    uint32_t life;          /* identifies the daemon that was read last */
-    uint64_t last_event;    /* its sequence number */
-    uint32_t members_after; /* reads until members are read again; 0: now */
-    uint64_t view_hash;     /* when members were read */
+    uint32_t life;       /* identifies the daemon that was read last */
+    uint64_t last_event; /* its sequence number */
+    uint64_t revision;   /* of the members in the roster; 0: all are to be read */
     struct sl_node_info info;
     struct sl_stats_read stats;
     struct sl_member_list members;
@@ -35,34 +30,24 @@ static int ask_events(struct work *w)
 {
     json_auto_t *event = NULL;
     bool more = true;
+    if (w->info.last_event > w->last_event + SL_TOP_EVENTS)
+        w->last_event = w->info.last_event - SL_TOP_EVENTS;
     int code =
         sl_cli_send(&w->cli, "events", json_pack("{s:I}", "after", (json_int_t)w->last_event));
     while (code == SL_CLI_OK && (code = sl_cli_receive(&w->cli, &event, &more)) == SL_CLI_OK &&
            more) {
         w->last_event = sl_json_number(event, "sequence");
-        w->members_after = 0;
         sl_top_events_add(&w->events, event);
     }
     return code;
 }
 
-/* Leaves w->members.all NULL if the members are the same. */
-static int ask_members(struct work *w)
-{
-    if (w->members_after > 0 && w->view_hash == w->info.view_hash) {
-        w->members_after--;
-        return SL_CLI_OK;
-    }
-    w->members_after = MEMBERS_EVERY;
-    w->view_hash = w->info.view_hash;
-    return sl_member_list_fetch(&w->cli, NULL, &w->members);
-}
-
-/* The node reads all members to answer, so it is asked only when they or its alarms change. */
+/* The answer is dear after a mass failure, so it is asked for only after a change. */
 static int ask_verdict(struct work *w)
 {
     const struct sl_node_info *before = &w->reader->node.info;
-    if (w->members.all == NULL &&
+    if (w->revision != 0 && w->revision == w->members.revision &&
+        before->members_by_status[SL_STATUS_ALIVE] == w->info.members_by_status[SL_STATUS_ALIVE] &&
         memcmp(before->alarms, w->info.alarms, sizeof(before->alarms)) == 0)
         return SL_CLI_OK;
     json_decref(w->verdict);
@@ -87,7 +72,6 @@ static void greet(struct work *w)
         return;
     w->life = w->cli.client.life;
     w->last_event = 0;
-    w->members_after = 0;
 }
 
 static int ask(struct work *w)
@@ -105,22 +89,17 @@ static int ask(struct work *w)
     if (code == SL_CLI_OK)
         code = ask_events(w);
     if (code == SL_CLI_OK)
-        code = ask_members(w);
+        code = sl_member_list_fetch(&w->cli, json_pack("{s:I}", "since", (json_int_t)w->revision),
+                                    &w->members);
     if (code == SL_CLI_OK)
         code = ask_verdict(w);
     return code == SL_CLI_OK ? ask_neighbours(w) : code;
 }
 
-/* Builds the new roster before taking the lock, because building is slow with many members. */
 static int publish(struct work *w, bool is_same_process)
 {
     struct sl_top_node *node = &w->reader->node;
-    struct sl_top_roster roster = {0}, old = {0};
-    bool has_members = w->members.all != NULL;
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
-    if (has_members &&
-        sl_top_roster_make(&roster, &w->members, &node->roster, &w->events, now_ns) != 0)
-        return sl_cli_fail(&w->cli, SL_CLI_REFUSED, "no memory for all members");
     pthread_mutex_lock(&w->reader->lock);
     node->failure[0] = '\0';
     node->read_ns = now_ns;
@@ -140,13 +119,10 @@ static int publish(struct work *w, bool is_same_process)
         node->verdict = w->verdict;
         w->verdict = NULL;
     }
-    if (has_members) {
-        old = node->roster;
-        node->roster = roster;
-    }
+    const int error = sl_top_roster_update(&node->roster, &w->members, &w->events, now_ns);
     pthread_mutex_unlock(&w->reader->lock);
-    sl_top_roster_free(&old);
-    return SL_CLI_OK;
+    return error == 0 ? SL_CLI_OK
+                      : sl_cli_fail(&w->cli, SL_CLI_REFUSED, "no memory for all members");
 }
 
 static void read_once(struct work *w)
@@ -155,11 +131,11 @@ static void read_once(struct work *w)
     int code = ask(w);
     if (code == SL_CLI_OK)
         code = publish(w, life == w->life);
+    w->revision = code == SL_CLI_OK ? w->members.revision : 0;
+    free(w->members.all);
+    w->members = (struct sl_member_list){0};
     if (code != SL_CLI_OK) {
         sl_control_client_close(&w->cli.client);
-        free(w->members.all);
-        w->members = (struct sl_member_list){0};
-        w->members_after = 0;
         pthread_mutex_lock(&w->reader->lock);
         memcpy(w->reader->node.failure, w->failure, sizeof(w->failure));
         pthread_mutex_unlock(&w->reader->lock);

@@ -59,35 +59,40 @@ static uint64_t since_ns(const struct sl_top_events *events, const struct sl_mem
     return m->status == SL_STATUS_ALIVE ? sl_word_generation(m->word) * SL_SECOND_NS : 0;
 }
 
-int sl_top_roster_make(struct sl_top_roster *roster, struct sl_member_list *members,
-                       const struct sl_top_roster *before, const struct sl_top_events *events,
-                       uint64_t now_ns)
+static int replace(struct sl_top_slice *slice, const struct sl_member_info *members, size_t count,
+                   const struct sl_top_events *events, uint64_t now_ns)
 {
-    const struct sl_member_list *old = &before->members;
-    size_t at = 0;
-    *roster = (struct sl_top_roster){.members = *members,
-                                     .since_ns = calloc(members->count + 1, sizeof(uint64_t))};
-    *members = (struct sl_member_list){0};
-    if (roster->since_ns == NULL) {
-        sl_top_roster_free(roster);
+    struct sl_top_entry *old = slice->entries, *entries = calloc(count + 1, sizeof(*entries));
+    if (entries == NULL)
         return -ENOMEM;
-    }
-    for (size_t i = 0; i < roster->members.count; i++) {
-        const struct sl_member_info *m = &roster->members.all[i];
-        while (at < old->count && old->all[at].id < m->id)
+    for (size_t i = 0, at = 0; i < count; i++) {
+        const struct sl_member_info *m = &members[i];
+        while (at < slice->count && old[at].member.id < m->id)
             at++;
-        bool was_known = at < old->count && old->all[at].id == m->id;
-        roster->since_ns[i] = since_ns(events, m, was_known ? &old->all[at] : NULL,
-                                       was_known ? before->since_ns[at] : 0, now_ns);
+        bool was_known = at < slice->count && old[at].member.id == m->id;
+        entries[i].member = *m;
+        entries[i].since_ns = since_ns(events, m, was_known ? &old[at].member : NULL,
+                                       was_known ? old[at].since_ns : 0, now_ns);
     }
+    free(old);
+    *slice = (struct sl_top_slice){entries, count};
     return 0;
 }
 
-void sl_top_roster_free(struct sl_top_roster *roster)
+int sl_top_roster_update(struct sl_top_roster *roster, const struct sl_member_list *members,
+                         const struct sl_top_events *events, uint64_t now_ns)
 {
-    free(roster->members.all);
-    free(roster->since_ns);
-    *roster = (struct sl_top_roster){0};
+    int error = 0;
+    roster->count = 0;
+    for (size_t i = 0, first = 0, end = 0; i < SL_SLICES; i++, first = end) {
+        while (end < members->count && members->all[end].id / SL_SLICE_IDS == i)
+            end++;
+        if (members->slices[i] && error == 0)
+            error = replace(&roster->slices[i], end > first ? &members->all[first] : NULL,
+                            end - first, events, now_ns);
+        roster->count += roster->slices[i].count;
+    }
+    return error;
 }
 
 static bool matches(const struct sl_member_info *m, const char *filter)
@@ -128,15 +133,36 @@ static int compare(const void *one, const void *other, void *context)
     return order != 0 ? order : sl_member_order_of(words[column])(a->member, b->member);
 }
 
+/* Gathers candidates for the first `wanted` rows at the front, and drops the worse half whenever
+ * there are twice as many. So most rows take one comparison. */
+static void sort_first(struct sl_top_row *rows, size_t count, size_t wanted,
+                       enum sl_top_column order)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct sl_top_row row = rows[i];
+        if (kept < i && compare(&row, &rows[wanted - 1], &order) > 0)
+            continue;
+        rows[i] = rows[kept];
+        rows[kept++] = row;
+        if (kept == 2 * wanted) {
+            qsort_r(rows, kept, sizeof(*rows), compare, &order);
+            kept = wanted;
+        }
+    }
+    qsort_r(rows, kept, sizeof(*rows), compare, &order);
+}
+
 size_t sl_top_roster_rows(const struct sl_top_roster *roster, const char *filter,
-                          enum sl_top_column order, struct sl_top_row *rows)
+                          enum sl_top_column order, size_t wanted, struct sl_top_row *rows)
 {
     size_t count = 0;
-    for (size_t i = 0; i < roster->members.count; i++) {
-        const struct sl_member_info *m = &roster->members.all[i];
-        if (matches(m, filter))
-            rows[count++] = (struct sl_top_row){.member = m, .since_ns = roster->since_ns[i]};
+    for (const struct sl_top_slice *s = roster->slices; s < roster->slices + SL_SLICES; s++) {
+        for (size_t i = 0; i < s->count; i++) {
+            if (matches(&s->entries[i].member, filter))
+                rows[count++] = (struct sl_top_row){&s->entries[i].member, s->entries[i].since_ns};
+        }
     }
-    qsort_r(rows, count, sizeof(*rows), compare, &order);
+    sort_first(rows, count, wanted, order);
     return count;
 }

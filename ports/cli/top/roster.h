@@ -30,17 +30,25 @@ void sl_top_events_add(struct sl_top_events *events, const json_t *event);
 /* back: 0 is the latest. NULL: it is not there. */
 const struct sl_top_event *sl_top_events_back(const struct sl_top_events *events, size_t back);
 
-struct sl_top_roster {
-    struct sl_member_list members; /* in the order of ids */
-    uint64_t *since_ns;            /* one per member; CLOCK_REALTIME; 0: unknown */
+struct sl_top_entry {
+    uint64_t since_ns; /* CLOCK_REALTIME; 0: unknown */
+    struct sl_member_info member;
 };
 
-/* Takes over `members`. Times come from events, from `before`, and from changes since `before`.
- * Returns 0, or -ENOMEM after freeing `members`. */
-int sl_top_roster_make(struct sl_top_roster *roster, struct sl_member_list *members,
-                       const struct sl_top_roster *before, const struct sl_top_events *events,
-                       uint64_t now_ns);
-void sl_top_roster_free(struct sl_top_roster *roster);
+struct sl_top_slice {
+    struct sl_top_entry *entries; /* in the order of ids */
+    size_t count;
+};
+
+struct sl_top_roster {
+    struct sl_top_slice slices[SL_SLICES];
+    size_t count; /* of members */
+};
+
+/* Replaces the slices that `members` covers. Times come from events, and from what the roster had
+ * before. 0 or -ENOMEM. */
+int sl_top_roster_update(struct sl_top_roster *roster, const struct sl_member_list *members,
+                         const struct sl_top_events *events, uint64_t now_ns);
 
 enum sl_top_column {
     SL_TOP_STATUS, /* most urgent first, then latest change first */
@@ -57,8 +65,9 @@ struct sl_top_row {
 };
 
 /* Writes the rows that have the filter's text in name, zone, status, address or tags, in whatever
- * case; `rows` has room for all members. Returns how many. */
+ * case; `rows` has room for all members. Returns how many. Only the first `wanted` rows, at least
+ * 1, are in order. */
 size_t sl_top_roster_rows(const struct sl_top_roster *roster, const char *filter,
-                          enum sl_top_column order, struct sl_top_row *rows);
+                          enum sl_top_column order, size_t wanted, struct sl_top_row *rows);
 
 __END_DECLS

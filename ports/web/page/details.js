@@ -18,7 +18,7 @@ function facts(member) {
   return pairs([
     ["Status", element("span", {}, mark(drawnStatus(member)), member.status)],
     ["Accused by", member.accuser_name ? name(member.accuser_name) : member.accuser],
-    ["Service", member.service],
+    ["Service", member.service ?? "serving"],
     ["Zone", visible(member.zone)],
     ["Version", member.version || null],
     ["Address", visible(member.address4 ?? member.address)],
@@ -26,7 +26,7 @@ function facts(member) {
     ...(member.paths ?? []).map((path) => [`Plane ${visible(path.plane)}`, visible(`${path.state}, at ${path.address}`)]),
     ["Tags", tagsOf(member).map(visible).join(", ") + (member.tags_are_cut ? ", …" : "")],
     ["Started", started > 0 ? time(started) : null],
-    ["Incarnation", member.incarnation],
+    ["Incarnation", `${member.generation}.${member.refutations}`],
     ["Id", element("code", {}, member.id)],
     ["Refused records", member.refused_records || null],
   ]);

@@ -4,8 +4,7 @@
 import { STATUSES, drawnStatus, textOf } from "./status.js";
 import { element, fill, visible } from "./text.js";
 
-export const tagsOf = (member) =>
-  Object.entries(member.tags).map(([key, value]) => (value === "" ? key : `${key}=${value}`));
+export const tagsOf = (member) => member.tags_text.split("\n").map((tag) => tag.replace(/^([^=]*)=$/, "$1"));
 
 export class Filters {
   /** changed(): the reader changed one. */
@@ -36,11 +35,13 @@ export class Filters {
       (status === "" || drawnStatus(member) === status) &&
       (zone === "" || member.zone === zone) &&
       (text === "" || member.name.toLowerCase().includes(text)) &&
-      (tag === "" || tagsOf(member).some((one) => one.toLowerCase().includes(tag)));
+      (tag === "" || member.tags_text.toLowerCase().includes(tag));
   }
 
   /** Offers the existing zones. */
   offer(zones) {
+    if (zones === this.offered) return;
+    this.offered = zones;
     const field = this.fields.zone;
     const chosen = field.value;
     const options = zones.map(({ name }) => [name, () => element("option", { value: name }, visible(name))]);

@@ -4,15 +4,16 @@
 
 // Wide cells have room for a name.
 const NAMED = { width: 116, height: 28, gap: 4, isNamed: true };
-const PITCHES = [26, 22, 18, 16, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3];
+const PITCHES = [26, 22, 18, 16, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2];
 const ROWS = [1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 18, 22, 27, 33, 40, 50, 60, 75, 100, 150];
 export const LABEL = 22; // the height of a zone's name, above its cells
 const ZONE_GAP = 18;
 const LETTER = 7;
 const LABEL_MAX = 220;
+const ZONES_MAX = 100; // more zones share one block, because their names would fill the window
 
 function squares(pitch) {
-  const gap = pitch > 12 ? 3 : pitch > 7 ? 2 : 1;
+  const gap = pitch > 12 ? 3 : pitch > 7 ? 2 : pitch > 2 ? 1 : 0;
   return { width: pitch - gap, height: pitch - gap, gap, isNamed: false };
 }
 
@@ -51,6 +52,7 @@ function place(zones, width, cell, rowsMax) {
 
 /** zones: {name, members}. If even the smallest cells need more than heightMax, the result is higher. */
 export function layOut(zones, width, heightMax) {
+  if (zones.length > ZONES_MAX) zones = [{ name: "all zones", members: zones.flatMap((zone) => zone.members) }];
   let best;
   for (const cell of [NAMED, ...PITCHES.map(squares)]) {
     for (const rows of ROWS) {

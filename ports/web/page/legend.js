@@ -19,7 +19,7 @@ export class Legend {
   /** counts: by status; chosen: the status that is shown alone. */
   draw(counts, chosen) {
     for (const { status, button, text } of this.entries) {
-      button.hidden = counts[status] === undefined;
+      button.hidden = !counts[status];
       button.setAttribute("aria-pressed", String(status === chosen));
       text.textContent = `${count(counts[status] ?? 0)} ${textOf(status)}`;
     }

@@ -23,6 +23,7 @@ import { Alarms } from "./alarms.js";
 
 const EVENTS_MAX = 5000;
 const VERDICT_PAUSE_MS = 50;
+const VERDICT_SIZE_MAX = 2000; // more members do not lengthen the pause, so that the title stays current
 
 const at = (id) => document.getElementById(id);
 
@@ -30,8 +31,9 @@ const members = new Members();
 const suspicions = new Suspicions();
 const figures = new Figures();
 const events = []; // the latest, oldest first
-const list = new List();
-const problems = new List("problems", VERDICT_PAUSE_MS, () => members.byId.size);
+const list = new List(() => `members/changes?since=${members.revision}`);
+const problems = new List(() => "problems", VERDICT_PAUSE_MS, () => Math.min(members.byId.size, VERDICT_SIZE_MAX));
+let isFollowing = false;
 let verdict = null;
 let judged = ""; // the counts and alarms for which a verdict was last wanted
 
@@ -118,7 +120,6 @@ function refit() {
 
 window.addEventListener("resize", refit);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", refit);
-follow(takeEvent, () => list.want());
 repeat("info", takeInfo, (error) => node.lose(error));
 repeat("stats", takeStats);
 problems.run((answer) => {
@@ -126,7 +127,9 @@ problems.run((answer) => {
   frames.ask();
 });
 list.run((answer) => {
-  members.replace(answer.members);
-  if (!members.catchUp(answer, events)) list.want();
+  // Events begin after the first list, because thousands of old ones would delay the first picture.
+  if (!isFollowing) follow(takeEvent, () => list.want());
+  isFollowing = true;
+  if (!members.replace(answer) || !members.catchUp(answer, events)) list.want();
   frames.ask();
 });

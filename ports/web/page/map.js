@@ -49,13 +49,26 @@ export class MemberMap {
     this.layout = layOut(this.members.zones, width, heightMax);
     this.cells.reset(width, this.layout.height);
     this.marks.reset(width, this.layout.height);
-    for (const member of this.members.sorted) this.#drawOne(member, isShown);
+    if (this.layout.cell.gap === 0) for (const block of this.layout.blocks) this.#drawRuns(block, isShown);
+    else for (const member of this.members.sorted) this.#drawOne(member, isShown);
+  }
+
+  /** Draws neighbours that look alike as one wide cell. */
+  #drawRuns({ first, count, columns }, isShown) {
+    const [{ sorted }, { cell }] = [this.members, this.layout];
+    for (let from = 0, to = 1; to <= count; to++) {
+      const [member, next] = [sorted[first + from], sorted[first + to]];
+      if (to < count && to % columns !== 0 && next.status === member.status && isShown(next) === isShown(member)) continue;
+      const run = { ...cell, width: (to - from) * cell.width };
+      this.cells.cell(member, ...cornerOf(this.layout, member.place), run, !isShown(member));
+      from = to;
+    }
   }
 
   #redraw(member, isShown) {
     if (this.members.byId.get(member.id) !== member) return; // it has gone since
-    const { width, height } = this.layout.cell;
-    this.cells.clear(...cornerOf(this.layout, member.place), width, height);
+    const { width, height, gap } = this.layout.cell;
+    this.cells.clear(...cornerOf(this.layout, member.place), width, height, gap > 0 ? 0.5 : 0);
     this.#drawOne(member, isShown);
   }
 
@@ -65,10 +78,12 @@ export class MemberMap {
   }
 
   #drawLabels() {
-    this.failing = this.members.sorted.filter((member) => FAILING.includes(member.status));
-    const byZone = new Map();
-    for (const { zone } of this.failing) byZone.set(zone, (byZone.get(zone) ?? 0) + 1);
-    for (const block of this.layout.blocks) this.cells.label(block, byZone.get(block.name) ?? 0);
+    this.failing = [...this.members.unwell].filter((member) => FAILING.includes(member.status));
+    this.failing.sort((a, b) => a.place - b.place);
+    for (const block of this.layout.blocks) {
+      const isInside = ({ place }) => place >= block.first && place < block.first + block.count;
+      this.cells.label(block, this.failing.filter(isInside).length);
+    }
   }
 
   #drawMarks() {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The members as the node sees them: a list from time to time, and events in between.
+// The members as the node sees them: the changed slices from time to time, and events in between.
 
 import { drawnStatus } from "./status.js";
 
@@ -20,8 +20,23 @@ const UNLISTED = new Set(["up", "removed"]);
 
 const isLive = (status) => status !== "dead" && status !== "left";
 
-const ORDER = new Intl.Collator("en", { numeric: true });
-const byName = (a, b) => ORDER.compare(a.name, b.name);
+// Numbers in names sort by their value. Intl.Collator can do that, but takes seconds for a large cluster.
+const padded = (digits) => digits.padStart(12, "0");
+const keyOf = (named) => (named.key ??= named.name.toLowerCase().replace(/\d+/g, padded));
+export const byName = (a, b) => (keyOf(a) < keyOf(b) ? -1 : +(a.key > b.key));
+
+// The first 10 bits of the id (lib/api/slices.h).
+const sliceOf = (id) => parseInt(id.slice(0, 3), 16) >> 2;
+
+const RARE = "accuser accuser_name service address4 address6 paths tags_are_cut refused_records";
+const NOT_IN_ROW = Object.fromEntries(RARE.split(" ").map((field) => [field, null]));
+
+/** Returns the member that a row stands for (ports/control/PROTOCOL.md). */
+function fromRow(row) {
+  const [id, name, zone, address, generation, refutations, version, ...tags] = row.split("\n");
+  const tags_text = tags.join("\n");
+  return { id, name, zone, address, generation: +generation, refutations: +refutations, version, tags_text, status: "alive" };
+}
 
 /** Greater than 0 if the event is newer. A member's greater state wins, as in the nodes (lib/starling/word.h). */
 function compare(event, member) {
@@ -36,18 +51,28 @@ export class Members {
   byId = new Map();
   sorted = []; // by zone, then name
   zones = []; // {name, members}
+  unwell = new Set(); // members whose status is not "alive"
   changed = new Set(); // members to draw again; the map clears it
   version = 0; // grows when a member comes or goes
+  revision = 0; // of the last list; 0: a whole list is needed
+  #life = null;
+  #slices = []; // the ids in each
   #isSettled = true;
 
-  /** Takes a whole list. */
-  replace(list) {
-    if (list.length === this.byId.size && list.every((member) => this.#isPlaced(member))) {
-      for (const member of list) this.#update(this.byId.get(member.id), member);
-    } else {
-      this.byId = new Map(list.map((member) => [member.id, member]));
-      this.#isSettled = false;
+  /** Takes an answer of v1/members/changes. Returns false if that does not continue the last one. */
+  replace({ life, since, revision, slices, members }) {
+    if (life !== this.#life) this.revision = 0;
+    if (since > this.revision) return false;
+    [this.#life, this.revision] = [life, revision];
+    const gone = new Set(slices.flatMap((slice) => (this.#slices[slice] ??= []).splice(0)));
+    for (const item of members) {
+      const member = item.row === undefined ? item : fromRow(item.row);
+      this.#slices[sliceOf(member.id)].push(member.id);
+      gone.delete(member.id);
+      this.#put(member);
     }
+    for (const id of gone) this.#drop(id);
+    return true;
   }
 
   /**
@@ -65,10 +90,7 @@ export class Members {
     const member = this.byId.get(event.id);
     if (NEEDS_LIST.has(event.type)) return false;
     if (ENDS.has(event.type)) {
-      if (member !== undefined && compare(event, member) >= 0) {
-        this.byId.delete(member.id);
-        this.#isSettled = false;
-      }
+      if (member !== undefined && compare(event, member) >= 0) this.#drop(member.id);
     } else if (CHANGES.has(event.type)) {
       if (member === undefined) return false;
       if (compare(event, member) <= 0) return true;
@@ -89,7 +111,8 @@ export class Members {
       const key = status === "suspect" ? "alive" : status;
       surplus.set(key, (surplus.get(key) ?? 0) + count);
     };
-    for (const member of this.byId.values()) add(member.status, 1);
+    add("alive", this.byId.size - this.unwell.size);
+    for (const member of this.unwell) add(member.status, 1);
     for (const [status, count] of Object.entries(counts)) if (!UNLISTED.has(status)) add(status, -count);
     return [...surplus.values()].every((count) => count === 0);
   }
@@ -99,37 +122,46 @@ export class Members {
     if (this.#isSettled) return;
     this.#isSettled = true;
     const zones = new Map();
-    for (const member of this.byId.values()) {
+    // Members that had a place come first and in order, which makes the sort quick.
+    const placed = this.sorted.filter((member) => this.byId.get(member.id) === member);
+    for (const member of placed.concat([...this.byId.values()].filter(({ place }) => place === undefined))) {
       if (!zones.has(member.zone)) zones.set(member.zone, []);
       zones.get(member.zone).push(member);
     }
     this.zones = [...zones].map(([name, members]) => ({ name, members: members.sort(byName) })).sort(byName);
     this.sorted = this.zones.flatMap((zone) => zone.members);
     this.sorted.forEach((member, place) => (member.place = place));
-    // Keeping the map sorted makes the next sort quick.
-    this.byId = new Map(this.sorted.map((member) => [member.id, member]));
     this.version++;
   }
 
   counts() {
-    const counts = {};
-    for (const member of this.sorted) {
+    const counts = { alive: this.byId.size - this.unwell.size };
+    for (const member of this.unwell) {
       const status = drawnStatus(member);
       counts[status] = (counts[status] ?? 0) + 1;
     }
     return counts;
   }
 
-  #isPlaced(member) {
+  #drop(id) {
+    this.unwell.delete(this.byId.get(id));
+    if (this.byId.delete(id)) this.#isSettled = false;
+  }
+
+  #put(member) {
     const known = this.byId.get(member.id);
-    return known !== undefined && known.name === member.name && known.zone === member.zone;
+    if (known?.zone === member.zone) return this.#update(known, { ...NOT_IN_ROW, ...member });
+    this.unwell.delete(known);
+    if (member.status !== "alive") this.unwell.add(member);
+    this.byId.set(member.id, member);
+    this.#isSettled = false;
   }
 
   #take(member, event) {
-    const { generation, refutations, incarnation, status, accuser, accuser_name } = event;
+    const { generation, refutations, status, accuser, accuser_name } = event;
     const isKept = member.status === "revoked" || (isLive(status) && REASONS.has(member.status));
     this.#update(member, {
-      ...{ generation, refutations, incarnation, accuser, accuser_name },
+      ...{ generation, refutations, accuser, accuser_name },
       status: isKept ? member.status : status,
       address: event.endpoint ?? member.address,
     });
@@ -138,6 +170,8 @@ export class Members {
   #update(member, news) {
     const before = drawnStatus(member);
     Object.assign(member, news);
+    if (member.status === "alive") this.unwell.delete(member);
+    else this.unwell.add(member);
     if (drawnStatus(member) !== before) this.changed.add(member);
   }
 }

@@ -6,6 +6,7 @@ import { STATUSES, drawnStatus } from "./status.js";
 import { count, visible } from "./text.js";
 
 const SOFT = 0.22; // opacity of members that a filter leaves out
+const SHAPE_MIN = 3; // pixels; in a smaller cell, a shape would only make the colour pale
 const PATHS = Object.fromEntries(Object.entries(STATUSES).map(([status, { shape }]) => [status, new Path2D(shape)]));
 
 export class Painter {
@@ -33,8 +34,9 @@ export class Painter {
     return this.#colours.get(name);
   }
 
-  clear(x = 0, y = 0, width = this.canvas.width, height = this.canvas.height) {
-    this.pen.clearRect(x - 0.5, y - 0.5, width + 1, height + 1); // what was drawn may be rounded outwards
+  /** margin: what was drawn may be rounded outwards. */
+  clear(x = 0, y = 0, width = this.canvas.width, height = this.canvas.height, margin = 0.5) {
+    this.pen.clearRect(x - margin, y - margin, width + 2 * margin, height + 2 * margin);
   }
 
   /** isSoft: a filter leaves it out. */
@@ -42,7 +44,7 @@ export class Painter {
     const status = drawnStatus(member);
     this.pen.globalAlpha = isSoft ? SOFT : 1;
     if (cell.isNamed) this.#tile(member, status, x, y, cell);
-    else this.#shape(status, x, y, cell.width);
+    else this.#shape(status, x, y, cell.height, cell.width);
     this.pen.globalAlpha = 1;
   }
 
@@ -79,17 +81,13 @@ export class Painter {
   }
 
   /** On whole pixels of the screen, so that edges stay sharp. */
-  #shape(status, x, y, size) {
+  #shape(status, x, y, size, width = size) {
     const { pen, scale } = this;
-    const [left, top, side] = [x, y, size].map((length) => Math.round(length * scale));
+    const [left, top, side, wide] = [x, y, size, width].map((length) => Math.round(length * scale));
     pen.fillStyle = this.colour(status);
-    if (status === "alive") {
-      pen.setTransform(1, 0, 0, 1, 0, 0);
-      pen.fillRect(left, top, side, side);
-    } else {
-      pen.setTransform(side / 10, 0, 0, side / 10, left, top);
-      pen.fill(PATHS[status], "evenodd");
-    }
+    if (status === "alive" || size < SHAPE_MIN) return pen.fillRect(left / scale, top / scale, wide / scale, side / scale);
+    pen.setTransform(side / 10, 0, 0, side / 10, left, top);
+    pen.fill(PATHS[status], "evenodd");
     pen.setTransform(scale, 0, 0, scale, 0, 0);
   }
 }

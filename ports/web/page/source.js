@@ -23,7 +23,7 @@ function setClock(date) {
 export async function read(what) {
   const answer = await fetch(`v1/${what}`, { cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MS) });
   setClock(answer.headers.get("date"));
-  const body = await answer.json().catch(() => ({}));
+  const body = await answer.json().catch(() => ({ error: { text: answer.ok ? "the answer was cut off" : null } }));
   const text = body.error?.text ?? (answer.ok ? null : `starling-web answered ${answer.status}`);
   if (text) throw Object.assign(new Error(text), { isFromNode: true });
   return body;
@@ -46,11 +46,12 @@ export async function repeat(what, take, lost = () => {}) {
   }
 }
 
-/* An answer for which the node reads all members. It is read again on request, with pauses in between. */
+/* An answer that may be long. It is read again on request, with pauses in between. */
 export class List {
   #isWanted = true;
 
-  constructor(what = "members", pause_ms = LIST_PAUSE_MS, sizeOf = (answer) => answer.members.length) {
+  /** what(): the address to read next. */
+  constructor(what, pause_ms = LIST_PAUSE_MS, sizeOf = (answer) => answer.members.length) {
     Object.assign(this, { what, pause_ms, sizeOf });
   }
 
@@ -59,13 +60,12 @@ export class List {
   }
 
   async run(take) {
-    for (let age = 0; ; age += this.pause_ms) {
-      await pause(this.pause_ms);
+    for (let age = 0; ; age += this.pause_ms, await pause(this.pause_ms)) {
       if (!this.#isWanted && age < LIST_AGE_MS) continue;
       this.#isWanted = false;
       const start = performance.now();
       try {
-        const answer = await read(this.what);
+        const answer = await read(this.what());
         hand(take, answer);
         age = 0;
         await pause(Math.min(LIST_COST * (performance.now() - start), MEMBER_PAUSE_MS * this.sizeOf(answer)));

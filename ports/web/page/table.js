@@ -2,6 +2,7 @@
 // The table of members.
 
 import { tagsOf } from "./filters.js";
+import { byName } from "./members.js";
 import { drawnStatus, gravity, mark } from "./status.js";
 import { count, element, fill, name, visible } from "./text.js";
 
@@ -10,17 +11,19 @@ const MORE = 4; // "Show more" multiplies the rows by this
 
 const WORDS = new Intl.Collator("en", { numeric: true });
 const ORDERS = {
-  status: (a, b) => gravity[drawnStatus(a)] - gravity[drawnStatus(b)],
-  name: (a, b) => WORDS.compare(a.name, b.name),
+  status: () => 0, // statuses change often, so only the rows that may be shown are sorted by them
+  name: byName,
   zone: () => 0, // members are in this order already
   address: (a, b) => WORDS.compare(a.address ?? "", b.address ?? ""),
 };
+
+const byStatus = (a, b) => gravity[drawnStatus(a)] - gravity[drawnStatus(b)] || a.place - b.place;
 
 const pathText = ({ address, state }) => (state === "down" ? `${address} (down)` : address);
 const addressesOf = (m) => (m.paths?.length > 0 ? m.paths.map(pathText).join(", ") : m.address);
 
 /** All that a row shows. */
-const keyOf = (m) => JSON.stringify([m.id, m.name, m.status, m.zone, addressesOf(m), m.tags, m.self]);
+const keyOf = (m) => JSON.stringify([m.id, m.name, m.status, m.zone, addressesOf(m), m.tags_text, m.self]);
 
 export class Table {
   #order = "status";
@@ -45,7 +48,12 @@ export class Table {
   draw(members, isShown) {
     const found = this.#inOrder(members).filter(isShown);
     if (this.#isReversed) found.reverse();
-    const shown = found.slice(0, this.#rows);
+    let first = found.slice(0, this.#rows + members.unwell.size);
+    if (this.#order === "status") {
+      first = [...new Set([...first, ...members.unwell])].filter(isShown).sort(byStatus);
+      if (this.#isReversed) first.reverse();
+    }
+    const shown = first.slice(0, this.#rows);
     this.summary.textContent = `${count(found.length)} of ${count(members.sorted.length)} members`;
     this.more.hidden = shown.length === found.length;
     const rows = shown.map((member) => [keyOf(member), () => this.#row(member)]);
@@ -55,7 +63,7 @@ export class Table {
   /** Sorting thousands of names is slow, so it is done only when members come or go. */
   #inOrder(members) {
     const as = `${this.#order} ${members.version}`;
-    if (as !== this.#sortedAs || this.#order === "status") {
+    if (as !== this.#sortedAs) {
       this.#sorted = members.sorted.toSorted(ORDERS[this.#order]);
       this.#sortedAs = as;
     }

@@ -37,20 +37,18 @@ class Top : public testing::Test
   protected:
     ~Top() override
     {
-        sl_top_roster_free(&node_->roster);
+        for (const sl_top_slice &slice : node_->roster.slices)
+            free(slice.entries);
         json_decref(node_->neighbours);
     }
 
-    void read(const std::vector<sl_member_info> &members, uint64_t now_ns)
+    void read(std::vector<sl_member_info> members, uint64_t now_ns, size_t slice = 0)
     {
         sl_member_list list = {};
-        sl_top_roster next;
-        list.all = static_cast<sl_member_info *>(calloc(members.size() + 1, sizeof(*list.all)));
-        for (const sl_member_info &m : members)
-            list.all[list.count++] = m;
-        ASSERT_EQ(sl_top_roster_make(&next, &list, &node_->roster, &node_->events, now_ns), 0);
-        sl_top_roster_free(&node_->roster);
-        node_->roster = next;
+        list.all = members.data();
+        list.count = members.size();
+        list.slices[slice] = true;
+        ASSERT_EQ(sl_top_roster_update(&node_->roster, &list, &node_->events, now_ns), 0);
     }
 
     void happens(uint64_t id, uint8_t from, uint8_t to, uint64_t time_ns)
@@ -66,14 +64,14 @@ class Top : public testing::Test
 
     uint64_t since_s(size_t member) const
     {
-        return node_->roster.since_ns[member] / SECOND;
+        return node_->roster.slices[0].entries[member].since_ns / SECOND;
     }
 
     std::string names(sl_top_column order, const char *filter = "") const
     {
-        std::vector<sl_top_row> rows(node_->roster.members.count + 1);
+        std::vector<sl_top_row> rows(node_->roster.count + 1);
         std::string all;
-        rows.resize(sl_top_roster_rows(&node_->roster, filter, order, rows.data()));
+        rows.resize(sl_top_roster_rows(&node_->roster, filter, order, rows.size(), rows.data()));
         for (const sl_top_row &row : rows)
             all += std::string(all.empty() ? "" : " ") + row.member->name;
         return all;
@@ -102,6 +100,30 @@ TEST_F(Top, AStatusThatChangesWithoutEventIsAsOldAsTheReadThatShowedIt)
     EXPECT_EQ(since_s(0), 8000u);
     read({member(1, "n1", SL_DEAD)}, 9000 * SECOND);
     EXPECT_EQ(since_s(0), 8000u);
+}
+
+TEST_F(Top, AListReplacesOnlyItsSlices)
+{
+    read({member(1, "a", SL_ALIVE), member(2, "b", SL_ALIVE)}, SECOND);
+    read({member(UINT64_MAX, "z", SL_ALIVE)}, SECOND, SL_SLICES - 1);
+    read({member(2, "b", SL_ALIVE)}, SECOND);
+    EXPECT_EQ(names(SL_TOP_NAME), "b z");
+    read({}, SECOND);
+    EXPECT_EQ(names(SL_TOP_NAME), "z");
+}
+
+TEST_F(Top, TheWantedRowsAreTheFirstOfAll)
+{
+    std::vector<sl_member_info> members;
+    for (uint64_t i = 1; i <= 500; i++)
+        members.push_back(member(i, std::to_string(1000 + i * 137 % 500), SL_ALIVE));
+    read(members, SECOND);
+    std::vector<sl_top_row> rows(500);
+    for (size_t wanted : {1u, 7u, 250u, 499u}) {
+        ASSERT_EQ(sl_top_roster_rows(&node_->roster, "", SL_TOP_NAME, wanted, rows.data()), 500u);
+        for (size_t i = 0; i < wanted; i++)
+            ASSERT_EQ(rows[i].member->name, std::to_string(1000 + i));
+    }
 }
 
 TEST_F(Top, WhoNeedsAttentionStandsFirst)

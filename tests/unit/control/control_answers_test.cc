@@ -154,6 +154,25 @@ TEST_F(Control, ASearchThatFindsNobodyLetsOthersHaveTheirTurn)
     EXPECT_EQ(answer(searches).status, 0);
 }
 
+TEST_F(Control, ShortFormsKeepEveryName)
+{
+    const std::string names[] = {"plain", "a\"b", "a\\b", "küche"};
+    fake_.add_member("self", SL_ALIVE);
+    for (const std::string &name : names)
+        fake_.add_member(name.c_str(), SL_ALIVE);
+    int fd = greeted();
+    for (const char *form : {"name", "row"}) {
+        ask(fd, "members", field("form", form));
+        answer(fd);
+        for (const std::string &name : names) {
+            const Answer item = answer(fd);
+            EXPECT_NE(item.text(form).find(name), std::string::npos) << form << name;
+            EXPECT_EQ(item.text("status"), "");
+        }
+        EXPECT_FALSE(answer(fd).more);
+    }
+}
+
 TEST_F(Control, TheDaemonFiltersMembers)
 {
     fake_.add_member("edge-1", SL_ALIVE);

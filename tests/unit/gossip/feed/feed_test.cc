@@ -180,32 +180,6 @@ TEST_F(Feed, AnEventAboutAZoneHasTheZonesName)
         EXPECT_STREQ(all[i].name, "east") << i;
 }
 
-TEST_F(Feed, AccusersAreThoseOfThePresentWord)
-{
-    sl_member_info members[4] = {};
-    const sl_status statuses[] = {SL_SUSPECT, SL_DEAD, SL_ALIVE, SL_SUSPECT};
-    for (uint64_t i = 0; i < 4; i++) {
-        members[i].id = 1 + i;
-        members[i].word = sl_word(1700000000, 3, statuses[i]);
-        members[i].status = statuses[i];
-    }
-    for (uint64_t i = 0; i < 3; i++) {
-        for (uint32_t refutations : {2u, 3u}) {
-            sl_event event = {};
-            event.type = SL_EVENT_MEMBER_SUSPECT;
-            event.id = 1 + i;
-            event.word = sl_word(1700000000, refutations, statuses[i]);
-            event.accuser_id = 100 * refutations + i;
-            sl_feed_add(memory_.ring, &event, 1);
-        }
-    }
-    sl_feed_accusers(memory_.ring, members, 4);
-    EXPECT_EQ(members[0].accuser_id, 300u);
-    EXPECT_EQ(members[1].accuser_id, 301u);
-    EXPECT_EQ(members[2].accuser_id, 0u) << "nobody accuses a living member";
-    EXPECT_EQ(members[3].accuser_id, 0u) << "its event is not remembered";
-}
-
 TEST_F(Feed, TheLastFourThousandEventsAreRememberedHoweverLongTheirNames)
 {
     Cold member(std::string(SL_NAME_BYTES_MAX, 'n')), accuser(std::string(SL_NAME_BYTES_MAX, 'w'));
