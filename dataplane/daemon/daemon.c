@@ -187,11 +187,14 @@ void sl_daemon_look_at_end(struct sl_daemon *d)
 
 static void announce_memory(const struct sl_daemon *d)
 {
-    size_t key_bytes = d->runtime.pairs.bytes;
+    const uint32_t max_members = d->options->config.max_members;
+    const size_t accuser_bytes = max_members * sizeof(uint64_t);
+    size_t bytes = rte_eal_get_physmem_size() + d->runtime.mapped_bytes + d->runtime.pairs.bytes +
+                   accuser_bytes;
     for (unsigned i = 0; i < d->runtime.worker_count; i++)
-        key_bytes += d->runtime.secrets[i].bytes;
+        bytes += d->runtime.secrets[i].bytes;
     SL_LOG(SL_LOG_NOTICE, "tables, keys and packets take at most %zu MB, with max_members = %u",
-           d->platforms[0].needed_mb + (key_bytes >> 20) + 1, d->options->config.max_members);
+           (bytes >> 20) + 1, max_members);
 }
 
 static void daemon_loop(struct sl_daemon *d)

@@ -37,12 +37,21 @@ static bool is_found(const struct sl_reload *r, const struct sl_option *o)
            strcmp(o->section, "port") == 0 && r->options->finds_address && r->fresh->finds_address;
 }
 
+/* Whether nobody has set the key, and its default may follow another one, such as max_members. */
+static bool is_derived(const struct sl_reload *r, uint32_t row)
+{
+    const char *section = sl_option_at(row)->section;
+    return r->options->origin[row] == 0 && r->fresh->origin[row] == 0 &&
+           (strcmp(section, "protocol") == 0 || strcmp(section, "eal") == 0);
+}
+
 /* Lists the keys that have changed and that a running node cannot take over. */
 static void find_waiting(const struct sl_reload *r, char waiting[SL_NODE_KEYS_TEXT_BYTES])
 {
     for (uint32_t i = 0; i < sl_option_count(); i++) {
         const struct sl_option *o = sl_option_at(i);
-        if (!can_change(r, o) && !is_found(r, o) && !sl_option_is_equal(o, r->options, r->fresh))
+        if (!can_change(r, o) && !is_found(r, o) && !is_derived(r, i) &&
+            !sl_option_is_equal(o, r->options, r->fresh))
             sl_reload_name_key(waiting, o->section, o->key);
     }
 }

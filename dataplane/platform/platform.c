@@ -111,6 +111,13 @@ static int platform_check(const struct sl_options *o)
 
 /* ---- opening and closing ---- */
 
+/* This is the default, and so the node whose memory counts most. */
+static bool is_one_socket(const struct sl_platform *s)
+{
+    return s->options->port.kind == SL_PORT_UDP && s->workers == 1 && s->options->plane == 0 &&
+           !sl_options_has_planes(s->options);
+}
+
 /* Per queue: both descriptor rings of 1,024, bursts under way, one and a half caches, and the
  * packets that wait for the engine or for a neighbour. The kernel's sockets have buffers of their
  * own. */
@@ -152,9 +159,8 @@ static int platform_eal(struct sl_platform *all, uint32_t count)
         .cpu_count = o->cpu_count,
         .telemetry = o->telemetry != 0,
     };
-    /* DPDK lists each small page, used or not. A driver's needs are not known, but sockets have
-     * none. */
-    if (o->port.kind == SL_PORT_UDP && all[count - 1].options->port.kind == SL_PORT_UDP)
+    /* DPDK lists each small page, used or not. Only a dense pool takes what was estimated. */
+    if (is_one_socket(all))
         eal.unused_mb = o->memory_mb - all->needed_mb +
                         (uint32_t)(sl_engine_arena_bytes(&o->config, NULL) >> 20);
     for (uint32_t i = 0; i < count; i++) {
@@ -193,10 +199,9 @@ static int platform_pool(struct sl_platform *s, const struct sl_options *o, cons
         sharing += sockets[i] == sockets[worker];
     snprintf(name, sizeof(name), "packets%u", o->plane * SL_WORKERS_MAX + worker);
     const unsigned packets = sharing * packets_per_queue(o), room = sl_port_spec_room(&o->port);
-    struct rte_mempool *pool =
-        o->port.kind == SL_PORT_UDP && s->workers == 1 && !sl_options_has_planes(o)
-            ? sl_packet_pool_create_dense(name, packets, room)
-            : sl_packet_pool_create(name, packets, room, sockets[worker]);
+    struct rte_mempool *pool = is_one_socket(s)
+                                   ? sl_packet_pool_create_dense(name, packets, room)
+                                   : sl_packet_pool_create(name, packets, room, sockets[worker]);
     for (unsigned i = worker; i < s->workers; i++)
         if (sockets[i] == sockets[worker])
             s->packets[i] = pool;
