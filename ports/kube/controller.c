@@ -10,7 +10,8 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define REASON "StarlingNodeDead"
+#define REASON        "StarlingNodeDead"
+#define CONTROL_TRIES 3 /* R3 */
 
 /* Returns the first entry of status.LIST with this type, or NULL. */
 static const json_t *status_entry(const json_t *object, const char *list, const char *type)
@@ -28,6 +29,17 @@ static bool may_request(struct sl_kube_controller *k)
     return sl_kube_limit_take(&k->api.limit, sl_loop_now_ns());
 }
 
+static void report(struct sl_kube_controller *k, const char *name, enum sl_kube_outcome outcome)
+{
+#define TEXT(name, label, text) text,
+    static const char *const texts[] = {SL_KUBE_OUTCOMES(TEXT)};
+    if (outcome == SL_KUBE_NO_OUTCOME)
+        return;
+    __atomic_fetch_add(&k->outcomes[outcome], 1, __ATOMIC_RELAXED);
+    SL_LOG(SL_LOG_NOTICE, "%s: %s%s", name,
+           outcome != SL_KUBE_CONFIRMED ? "left to Kubernetes, because " : "", texts[outcome]);
+}
+
 /* ---- probes of kubelets ---- */
 
 static void look_up_kubelet(struct sl_kube_controller *k, struct sl_kube_machine *m)
@@ -38,14 +50,18 @@ static void look_up_kubelet(struct sl_kube_controller *k, struct sl_kube_machine
     if (m->kubelet != NULL || !may_request(k))
         return;
     json_auto_t *node = sl_kube_request(&k->api, "GET", NULL, "/api/v1/nodes/%s", m->name);
-    if (k->api.status == 404)
-        sl_kube_case_close(&m->state);
+    if (node == NULL && k->api.status != 404)
+        return;
     json_unpack(node, "{s:{s:{s:{s:i}}}}", "status", "daemonEndpoints", "kubeletEndpoint", "Port",
                 &port);
     snprintf(service, sizeof(service), "%d", port);
     const char *address = sl_json_text(status_entry(node, "addresses", "InternalIP"), "address");
-    if (port == 0 || getaddrinfo(address, service, &hints, &m->kubelet) != 0)
-        m->kubelet = NULL;
+    if (port != 0 && getaddrinfo(address, service, &hints, &m->kubelet) == 0)
+        return;
+    m->kubelet = NULL;
+    sl_kube_case_close(&m->state);
+    if (m != &k->control)
+        report(k, m->name, SL_KUBE_NO_NODE);
 }
 
 /* A refusal is an answer, because the machine's kernel runs. Local errors prove nothing. */
@@ -148,11 +164,16 @@ static void choose_control(struct sl_kube_controller *k)
     }
 }
 
-/* Keeps the third machine for as long as it is needed, lives and answers. */
+/* Keeps the third machine for as long as it is needed, lives and answers. The search for
+ * another is short, because a copy in a cut-off rack would find a neighbour in the end. */
 static void keep_control(struct sl_kube_controller *k, bool is_needed)
 {
     struct sl_kube_machine *m = &k->control;
-    if (!is_needed || m->evidence.probe == SL_KUBE_UNANSWERED || m->state.stage == SL_KUBE_CLOSED ||
+    const bool has_failed = m->kubelet != NULL && m->evidence.probe != SL_KUBE_ANSWERED;
+    k->control_failures = is_needed ? k->control_failures + has_failed : 0;
+    if (k->control_failures >= CONTROL_TRIES)
+        return;
+    if (!is_needed || has_failed || m->state.stage == SL_KUBE_CLOSED ||
         json_object_get(k->live, m->name) == NULL) {
         forget_lookups(m);
         memset(m, 0, sizeof(*m));
@@ -243,17 +264,6 @@ static void carry_out(struct sl_kube_controller *k, struct sl_kube_machine *m)
 }
 
 /* ---- a round ---- */
-
-static void report(struct sl_kube_controller *k, const char *name, enum sl_kube_outcome outcome)
-{
-#define TEXT(name, label, text) text,
-    static const char *const texts[] = {SL_KUBE_OUTCOMES(TEXT)};
-    if (outcome == SL_KUBE_NO_OUTCOME)
-        return;
-    __atomic_fetch_add(&k->outcomes[outcome], 1, __ATOMIC_RELAXED);
-    SL_LOG(SL_LOG_NOTICE, "%s: %s%s", name,
-           outcome != SL_KUBE_CONFIRMED ? "left to Kubernetes, because " : "", texts[outcome]);
-}
 
 /* Returns whether any case is open. */
 static bool step_cases(struct sl_kube_controller *k, const json_t *silent, uint64_t now_ns)

@@ -30,6 +30,7 @@ struct sl_kube_controller {
 
     json_t *live; /* its keys are the names of live members; NULL while no case is open */
     struct sl_kube_machine control; /* the third machine of R3 */
+    uint32_t control_failures;      /* its failed probes, since no case was open */
     size_t count;
     struct sl_kube_machine machines[SL_KUBE_MACHINES_MAX];
 };

@@ -18,10 +18,10 @@ static enum sl_kube_outcome judge(const struct sl_kube_case *c, const struct sl_
         return SL_KUBE_NOT_DEAD;
     if (e->recent > 1 && 3 * e->recent > e->live + e->recent)
         return SL_KUBE_MANY;
+    if (e->probe == SL_KUBE_UNANSWERED && !e->control_answers)
+        return SL_KUBE_NO_CONTROL;
     if (c->unanswered < UNANSWERED_MIN)
         return SL_KUBE_ERROR;
-    if (!e->control_answers)
-        return SL_KUBE_NO_CONTROL;
     if (!c->was_confirmed && now_ns < c->rest_until_ns)
         return SL_KUBE_RESTING;
     return SL_KUBE_CONFIRMED;
@@ -35,7 +35,7 @@ static enum sl_kube_outcome step_open(struct sl_kube_case *c, const struct sl_ku
         c->stage = c->was_confirmed ? SL_KUBE_CLOSED : SL_KUBE_WATCHING;
         return SL_KUBE_ANSWERS;
     }
-    c->unanswered = e->probe == SL_KUBE_UNANSWERED ? c->unanswered + 1 : 0;
+    c->unanswered = e->probe == SL_KUBE_UNANSWERED && e->control_answers ? c->unanswered + 1 : 0;
     const enum sl_kube_outcome verdict = judge(c, e, now_ns);
     if (now_ns - c->opened_ns >= CASE_NS) {
         sl_kube_case_close(c);

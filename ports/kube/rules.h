@@ -18,6 +18,7 @@ __BEGIN_DECLS
     X(BACK, "r1_back", "its member is no longer silent")                              \
     X(NOT_DEAD, "r1_not_dead", "its member was not declared dead")                    \
     X(ANSWERS, "r2_answers", "its member is silent, but the machine answers")         \
+    X(NO_NODE, "r2_no_node", "it is not a Node with an InternalIP")                   \
     X(NO_CONTROL, "r3_no_control", "no third machine answers at its kubelet's port")  \
     X(MANY, "r4_many", "too many machines fell silent")                               \
     X(RESTING, "r6_resting", "its last verdict is less than 30 s old")                \
@@ -51,7 +52,7 @@ struct sl_kube_case {
     enum sl_kube_stage stage;
     bool may_write; /* until the next step */
     bool was_confirmed;
-    uint32_t unanswered; /* probes in a row */
+    uint32_t unanswered; /* probes in a row, each while a third machine answered */
     uint64_t opened_ns, next_probe_ns, rest_until_ns;
 };
 

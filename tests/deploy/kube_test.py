@@ -18,7 +18,7 @@ import unittest
 
 CLONE_NEWNET = 0x40000000
 KUBE, WEB = sys.argv.pop(1), sys.argv.pop(1)
-REFUSES, IS_SILENT = "127.0.0.1", "192.0.2.3"
+REFUSES, IS_SILENT, HAS_NO_ROUTE = "127.0.0.1", "192.0.2.3", "198.51.100.1"
 
 
 class Servers(http.server.BaseHTTPRequestHandler):
@@ -33,11 +33,12 @@ class Servers(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         dead = [{"name": name, "status": "dead"} for name in ("n3", "../secrets")]
         if self.path == "/v1/members/silent":
+            self.test.rounds.release()
             self.reply({"members": dead})
         elif self.path == "/v1/members":
             self.reply({"members": dead + [{"name": name, "status": "alive"} for name in ("n1", "n2")]})
         elif self.path.startswith("/api/v1/nodes/"):
-            address = self.test.n3 if self.path.endswith("n3") else REFUSES
+            address = self.test.n3 if self.path.endswith("n3") else next(self.test.third_machines, REFUSES)
             self.reply({"status": {"addresses": [{"type": "InternalIP", "address": address}],
                                    "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}}}})
         else:
@@ -55,7 +56,8 @@ class Servers(http.server.BaseHTTPRequestHandler):
 
 
 class Kube(unittest.TestCase):
-    def start(self, *options, n3=IS_SILENT, statuses=()):
+    def start(self, *options, n3=IS_SILENT, statuses=(), third_machines=()):
+        self.third_machines, self.rounds = iter(third_machines), threading.Semaphore(0)
         Servers.test, self.n3, self.statuses, self.writes = self, n3, list(statuses), queue.Queue()
         (account / "token").write_text("first")
         places = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443",
@@ -82,6 +84,24 @@ class Kube(unittest.TestCase):
         log = self.start("--act", n3=REFUSES).stderr
         self.assertIn("the machine answers", next(line for line in log if "notice: n3:" in line))
         self.assertTrue(self.writes.empty())
+
+    def test_two_silent_third_machines_are_passed_over(self):
+        self.start(third_machines=[IS_SILENT] * 2)
+        self.writes.get(timeout=60)
+
+    def test_third_machines_without_a_route_are_passed_over(self):
+        self.start(third_machines=[HAS_NO_ROUTE])
+        self.writes.get(timeout=60)
+
+    def test_a_copy_that_is_cut_off_does_not_search_until_a_neighbour_answers(self):
+        self.start("--act", third_machines=[IS_SILENT] * 3)
+        for _ in range(12):
+            self.assertTrue(self.rounds.acquire(timeout=60))
+        self.assertTrue(self.writes.empty())
+
+    def test_a_node_without_an_address_is_named_in_the_log(self):
+        log = self.start("--act", n3=None).stderr
+        self.assertIn("InternalIP", next(line for line in log if " n3:" in line))
 
     def test_a_node_without_a_label_is_in_the_default_zone(self):
         self.start(f"--configure={account}/conf")

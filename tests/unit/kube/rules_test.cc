@@ -109,6 +109,16 @@ TEST_F(KubeRules, AThirdMachineMustAnswer)
     expect_objection(SL_KUBE_NO_CONTROL);
 }
 
+// When the copy's own network returns, some machines answer sooner than others.
+TEST_F(KubeRules, SilenceCountsOnlyWhileAThirdMachineAnswers)
+{
+    world_.control_answers = false;
+    run(3 * SECOND);
+    world_.control_answers = true;
+    EXPECT_EQ(run(2), Outcomes{});
+    EXPECT_EQ(run(1), Outcomes{SL_KUBE_CONFIRMED});
+}
+
 TEST_F(KubeRules, AThirdOfTheMachinesMayFailButNoMore)
 {
     world_.recent = 2;
