@@ -111,6 +111,15 @@ class Page(unittest.TestCase):
         self.assertNotIn("[patch]", manifests)
         self.assertNotIn("--act", manifests)
 
+    def test_a_misspelt_value_is_refused(self):
+        for name in "act", "kube.acts":
+            self.assertIn("schema", cluster.shell(f"! helm template scripts/chart --set {name}=true 2>&1"))
+
+    def test_the_packet_memory_is_set_once_also_if_the_user_sets_it(self):
+        for config in "", "[eal]\nmemory_mb = 128":
+            manifests = cluster.shell("helm template scripts/chart -f -", input=json.dumps({"config": config}))
+            self.assertEqual(manifests.count("memory_mb"), 1)
+
     def test_the_api_server_accepts_pods_that_poll(self):
         for name in "macvlan", "sriov":
             cluster.shell(f"helm template scripts/chart -f scripts/chart/{name}.yaml -s templates/daemonset.yaml |"

@@ -36,8 +36,10 @@ spec:
             name = {{ .Values.clusterName }}
             [security]
             keys = /secret/keys
+            {{- if not (regexMatch `(?m)^\s*memory_mb\b` .Values.config) }}
             [eal]
             memory_mb = 64
+            {{- end }}
             {{- .Values.config | nindent 12 }}
         resources: {{ toJson .Values.webResources }}
         securityContext: {{ include "starling.restricted" . }}
