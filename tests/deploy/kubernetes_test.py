@@ -125,7 +125,7 @@ class Page(unittest.TestCase):
             cluster.shell(f"helm template scripts/chart -f scripts/chart/{name}.yaml -s templates/daemonset.yaml |"
                           "kubectl apply --dry-run=server -f -", stderr=subprocess.STDOUT)
 
-    # Tests run in the order of their names, and this one leaves machine 3 off.
+    # Tests run in the order of their names, and this one does not wait for the pods of machine 3 to return.
     def test_when_a_machine_loses_power_only_its_pods_leave_the_service(self):
         title, failures = kube.measure(cluster, "with Starling")
         kube.plot([(title, failures)], cluster.folder / "plot.svg")
@@ -135,6 +135,8 @@ class Page(unittest.TestCase):
         self.assertEqual(ready_of(items("nodes")[2])["status"], "True")
         wait_for("the copy on n3 is not ready", lambda: ready_of(pod_on("n3", "starling-kube"))["status"] == "False")
         self.assertIn("node/n3", cluster.follow_page("See what it did"))
+        kube.lab("on", "3")
+        wait_for("its kubelet runs again", lambda: cluster.shell("curl -skm 5 https://192.0.2.13:10250/healthz", check=False))
 
 
 class Faults(unittest.TestCase):
@@ -261,6 +263,7 @@ if code := subprocess.call([kube.SCRIPTS / "kube-lab", "check"]):
     sys.exit(code)
 # Kubernetes itself then marks no pod, so the tests do not race with it on a busy host.
 os.environ["CONTROLLER_FLAG"] = "--node-monitor-grace-period=1h"
+os.umask(0o077)  # neither the image nor the lab may inherit it
 with kube.Cluster(sys.argv.pop(1)) as cluster:
     has_passed = False
     try:
