@@ -49,7 +49,8 @@ unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id,
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
 
 /* Sends up to SL_MESSAGE_BYTES_MAX bytes to one member, maybe this one, which reports them
- * (event.h, MESSAGE). It is one datagram: it may be lost or overtaken, and nothing confirms it.
+ * (event.h, MESSAGE). It is one datagram: nothing confirms it, and it may be lost or overtaken.
+ * A recorded one can be replayed to a receiver that has restarted.
  * With the profile "lan" a node sends up to 18 KB of them a second, and drops those that arrive
  * while its traffic is above 25 KB/s. Each counts 84 bytes more than its payload.
  *

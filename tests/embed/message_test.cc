@@ -77,6 +77,7 @@ TEST(Message, GoesOnlyToAnAddressThatHasAnswered)
     Host &a = *hosts[0], c(network, "c", 3);
     network.cut.insert({&c, &a});
     c.Start({hosts[1].get()});
+    EXPECT_EQ(Send(c, IdOf(a), 1), -EAGAIN) << "a joiner does not know who is no member";
     network.Run(2000);
     EXPECT_EQ(Send(a, IdOf(c), 1), -EAGAIN);
     network.cut.clear();
@@ -100,6 +101,16 @@ TEST(Message, NeedsThePairsKeyWhereMembersSign)
     network.Run(10);
     EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent);
     EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_REFUSED), 1u);
+
+    /* Secrets of other members can displace this one. A frame then goes under the group key. */
+    sl_pairs_wipe(b.node->sealing->node.pairs);
+    sl_pair_keys_forget(&b.node->sealing->seal.pair_keys);
+    ASSERT_EQ(Send(b, IdOf(a), 8), 0);
+    ASSERT_TRUE(network.Until([&] { return Drops(a, SL_DROP_MESSAGE_REFUSED) == 2; }));
+    EXPECT_EQ(memmem(a.node->own->input->records, 20, "pppppppp", 8), nullptr);
+    ASSERT_EQ(Send(b, IdOf(a), 8), 0);
+    network.Run(10);
+    EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent + 1);
 }
 
 TEST(Message, AFloodByAllStaysInTheBudgetsAndAMemberStillJoins)

@@ -5,6 +5,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/crypto/seal/envelope.h"
+#include "lib/wire/record_prefix.h"
 
 bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal_node *node,
                     uint32_t max_members, uint8_t lane)
@@ -116,6 +117,17 @@ prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const stru
     return key;
 }
 
+/* The writer of a message sets SL_LANE_PAIR if other members must not read it. The
+ * record's head stays, so the receiver counts the loss. */
+static void erase_if_private(const struct sl_sealed *f)
+{
+    const uint32_t at = SL_HEADER_BYTES + SL_RECORD_HEAD_BYTES;
+    if (f->frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
+        (f->frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && f->length_bytes > at &&
+        f->frame[SL_HEADER_BYTES] == SL_RECORD_MESSAGE)
+        memset(f->frame + at, 0, f->length_bytes - at);
+}
+
 /* Like stamp(), where frames may be for one member. Returns the number of frames, from the first,
  * that it has sealed already, because their keys might have been replaced. */
 static uint32_t stamp_with_pairs(struct sl_seal *s, const struct sl_group_key *group,
@@ -131,6 +143,8 @@ static uint32_t stamp_with_pairs(struct sl_seal *s, const struct sl_group_key *g
             sl_aead_seal_n(&s->node->aeads[group->suite], texts + sealed, i - sealed);
             sealed = i;
             pair = prepare_pair_key(s, group, f);
+            if (pair == NULL)
+                erase_if_private(f);
         }
         if (f->frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING && sl_probe_is_either(f->frame)) {
             sl_probe_set_either(f->frame, pair != NULL);

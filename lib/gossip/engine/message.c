@@ -63,6 +63,8 @@ static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_m
         return ask_for_answer(e, slot);
     if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
         return -EAGAIN;
+    if (e->evidence.is_signed) /* if the secret is missing, sealing then erases the payload */
+        buffer.bytes[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
     sl_be32_store(buffer.bytes + at, (uint32_t)SL_RECORD_MESSAGE << 24 | record_bytes);
     sl_be64_store(buffer.bytes + at + SL_RECORD_AT_ID, m->to_id);
     memcpy(buffer.bytes + at + HEAD_BYTES, m->payload, m->payload_bytes);
@@ -81,7 +83,7 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
     if (slot == SL_SLOT_NONE)
-        return -ENXIO;
+        return e->phase == SL_PHASE_MEMBER ? -ENXIO : -EAGAIN;
     if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies(e, m->to_id))
         return -EHOSTUNREACH;
     if (slot != e->self_slot)
