@@ -21,7 +21,7 @@ extern "C" {
 
 struct sl_agent; /* opaque */
 
-/* Set all to zero first. The agent copies what it needs. */
+/* Set all to zero first. The agent copies what it needs, except node->ownership. */
 struct sl_agent_options {
     size_t size_bytes; /* sizeof(struct sl_agent_options): a later version may have more fields */
 
@@ -59,13 +59,15 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **age
  *   -EHOSTUNREACH  nobody has answered for 3 s. Members are silent to a wrong key or cluster name
  *   -ENOKEY        nobody has answered, and frames come in under a key that this node lacks
  *   -EEXIST        a member that answers has this node's name
+ *   -EKEYREJECTED  this node signs, and the members do not, or under another authority
  *   -EINPROGRESS   timeout_ms has passed
  *   -ESHUTDOWN     the agent was stopped, or its node leaves */
 int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char why[SL_WHY_BYTES]);
 
 /* The node, for members.h, state.h, owner.h, sl_node_counters(), sl_node_set_keys(),
  * sl_node_join() and sl_node_leave(). These take the agent's lock, and ignore their now_ns. The
- * other functions of node.h are the agent's. For pools, call sl_agent_pool(). */
+ * other functions of node.h are the agent's. A key file overrules sl_node_set_keys(). For pools,
+ * call sl_agent_pool(). */
 struct sl_node *sl_agent_node(const struct sl_agent *agent);
 
 /* Copies the next event, and waits for one at most timeout_ms (-1: no limit). Log lines are events

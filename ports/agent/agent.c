@@ -76,10 +76,10 @@ static void note_event(void *agent, const struct sl_node_event *event)
 }
 
 /* true: steps are left. While the seeds have no address, the engine does not know that it is to
- * join, and would put this node into its pools. */
+ * join, and would put this node into its pools. So would one that has refused all members. */
 static bool refresh_pools(struct sl_agent *a)
 {
-    bool is_busy = a->node->engine->phase != SL_PHASE_ALONE;
+    bool is_busy = a->node->engine->phase != SL_PHASE_ALONE && a->join_error != -EKEYREJECTED;
     for (int steps = 0; is_busy && steps < POOL_STEPS;) {
         const int before = steps;
         for (int i = 0; i < a->pool_count; i++) {
@@ -168,7 +168,6 @@ static void release(struct sl_agent *a)
         close(a->event_fd);
     pthread_cond_destroy(&a->changed);
     pthread_mutex_destroy(&a->mutex);
-    free(a->key_path);
     explicit_bzero(&a->file_keys, sizeof(a->file_keys));
     free(a);
 }
@@ -348,7 +347,7 @@ static int join_result(const struct sl_agent *a)
         return -ENOTRECOVERABLE;
     if (a->must_stop || a->node->engine->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
-    if (a->node->engine->phase == SL_PHASE_MEMBER)
+    if (a->node->engine->phase == SL_PHASE_MEMBER && a->join_error != -EKEYREJECTED)
         return 0;
     return a->join_error != 0 ? a->join_error : -EINPROGRESS;
 }

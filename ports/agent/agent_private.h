@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
+#include <limits.h>
+
 #include "lib/base/refuse.h"
 #include "lib/embed/embedded.h"
 #include "lib/starling/agent.h"
@@ -18,7 +20,7 @@ struct sl_agent {
     int event_fd;
     pthread_t thread, event_thread;
     bool has_thread, has_event_thread, has_disk_thread;
-    char *key_path; /* NULL: there is no key file */
+    char key_path[PATH_MAX];
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1];
 

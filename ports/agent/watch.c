@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "lib/gossip/node/core.h"
 #include "ports/agent/agent_private.h"
@@ -28,8 +29,12 @@ static int look_at_file(void *agent)
 int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
                         char *why)
 {
-    if ((a->key_path = strdup(path)) == NULL)
-        return -ENOMEM;
+    /* The program may change its working folder. Links stay, because they may be replaced. */
+    char folder[PATH_MAX];
+    const bool is_relative = path[0] != '/' && getcwd(folder, sizeof(folder)) != NULL;
+    if (snprintf(a->key_path, PATH_MAX, "%s%s%s", is_relative ? folder : "", is_relative ? "/" : "",
+                 path) >= PATH_MAX)
+        return -ENAMETOOLONG;
     a->key_file = (struct sl_key_follower){.open = open_file,
                                            .context = a->key_path,
                                            .path = a->key_path,
@@ -125,7 +130,7 @@ static void watch_join(struct sl_agent *a, uint64_t now_ns)
     if (accepted != a->accepted)
         a->accepted_ns = now_ns;
     a->accepted = accepted;
-    if (a->join_error == -EEXIST)
+    if (a->join_error == -EEXIST || a->join_error == -EKEYREJECTED)
         return;
     const bool seeks =
         a->node->engine->phase < SL_PHASE_MEMBER || (accepted == 0 && a->joiner.passed_count > 1);
@@ -136,9 +141,23 @@ static void watch_join(struct sl_agent *a, uint64_t now_ns)
     a->join_error = error;
 }
 
+/* The engine also joins if it has refused all claims in its seed's view. */
+static bool has_refused_all(const struct sl_engine *e)
+{
+    return !e->is_seed && sl_view_summary(e->view)->live_count <= 1 &&
+           e->counters.drops[SL_DROP_CLAIM_UNSIGNED] > 0;
+}
+
 void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
 {
-    if (event->type == SL_EVENT_SELF_JOINED) {
+    if (event->type == SL_EVENT_SELF_JOINED && sl_endpoint_is_set(&event->endpoint) &&
+        has_refused_all(a->node->engine)) {
+        a->join_error =
+            sl_refuse(EKEYREJECTED, a->join_why, SL_WHY_BYTES,
+                      "this node accepts no member's claim; %s", advice[SL_DROP_CLAIM_UNSIGNED]);
+        SL_LOG(SL_LOG_ERROR, "%s", a->join_why);
+    } else if (event->type == SL_EVENT_SELF_JOINED ||
+               (a->join_error == -EKEYREJECTED && !has_refused_all(a->node->engine))) {
         a->join_error = 0;
     } else if (event->type == SL_EVENT_CUT_OFF) {
         SL_LOG(SL_LOG_ERROR, "no other member answers; see this machine's network and firewall");
@@ -155,7 +174,7 @@ void sl_agent_watch(struct sl_agent *a, uint64_t now_ns)
 {
     if (a->node->engine->phase >= SL_PHASE_LEAVING || sl_guard_is_off(&a->node->guard))
         return;
-    if (a->key_path != NULL)
+    if (a->has_disk_thread)
         follow_keys(a);
     for (enum sl_drop reason = 0; reason < SL_DROP_COUNT; reason++)
         log_drops(a, reason, now_ns);

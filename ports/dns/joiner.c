@@ -68,6 +68,24 @@ static void joiner_refresh(struct sl_joiner *j, uint64_t now_ns)
         j->retry_ns = j->options.config->join_retry_max_ns;
 }
 
+/* A node whose only seed is itself begins a cluster at once, and its own name usually resolves
+ * first. So its own addresses wait for the other names, for a limited time. */
+static bool joiner_awaits_names(struct sl_joiner *j, const struct sl_endpoint *seeds,
+                                uint32_t count)
+{
+    const struct sl_config *c = j->options.config;
+    const struct sl_endpoint own[] = {c->v4,       c->v6,       c->second,
+                                      c->bound_v4, c->bound_v6, c->bound_second};
+    for (uint32_t i = 0; i < count; i++) {
+        bool is_own = false;
+        for (size_t k = 0; k < SL_COUNT_OF(own); k++)
+            is_own |= sl_ip_and_port_equal(&seeds[i], &own[k]);
+        if (!is_own)
+            return false;
+    }
+    return sl_loop_now_ns() < j->names_until_ns;
+}
+
 static void joiner_run(struct sl_source *source, short ready)
 {
     struct sl_joiner *j = source->context;
@@ -78,10 +96,12 @@ static void joiner_run(struct sl_source *source, short ready)
     if (ready == 0 && !j->refused)
         return;
     j->results++;
+    if (!sl_resolver_lacks_names(j->resolver))
+        j->names_until_ns = 0;
     uint32_t count = sl_resolver_take(j->resolver, seeds);
     /* An empty list would begin a new cluster: names that do not resolve are no reason for that. */
-    j->refused =
-        count > 0 && !joiner_has_passed(j, seeds, count) && joiner_pass(j, seeds, count) != 0;
+    j->refused = count > 0 && !joiner_has_passed(j, seeds, count) &&
+                 (joiner_awaits_names(j, seeds, count) || joiner_pass(j, seeds, count) != 0);
 }
 
 static void joiner_end(struct sl_source *source)
@@ -118,6 +138,7 @@ static int joiner_resolve(struct sl_joiner *j, const char *const *seeds, uint32_
     j->passed_count = 0;
     j->retry_ns = j->options.config->join_retry_min_ns;
     j->refreshed_ns = sl_loop_now_ns();
+    j->names_until_ns = j->refreshed_ns + SL_SECOND_NS;
     j->source.due_ns = count > 0 ? j->refreshed_ns + j->retry_ns : UINT64_MAX;
     return count > 0 ? 0 : joiner_pass(j, NULL, 0);
 }

@@ -37,6 +37,7 @@ struct sl_joiner {
     bool refused;         /* the engine has not got the endpoints that are known */
     uint64_t retry_ns;    /* until a name without an address is looked up again */
     uint64_t refreshed_ns;
+    uint64_t names_until_ns; /* the node's own addresses wait this long for those of other seeds */
     /* The seeds that the engine has. If it got the same seeds again, it would start to join
      * anew. */
     uint32_t passed_count;

@@ -12,6 +12,7 @@
 #include <future>
 #include <thread>
 
+#include "tests/embed/credentials.h"
 #include "tests/unit/temp_dir.h"
 
 namespace
@@ -124,6 +125,19 @@ TEST(Agent, ClaimsItsAdvertisedAddressAndKnowsItsLocalOneAmongTheSeeds)
     EXPECT_EQ(a.Claimed().ip[15], 2);
 }
 
+TEST(Agent, ASeedWaitsForTheNamesOfOtherSeedsBeforeItBeginsACluster)
+{
+    Agent a("a");
+    const std::string local = "127.74.8.3:" + std::to_string(10000 + getpid() % 20000);
+    const char *seeds[] = {local.c_str(), "no..name", nullptr};
+    a.options.listen = local.c_str();
+    a.options.seeds = seeds;
+    const auto began = std::chrono::steady_clock::now();
+    ASSERT_EQ(sl_agent_start(&a.options, &a.agent, a.why), 0) << a.why;
+    EXPECT_TRUE(a.Sees(SL_EVENT_SELF_JOINED));
+    EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(1));
+}
+
 TEST(Agent, SaysWhyItDoesNotStart)
 {
     const std::pair<const char *, void (*)(Agent &)> cases[] = {
@@ -169,15 +183,36 @@ TEST(Agent, SaysWhyItDoesNotJoinAndIsInNoPool)
     }
 }
 
-TEST(Agent, FollowsItsKeyFileAndSurvivesABadOne)
+TEST(Agent, HasNotJoinedWhileItRefusesAllMembers)
+{
+    Agent a("a"), b("b"), c("c");
+    const Credentials of_b("b", 2, (uint32_t)time(nullptr)), of_c("c", 3, (uint32_t)time(nullptr));
+    of_b.Give(b.node);
+    of_c.Give(c.node);
+    ASSERT_EQ(a.Start(), 0);
+    ASSERT_EQ(b.Start(a.At()), 0) << b.why;
+    const int pool = sl_agent_pool(b.agent, nullptr, nullptr, true);
+    ASSERT_TRUE(b.Sees(SL_EVENT_LOG, "accepts no member"));
+    EXPECT_EQ(b.Wait(), -EKEYREJECTED);
+    EXPECT_EQ(sl_agent_pick(b.agent, pool, 1), 0u);
+    ASSERT_EQ(c.Start(b.At()), 0);
+    ASSERT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "c"));
+    EXPECT_EQ(b.Wait(), 0);
+    EXPECT_NE(sl_agent_pick(b.agent, pool, 1), 0u);
+}
+
+TEST(Agent, FollowsItsKeyFileFromAnyFolderAndSurvivesABadOne)
 {
     TempDir dir;
     Agent a("a"), b("b");
     const std::string path = dir.write("keys", kNew);
     chmod(path.c_str(), 0600);
     a.node.keys = nullptr;
-    a.options.key_file = path.c_str();
-    ASSERT_EQ(a.Start(), 0) << a.why;
+    a.options.key_file = "keys";
+    const auto before = std::filesystem::current_path();
+    std::filesystem::current_path(std::filesystem::path(path).parent_path());
+    EXPECT_EQ(a.Start(), 0) << a.why;
+    std::filesystem::current_path(before);
     dir.write("keys", kOld);
     ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "has changed"));
     dir.write("keys", "nonsense");

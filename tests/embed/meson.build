@@ -11,5 +11,5 @@ test('embed-race', executable('embed-race', files('network.cc', 'race_test.cc'),
     dependencies: [dep_libstarling, dep_threads, gtest], kwargs: test_program),
   protocol: 'gtest', suite: 'race')
 test('agent', executable('agent-tests', 'agent_test.cc', include_directories: root_inc,
-    dependencies: [dep_libstarling, dep_threads, gtest], kwargs: test_program),
+    dependencies: [dep_libstarling, dep_starling, dep_threads, gtest], kwargs: test_program),
   protocol: 'gtest', suite: 'race', timeout: 120)
