@@ -30,13 +30,16 @@ type Event struct {
 // some thousand events wait, one of type Lost replaces further ones.
 func (n *Node) Events() <-chan Event { return n.events }
 
-// put keeps the channel's last place for Lost.
+// put keeps the channel's last place for Lost. That stands for all events until the channel is half
+// empty, or else a slow reader would soon get nothing but Lost.
 func (n *Node) put(event Event) {
-	if room := cap(n.events) - len(n.events); room > 1 {
-		n.events <- event
-	} else if room == 1 {
-		n.events <- Event{Type: Lost}
+	if n.losing && len(n.events) > cap(n.events)/2 {
+		return
 	}
+	if n.losing = len(n.events) == cap(n.events)-1; n.losing {
+		event = Event{Type: Lost}
+	}
+	n.events <- event
 }
 
 func (n *Node) readEvents(log func(level, text string)) {

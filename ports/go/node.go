@@ -9,6 +9,7 @@ package starling
 
 // #cgo pkg-config: starling
 // #include <stdlib.h>
+// #include <string.h>
 // #include <starling/agent.h>
 import "C"
 
@@ -26,6 +27,7 @@ import (
 var (
 	ErrNoAnswer   error = syscall.EHOSTUNREACH // no seed answers, or a receiver is gone
 	ErrUnknownKey error = syscall.ENOKEY       // members seal with a key that this node lacks
+	ErrUnsigned   error = syscall.EKEYREJECTED // members do not sign, or under another authority
 	ErrNameTaken  error = syscall.EEXIST
 	ErrNoMember   error = syscall.ENXIO
 	ErrClosed     error = syscall.ESHUTDOWN
@@ -58,6 +60,7 @@ type Config struct {
 type Node struct {
 	events  chan Event
 	drained chan struct{} // closed after the last event
+	losing  bool          // the newest event is Lost; only put uses it
 	closing sync.Once
 
 	mutex sync.Mutex         // guards all below
@@ -74,13 +77,29 @@ type failure struct {
 func (f failure) Error() string { return "starling: " + f.text }
 func (f failure) Unwrap() error { return f.errno }
 
+// reasons replaces the system's texts, which speak of disks, files and devices.
+var reasons = map[syscall.Errno]string{
+	syscall.ESHUTDOWN:    "the node is closed",
+	syscall.ENXIO:        "there is no such member",
+	syscall.EHOSTUNREACH: "the member is gone, or has no address of this node's IP family",
+	syscall.ENOENT:       "this node has no such key",
+	syscall.EPERM:        "keys that begin with starling/ are reserved",
+	syscall.EINVAL:       "a name is malformed, or it or a value is too long",
+	syscall.EDQUOT:       "this node has reached its limit of keys, or of recent announcements",
+	syscall.ENOSPC:       "the cluster has reached its limit of keys, or of recent announcements",
+	syscall.EMFILE:       "this node has 16 pools already",
+}
+
 // check turns a result of the library into an error.
 func check(action string, result C.int) error {
 	errno := syscall.Errno(-result)
 	if result >= 0 {
 		return nil
-	} else if errno == syscall.EBADF || errno == syscall.ESHUTDOWN {
-		return failure{action + ": the node is closed", syscall.ESHUTDOWN}
+	} else if errno == syscall.EBADF {
+		errno = syscall.ESHUTDOWN
+	}
+	if reason, ok := reasons[errno]; ok {
+		return failure{action + ": " + reason, errno}
 	}
 	return failure{action + ": " + errno.Error(), errno}
 }
@@ -105,13 +124,12 @@ func text(s string) *C.char {
 // arena is C memory for the options, because cgo forbids pointers to Go's memory in them.
 type arena []unsafe.Pointer
 
-func (a *arena) keep(memory unsafe.Pointer) unsafe.Pointer {
-	*a = append(*a, memory)
-	return memory
+func (a *arena) zeros(size int) unsafe.Pointer {
+	*a = append(*a, C.CBytes(make([]byte, size)))
+	return (*a)[len(*a)-1]
 }
 
-func (a *arena) zeros(size int) unsafe.Pointer { return a.keep(C.CBytes(make([]byte, size))) }
-func (a *arena) text(s string) *C.char         { return (*C.char)(a.keep(unsafe.Pointer(C.CString(s)))) }
+func (a *arena) text(s string) *C.char { return C.strcpy((*C.char)(a.zeros(len(s)+1)), text(s)) }
 
 func (a *arena) optional(s string) *C.char {
 	if s == "" {
@@ -165,7 +183,7 @@ func Start(config Config) (*Node, error) {
 }
 
 // WaitJoined waits until the node has joined, or knows why it cannot: ErrNoAnswer or ErrUnknownKey
-// after 3 s, or ErrNameTaken. The node keeps trying, so a later call may succeed.
+// after 3 s, ErrUnsigned or ErrNameTaken. The node keeps trying, so a later call may succeed.
 func (n *Node) WaitJoined(ctx context.Context) error {
 	return retry(ctx, syscall.EINPROGRESS, func() error {
 		defer n.lock().Unlock()

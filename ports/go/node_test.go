@@ -112,6 +112,29 @@ func TestASlowReaderLearnsOfItsLoss(t *testing.T) {
 	}
 }
 
+func TestAReaderThatStaysSlowStillGetsEvents(t *testing.T) {
+	n, lost := Node{events: make(chan Event, 100)}, 0
+	for i := 0; i < 1000; i++ {
+		n.put(Event{Type: Up})
+		n.put(Event{Type: Up})
+		if (<-n.events).Type == Lost {
+			lost++
+		}
+	}
+	if lost == 0 || lost > 20 {
+		t.Error(lost)
+	}
+}
+
+func TestWrongCallsSayWhatIsWrong(t *testing.T) {
+	if _, err := Start(Config{Cluster: "test", Name: "a\x00b", Listen: "127.0.0.1:0", Insecure: true}); err == nil {
+		t.Error("a zero byte has cut the name short")
+	}
+	if err := start(t, Config{Name: "a"}, "1", nil).Delete("k"); !strings.Contains(err.Error(), "no such key") {
+		t.Error(err)
+	}
+}
+
 func TestCloseWhileOthersCall(t *testing.T) {
 	a := start(t, Config{Name: "a"}, "1", nil)
 	pool, _ := a.NewPool(PoolConfig{})

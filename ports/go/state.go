@@ -30,7 +30,8 @@ func (n *Node) Delete(key string) error {
 	return check("delete "+key, C.sl_node_unset(n.node, 0, text(key)))
 }
 
-// Get returns the value of a member's key, if it has one. Numbers come as decimal text.
+// Get returns the value of a member's key, if it has one. Numbers come as decimal text. The
+// values of a member that is gone stay until it is forgotten.
 func (n *Node) Get(member, key string) ([]byte, bool) {
 	defer n.lock().Unlock()
 	var number C.int64_t
@@ -73,7 +74,7 @@ func (n *Node) Announce(name string, payload []byte) error {
 
 // Send sends one datagram to a member, which reports it as an event of type Message, unless it is
 // lost. It waits until the member's address has answered, and the byte budget has room (18 KB/s).
-// The sender's name is proven only where members sign.
+// The sender's name is proven only where members sign. A message can come twice.
 func (n *Node) Send(ctx context.Context, member string, payload []byte) error {
 	return retry(ctx, syscall.EAGAIN, func() error {
 		defer n.lock().Unlock()
