@@ -85,15 +85,18 @@ class Installed(unittest.TestCase):
     def with_go(self, folder, *command):
         if shutil.which("go") is None or not os.path.isdir("/usr/share/gocode/src/github.com/hashicorp/memberlist"):
             self.skipTest("Go or memberlist is not installed")
-        # Go's cache ignores headers and pkg-config's answers, so a flag that differs in each run makes it compile the package.
+        # Go's cache ignores headers and pkg-config's answers, but not a package's folder. So it compiles these copies anew,
+        # and keeps its standard library.
+        for source in ("ports/go", "tests/go", "scripts/examples/go", "scripts/demos"):
+            shutil.copytree(ROOT / source, self.top / source, dirs_exist_ok=True)
         variables = dict(self.environment, LD_LIBRARY_PATH=str(self.libraries), GOCACHE=os.path.abspath(f"{BUILD}/go-cache"),
-                         CGO_CPPFLAGS=f"-I{self.top}", GOPROXY="off",
-                         GOPATH=str(self.top / "gopath"), GOFLAGS="-buildvcs=false", CC="gcc", CXX="g++")
-        return run(*command, cwd=ROOT / folder, env=variables)
+                         GOPROXY="off", GOPATH=str(self.top / "gopath"), GOFLAGS="-buildvcs=false", CC="gcc", CXX="g++")
+        return run(*command, cwd=self.top / folder, env=variables)
 
     def test_the_go_package_passes_vet_and_its_tests_with_the_race_detector(self):
         self.assertEqual("", self.with_go(".", "gofmt", "-l", "ports/go", "scripts/examples/go", "tests/go"))
-        self.with_go("ports/go", "go", "test", "-race", "-vet=all", "-timeout=60s")
+        # The race detector needs its own standard library, which compiles faster without optimization.
+        self.with_go("ports/go", "go", "test", "-race", "-gcflags=std=-N -l -dwarf=false", "-vet=all", "-timeout=60s")
         self.with_go("tests/go", "go", "build", "-o", self.top / "pick")
 
     def test_members_in_go_and_c_meet(self):
