@@ -20,7 +20,6 @@ add_project_arguments('-fno-exceptions', language: 'cpp')
 if get_option('tests') and not meson.is_subproject()
   add_project_link_arguments(meson.get_compiler('cpp').get_supported_link_arguments('-fuse-ld=mold'), language: 'cpp')
 endif
-add_project_arguments('-DSL_VERSION="0.1.0"', language: ['c', 'cpp'])
 
 # A compiler that is newer than this release may warn of more. That must not keep others from building their programs.
 if meson.is_subproject()

@@ -127,7 +127,7 @@ struct sl_node_info {
     char cluster[SL_NAME_BYTES_MAX + 1];
     char profile[8];
     char port[64]; /* the port's spec as configured */
-    char version[16];
+    char version[32];
     char link[8];         /* the port's link: "up", "down", "gone" */
     char second_port[64]; /* the spec of [port.b]; empty: the node has one plane */
     char second_link[8];  /* that port's link */
