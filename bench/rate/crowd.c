@@ -229,6 +229,7 @@ static void take_claims(struct crowd *c, const struct sl_input *input)
             sl_view_add(c->engine->view, r.id, r.word, &r.identity, &c->node_slot);
         else if (r.word > sl_view_slot_word(c->engine->view, c->node_slot))
             sl_view_raise(c->engine->view, c->node_slot, r.word);
+        sl_view_describe(c->engine->view, c->node_slot, &r.identity);
         sl_view_validate(c->engine->view, c->node_slot);
     }
 }

@@ -463,8 +463,21 @@ static uint64_t ask_newest(const struct sl_cli *cli)
     return ask_aside(cli, "info", NULL, &info) == SL_CLI_OK ? sl_json_number(info, "sequence") : 0;
 }
 
+/* The list of members shows the outcome of these events, but not of one such as `owner-given`. */
+static bool is_in_list(const json_t *event)
+{
+    static const char *const types[] = {"alive",     "suspect",   "dead",    "left", "updated",
+                                        "forgotten", "removed",   "service", "up",   "down",
+                                        "path-up",   "path-down", "traffic"};
+    for (size_t i = 0; i < SL_COUNT_OF(types); i++) {
+        if (sl_json_is(event, "type", types[i]))
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether the last event is skipped. A large join would keep a program busy for minutes. */
-static bool skip_backlog(struct events *e)
+static bool skip_backlog(struct events *e, const json_t *event)
 {
     if (e->program == NULL || !e->is_followed || !e->no_users)
         return false;
@@ -472,9 +485,10 @@ static bool skip_backlog(struct events *e)
         const uint64_t newest = ask_newest(e->cli);
         e->skips_to = newest > e->last + BACKLOG_MAX ? newest : 0;
     }
-    e->missed += e->last <= e->skips_to;
+    const bool skips = e->last <= e->skips_to && is_in_list(event);
+    e->missed += skips;
     e->may_differ |= e->last == e->skips_to;
-    return e->last <= e->skips_to;
+    return skips;
 }
 
 /* Shows the event, or holds it to be shown in order. */
@@ -487,7 +501,7 @@ static int take(struct events *e, json_t *event)
     e->missed += missed;
     e->may_differ |= missed != 0 || sl_json_is(event, "type", "joined");
     e->last = sequence;
-    if ((!e->skips_old && skip_backlog(e)) || !is_wanted(e, event))
+    if ((!e->skips_old && skip_backlog(e, event)) || !is_wanted(e, event))
         return SL_CLI_OK;
     if (e->program != NULL && sl_json_is(event, "type", "traffic")) {
         json_decref(e->traffic);

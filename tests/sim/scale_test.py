@@ -123,7 +123,7 @@ class Consumers(unittest.TestCase):
         """Returns a folder with a program of docs/hooks.md, which writes its files there and counts its runs."""
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         text = re.findall(r"(?s)#!/bin/sh\n(.*?)```", (ROOT / "docs/hooks.md").read_text())[number]
-        (folder / "hook").write_text(f"#!/bin/sh\necho >>{folder}/runs\n" + text.replace("/run/", f"{folder}/"))
+        (folder / "hook").write_text(f"#!/bin/sh\necho $STARLING_EVENT >>{folder}/runs\n" + text.replace("/run/", f"{folder}/"))
         (folder / "hook").chmod(0o755)
         return folder
 
@@ -151,7 +151,9 @@ class Consumers(unittest.TestCase):
             run.order("crash 5")
             run.wait(lambda: up_count() == 9996)
             run.wait(lambda: journal.read_text().count("down ") >= 5)
-            self.assertLess((folder / "runs").stat().st_size, 500)
+            runs = (folder / "runs").read_text().split()
+            self.assertLess(len(runs), 500)
+            self.assertIn("joined", runs, "events about the node itself are never skipped")
 
 
 if __name__ == "__main__":

@@ -205,10 +205,10 @@ static uint32_t turn_all(struct sl_engine *e, enum sl_pending_state from, enum s
         __atomic_store_n(at, (uint8_t)to, __ATOMIC_RELAXED);
         count++;
     }
-    if (count > 0) {
+    if (count > 0)
         e->pending.progress_ns = e->now_ns;
+    if (count > 0 && to == SL_PENDING_OVERDUE) /* the other states look the same to readers */
         sl_engine_note_change(e, 0);
-    }
     return count;
 }
 

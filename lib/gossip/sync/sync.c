@@ -108,7 +108,9 @@ static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_pull *p
 {
     if (!may_be_unvalidated(sync, pull))
         return 0;
-    return sync->window > SL_PULLS_MIN ? pull->most_bytes : SL_FRAME_BYTES_MIN;
+    if (sync->window <= SL_PULLS_MIN)
+        return SL_FRAME_BYTES_MIN;
+    return pull->most_bytes < SL_FRAME_BYTES ? pull->most_bytes : SL_FRAME_BYTES;
 }
 
 /* This node may be the only member that the other view lacks. So opening requests, and all requests
@@ -312,11 +314,12 @@ static void choose_peer(struct sl_engine *e, const struct sl_sync *sync, struct 
 
 /* Members answer requests for state only once they have validated the asker, and its first request
  * makes them do so. In a large cluster hardly any has validated a joiner. So that asks each member
- * twice, and stays with one that answers. */
+ * twice, and stays with one that answers. In a small cluster, many joiners would overload the same
+ * few members that way (writers_that_join.scenario). */
 static bool holds_on_to_peers(const struct sl_engine *e, const struct sl_pull *pull)
 {
     return pull->kind == SL_PULL_SPAN && e->phase == SL_PHASE_JOINING &&
-           e->peers.count >= FEW_MEMBERS;
+           sl_sync_pulls_for(e->peers.count) > SL_PULLS_MIN;
 }
 
 void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,

@@ -483,4 +483,13 @@ TEST(Engine, WithRoomForManyMembersAllFitWithLongNamesRacksAndNotes)
     }
 }
 
+TEST(Engine, TheGreatestMaxMembersLeadsToTablesThatCanBeMade)
+{
+    sl_config config;
+    ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
+    config.max_members = SL_MEMBERS_MAX;
+    sl_config_scale(&config);
+    EXPECT_GT(sl_engine_arena_bytes(&config, nullptr), 128ull * SL_MEMBERS_MAX);
+}
+
 } // namespace

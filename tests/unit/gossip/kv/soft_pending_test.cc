@@ -211,3 +211,14 @@ TEST_F(Pending, OnlyARealChangeOfAnUpMembersTagCounts)
     EXPECT_EQ(sl_engine_tag_changes(engine(2)), before + 1);
     EXPECT_EQ(cluster.node(4).word(), sl_word_refute(word)) << "one new claim";
 }
+
+TEST_F(Pending, TheWaitForOneMembersTagsLeavesTheOtherSlicesUnchanged)
+{
+    static sl_slices slices;
+    cluster.run(3 * kS);
+    sl_engine_keep_slices(engine(2), &slices);
+    start(4, "");
+    name_a_missing_tag(4);
+    ASSERT_TRUE(cluster.run_until([&] { return engine(2)->pending.awaited == 1; }, 3 * kS));
+    EXPECT_EQ(slices.all, 0u);
+}
