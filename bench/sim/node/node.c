@@ -137,12 +137,18 @@ struct sl_engine_layout sim_node_layout(struct sim_world *w, const struct sl_own
     return (struct sl_engine_layout){shared, &w->directory, false, arrays, items};
 }
 
-const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t number)
+size_t sim_node_engine_offset(void)
 {
     struct sl_arena before = sl_arena_dry();
     sl_arena_take(&before, 1, sizeof(struct sl_lane));
     sl_arena_take(&before, 1, sizeof(struct sl_counters));
-    return (const struct sl_engine *)(sim_memory_own(&w->memory, number) + before.used_bytes);
+    return before.used_bytes;
+}
+
+const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t number)
+{
+    return (const struct sl_engine *)(sim_memory_own(&w->memory, number) +
+                                      sim_node_engine_offset());
 }
 
 /* A zone without running nodes looks like one that is cut off, until zone_patience has passed. */
@@ -185,7 +191,7 @@ static int create(struct sim_node *node, const struct sl_config *base, uint64_t 
                                     sim_node_now_ns(node));
     if (node->engine == NULL)
         return -ENOMEM;
-    SL_ASSERT(arena.used_bytes < arena.size_bytes && arrays.used_bytes <= arrays.size_bytes);
+    SL_ASSERT(arena.used_bytes <= arena.size_bytes && arrays.used_bytes <= arrays.size_bytes);
     sl_lane_init(node->lane, 0, 1, node->counters);
     if (sim_sealing_start(node, wall_s) != 0)
         return -ENOMEM;

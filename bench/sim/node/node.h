@@ -105,6 +105,8 @@ struct sim_node {
     struct sim_sealing sealing;
 } __attribute__((aligned(SL_CACHE_LINE)));
 
+/* The bytes that a node's lane and counters take, before its engine. */
+size_t sim_node_engine_offset(void);
 /* Address of a node's engine, while there is one. */
 const struct sl_engine *sim_node_engine_at(const struct sim_world *world, uint32_t number);
 

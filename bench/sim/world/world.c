@@ -128,8 +128,7 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     struct sl_arena arrays = sl_arena_dry();
     const struct sl_owned_shared items = sim_items_shared(s, NULL);
     struct sl_engine_layout layout = sim_node_layout(w, &items, &arrays);
-    size_t own_bytes = sl_engine_arena_bytes(config, &layout) + sizeof(struct sl_lane) +
-                       sizeof(struct sl_counters) + 2 * SL_CACHE_LINE;
+    const size_t own_bytes = sim_node_engine_offset() + sl_engine_arena_bytes(config, &layout);
     if (!sim_memory_create(&w->memory, s->node_count, own_bytes, arrays.used_bytes))
         return -ENOMEM;
     sim_items_create(w);
