@@ -25,6 +25,9 @@ class Page : public LabTest
     void TearDown() override
     {
         if (browser) {
+            EXPECT_FALSE(HasFailure()) << "the browser:\n"
+                                       << browser->out() << browser->err() << "starling-web:\n"
+                                       << web->err();
             browser->signal(SIGTERM);
             browser->ends();
             web.reset();
@@ -49,6 +52,7 @@ class Page : public LabTest
                           [&] { return shown_ms(ALL_ALIVE) != 0 || !browser->running(); }));
         if (browser->ends(0) == 77)
             GTEST_SKIP() << browser->out();
+        ASSERT_TRUE(browser->running());
     }
 
     /* When the page showed this headline last, in ms since 1970; 0: it has not. */

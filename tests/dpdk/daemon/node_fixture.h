@@ -45,6 +45,7 @@ class Node : public testing::Test
 
     ~Node() override
     {
+        free(context.inspection.accusations);
         node.reset();
         ports.reset();
         sl_key_keeper_close(&keeper);

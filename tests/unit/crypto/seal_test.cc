@@ -124,7 +124,7 @@ TEST(Seal, RefusesStrangersFramesWithoutDecryptingThem)
         decrypted += after != forged;
     }
     EXPECT_LT(decrypted, 20u);
-    for (uint32_t i = 0; i < 256; i++)
+    for (uint32_t i = 0; i < b.seal.heard.bucket_count * SL_BUCKET_PLACES; i++)
         ASSERT_EQ(b.seal.heard.each[i].sender_id, 0u) << "a stranger is remembered";
 }
 
