@@ -8,6 +8,7 @@ exits badly after its last case is one more failure. The lines: result, build, c
 
 Googletest binaries are divided into parts, case by case, and as many parts run at once as there are processors. Tests with a
 priority in meson.build mostly wait, for real nodes: they are compiled first, run while the rest is compiled, and more at once.
+One with priority 2 would starve the nodes of other tests, so those start after it has ended.
 """
 import argparse
 import collections
@@ -23,7 +24,7 @@ import tempfile
 import threading
 import time
 import xml.etree.ElementTree as xml
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 SHOWN_BYTES = 20_000  # the end of a failed command's output that is shown
 TIME_SCALE = 5  # a test's limit is for an idle machine; here it runs beside others, perhaps with a sanitizer
@@ -214,6 +215,7 @@ class Runner:
         self.busy = ThreadPoolExecutor(PROCESSORS + 2)  # two more, because some cases wait
         self.waiting = ThreadPoolExecutor(PROCESSORS * WAITING_PER_PROCESSOR)
         self.reporting = threading.Lock()
+        self.alone = []  # the futures of the last test with priority 2
 
     def start(self, test):
         """Returns the futures of its parts; the last part that ends reports the test."""
@@ -222,16 +224,20 @@ class Runner:
         # A long test has more parts than there are processors, so that its slowest part does not run alone at the end.
         parts = PROCESSORS * (WAITING_PER_PROCESSOR if waits or test["timeout"] >= LONG_SECONDS else 1)
         calls = [(program_cases,)] if test["protocol"] != "gtest" else [(part_cases, part, parts) for part in range(parts)]
-        ended = []
+        ended, before = [], self.alone
 
         def call(function, *arguments):
+            wait(before)
             with self.progress.during(test):
                 part = function(test, *arguments)
             with self.reporting:
                 ended.append(part)
                 if len(ended) == len(calls):
                     self.report(test, ended)
-        return [pool.submit(call, *one) for one in calls]
+        futures = [pool.submit(call, *one) for one in calls]
+        if test["priority"] > 1:
+            self.alone = futures
+        return futures
 
     def report(self, test, parts):
         cases = [case for part, _ in parts for case in part] or [("failed", test["name"], "ran no test case")]

@@ -154,7 +154,7 @@ TEST_F(Operator, ANodeThatCannotJoinSaysWhomItAskedAndWhyNot)
 
 TEST_F(Operator, TheDoctorNamesMembersThatOnlyOthersReach)
 {
-    Cluster cluster = start_cluster(net(), 3);
+    Cluster cluster = start_cluster(net(), 3, SLOW_TRIES);
     ASSERT_TRUE(formed(cluster));
     auto doctor = [&] { return cluster[0]->ask({"doctor"})->out(); };
     EXPECT_EQ(doctor().find("error: "), std::string::npos) << doctor();

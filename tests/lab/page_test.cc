@@ -88,7 +88,7 @@ TEST_F(Page, ShowsACrashAndTheReturn)
 TEST_F(Page, NamesAMemberThatOnlyOthersReach)
 {
     build(3);
-    Cluster cluster = start_cluster(net(), 3);
+    Cluster cluster = start_cluster(net(), 3, SLOW_TRIES);
     ASSERT_TRUE(formed(cluster));
     ASSERT_NO_FATAL_FAILURE(watch(*cluster[0]));
     if (IsSkipped())
