@@ -111,13 +111,18 @@ static void count(struct sl_census *c, const struct sl_runtime *runtime)
 void sl_census_take(struct sl_census *c, struct sl_runtime *runtime)
 {
     const struct sl_engine *engine = runtime->loop.engine;
+    const uint64_t phase = __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_ACQUIRE);
     const uint64_t generation = sl_engine_generation(engine);
     const uint64_t now_ns = sl_clock_now(&runtime->clock);
+    /* Whoever learns that the join has ended must not get a count from its middle. */
+    if (phase != c->phase)
+        c->due_ns = 0;
     if (now_ns < c->due_ns || (c->due_ns != 0 && generation == c->generation))
         return;
     urcu_qsbr_thread_online();
     count(c, runtime);
     urcu_qsbr_thread_offline();
+    c->phase = phase;
     c->generation = generation;
     c->due_ns = now_ns + 1 + sl_clock_rest_ns(sl_clock_now(&runtime->clock) - now_ns);
 }
@@ -152,11 +157,10 @@ void sl_census_poll(struct sl_census *c, struct sl_runtime *runtime, sl_census_s
 {
     const struct sl_engine *engine = runtime->loop.engine;
     const uint64_t now_ns = sl_clock_now(&runtime->clock);
-    const uint64_t phase = __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED);
     const uint32_t link_ups = __atomic_load_n(&runtime->loop.watch.link_ups, __ATOMIC_RELAXED);
     sl_census_take(c, runtime);
     /* While a node joins it finds one member after the other. */
-    if (phase != SL_PHASE_MEMBER)
+    if (c->phase != SL_PHASE_MEMBER)
         return;
     const struct notice notice = {&runtime->host, sl_engine_self_id(engine),
                                   c->by_status[SL_STATUS_ALIVE] + c->by_status[SL_STATUS_SUSPECT],

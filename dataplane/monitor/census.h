@@ -25,7 +25,8 @@ struct sl_census_slice {
 
 struct sl_census {
     uint64_t generation; /* sl_engine_generation() before the members were counted */
-    uint64_t due_ns;     /* earliest time of the next count; 0: never counted */
+    uint64_t phase;      /* the node's phase at that time */
+    uint64_t due_ns;     /* earliest time of the next count; 0: at once */
     uint32_t by_status[SL_NODE_STATUSES];
     uint64_t up;       /* a sum over the members that traffic may go to, their addresses and tags */
     bool has_changed;  /* `up` has, since the last event */

@@ -241,7 +241,7 @@ void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
               strlen(n->config->cluster_name));
     copy_text(info->version, sizeof(info->version), sl_build_version, strlen(sl_build_version));
     info->uptime_ns = sl_time_ns(CLOCK_MONOTONIC) - n->started_ns;
-    info->phase = (uint32_t)__atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED);
+    info->phase = (uint32_t)n->census.phase;
     if (info->phase == SL_PHASE_JOINING)
         describe_join(engine, info);
     info->max_members = n->config->max_members;

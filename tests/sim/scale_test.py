@@ -66,6 +66,13 @@ class AmongTheCrowd(unittest.TestCase):
             run.order("crash 100")
             run.wait(lambda: run.info()["members"]["dead"] == 100)
 
+    def test_the_line_that_ends_a_join_counts_all_members(self):
+        for _ in range(8):  # only some joins end while the census rests from a count
+            with Crowd(BUILD, 30000) as run:
+                run.logged("is up")
+                run.wait(lambda: run.info()["phase"] == "member")
+                self.assertEqual(run.logged(r"joined .*: (\d+) members")[1], "30001")
+
     def test_a_slow_join_shows_its_progress_and_blames_nobody(self):
         name = f"starling-test-{os.getpid()}"
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, unittest.mock.patch.dict(os.environ, NOTIFY_SOCKET="@" + name):

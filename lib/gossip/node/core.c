@@ -137,7 +137,7 @@ void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
     e->phase = phase;
     sl_engine_note_member(e, SL_SLOT_NONE); /* no member is up while this node joins */
     sl_engine_set_unsettled(e, changes);
-    __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELEASE);
 }
 
 struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot)
