@@ -40,7 +40,7 @@
 #define SL_RUMOUR_BLOCK_BYTES 1024 /* records that answers may carry, published at once */
 
 /* Soft state (soft_state.h). */
-#define SL_KEYS_MAX           (1u << 24) /* keys of all members */
+#define SL_KEYS_MAX           (1u << 23) /* keys of all members; with spare room they fit a table */
 /* User events (user_event.h). */
 #define SL_USER_EVENT_KEPT_NS (300ull * SL_SECOND_NS) /* the longest partition tolerated */
 

@@ -126,7 +126,7 @@ void sl_config_scale(struct sl_config *c)
 {
     scale(c, &c->max_rumours, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
     scale(c, &c->max_suspicions, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
-    scale(c, &c->max_keys, SL_MEMBERS_DEFAULT, SL_KEYS_MAX / 2); /* spare room comes on top */
+    scale(c, &c->max_keys, SL_MEMBERS_DEFAULT, SL_KEYS_MAX);
     scale(c, &c->state_bytes, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
     scale(c, &c->byte_cap, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
     scale(c, &c->byte_cap_seed, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);

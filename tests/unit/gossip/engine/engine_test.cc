@@ -492,4 +492,12 @@ TEST(Engine, TheGreatestMaxMembersLeadsToTablesThatCanBeMade)
     EXPECT_GT(sl_engine_arena_bytes(&config, nullptr), 128ull * SL_MEMBERS_MAX);
 }
 
+TEST(Engine, TheGreatestMaxKeysLeadsToTablesThatCanBeMade)
+{
+    sl_config config;
+    ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
+    config.max_keys = config.max_events = SL_KEYS_MAX;
+    EXPECT_GT(sl_engine_arena_bytes(&config, nullptr), 16ull * SL_KEYS_MAX);
+}
+
 } // namespace
