@@ -14,7 +14,7 @@
 #define SL_RECORD_AT_WORD     12
 #define SL_RECORD_AT_ACCUSER  20 /* in an accusation */
 #define SL_RECORD_AT_PORTS    20 /* in an ALIVE: IPv4, IPv6 */
-#define SL_RECORD_AT_LENGTHS  24 /* in an ALIVE: name, zone, fields, and the reserved byte */
+#define SL_RECORD_AT_LENGTHS  24 /* in an ALIVE: name, zone, fields, and the mark "has left" */
 #define SL_RECORD_AT_HAS_LEFT 27
 #define SL_RECORD_AT_VARIABLE 28 /* in an ALIVE: addresses, strings and fields */
 

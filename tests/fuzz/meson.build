@@ -42,8 +42,10 @@ if get_option('fuzz')
     fuzzer = executable(target[0] + '-fuzz', target[0].underscorify() + '_fuzz.c', dependencies: target[2],
       c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
     # Inputs that reach new code go into the first folder, those that end the process beside it.
+    # libFuzzer's own exit code for a crash is 77, which meson counts as a skipped test.
     found = meson.current_build_dir() / 'found' / target[0]
     test(target[0] + '-fuzz', fuzzer, suite: 'fuzzing', timeout: 120, args: ['-max_total_time=8', '-create_missing_dirs=1',
-      '-max_len=9000', '-artifact_prefix=' + found + '-', found, meson.current_source_dir() / 'corpus' / target[1]])
+      '-max_len=9000', '-error_exitcode=1', '-artifact_prefix=' + found + '-', found,
+      meson.current_source_dir() / 'corpus' / target[1]])
   endforeach
 endif
