@@ -153,7 +153,8 @@ class Rate(unittest.TestCase):
 
     def test_the_cap_is_named_only_if_it_limits(self):
         options = ("--members", 100, "--records", 0, "--trial-ms", 300, "--repetitions", 1)
-        self.start()
+        # A busy machine does not reach the default cap of a node's first minute.
+        self.start(more="[protocol]\nbyte_cap_joining = 250000")
         self.assertTrue(self.generate(*options)["capped"])
         self.assertIn("protocol.byte_cap = none", self.said)
         self.assertTrue(self.generate(*options, "--pps", 50, "--trial-ms", 40, "--search")["capped"])
