@@ -32,6 +32,8 @@ class Worker : public testing::Test
         peer.mac = ports.port[1].mac;
         peer.v4.address[3] = 2;
         now = sl_clock_now(&node.runtime.clock);
+        /* On a slow machine the real time would overtake `now`, and the engine would see stalls. */
+        sl_clock_stop(&node.runtime.clock);
         self = sl_endpoint_v4(node.net.v4.address, 7947);
     }
 
