@@ -289,6 +289,16 @@ TEST(SimRun, WhatAnEarlierLifeRefusedIsNotTakenFromTheNextOnesBytes)
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
 }
 
+TEST(SimRun, ALieThatReturnsToItsSenderIsNotThatEnginesAccusation)
+{
+    for (uint64_t seed = 1; seed <= 10; seed++) {
+        Played run(
+            "nodes 5\nstart formed\nat 1s maintain n3 for 25s\nat 4s lie n4 for 2s\nrun 7s\n",
+            seed);
+        EXPECT_EQ(run.world.invariants.broken[SIM_RULE_EXCUSED], 0u) << seed;
+    }
+}
+
 TEST(SimRun, ABrokenInvariantFailsTheRun)
 {
     Played run("nodes 20\nstart formed\nrun 1s\n", 1);

@@ -294,8 +294,9 @@ static void check_away(struct sim_world *w, const struct sim_node *viewer,
     if (event->type == SL_EVENT_MEMBER_UP)
         sim_check_fails(&w->invariants, SIM_RULE_STAYS_AWAY, sim_world_ns(w), viewer->number,
                         member->number);
+    /* A lie in the viewer's name can reach the viewer, and looks like its own accusation. */
     if (event->type == SL_EVENT_MEMBER_SUSPECT && away->service == SL_SERVICE_MAINTENANCE &&
-        event->accuser_id == w->directory.entries[viewer->number].id)
+        event->accuser_id == w->directory.entries[viewer->number].id && !viewer->has_lied)
         sim_check_fails(&w->invariants, SIM_RULE_EXCUSED, sim_world_ns(w), viewer->number,
                         member->number);
 }
