@@ -16,7 +16,7 @@
     X(MEMBER_UPDATED, "updated")     /* alive before and after, in a new incarnation */            \
     X(MEMBER_FORGOTTEN, "forgotten") /* dead or left for longer than the retention */              \
     X(SELF_ACCUSED, "accused") /* this node was called suspect or dead; it refutes at once */      \
-    X(SELF_JOINED, "joined")   /* the view was pulled from a seed */                               \
+    X(SELF_JOINED, "joined")   /* the view is complete; follows the members' `up` events */        \
     X(SELF_LEFT, "self-left")  /* this node's leave was spread */                                  \
     X(CONFLICT, "conflict")    /* another node, at `endpoint`, has this node's name */             \
     X(CONFLICT_YIELD, "conflict-yield")     /* this node waits: the other had the name first */    \

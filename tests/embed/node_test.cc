@@ -264,7 +264,7 @@ TEST(EmbeddedNode, KeepsEventsForAnEmbedderThatReadsThem)
     std::vector<std::string> names;
     while (const struct sl_node_event *event = sl_node_next_event(a.node))
         names.push_back(sl_event_name(event->type) + std::string(" ") + event->name);
-    EXPECT_EQ((std::vector<std::string>{"joined ", "up a", "alive b", "up b"}), names);
+    EXPECT_EQ((std::vector<std::string>{"up a", "joined ", "alive b", "up b"}), names);
 }
 
 TEST(EmbeddedNode, ReportsEveryDeathOfAMemberThatDiesAgainAndAgain)

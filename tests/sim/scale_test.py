@@ -73,6 +73,13 @@ class AmongTheCrowd(unittest.TestCase):
                 run.wait(lambda: run.info()["phase"] == "member")
                 self.assertEqual(run.logged(r"joined .*: (\d+) members")[1], "30001")
 
+    def test_the_event_joined_outlasts_more_up_events_than_a_node_remembers(self):
+        with Crowd(BUILD, 50000) as run:
+            run.wait(lambda: run.logged("joined") and run.info()["sequence"] > 2 * 50000)
+            types = [event.get("type") for event in ask(run, "events", after=run.info()["sequence"] - 100)[0]]
+            self.assertIn("joined", types)
+            self.assertNotIn("up", types[types.index("joined"):])
+
     def test_a_slow_join_shows_its_progress_and_blames_nobody(self):
         name = f"starling-test-{os.getpid()}"
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, unittest.mock.patch.dict(os.environ, NOTIFY_SOCKET="@" + name):

@@ -129,6 +129,19 @@ void sl_up_events_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
         report(e, slot, false);
 }
 
+static void report_joined(struct sl_engine *e)
+{
+    const struct sl_event joined = {
+        .type = SL_EVENT_SELF_JOINED,
+        .id = e->self_id,
+        .word = e->self_word,
+        .endpoint = e->up.joined_by,
+    };
+    e->up.is_join_unreported = false;
+    if (e->phase == SL_PHASE_MEMBER) /* it may have left, or lost its name, in between */
+        e->host.event(e->host.context, &joined);
+}
+
 bool sl_up_events_report(struct sl_engine *e)
 {
     struct sl_up_events *up = &e->up;
@@ -143,6 +156,8 @@ bool sl_up_events_report(struct sl_engine *e)
         up->next_slot = is_last ? 0 : up->next_slot + 1;
         up->slots_left -= passed < up->slots_left ? passed : up->slots_left;
     }
+    if (up->is_join_unreported && up->slots_left == 0)
+        report_joined(e);
     return up->slots_left > 0;
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Reports the events `up` and `down` (lib/gossip/node/up_events.h). One thread. */
+/* Reports the events `up`, `down` and `joined` (lib/gossip/node/up_events.h). One thread. */
 #include "lib/gossip/node/core.h"
 
 /* One of sl_member_observers. */

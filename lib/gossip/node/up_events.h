@@ -9,10 +9,15 @@
 #include <stdint.h>
 
 #include "lib/api/limits.h"
+#include "lib/starling/endpoint.h"
 
 struct sl_up_events {
     uint8_t *is_up;                      /* by member slot: what the last event said */
     uint32_t noted[SL_STEP_RECORDS_MAX]; /* slots to compare; with more, all are compared */
     uint32_t noted_count;
     uint32_t next_slot, slots_left; /* a comparison of all slots takes several steps */
+
+    /* The event `joined` follows the `up` of all members, which would push it out of the feed. */
+    bool is_join_unreported;
+    struct sl_endpoint joined_by; /* the seed that answered, if any */
 };

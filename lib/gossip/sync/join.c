@@ -115,10 +115,9 @@ static void join_done(struct sl_engine *e)
     sl_name_conflict_joined(e);
     sl_budget_publish(e);
     sl_self_spread(e);
-    struct sl_event joined = {.type = SL_EVENT_SELF_JOINED, .id = e->self_id, .word = e->self_word};
-    if (sl_sync_row(e, SL_STORE_MEMBERS)->joining)
-        joined.endpoint = sl_sync_row(e, SL_STORE_MEMBERS)->peer;
-    e->host.event(e->host.context, &joined);
+    const struct sl_sync *members = sl_sync_row(e, SL_STORE_MEMBERS);
+    e->up.joined_by = members->joining ? members->peer : (struct sl_endpoint){0};
+    e->up.is_join_unreported = true;
 }
 
 /* Most clusters have little state, which takes a few round trips. */
