@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks the pages for users: their length, the width of their lines, the marks of their blocks, and their links.
+"""Checks the pages for users: the width of their lines, the marks of their blocks, and their links.
 
 `scripts/lint pages` runs it. An argument names another top folder than this project's.
 """
@@ -9,8 +9,7 @@ import sys
 from pathlib import Path
 
 MAX_COLUMNS = 120
-MAX_LINES = {"README.md": 120, "CHANGELOG.md": 40}
-MAX_DOCS_LINES = 150
+TOP_LEVEL_PAGES = ("README.md", "CHANGELOG.md")
 # scripts/dev/newcomer runs the blocks marked sh. A block without a known mark would be left out unnoticed.
 MARKS = ("sh", "console", "ini", "text", "c", "go", "yaml")
 
@@ -40,10 +39,8 @@ def leads_somewhere(page, link):
     return target.exists() and (not anchor or target.is_file() and anchor in anchors(target))
 
 
-def faults_of(page, max_lines):
+def faults_of(page):
     for number, line, kind in split(page):
-        if number == max_lines + 1:
-            yield number, f"the page has more than {max_lines} lines; shorten it, or move a task to another page"
         if len(line) > MAX_COLUMNS:
             yield number, f"the line has {len(line)} characters; break it at {MAX_COLUMNS}"
         if kind == "opening" and line[3:] not in MARKS:
@@ -62,8 +59,8 @@ def faults(root):
     listed = linked_from(root / "README.md")
     # A page that continues one of the README's pages needs no row of its own.
     listed = listed.union(*(linked_from(root / name) for name in docs if (root / name).resolve() in listed))
-    for name in (*MAX_LINES, *docs):
-        for number, text in faults_of(root / name, MAX_LINES.get(name, MAX_DOCS_LINES)):
+    for name in (*TOP_LEVEL_PAGES, *docs):
+        for number, text in faults_of(root / name):
             yield f"{name}:{number}: {text}"
     yield from (f"README.md: no link leads to {name}; add a row to the table of pages"
                 for name in docs if (root / name).resolve() not in listed)

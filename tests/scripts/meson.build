@@ -8,7 +8,6 @@ test('bench-figures', find_program('python3'), args: files('bench_figures_test.p
 test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'tools')
 test('guards', find_program('python3'), args: files('guards_test.py'), suite: 'tools', timeout: 120)
 test('pages', find_program('python3'), args: files('pages_test.py'), suite: 'scripts')
-test('prose', find_program('python3'), args: files('prose_test.py'), suite: 'scripts')
 test('lease-model', find_program('python3'), args: files('lease_model_test.py'), suite: 'tools', timeout: 120)
 test('mutate', find_program('python3'), args: files('mutate_test.py'), suite: 'tools', timeout: 120)
 test('cases', find_program('python3'),

@@ -23,11 +23,6 @@ def complaint(task="", readme=LINK, more=()):
 
 
 class Pages(unittest.TestCase):
-    def test_refuses_one_line_more_than_a_page_may_have(self):
-        self.assertEqual(complaint("\n" * 150, LINK + "\n" * 119), "")
-        self.assertIn("docs/task.md:151: ", complaint("\n" * 151))
-        self.assertIn("README.md:121: ", complaint(readme=LINK + "\n" * 120))
-
     def test_counts_characters_of_a_line_and_not_bytes(self):
         self.assertEqual(complaint("é" * 120), "")
         self.assertIn("121 characters", complaint("é" * 121))
