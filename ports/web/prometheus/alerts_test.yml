@@ -88,3 +88,19 @@ tests:
             exp_annotations:
               summary: "n3 reaches no other member, or is not in its cluster"
               advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"
+  - interval: 1m
+    name: the survivor of two servers reports the death although it is isolated
+    input_series:
+      - {series: 'starling_members{instance="n1", status="dead"}', values: '1x30'}
+      - {series: 'starling_alarms{instance="n1", kind="alone"}', values: '1x30'}
+      - {series: 'starling_node_info{instance="n1", cluster="n", name="n1"}', values: '1x30'}
+      # In cluster m, a connected node overrules the isolated one.
+      - {series: 'starling_members{instance="m1", status="dead"}', values: '2x30'}
+      - {series: 'starling_members{instance="m2", status="dead"}', values: '0x30'}
+      - {series: 'starling_alarms{instance="m1", kind="alone"}', values: '1x30'}
+      - {series: 'starling_node_info{instance="m1", cluster="m", name="m1"}', values: '1x30'}
+      - {series: 'starling_node_info{instance="m2", cluster="m", name="m2"}', values: '1x30'}
+    promql_expr_test:
+      - expr: 'count by (cluster) (ALERTS{alertname="StarlingDead", alertstate="firing"})'
+        eval_time: 5m
+        exp_samples: [{labels: '{cluster="n"}', value: 1}]
