@@ -10,8 +10,10 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define REASON        "StarlingNodeDead"
-#define CONTROL_TRIES 3 /* R3 */
+#define REASON         "StarlingNodeDead"
+#define CONTROL_TRIES  3 /* R3 */
+/* Members that have left get a case only below this count, which reserves slots for failures. */
+#define LEFT_CASES_MAX (SL_KUBE_MACHINES_MAX / 2)
 
 /* Returns the first entry of status.LIST with this type, or NULL. */
 static const json_t *status_entry(const json_t *object, const char *list, const char *type)
@@ -64,13 +66,17 @@ static void look_up_kubelet(struct sl_kube_controller *k, struct sl_kube_machine
         report(k, m->name, SL_KUBE_NO_NODE);
 }
 
-/* A refusal is an answer, because the machine's kernel runs. Local errors prove nothing. */
-static enum sl_kube_probe try_connection(const struct sl_kube_machine *m)
+/* A refusal is an answer, because the machine's kernel runs. An unreachable host or network is
+ * silence only if it ends a pending connection (ICMP, or failed neighbor resolution). From the
+ * first connect(), it means that this pod has no route, and local errors prove nothing. */
+static enum sl_kube_probe try_connection(const struct sl_kube_machine *m, bool is_pending)
 {
     if (connect(m->probe_fd, m->kubelet->ai_addr, m->kubelet->ai_addrlen) == 0 ||
         errno == ECONNREFUSED || errno == ECONNRESET)
         return SL_KUBE_ANSWERED;
-    const bool is_silent = errno == EINPROGRESS || errno == EALREADY || errno == EHOSTUNREACH;
+    const bool is_silent = is_pending
+                               ? errno == EALREADY || errno == EHOSTUNREACH || errno == ENETUNREACH
+                               : errno == EINPROGRESS;
     return is_silent ? SL_KUBE_UNANSWERED : SL_KUBE_NOT_PROBED;
 }
 
@@ -81,7 +87,7 @@ static void begin_probe(struct sl_kube_machine *m)
     if (fd < 0)
         return;
     m->probe_fd = fd;
-    m->evidence.probe = try_connection(m);
+    m->evidence.probe = try_connection(m, false);
 }
 
 /* Begins a round's evidence with the probe's result, which a second connect() reports. */
@@ -91,7 +97,7 @@ static void end_probe(struct sl_kube_machine *m)
     m->evidence = (struct sl_kube_evidence){.probe = SL_KUBE_NOT_PROBED};
     if (m->probe_fd == 0)
         return;
-    m->evidence.probe = first == SL_KUBE_UNANSWERED ? try_connection(m) : first;
+    m->evidence.probe = first == SL_KUBE_UNANSWERED ? try_connection(m, true) : first;
     close(m->probe_fd);
     m->probe_fd = 0;
 }
@@ -115,35 +121,55 @@ static bool is_node_name(const char *name)
     return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && name[bytes] == '\0' && name[0] != '.';
 }
 
-/* NULL: there is no room. */
-static struct sl_kube_machine *find_or_add(struct sl_kube_controller *k, const char *name)
+/* Returns NULL if the name is new and the table already has max_count entries. */
+static struct sl_kube_machine *find_or_add(struct sl_kube_controller *k, const char *name,
+                                           size_t max_count)
 {
     for (size_t i = 0; i < k->count; i++) {
         if (strcmp(k->machines[i].name, name) == 0)
             return &k->machines[i];
     }
-    if (k->count == SL_KUBE_MACHINES_MAX)
+    if (k->count >= max_count)
         return NULL;
     struct sl_kube_machine *m = memset(&k->machines[k->count++], 0, sizeof(*m));
     snprintf(m->name, sizeof(m->name), "%s", name);
     return m;
 }
 
-/* Returns how many of the members fell silent recently. */
-static size_t note_silent(struct sl_kube_controller *k, const json_t *members, uint64_t now_ns)
+/* Returns an array of the members that are silent or have left, or NULL if a request fails. */
+static json_t *fetch_down_members(struct sl_kube_controller *k)
+{
+    json_auto_t *silent = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/silent");
+    if (silent == NULL)
+        return NULL;
+    json_auto_t *left = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/left");
+    json_t *members = json_object_get(silent, "members");
+    if (json_array_extend(members, json_object_get(left, "members")) != 0)
+        return NULL;
+    return json_incref(members);
+}
+
+/* Adds the members' status to the evidence. Returns how many of them fell silent recently. */
+static size_t record_members(struct sl_kube_controller *k, const json_t *members, uint64_t now_ns)
 {
     size_t recent = 0;
     for (size_t i = 0; i < json_array_size(members); i++) {
-        const char *name = sl_json_text(json_array_get(members, i), "name");
+        const json_t *member = json_array_get(members, i);
+        const char *name = sl_json_text(member, "name");
+        const bool has_left = sl_json_is(member, "status", "left");
         if (!is_node_name(name))
             continue;
         json_object_del(k->live, name);
-        struct sl_kube_machine *m = find_or_add(k, name);
-        recent += m == NULL || sl_kube_case_is_recent(&m->state, now_ns);
-        if (m != NULL) {
-            m->evidence.is_silent = true;
-            m->evidence.is_dead = sl_json_is(json_array_get(members, i), "status", "dead");
+        struct sl_kube_machine *m =
+            find_or_add(k, name, has_left ? LEFT_CASES_MAX : SL_KUBE_MACHINES_MAX);
+        if (m == NULL) {
+            recent += !has_left;
+            continue;
         }
+        m->evidence.has_left = has_left;
+        m->evidence.is_silent = !has_left;
+        m->evidence.is_dead = sl_json_is(member, "status", "dead");
+        recent += sl_kube_case_is_recent(&m->state, &m->evidence, now_ns);
     }
     return recent;
 }
@@ -266,9 +292,9 @@ static void carry_out(struct sl_kube_controller *k, struct sl_kube_machine *m)
 /* ---- a round ---- */
 
 /* Returns whether any case is open. */
-static bool step_cases(struct sl_kube_controller *k, const json_t *silent, uint64_t now_ns)
+static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_t now_ns)
 {
-    const size_t recent = note_silent(k, silent, now_ns);
+    const size_t recent = record_members(k, down, now_ns);
     bool has_open = false;
     for (size_t i = k->count; i-- > 0;) {
         struct sl_kube_machine *m = &k->machines[i];
@@ -279,7 +305,7 @@ static bool step_cases(struct sl_kube_controller *k, const json_t *silent, uint6
         has_open |= m->state.stage == SL_KUBE_OPEN;
         /* A watched machine that falls silent may only have a new address. */
         if (m->state.stage == SL_KUBE_IDLE || m->state.stage == SL_KUBE_CLOSED ||
-            m->state.opened_ns == now_ns)
+            m->state.opened_ns == now_ns || (m->pods != NULL && !m->state.was_confirmed))
             forget_lookups(m);
         if (m->state.stage == SL_KUBE_IDLE && now_ns >= m->state.rest_until_ns)
             *m = k->machines[--k->count];
@@ -287,28 +313,37 @@ static bool step_cases(struct sl_kube_controller *k, const json_t *silent, uint6
     return has_open;
 }
 
+static void begin_probes(struct sl_kube_controller *k, enum sl_kube_stage stage, uint64_t now_ns)
+{
+    for (size_t i = 0; i < k->count; i++) {
+        struct sl_kube_machine *m = &k->machines[i];
+        if (m->state.stage != stage || !sl_kube_case_wants_probe(&m->state, now_ns))
+            continue;
+        look_up_kubelet(k, m);
+        begin_probe(m);
+    }
+}
+
 uint64_t sl_kube_controller_round(struct sl_kube_controller *k)
 {
-    json_auto_t *answer = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/silent");
+    json_auto_t *down = fetch_down_members(k);
     const uint64_t now_ns = sl_loop_now_ns();
     end_probe(&k->control);
     for (size_t i = 0; i < k->count; i++)
         end_probe(&k->machines[i]);
-    __atomic_store_n(&k->follows_node, answer != NULL, __ATOMIC_RELAXED);
-    if (answer == NULL)
+    __atomic_store_n(&k->follows_node, down != NULL, __ATOMIC_RELAXED);
+    if (down == NULL)
         return now_ns + SL_KUBE_ROUND_NS;
 
     sl_kube_limit_begin_round(&k->api.limit, now_ns);
-    keep_control(k, step_cases(k, json_object_get(answer, "members"), now_ns));
-    for (size_t i = 0; i < k->count; i++) {
-        if (!sl_kube_case_wants_probe(&k->machines[i].state, now_ns))
-            continue;
-        look_up_kubelet(k, &k->machines[i]);
-        begin_probe(&k->machines[i]);
-    }
+    keep_control(k, step_cases(k, down, now_ns));
+    begin_probes(k, SL_KUBE_OPEN, now_ns);
+    begin_probes(k, SL_KUBE_WATCHING, now_ns);
     begin_probe(&k->control);
     const uint64_t next_ns = sl_loop_now_ns() + SL_KUBE_ROUND_NS;
     for (size_t i = 0; i < k->count; i++)
         carry_out(k, &k->machines[i]);
+    /* Last, so that the lookups after a scale-down cannot use up the requests for a failure. */
+    begin_probes(k, SL_KUBE_LEFT, now_ns);
     return next_ns;
 }

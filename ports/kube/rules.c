@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#define LEFT_WATCH_NS  (300 * SL_SECOND_NS)   /* R1: covers several 90 s stop timeouts of systemd */
 #define UNANSWERED_MIN 3                      /* R2 */
 #define WATCH_NS       (3 * SL_KUBE_ROUND_NS) /* R2: with the probe's own round, one probe a second */
 #define RECENT_NS      (60 * SL_SECOND_NS)    /* R4 */
@@ -14,7 +15,7 @@
 static enum sl_kube_outcome judge(const struct sl_kube_case *c, const struct sl_kube_evidence *e,
                                   uint64_t now_ns)
 {
-    if (!e->is_dead)
+    if (!e->is_dead && !e->has_left)
         return SL_KUBE_NOT_DEAD;
     if (e->recent > 1 && 3 * e->recent > e->live + e->recent)
         return SL_KUBE_MANY;
@@ -49,20 +50,56 @@ static enum sl_kube_outcome step_open(struct sl_kube_case *c, const struct sl_ku
     return SL_KUBE_CONFIRMED;
 }
 
+static bool is_watching(const struct sl_kube_case *c)
+{
+    return c->stage == SL_KUBE_LEFT || c->stage == SL_KUBE_WATCHING;
+}
+
+/* A member was alive when it left, so the evidence from an earlier suspicion no longer applies. */
+static bool is_new_case(const struct sl_kube_case *c, const struct sl_kube_evidence *e)
+{
+    return c->stage == SL_KUBE_IDLE || c->has_left != e->has_left;
+}
+
+/* Leaving is no evidence of a failure: only a kubelet that answered and then fell silent is. */
+static bool should_open(const struct sl_kube_case *c, const struct sl_kube_evidence *e)
+{
+    if (is_new_case(c, e))
+        return !e->has_left;
+    return c->stage == SL_KUBE_WATCHING && e->probe == SL_KUBE_UNANSWERED;
+}
+
+static void update_stage(struct sl_kube_case *c, const struct sl_kube_evidence *e, uint64_t now_ns)
+{
+    const bool opens = should_open(c, e);
+    if (is_new_case(c, e))
+        *c = (struct sl_kube_case){.stage = SL_KUBE_LEFT,
+                                   .has_left = e->has_left,
+                                   .rest_until_ns = c->rest_until_ns,
+                                   .watch_until_ns = now_ns + LEFT_WATCH_NS};
+    if (opens) {
+        c->stage = SL_KUBE_OPEN;
+        c->was_opened = true;
+        c->opened_ns = now_ns;
+        c->unanswered = 0;
+    } else if (c->has_left && is_watching(c) && now_ns >= c->watch_until_ns) {
+        sl_kube_case_close(c);
+    } else if (c->stage == SL_KUBE_LEFT && e->probe == SL_KUBE_ANSWERED) {
+        c->stage = SL_KUBE_WATCHING;
+    }
+}
+
 enum sl_kube_outcome sl_kube_case_step(struct sl_kube_case *c, const struct sl_kube_evidence *e,
                                        uint64_t now_ns)
 {
     c->may_write = false;
-    if (!e->is_silent) {
+    if (!e->is_silent && !e->has_left) {
         const bool was_open = c->stage == SL_KUBE_OPEN;
         c->stage = SL_KUBE_IDLE;
         return was_open ? SL_KUBE_BACK : SL_KUBE_NO_OUTCOME;
     }
-    if (c->stage == SL_KUBE_IDLE ||
-        (c->stage == SL_KUBE_WATCHING && e->probe == SL_KUBE_UNANSWERED))
-        *c = (struct sl_kube_case){
-            .stage = SL_KUBE_OPEN, .opened_ns = now_ns, .rest_until_ns = c->rest_until_ns};
-    if (e->probe == SL_KUBE_ANSWERED)
+    update_stage(c, e, now_ns);
+    if (e->probe != SL_KUBE_NOT_PROBED)
         c->next_probe_ns = now_ns + WATCH_NS;
     return c->stage == SL_KUBE_OPEN ? step_open(c, e, now_ns) : SL_KUBE_NO_OUTCOME;
 }
@@ -75,12 +112,15 @@ void sl_kube_case_close(struct sl_kube_case *c)
 
 bool sl_kube_case_wants_probe(const struct sl_kube_case *c, uint64_t now_ns)
 {
-    return c->stage == SL_KUBE_OPEN || (c->stage == SL_KUBE_WATCHING && now_ns >= c->next_probe_ns);
+    return c->stage == SL_KUBE_OPEN || (is_watching(c) && now_ns >= c->next_probe_ns);
 }
 
-bool sl_kube_case_is_recent(const struct sl_kube_case *c, uint64_t now_ns)
+bool sl_kube_case_is_recent(const struct sl_kube_case *c, const struct sl_kube_evidence *e,
+                            uint64_t now_ns)
 {
-    return c->stage == SL_KUBE_IDLE || now_ns - c->opened_ns < RECENT_NS;
+    if (should_open(c, e))
+        return true;
+    return !is_new_case(c, e) && c->was_opened && now_ns - c->opened_ns < RECENT_NS;
 }
 
 void sl_kube_limit_begin_round(struct sl_kube_limit *limit, uint64_t now_ns)

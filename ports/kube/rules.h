@@ -14,7 +14,7 @@ __BEGIN_DECLS
 
 /* How a case ends: its label in the metrics, and its text in the log. */
 #define SL_KUBE_OUTCOMES(X)                                                           \
-    X(CONFIRMED, "confirmed", "its member is dead, and its kubelet's port is silent") \
+    X(CONFIRMED, "confirmed", "its member is down, and its kubelet's port is silent") \
     X(BACK, "r1_back", "its member is no longer silent")                              \
     X(NOT_DEAD, "r1_not_dead", "its member was not declared dead")                    \
     X(ANSWERS, "r2_answers", "its member is silent, but the machine answers")         \
@@ -35,14 +35,16 @@ enum sl_kube_probe { SL_KUBE_NOT_PROBED, SL_KUBE_UNANSWERED, SL_KUBE_ANSWERED };
 /* What one round has found out about a machine. */
 struct sl_kube_evidence {
     bool is_silent, is_dead; /* its member; a dead one is silent, too */
+    bool has_left;           /* its member left gracefully; never set together with is_silent */
     enum sl_kube_probe probe;
     bool control_answers; /* a third machine has answered in the same round */
     size_t live, recent;  /* live members, and cases for which sl_kube_case_is_recent() holds */
 };
 
 enum sl_kube_stage {
-    SL_KUBE_IDLE,     /* the member is not silent */
-    SL_KUBE_OPEN,     /* the member is silent, and its machine has not answered */
+    SL_KUBE_IDLE,     /* the member is not silent, and has not left */
+    SL_KUBE_LEFT,     /* the member has left, and its kubelet has not answered since */
+    SL_KUBE_OPEN,     /* the member is silent or has left, and its machine does not answer */
     SL_KUBE_WATCHING, /* the machine answers, but may still fail */
     SL_KUBE_CLOSED,   /* nothing more is done until the member has lived again */
 };
@@ -51,9 +53,11 @@ enum sl_kube_stage {
 struct sl_kube_case {
     enum sl_kube_stage stage;
     bool may_write; /* until the next step */
-    bool was_confirmed;
+    bool was_opened, was_confirmed;
+    bool has_left;       /* the case is about a member that has left */
     uint32_t unanswered; /* probes in a row, each while a third machine answered */
     uint64_t opened_ns, next_probe_ns, rest_until_ns;
+    uint64_t watch_until_ns; /* applies only if has_left is set */
 };
 
 /* Call it once a round. Returns an outcome only in the step that reaches it. */
@@ -65,8 +69,9 @@ void sl_kube_case_close(struct sl_kube_case *c);
 
 bool sl_kube_case_wants_probe(const struct sl_kube_case *c, uint64_t now_ns);
 
-/* Returns whether a silent member counts for R4. Call it before the round's step. */
-bool sl_kube_case_is_recent(const struct sl_kube_case *c, uint64_t now_ns);
+/* Returns whether a member counts for R4. Call it before the round's step. */
+bool sl_kube_case_is_recent(const struct sl_kube_case *c, const struct sl_kube_evidence *e,
+                            uint64_t now_ns);
 
 /* The limit on requests to the API server. Begins as zeros. */
 struct sl_kube_limit {

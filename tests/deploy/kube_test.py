@@ -8,7 +8,9 @@ import os
 import pathlib
 import queue
 import signal
+import socket
 import ssl
+import struct
 import subprocess
 import sys
 import tempfile
@@ -21,6 +23,21 @@ KUBE, WEB = sys.argv.pop(1), sys.argv.pop(1)
 REFUSES, IS_SILENT, HAS_NO_ROUTE = "127.0.0.1", "192.0.2.3", "198.51.100.1"
 
 
+def ip(command):
+    subprocess.run(["ip", *command.split()], check=True)
+
+
+def reply_network_unreachable():
+    """Acts as a router without a route for the packets that leave through eth0."""
+    wire = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM)
+    out = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP)
+    wire.bind(("far", 0x800))
+    while quoted := wire.recv(40):
+        checksum = -(0x300 + sum(struct.unpack("!20H", quoted))) % 0xffff
+        time.sleep(0.01)  # Linux ignores an ICMP error that arrives before connect() returns.
+        out.sendto(struct.pack("!BBHI", 3, 0, checksum, 0) + quoted, ("192.0.2.1", 0))
+
+
 class Servers(http.server.BaseHTTPRequestHandler):
     """Both the API server and starling-web. n3 is dead, and has one pod that is ready and one that is not."""
     protocol_version = "HTTP/1.1"
@@ -31,10 +48,12 @@ class Servers(http.server.BaseHTTPRequestHandler):
         self.wfile.write(f"HTTP/1.1 {status} -\r\nRetry-After: 2\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
 
     def do_GET(self):
-        dead = [{"name": name, "status": "dead"} for name in ("n3", "../secrets")]
+        dead = [{"name": name, "status": self.test.status} for name in ("n3", "../secrets")]
         if self.path == "/v1/members/silent":
             self.test.rounds.release()
-            self.reply({"members": dead})
+            self.reply({"members": dead if self.test.status == "dead" else []})
+        elif self.path == "/v1/members/left":
+            self.reply({"members": dead if self.test.status == "left" else []})
         elif self.path == "/v1/members":
             self.reply({"members": dead + [{"name": name, "status": "alive"} for name in ("n1", "n2")]})
         elif self.path.startswith("/api/v1/nodes/"):
@@ -56,7 +75,8 @@ class Servers(http.server.BaseHTTPRequestHandler):
 
 
 class Kube(unittest.TestCase):
-    def start(self, *options, n3=IS_SILENT, statuses=(), third_machines=()):
+    def start(self, *options, n3=IS_SILENT, status="dead", statuses=(), third_machines=()):
+        self.status = status
         self.third_machines, self.rounds = iter(third_machines), threading.Semaphore(0)
         Servers.test, self.n3, self.statuses, self.writes = self, n3, list(statuses), queue.Queue()
         (account / "token").write_text("first")
@@ -66,6 +86,31 @@ class Kube(unittest.TestCase):
                                                      stderr=subprocess.PIPE, text=True))
         self.addCleanup(process.kill)
         return process
+
+    def await_rounds(self, count):
+        for _ in range(count):
+            self.assertTrue(self.rounds.acquire(timeout=60))
+
+    def test_pods_of_a_left_member_are_marked_once_its_kubelet_falls_silent(self):
+        ip("address add 192.0.2.4/32 dev lo")
+        self.start("--act", n3="192.0.2.4", status="left")
+        self.await_rounds(6)
+        self.assertTrue(self.writes.empty())
+        ip("address del 192.0.2.4/32 dev lo")
+        self.assertIn("/pods/ready/", self.writes.get(timeout=60)["path"])
+        self.assertIn("/events", self.writes.get(timeout=60)["path"])
+
+    def test_icmp_network_unreachable_counts_as_silence(self):
+        ip("neighbor add 192.0.2.5 lladdr 02:00:00:00:00:05 dev eth0")
+        threading.Thread(target=reply_network_unreachable, daemon=True).start()
+        self.start(n3="192.0.2.5")
+        self.writes.get(timeout=60)
+
+    def test_a_local_routing_error_does_not_count_as_silence(self):
+        ip("route add unreachable 203.0.113.1")
+        self.start(n3="203.0.113.1")
+        self.await_rounds(8)
+        self.assertTrue(self.writes.empty())
 
     def test_after_429_it_waits_and_writes_again_with_the_renewed_token(self):
         self.start("--act", statuses=[429])
@@ -95,8 +140,7 @@ class Kube(unittest.TestCase):
 
     def test_a_copy_that_is_cut_off_does_not_search_until_a_neighbour_answers(self):
         self.start("--act", third_machines=[IS_SILENT] * 3)
-        for _ in range(12):
-            self.assertTrue(self.rounds.acquire(timeout=60))
+        self.await_rounds(12)
         self.assertTrue(self.writes.empty())
 
     def test_a_node_without_an_address_is_named_in_the_log(self):

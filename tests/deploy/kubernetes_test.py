@@ -67,6 +67,19 @@ def pid_of(machine, program):
     raise LookupError(program)
 
 
+def members(status):
+    return kubectl(f"exec {name_of(pod_on('n1'))} -- starling members --status {status} --names").split()
+
+
+def begin_shutdown(machine):
+    """Imitates systemd, and returns once a controller probes the kubelet. The lab would restart a killed kubelet."""
+    os.kill(pid_of(machine, "kubelet"), signal.SIGSTOP)
+    os.kill(pid_of(machine, "starlingd"), signal.SIGTERM)
+    wait_for("its member has left", lambda: machine in members("left"))
+    probes = f"ip netns exec {kube.LAB}{machine} ss -Htn state close-wait sport = 10250"
+    wait_for("its kubelet is probed", lambda: cluster.shell(probes))
+
+
 def say(text):
     print(f"\n{text}; load {os.getloadavg()[0]:.0f}", flush=True)
 
@@ -184,6 +197,13 @@ class Faults(unittest.TestCase):
         with self.no_endpoint_is_removed():
             self.pause(pid_of("cp", "etcd"))
 
+    def test_a_kubelet_restart_removes_nothing(self):
+        """The member has left meanwhile, so the controller is probing the kubelet's port."""
+        with self.no_endpoint_is_removed():
+            kubelet = pid_of("n2", "kubelet")
+            begin_shutdown("n2")
+            os.kill(kubelet, signal.SIGKILL)
+
     def test_a_change_of_the_key_removes_nothing(self):
         before = items("secrets --field-selector type=Opaque")[0]["data"]
         with self.no_endpoint_is_removed():
@@ -242,6 +262,16 @@ class Faults(unittest.TestCase):
         say(f"power loss with 110 pods: {cluster.cut_power()[1]:.2f} s")
         kubectl("delete --raw '/api/v1/namespaces/default/pods?labelSelector=empty&gracePeriodSeconds=0'")
         cluster.restore_power()
+
+    def test_shutdown_without_a_drain_removes_the_endpoints(self):
+        times = []
+        for _ in range(3):
+            time.sleep(REST_S)
+            begin_shutdown("n3")
+            times.append(round(cluster.cut_power()[1], 2))
+            cluster.restore_power()
+            self.setUp()
+        say(f"shutdown: {times} s, median {statistics.median(times)} s")
 
     def test_two_of_three_machines_are_left_to_kubernetes(self):
         with self.no_endpoint_is_removed():

@@ -43,6 +43,16 @@ class KubeRules : public testing::Test
     {
         EXPECT_EQ(run(4), Outcomes{SL_KUBE_CONFIRMED});
     }
+    bool is_recent() const
+    {
+        return sl_kube_case_is_recent(&case_, &world_, now_ns_);
+    }
+    void leave(sl_kube_probe kubelet)
+    {
+        world_.is_silent = world_.is_dead = false;
+        world_.has_left = true;
+        world_.probe = kubelet;
+    }
     void live_for_a_round()
     {
         world_.is_silent = world_.is_dead = false;
@@ -52,6 +62,7 @@ class KubeRules : public testing::Test
 
     sl_kube_evidence world_ = {.is_silent = true,
                                .is_dead = true,
+                               .has_left = false,
                                .probe = SL_KUBE_UNANSWERED,
                                .control_answers = true,
                                .live = 2,
@@ -89,7 +100,7 @@ TEST_F(KubeRules, AMachineThatAnswersIsProbedEachSecondUntilItFails)
     EXPECT_EQ(probes_, 100);
     world_.probe = SL_KUBE_UNANSWERED;
     EXPECT_EQ(run(2 * SECOND), Outcomes{SL_KUBE_CONFIRMED});
-    EXPECT_TRUE(sl_kube_case_is_recent(&case_, now_ns_));
+    EXPECT_TRUE(is_recent());
 }
 
 TEST_F(KubeRules, AProbeThatCouldNotBeSentIsNoSilence)
@@ -130,11 +141,11 @@ TEST_F(KubeRules, AThirdOfTheMachinesMayFailButNoMore)
 
 TEST_F(KubeRules, ASilentMemberCountsAsRecentForAMinute)
 {
-    EXPECT_TRUE(sl_kube_case_is_recent(&case_, now_ns_));
+    EXPECT_TRUE(is_recent());
     run(60 * SECOND);
-    EXPECT_TRUE(sl_kube_case_is_recent(&case_, now_ns_));
+    EXPECT_TRUE(is_recent());
     run(1);
-    EXPECT_FALSE(sl_kube_case_is_recent(&case_, now_ns_));
+    EXPECT_FALSE(is_recent());
 }
 
 TEST_F(KubeRules, WritesStopWhenTheMemberLivesAgain)
@@ -167,6 +178,45 @@ TEST_F(KubeRules, WritesEndAfterTwentySeconds)
     EXPECT_EQ(run(20 * SECOND), Outcomes{SL_KUBE_CONFIRMED});
     EXPECT_TRUE(case_.may_write);
     expect_objection(SL_KUBE_ERROR);
+}
+
+TEST_F(KubeRules, LeftMemberIsConfirmedAndCountedOnlyAfterKubeletFallsSilent)
+{
+    leave(SL_KUBE_ANSWERED);
+    EXPECT_FALSE(is_recent());
+    EXPECT_EQ(run(30 * SECOND), Outcomes{});
+    EXPECT_FALSE(is_recent());
+    world_.probe = SL_KUBE_UNANSWERED;
+    EXPECT_TRUE(is_recent());
+    EXPECT_EQ(run(2 * SECOND), Outcomes{SL_KUBE_CONFIRMED});
+    EXPECT_TRUE(is_recent());
+}
+
+TEST_F(KubeRules, LeftMemberIsIgnoredIfKubeletNeverAnswered)
+{
+    world_.is_dead = false;
+    run(2 * SECOND); // Unanswered probes from a suspicion must not carry over.
+    leave(SL_KUBE_UNANSWERED);
+    EXPECT_EQ(run(30 * SECOND), Outcomes{});
+    EXPECT_FALSE(is_recent());
+}
+
+TEST_F(KubeRules, LeftMemberIsWatchedForFiveMinutes)
+{
+    leave(SL_KUBE_ANSWERED);
+    run(400 * SECOND);
+    world_.probe = SL_KUBE_UNANSWERED;
+    EXPECT_EQ(run(100 * SECOND), Outcomes{});
+    EXPECT_EQ(probes_, 300);
+}
+
+TEST_F(KubeRules, MassShutdownIsLeftToKubernetes)
+{
+    leave(SL_KUBE_ANSWERED);
+    run(SECOND);
+    world_.probe = SL_KUBE_UNANSWERED;
+    world_.recent = 2;
+    expect_objection(SL_KUBE_MANY);
 }
 
 int requests_at(sl_kube_limit *limit, uint64_t now_ns)
