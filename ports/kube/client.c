@@ -18,27 +18,37 @@ static size_t take_data(char *bytes, size_t size, size_t count, void *stream)
     return ftell(stream) < ANSWER_BYTES_MAX ? fwrite(bytes, size, count, stream) : 0;
 }
 
-static const char *variable_of(const char *service, const char *part)
+void sl_kube_client_set_server(struct sl_kube_client *c, const char *host, int port)
 {
-    char name[64];
-    snprintf(name, sizeof(name), "%s_SERVICE_%s", service, part);
-    return getenv(name);
+    snprintf(c->origin, sizeof(c->origin),
+             strchr(host, ':') != NULL ? "%s://[%s]:%d" : "%s://%s:%d",
+             c->token_path[0] != '\0' ? "https" : "http", host, port);
 }
 
-int sl_kube_client_open(struct sl_kube_client *c, const char *service, const char *account)
+static int configure_api_access(struct sl_kube_client *c, const char *account)
 {
-    const char *host = variable_of(service, "HOST"), *port = variable_of(service, "PORT");
+    const char *host = getenv("KUBERNETES_SERVICE_HOST"), *port = getenv("KUBERNETES_SERVICE_PORT");
     char ca[PATH_MAX];
-    *c = (struct sl_kube_client){.curl = curl_easy_init(), .status = 200};
-    if (host == NULL || port == NULL || c->curl == NULL) {
-        SL_LOG(SL_LOG_ERROR,
-               "%s_SERVICE_HOST and _PORT must be set; run this program by the Helm chart",
-               service);
+    if (host == NULL || port == NULL) {
+        SL_LOG(SL_LOG_ERROR, "KUBERNETES_SERVICE_HOST and _PORT must be set; deploy this program "
+                             "with the Helm chart");
         return -EINVAL;
     }
-    snprintf(c->origin, sizeof(c->origin),
-             strchr(host, ':') != NULL ? "%s://[%s]:%s" : "%s://%s:%s",
-             account != NULL ? "https" : "http", host, port);
+    snprintf(ca, sizeof(ca), "%s/ca.crt", account);
+    snprintf(c->token_path, sizeof(c->token_path), "%s/token", account);
+    curl_easy_setopt(c->curl, CURLOPT_CAINFO, ca);
+    curl_easy_setopt(c->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+    sl_kube_client_set_server(c, host, atoi(port));
+    return 0;
+}
+
+int sl_kube_client_open(struct sl_kube_client *c, const char *account)
+{
+    *c = (struct sl_kube_client){.curl = curl_easy_init(), .status = 200};
+    if (c->curl == NULL) {
+        SL_LOG(SL_LOG_ERROR, "cannot initialize libcurl; raise the container's memory limit");
+        return -ENOMEM;
+    }
     curl_easy_setopt(c->curl, CURLOPT_PROXY, "");
     curl_easy_setopt(c->curl, CURLOPT_USERAGENT, "starling-kube");
     /* HTTP/2 would keep a connection on which a request has timed out. */
@@ -46,13 +56,7 @@ int sl_kube_client_open(struct sl_kube_client *c, const char *service, const cha
     curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, TIMEOUT_MS);
     curl_easy_setopt(c->curl, CURLOPT_MAXAGE_CONN, IDLE_S);
     curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, take_data);
-    if (account == NULL)
-        return 0;
-    snprintf(ca, sizeof(ca), "%s/ca.crt", account);
-    snprintf(c->token_path, sizeof(c->token_path), "%s/token", account);
-    curl_easy_setopt(c->curl, CURLOPT_CAINFO, ca);
-    curl_easy_setopt(c->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-    return 0;
+    return account != NULL ? configure_api_access(c, account) : 0;
 }
 
 /* Reads the token for each request, because the kubelet renews it. */

@@ -17,10 +17,32 @@ struct sl_kube_client {
     uint64_t failures;          /* written by the client's thread, read by that of the metrics */
 };
 
-/* Finds a Service by the variables that the kubelet sets, because the DNS may run on the dead
- * machine. service: their prefix, such as KUBERNETES. account: the folder with ca.crt and token, or
- * NULL for plain HTTP. 0, or -errno after logging one line. */
-int sl_kube_client_open(struct sl_kube_client *client, const char *service, const char *account);
+/**
+ * Initialize a client. Clients never use DNS, because it may run on the failed node.
+ *
+ * @param client
+ *   The client to initialize.
+ * @param account
+ *   The directory with ca.crt and token, for a client of the API server. Use NULL for a plain HTTP
+ *   client, and call sl_kube_client_set_server() before its first request.
+ * @return
+ *   0 on success, or a negative errno value after logging the error:
+ *   - -EINVAL: The environment lacks the address of the API server.
+ *   - -ENOMEM: libcurl could not be initialized.
+ */
+int sl_kube_client_open(struct sl_kube_client *client, const char *account);
+
+/**
+ * Set the destination of later requests.
+ *
+ * @param client
+ *   An initialized client.
+ * @param host
+ *   An IPv4 or IPv6 address, which is copied.
+ * @param port
+ *   The TCP port.
+ */
+void sl_kube_client_set_server(struct sl_kube_client *client, const char *host, int port);
 
 /* Returns the answer, which the caller frees, or NULL unless the status is 2xx. Logs a failure
  * unless the last one was alike. Frees `body`, which is NULL for GET. */

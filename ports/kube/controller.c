@@ -15,6 +15,10 @@
 /* Members that have left get a case only below this count, which reserves slots for failures. */
 #define LEFT_CASES_MAX (SL_KUBE_MACHINES_MAX / 2)
 
+#define LOCAL_SERVICE      "starling-local"
+#define SERVICE_RETRY_NS   (2 * SL_SECOND_NS)  /* between lookups while a server does not respond */
+#define SERVICE_REFRESH_NS (60 * SL_SECOND_NS) /* otherwise; rare, because a lookup can block */
+
 /* Returns the first entry of status.LIST with this type, or NULL. */
 static const json_t *status_entry(const json_t *object, const char *list, const char *type)
 {
@@ -136,9 +140,30 @@ static struct sl_kube_machine *find_or_add(struct sl_kube_controller *k, const c
     return m;
 }
 
+/* A recreated Service has a new address. The periodic lookup also reveals a loss of API access
+ * before a failover depends on it. */
+static void refresh_service(struct sl_kube_controller *k, uint64_t now_ns)
+{
+    const uint64_t interval_ns =
+        k->follows_node && k->reaches_api ? SERVICE_REFRESH_NS : SERVICE_RETRY_NS;
+    const char *address = NULL;
+    int port = 0;
+    if (now_ns - k->service_lookup_ns < interval_ns || !may_request(k))
+        return;
+    json_auto_t *service = sl_kube_request(
+        &k->api, "GET", NULL, "/api/v1/namespaces/%s/services/" LOCAL_SERVICE, k->own_namespace);
+    k->service_lookup_ns = sl_loop_now_ns();
+    __atomic_store_n(&k->reaches_api, service != NULL, __ATOMIC_RELAXED);
+    if (json_unpack(service, "{s:{s:s, s:[{s:i}]}}", "spec", "clusterIP", &address, "ports", "port",
+                    &port) == 0)
+        sl_kube_client_set_server(&k->starling, address, port);
+}
+
 /* Returns an array of the members that are silent or have left, or NULL if a request fails. */
 static json_t *fetch_down_members(struct sl_kube_controller *k)
 {
+    if (k->starling.origin[0] == '\0')
+        return NULL;
     json_auto_t *silent = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/silent");
     if (silent == NULL)
         return NULL;
@@ -332,11 +357,15 @@ uint64_t sl_kube_controller_round(struct sl_kube_controller *k)
     for (size_t i = 0; i < k->count; i++)
         end_probe(&k->machines[i]);
     __atomic_store_n(&k->follows_node, down != NULL, __ATOMIC_RELAXED);
-    if (down == NULL)
-        return now_ns + SL_KUBE_ROUND_NS;
-
+    __atomic_store_n(&k->last_round_ns, now_ns, __ATOMIC_RELAXED);
     sl_kube_limit_begin_round(&k->api.limit, now_ns);
-    keep_control(k, step_cases(k, down, now_ns));
+    if (down == NULL) {
+        refresh_service(k, now_ns);
+        return now_ns + SL_KUBE_ROUND_NS;
+    }
+
+    const bool has_open = step_cases(k, down, now_ns);
+    keep_control(k, has_open);
     begin_probes(k, SL_KUBE_OPEN, now_ns);
     begin_probes(k, SL_KUBE_WATCHING, now_ns);
     begin_probe(&k->control);
@@ -345,5 +374,7 @@ uint64_t sl_kube_controller_round(struct sl_kube_controller *k)
         carry_out(k, &k->machines[i]);
     /* Last, so that the lookups after a scale-down cannot use up the requests for a failure. */
     begin_probes(k, SL_KUBE_LEFT, now_ns);
+    if (!has_open)
+        refresh_service(k, now_ns);
     return next_ns;
 }

@@ -18,15 +18,18 @@ struct sl_kube_machine {
     enum { SL_KUBE_EVENT_NONE, SL_KUBE_EVENT_DUE, SL_KUBE_EVENT_SENT } event;
 };
 
-/* The caller sets the first four fields, and the others to zero. */
+/* The caller sets the first five fields, and the others to zero. */
 struct sl_kube_controller {
     struct sl_kube_client api, starling;
-    const char *own_name;
+    const char *own_name, *own_namespace;
     bool acts; /* false: it only reports */
 
     /* Written by the controller's thread, read by that of the metrics. */
     uint64_t outcomes[SL_KUBE_NO_OUTCOME], pods_marked;
-    bool follows_node;
+    uint64_t last_round_ns;
+    bool follows_node, reaches_api;
+
+    uint64_t service_lookup_ns; /* when the local Service was last requested from the API server */
 
     json_t *live; /* its keys are the names of live members; NULL while no case is open */
     struct sl_kube_machine control; /* the third machine of R3 */

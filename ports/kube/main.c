@@ -20,6 +20,7 @@
 #define METRICS_PORT 7981
 #define SEED         "starling"          /* the chart's headless Service */
 #define SEED_WAIT_NS (40 * SL_SECOND_NS) /* CoreDNS may cache a missing name for 30 s */
+#define STALL_NS     (30 * SL_SECOND_NS) /* far more than all request timeouts of one round */
 
 static const char help[] =
     "Usage: starling-kube --node NAME [OPTION...]\n\n"
@@ -72,6 +73,19 @@ static void print_value(FILE *out, const char *name, const uint64_t *value)
     fprintf(out, "starling_kube_%s %" PRIu64 "\n", name, __atomic_load_n(value, __ATOMIC_RELAXED));
 }
 
+/* Independent of the servers: a restart would not fix them, and its backoff would delay recovery.
+ */
+static bool is_live(void)
+{
+    return sl_loop_now_ns() <
+           __atomic_load_n(&controller.last_round_ns, __ATOMIC_RELAXED) + STALL_NS;
+}
+
+static bool is_ready(void)
+{
+    return is_live() && __atomic_load_n(&controller.follows_node, __ATOMIC_RELAXED);
+}
+
 static void print_metrics(FILE *out)
 {
     fputs(COUNTER("cases_total", "Verdicts on silent machines, by the rule that decided."), out);
@@ -83,6 +97,12 @@ static void print_metrics(FILE *out)
     fputs(COUNTER("failed_requests_total", "Requests that timed out or were refused."), out);
     print_value(out, "failed_requests_total{to=\"kubernetes\"}", &controller.api.failures);
     print_value(out, "failed_requests_total{to=\"starling\"}", &controller.starling.failures);
+    fprintf(out,
+            "# HELP starling_kube_operational Whether this replica reaches Starling and the API "
+            "server.\n"
+            "# TYPE starling_kube_operational gauge\n"
+            "starling_kube_operational %d\n",
+            is_ready() && __atomic_load_n(&controller.reaches_api, __ATOMIC_RELAXED));
 }
 
 static enum MHD_Result answer(void *context, struct MHD_Connection *connection, const char *path,
@@ -101,7 +121,7 @@ static enum MHD_Result answer(void *context, struct MHD_Connection *connection, 
     if (reply == NULL)
         return MHD_NO;
     const bool is_good =
-        strcmp(path, "/ready") != 0 || __atomic_load_n(&controller.follows_node, __ATOMIC_RELAXED);
+        (strcmp(path, "/ready") != 0 || is_ready()) && (strcmp(path, "/live") != 0 || is_live());
     MHD_add_response_header(reply, "Content-Type", "text/plain; version=0.0.4");
     const enum MHD_Result result = MHD_queue_response(connection, is_good ? 200 : 503, reply);
     MHD_destroy_response(reply);
@@ -127,7 +147,12 @@ static void print_log_line(void *context, enum sl_log_level level, const char *t
 /* Returns an exit code if it cannot start. */
 static int run(void)
 {
-    if (sl_kube_client_open(&controller.starling, "STARLING_LOCAL", NULL) != 0)
+    controller.own_namespace = getenv("POD_NAMESPACE");
+    if (controller.own_namespace == NULL) {
+        SL_LOG(SL_LOG_ERROR, "POD_NAMESPACE must be set; deploy this program with the Helm chart");
+        return 1;
+    }
+    if (sl_kube_client_open(&controller.starling, NULL) != 0)
         return 1;
     if (!serve_metrics(MHD_USE_DUAL_STACK) && !serve_metrics(0)) {
         SL_LOG(SL_LOG_ERROR, "cannot listen at port %d; end the program that does", METRICS_PORT);
@@ -174,7 +199,7 @@ int main(int argc, char **argv)
     sl_log_divert(&(const struct sl_log_sink){.take = print_log_line});
     signal(SIGPIPE, SIG_IGN);
     sl_process_end_on_signals();
-    if (sl_kube_client_open(&controller.api, "KUBERNETES", account) != 0)
+    if (sl_kube_client_open(&controller.api, account) != 0)
         return 1;
     return config_path != NULL ? configure(config_path) : run();
 }

@@ -25,7 +25,10 @@ kube:
   enabled: true
   # false: it only reports what it would do, and has no right to change pods.
   act: false
-  replicas: 3
+  # Replicas never share a Node. "auto" is 3, or the number of eligible Nodes if there are fewer when Helm runs.
+  # Set a number if the cluster will grow from fewer than three: surplus replicas stay Pending, so omit --wait.
+  replicas: auto
+  podDisruptionBudget: {enabled: false}
   tolerations: []
   priorityClassName: system-cluster-critical
   resources:

@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """starling-kube with answers that a real API server does not give on demand. Arguments: starling-kube, starling-web."""
+import contextlib
 import ctypes
+import http.client
 import http.server
 import json
 import os
 import pathlib
 import queue
+import re
 import signal
 import socket
 import ssl
@@ -20,11 +23,20 @@ import unittest
 
 CLONE_NEWNET = 0x40000000
 KUBE, WEB = sys.argv.pop(1), sys.argv.pop(1)
+ALERTS = pathlib.Path(__file__).resolve().parents[2] / "ports/web/prometheus/alerts.yml"
 REFUSES, IS_SILENT, HAS_NO_ROUTE = "127.0.0.1", "192.0.2.3", "198.51.100.1"
 
 
 def ip(command):
     subprocess.run(["ip", *command.split()], check=True)
+
+
+def get(path):
+    """Returns the status and body of a response from the controller."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", 7981)) as connection:
+        connection.request("GET", path)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
 
 
 def reply_network_unreachable():
@@ -56,6 +68,8 @@ class Servers(http.server.BaseHTTPRequestHandler):
             self.reply({"members": dead if self.test.status == "left" else []})
         elif self.path == "/v1/members":
             self.reply({"members": dead + [{"name": name, "status": "alive"} for name in ("n1", "n2")]})
+        elif self.path == "/api/v1/namespaces/own/services/starling-local":
+            self.reply({"spec": {"clusterIP": self.test.service_address, "ports": [{"port": 80}]}})
         elif self.path.startswith("/api/v1/nodes/"):
             address = self.test.n3 if self.path.endswith("n3") else next(self.test.third_machines, REFUSES)
             self.reply({"status": {"addresses": [{"type": "InternalIP", "address": address}],
@@ -75,13 +89,14 @@ class Servers(http.server.BaseHTTPRequestHandler):
 
 
 class Kube(unittest.TestCase):
+    service_address = "127.0.0.1"
+
     def start(self, *options, n3=IS_SILENT, status="dead", statuses=(), third_machines=()):
         self.status = status
         self.third_machines, self.rounds = iter(third_machines), threading.Semaphore(0)
         Servers.test, self.n3, self.statuses, self.writes = self, n3, list(statuses), queue.Queue()
         (account / "token").write_text("first")
-        places = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443",
-                  "STARLING_LOCAL_SERVICE_HOST": "127.0.0.1", "STARLING_LOCAL_SERVICE_PORT": "80"}
+        places = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443", "POD_NAMESPACE": "own"}
         process = self.enterContext(subprocess.Popen([KUBE, "--node=n1", f"--account={account}", *options], env=places,
                                                      stderr=subprocess.PIPE, text=True))
         self.addCleanup(process.kill)
@@ -111,6 +126,21 @@ class Kube(unittest.TestCase):
         self.start(n3="203.0.113.1")
         self.await_rounds(8)
         self.assertTrue(self.writes.empty())
+
+    def test_it_reports_a_lost_service_and_recovers_at_the_new_address(self):
+        self.service_address = "127.0.0.2"
+        next(line for line in self.start(status="alive").stderr if "127.0.0.2" in line)
+        self.assertEqual((get("/live")[0], get("/ready")[0]), (200, 503))
+        self.assertIn("starling_kube_operational 0", get("/metrics")[1])
+        self.rounds, self.service_address = threading.Semaphore(0), "127.0.0.1"
+        self.await_rounds(2)
+        self.assertEqual(get("/ready")[0], 200)
+        self.assertIn("starling_kube_operational 1", get("/metrics")[1])
+
+    def test_it_exports_the_metrics_that_the_alerts_use(self):
+        self.start(status="alive").stderr.readline()
+        for name in re.findall(r"starling_kube_\w+|\br\d_\w+", ALERTS.read_text(encoding="utf-8")):
+            self.assertIn(name, get("/metrics")[1])
 
     def test_after_429_it_waits_and_writes_again_with_the_renewed_token(self):
         self.start("--act", statuses=[429])

@@ -67,6 +67,25 @@ def pid_of(machine, program):
     raise LookupError(program)
 
 
+def upgrade(options):
+    cluster.shell(f"helm upgrade starling scripts/chart -n starling --reset-then-reuse-values {options}")
+
+
+def controller_nodes():
+    return sorted(pod["spec"].get("nodeName", "") for pod in items("pods -l app.kubernetes.io/name=starling-kube"))
+
+
+def drain_controllers(nodes):
+    kubectl(f"drain {nodes} --pod-selector app.kubernetes.io/name=starling-kube --timeout 300s")
+    kubectl(f"uncordon {nodes}")
+    kubectl("rollout status deployment/starling-kube --timeout 300s")
+
+
+def restart_controllers():
+    kubectl("rollout restart deployment/starling-kube")
+    kubectl("rollout status deployment/starling-kube --timeout 300s")
+
+
 def members(status):
     return kubectl(f"exec {name_of(pod_on('n1'))} -- starling members --status {status} --names").split()
 
@@ -231,6 +250,31 @@ class Faults(unittest.TestCase):
             self.assertEqual((status["updatedNumberScheduled"], status["numberReady"]), (1, 2))
             cluster.shell("helm rollback starling -n starling --wait")
 
+    def test_controllers_recover_when_their_service_is_recreated(self):
+        wait = "wait pods -l app.kubernetes.io/name=starling-kube --timeout 300s --for condition=Ready"
+        kubectl("delete service starling-local")
+        kubectl("delete pods -l app.kubernetes.io/name=starling")  # closes the established connections
+        kubectl(f"{wait}=False")
+        upgrade("--wait")
+        kubectl(wait)
+
+    def test_controllers_stay_on_separate_nodes_after_drains_and_rollouts(self):
+        upgrade("--set kube.podDisruptionBudget.enabled=true --wait")
+        drain_controllers("n1 n2")
+        self.assertEqual(controller_nodes(), ["n1", "n2", "n3"])
+        restart_controllers()
+        wait_for("each Node has one replica", lambda: controller_nodes() == ["n1", "n2", "n3"])
+
+    def test_controllers_fit_a_cluster_with_two_untainted_nodes(self):
+        kubectl("taint node n3 example=yes:NoSchedule")
+        upgrade("--set kube.podDisruptionBudget.enabled=true --wait")
+        restart_controllers()
+        drain_controllers("n1")
+        self.assertEqual(controller_nodes(), ["n1", "n2"])
+        upgrade("--set 'kube.tolerations[0].key=example,kube.tolerations[0].value=yes' --wait")
+        self.assertEqual(items("deployments")[0]["spec"]["replicas"], 3)
+        kubectl("taint node n3 example-")
+
     def test_pods_come_back_after_a_wrong_verdict(self):
         cluster.shell("ip link set n2 down")
         cluster.await_endpoints(kube.PODS - 2)
@@ -281,12 +325,17 @@ class Faults(unittest.TestCase):
             cluster.shell("ip link set n2 up; ip link set n3 up")
 
     # The last one by its name.
-    def test_with_a_single_machine_the_pod_becomes_ready(self):
+    def test_uninstall_removes_nothing_and_the_chart_works_on_a_single_node(self):
+        first = len(cluster.history) - 1
         kubectl("label node n1 only=this")
         cluster.shell("helm uninstall starling -n starling --wait --cascade foreground; "
-                      "helm install starling scripts/chart -n starling --set nodeSelector.only=this --wait")
+                      "helm install starling scripts/chart -n starling --set nodeSelector.only=this --wait "
+                      "--set kube.podDisruptionBudget.enabled=true")
         kubectl("rollout status daemonset/starling --timeout 300s")
         self.assertEqual(kubectl("exec daemonset/starling -- starling members --names"), "n1\n")
+        restart_controllers()
+        drain_controllers("n1")
+        self.assertEqual({len(ready) for _, ready in cluster.history[first:]}, {kube.PODS})
 
 
 if code := subprocess.call([kube.SCRIPTS / "kube-lab", "check"]):

@@ -56,7 +56,8 @@ class Prometheus(unittest.TestCase):
         for expression in expressions:
             left = re.fullmatch(r"(.*) (?:[<>]|!=) [\d.]+", expression)
             self.assertTrue(left, f"{expression} does not end with a comparison")
-            wait_for(left[1], lambda asked=left[1]: query(asked))
+            if "starling_kube_" not in expression:  # deploy/kube_test.py checks the controller's metrics
+                wait_for(left[1], lambda asked=left[1]: query(asked))
 
     def test_panels_show_what_there_is(self):
         dashboard = json.loads((FOLDER / "dashboard.json").read_text(encoding="utf-8"))

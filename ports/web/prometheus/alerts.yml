@@ -85,3 +85,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has filled more than 90 % of its member table"
           advice: "raise protocol.max_members of all nodes, and restart them one by one"
+      - alert: StarlingKubeCannotAct
+        expr: starling_kube_operational < 1 or sum without (outcome) (increase(starling_kube_cases_total{outcome=~"r3_no_control|r7_error"}[15m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "starling-kube at {{ $labels.instance }} cannot remove the endpoints of a failed node"
+          advice: "check its log; it must reach the local Starling pod, the API server and the kubelets"
+      - alert: StarlingKubeNotRedundant
+        expr: (sum(starling_kube_operational or 0 * last_over_time(starling_kube_operational[1d])) and max(starling_members{status="alive"}) > 2) < 2
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "fewer than two replicas of starling-kube are operational"
+          advice: "check for Pending or unready pods; if the cluster has grown, run helm upgrade again"

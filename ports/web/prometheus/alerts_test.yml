@@ -4,6 +4,29 @@ rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
   - interval: 1m
+    name: one controller replica cannot act, and later all replicas disappear
+    input_series:
+      - {series: 'starling_members{instance="n1", status="alive"}', values: '3x40'}
+      - {series: 'starling_kube_operational{instance="k1"}', values: '0x15'}
+      - {series: 'starling_kube_operational{instance="k2"}', values: '1x15'}
+      - {series: 'starling_kube_operational{instance="k3"}', values: '1x15'}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: StarlingKubeCannotAct
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: k1}
+            exp_annotations:
+              summary: "starling-kube at k1 cannot remove the endpoints of a failed node"
+              advice: "check its log; it must reach the local Starling pod, the API server and the kubelets"
+      - {eval_time: 15m, alertname: StarlingKubeNotRedundant}
+      - eval_time: 40m
+        alertname: StarlingKubeNotRedundant
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "fewer than two replicas of starling-kube are operational"
+              advice: "check for Pending or unready pods; if the cluster has grown, run helm upgrade again"
+  - interval: 1m
     name: a healthy node raises no alert
     input_series:
       - {series: 'up{job="starling", instance="n1"}', values: '1x30'}

@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 {{- if .Values.kube.enabled }}
+{{- $replicas := include "starling.replicas" . }}
+{{- $maxUnavailable := sub $replicas 1 | max 1 }}
 # A few copies without a leader, and no DaemonSet, because this token must not lie on every machine.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: starling-kube, namespace: {{ .Release.Namespace }}}
 spec:
-  replicas: {{ .Values.kube.replicas }}
+  replicas: {{ $replicas }}
+  # There may be no free Node for a surge pod, and a dead Node must not block the rollout. One replica is enough to act.
+  strategy:
+    rollingUpdate: {maxSurge: 0, maxUnavailable: {{ $maxUnavailable }}}
   selector:
     matchLabels: {app.kubernetes.io/name: starling-kube}
   template:
@@ -19,24 +24,36 @@ spec:
       tolerations: {{ toJson .Values.kube.tolerations }}
       priorityClassName: {{ quote .Values.kube.priorityClassName }}
       serviceAccountName: starling-kube
-      # Copies share a machine only if there are too few machines.
-      topologySpreadConstraints:
-      - maxSkew: 1
-        topologyKey: kubernetes.io/hostname
-        whenUnsatisfiable: DoNotSchedule
-        nodeTaintsPolicy: Honor
-        labelSelector: {matchLabels: {app.kubernetes.io/name: starling-kube}}
-        matchLabelKeys: [pod-template-hash]
+      enableServiceLinks: false
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+          - topologyKey: kubernetes.io/hostname
+            labelSelector: {matchLabels: {app.kubernetes.io/name: starling-kube}}
       containers:
       - name: starling-kube
         image: {{ quote .Values.image }}
         command: [starling-kube, --node=$(NODE_NAME){{ if .Values.kube.act }}, --act{{ end }}]
         env:
         - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+        - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
         ports: [{name: metrics, containerPort: 7981}]
         resources: {{ toJson .Values.kube.resources }}
         securityContext: {{ include "starling.restricted" . }}
         readinessProbe: {httpGet: {path: /ready, port: 7981}, periodSeconds: 2, timeoutSeconds: 5}
+        livenessProbe: {httpGet: {path: /live, port: 7981}, timeoutSeconds: 5}
+{{- if .Values.kube.podDisruptionBudget.enabled }}
+---
+# Keeps one replica running, but lets a cluster with a single replica be drained.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: starling-kube, namespace: {{ .Release.Namespace }}}
+spec:
+  maxUnavailable: {{ $maxUnavailable }}
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {app.kubernetes.io/name: starling-kube}
+{{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -48,6 +65,7 @@ metadata: {name: starling-kube}
 rules:
 - {apiGroups: [""], resources: [nodes], verbs: [get]}
 - {apiGroups: [""], resources: [pods], verbs: [list]}
+- {apiGroups: [""], resources: [services], resourceNames: [starling-local], verbs: [get]}
 {{- if .Values.kube.act }}
 - {apiGroups: [""], resources: [pods/status], verbs: [patch]}
 {{- end }}
