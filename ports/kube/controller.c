@@ -118,13 +118,6 @@ static void forget_lookups(struct sl_kube_machine *m)
 
 /* ---- members ---- */
 
-/* A member chooses its own name, which becomes part of URLs. */
-static bool is_node_name(const char *name)
-{
-    const size_t bytes = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.");
-    return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && name[bytes] == '\0' && name[0] != '.';
-}
-
 /* Returns NULL if the name is new and the table already has max_count entries. */
 static struct sl_kube_machine *find_or_add(struct sl_kube_controller *k, const char *name,
                                            size_t max_count)
@@ -182,7 +175,7 @@ static size_t record_members(struct sl_kube_controller *k, const json_t *members
         const json_t *member = json_array_get(members, i);
         const char *name = sl_json_text(member, "name");
         const bool has_left = sl_json_is(member, "status", "left");
-        if (!is_node_name(name))
+        if (!sl_kube_is_node_name(name))
             continue;
         json_object_del(k->live, name);
         struct sl_kube_machine *m =
@@ -207,7 +200,8 @@ static void choose_control(struct sl_kube_controller *k)
     uint32_t candidates = 0;
     for (size_t i = 0; i < json_array_size(members); i++) {
         const char *name = sl_json_text(json_array_get(members, i), "name");
-        if (!sl_json_is(json_array_get(members, i), "status", "alive") || !is_node_name(name))
+        if (!sl_json_is(json_array_get(members, i), "status", "alive") ||
+            !sl_kube_is_node_name(name))
             continue;
         json_object_set_new(k->live, name, json_true());
         if (strcmp(name, k->own_name) != 0 && arc4random_uniform(++candidates) == 0)

@@ -4,7 +4,7 @@
 #include <netdb.h>
 
 #include "lib/starling/sizes.h"
-#include "ports/kube/client.h"
+#include "ports/kube/http_client.h"
 
 #define SL_KUBE_MACHINES_MAX 1000 /* further silent members get no case, but count for R4 */
 

@@ -12,6 +12,7 @@
 #include "ports/control/json.h"
 #include "ports/dns/resolver.h"
 #include "ports/kube/controller.h"
+#include "ports/kube/prune.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 #include "ports/os/process.h"
@@ -28,6 +29,7 @@ static const char help[] =
     "  --node NAME       the Kubernetes Node on which it runs\n"
     "  --act             marks pods as not ready; without it, it only reports\n"
     "  --configure FILE  writes $STARLINGD_CONFIG with the Node's name and zone to FILE, and ends\n"
+    "  --prune SOCKET    only removes the dead members of deleted Nodes, through this socket\n"
     "  --account FOLDER  has ca.crt and token (" ACCOUNT ")\n"
     "  -V, --version     this program's version\n"
     "  -h, --help        this text\n\n"
@@ -171,11 +173,12 @@ int main(int argc, char **argv)
     static const struct option options[] = {{"node", required_argument, NULL, 'n'},
                                             {"act", no_argument, NULL, 'a'},
                                             {"configure", required_argument, NULL, 'c'},
+                                            {"prune", required_argument, NULL, 'p'},
                                             {"account", required_argument, NULL, 'A'},
                                             {"version", no_argument, NULL, 'V'},
                                             {"help", no_argument, NULL, 'h'},
                                             {NULL, 0, NULL, 0}};
-    const char *account = ACCOUNT, *config_path = NULL;
+    const char *account = ACCOUNT, *config_path = NULL, *socket_path = NULL;
     int letter;
     sl_standard_files_fill();
     while ((letter = getopt_long(argc, argv, "hV", options, NULL)) != -1 && letter != '?') {
@@ -185,6 +188,8 @@ int main(int argc, char **argv)
             controller.acts = true;
         else if (letter == 'c')
             config_path = optarg;
+        else if (letter == 'p')
+            socket_path = optarg;
         else if (letter == 'A')
             account = optarg;
         else if (letter == 'V')
@@ -201,5 +206,7 @@ int main(int argc, char **argv)
     sl_process_end_on_signals();
     if (sl_kube_client_open(&controller.api, account) != 0)
         return 1;
+    if (socket_path != NULL)
+        sl_kube_prune_run(&controller.api, socket_path);
     return config_path != NULL ? configure(config_path) : run();
 }

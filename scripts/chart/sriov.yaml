@@ -14,3 +14,6 @@ resources:
 webResources:
   requests: &web {cpu: 500m, memory: 128Mi}
   limits: *web
+pruneResources:
+  requests: &prune {cpu: 50m, memory: 64Mi}
+  limits: *prune

@@ -19,6 +19,10 @@ resources:
 webResources:
   requests: {cpu: 50m, memory: 32Mi}
   limits: {memory: 128Mi}
+# The sidecar that removes the dead members of deleted Nodes.
+pruneResources:
+  requests: {cpu: 10m, memory: 16Mi}
+  limits: {memory: 64Mi}
 
 # starling-kube takes the pods of a dead machine out of their Services.
 kube:

@@ -70,6 +70,8 @@ class Servers(http.server.BaseHTTPRequestHandler):
             self.reply({"members": dead + [{"name": name, "status": "alive"} for name in ("n1", "n2")]})
         elif self.path == "/api/v1/namespaces/own/services/starling-local":
             self.reply({"spec": {"clusterIP": self.test.service_address, "ports": [{"port": 80}]}})
+        elif self.path.startswith("/api/v1/nodes/status-"):
+            self.reply({}, int(self.path[-3:]))
         elif self.path.startswith("/api/v1/nodes/"):
             address = self.test.n3 if self.path.endswith("n3") else next(self.test.third_machines, REFUSES)
             self.reply({"status": {"addresses": [{"type": "InternalIP", "address": address}],
@@ -141,6 +143,28 @@ class Kube(unittest.TestCase):
         self.start(status="alive").stderr.readline()
         for name in re.findall(r"starling_kube_\w+|\br\d_\w+", ALERTS.read_text(encoding="utf-8")):
             self.assertIn(name, get("/metrics")[1])
+
+    def prune(self, name):
+        """Plays a daemon with one dead member for one scan. Returns the names that the sidecar removes."""
+        path = f"{self.enterContext(tempfile.TemporaryDirectory())}/socket"
+        server = self.enterContext(socket.create_server(path, family=socket.AF_UNIX))
+        server.settimeout(60)
+        self.start(f"--prune={path}")
+        removed = []
+        with server.accept()[0] as client, client.makefile() as lines:
+            for request in map(json.loads, lines):
+                if request["request"] == "members":
+                    self.assertEqual(request["status"], "dead")
+                    client.sendall(json.dumps({"name": name}).encode() + b"\n")
+                elif request["request"] == "remove":
+                    removed.append(request["name"])
+                client.sendall(b'{"ok": true, "members": {"alive": 2, "dead": 1}}\n')
+        return removed
+
+    def test_a_dead_member_is_pruned_only_if_its_node_is_not_found(self):
+        for name in "status-200", "status-403", "status-500", "status-/404":
+            self.assertEqual(self.prune(name), [])
+        self.assertEqual(self.prune("status-404"), ["status-404"])
 
     def test_after_429_it_waits_and_writes_again_with_the_renewed_token(self):
         self.start("--act", statuses=[429])

@@ -275,6 +275,15 @@ class Faults(unittest.TestCase):
         self.assertEqual(items("deployments")[0]["spec"]["replicas"], 3)
         kubectl("taint node n3 example-")
 
+    def test_member_of_a_deleted_node_is_removed_and_can_rejoin(self):
+        kube.lab("off", "3")
+        wait_for("its member is dead", lambda: members("dead") == ["n3"])
+        kubectl("delete node n3")
+        wait_for("its member is removed", lambda: members("removed") == ["n3"])
+        self.assertTrue(json.loads(kubectl(f"exec {name_of(pod_on('n1'))} -- starling keyring --json"))["safe"])
+        cluster.restore_power()
+        self.setUp()
+
     def test_pods_come_back_after_a_wrong_verdict(self):
         cluster.shell("ip link set n2 down")
         cluster.await_endpoints(kube.PODS - 2)

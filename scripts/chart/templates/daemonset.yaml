@@ -21,7 +21,7 @@ spec:
       priorityClassName: {{ quote .Values.priorityClassName }}
       enableServiceLinks: false
       serviceAccountName: starling
-      # Only the init container gets a token.
+      # The containers that listen on the network get no token.
       automountServiceAccountToken: false
       initContainers:
       - name: configure
@@ -92,6 +92,16 @@ spec:
         livenessProbe: {httpGet: {path: /v1/openapi.json, port: 7980}, timeoutSeconds: 5}
         readinessProbe: {httpGet: {path: /v1/ready, port: 7980}, periodSeconds: 2, timeoutSeconds: 5}
         volumeMounts:
+        - {name: run, mountPath: /run, readOnly: true}
+      - name: prune
+        image: {{ quote .Values.image }}
+        command: [starling-kube, --node=$(NODE_NAME), --account=/account, --prune=/run/starling/starling.sock]
+        env:
+        - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+        resources: {{ toJson .Values.pruneResources }}
+        securityContext: {{ include "starling.restricted" . }}
+        volumeMounts:
+        - {name: account, mountPath: /account, readOnly: true}
         - {name: run, mountPath: /run, readOnly: true}
       volumes:
       - name: account

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/kube/client.h"
+#include "ports/kube/http_client.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/starling/sizes.h"
 #include "ports/control/json.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
@@ -127,4 +128,10 @@ json_t *sl_kube_request(struct sl_kube_client *c, const char *method, json_t *bo
                method, url, c->status,
                result != CURLE_OK ? curl_easy_strerror(result) : sl_json_text(answer, "message"));
     return NULL;
+}
+
+bool sl_kube_is_node_name(const char *name)
+{
+    const size_t bytes = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.");
+    return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && name[bytes] == '\0' && name[0] != '.';
 }

@@ -48,3 +48,13 @@ void sl_kube_client_set_server(struct sl_kube_client *client, const char *host, 
  * unless the last one was alike. Frees `body`, which is NULL for GET. */
 json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_t *body,
                         const char *path_format, ...) __attribute__((format(printf, 4, 5)));
+
+/**
+ * Check that a member's name, which the member chooses itself, is safe to use in a URL.
+ *
+ * @param name
+ *   The member's name.
+ * @return
+ *   True if a Node could have this name.
+ */
+bool sl_kube_is_node_name(const char *name);

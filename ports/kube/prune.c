@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/kube/prune.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ports/control/client.h"
+#include "ports/os/log.h"
+#include "ports/os/loop.h"
+
+#define SCAN_INTERVAL_S    5 /* well below the one minute after which StarlingDead fires */
+#define SCANS_PER_INTERVAL 3 /* in the whole cluster, on average; bounds the API server's load */
+#define CONTROL_TIMEOUT_MS 5000
+
+/* Removals are gossiped, so a few pods, chosen at random in each interval, can do all the work. */
+static bool should_scan(const json_t *info)
+{
+    const json_t *counts = json_object_get(info, "members");
+    return sl_json_number(counts, "dead") > 0 &&
+           arc4random_uniform((uint32_t)sl_json_number(counts, "alive")) < SCANS_PER_INTERVAL;
+}
+
+/* Returns 0, or -errno of the control connection. The daemon refuses if the member is up again. */
+static int prune_member(struct sl_kube_client *api, struct sl_control_client *control,
+                        const char *name)
+{
+    if (!sl_kube_is_node_name(name))
+        return 0;
+    json_decref(sl_kube_request(api, "GET", NULL, "/api/v1/nodes/%s", name));
+    if (api->status != 404)
+        return 0;
+    const int error =
+        sl_control_ask(control, "remove", json_pack("{s:s}", "name", name), NULL, NULL);
+    if (error != 0)
+        return error;
+    if (control->refusal != 0)
+        SL_LOG(SL_LOG_WARNING, "%s: cannot remove the member of the deleted Node: %s", name,
+               control->why);
+    else
+        SL_LOG(SL_LOG_NOTICE, "%s: removed the dead member, because its Node was deleted", name);
+    return 0;
+}
+
+/* The order is random, so that dead members that still have a Node cannot starve the others. */
+static int scan(struct sl_kube_client *api, struct sl_control_client *control)
+{
+    json_auto_t *info = NULL;
+    json_auto_t *dead = json_array();
+    int error = sl_control_ask(control, "info", NULL, NULL, &info);
+    if (error != 0 || !should_scan(info))
+        return error;
+    error = sl_control_ask(control, "members",
+                           json_pack("{s:s, s:s}", "status", "dead", "form", "name"), dead, NULL);
+    sl_kube_limit_begin_round(&api->limit, sl_loop_now_ns());
+    while (error == 0 && json_array_size(dead) > 0 &&
+           sl_kube_limit_take(&api->limit, sl_loop_now_ns())) {
+        const size_t index = arc4random_uniform((uint32_t)json_array_size(dead));
+        error = prune_member(api, control, sl_json_text(json_array_get(dead, index), "name"));
+        json_array_remove(dead, index);
+    }
+    return error;
+}
+
+void sl_kube_prune_run(struct sl_kube_client *api, const char *socket_path)
+{
+    int last_error = -ENOENT; /* expected until the daemon has started */
+    for (;;) {
+        struct sl_control_client control;
+        int error = sl_control_client_open(&control, socket_path, CONTROL_TIMEOUT_MS);
+        if (error == 0)
+            error = scan(api, &control);
+        sl_control_client_close(&control);
+        if (error != 0 && error != last_error)
+            SL_LOG(SL_LOG_WARNING,
+                   "cannot query starlingd at %s: %s; if this persists, check its log", socket_path,
+                   strerror(-error));
+        last_error = error;
+        sleep(SCAN_INTERVAL_S);
+    }
+}
