@@ -3,12 +3,13 @@
 """Follows docs/kubernetes.md on a real Kubernetes.
 
     kubernetes_test.py BUILD Page     installs, and cuts the power once
-    kubernetes_test.py BUILD Faults   all other faults, in eight minutes; it prints times, which decide nothing
+    kubernetes_test.py BUILD Faults   all other faults, in 15 minutes; it prints times, which decide nothing
 """
 import contextlib
 import json
 import os
 import pathlib
+import re
 import signal
 import statistics
 import subprocess
@@ -243,12 +244,49 @@ class Faults(unittest.TestCase):
         key = cluster.shell("starling keygen wrong").split()[1]
         kubectl("create secret generic wrong --from-file keys=wrong")
         with self.no_endpoint_is_removed():
-            cluster.shell("helm upgrade starling scripts/chart -n starling --reuse-values --set keysSecret=wrong")
+            upgrade("--set existingSecret=wrong")
             wait_for("the log names the key", lambda: f"same key file (key {key})" in attempt("logs -l app.kubernetes.io/name=starling"))
             self.assertIn("timed out", attempt("rollout status daemonset/starling --timeout 10s"))
             status = items("daemonsets")[0]["status"]
             self.assertEqual((status["updatedNumberScheduled"], status["numberReady"]), (1, 2))
             cluster.shell("helm rollback starling -n starling --wait")
+
+    def test_a_broken_image_stops_an_update_even_if_it_is_retried(self):
+        for tag in "missing", "also-missing":
+            upgrade(f"--set image.tag={tag}")
+            self.assertIn("timed out", attempt("rollout status daemonset/starling --timeout 10s"))
+            self.assertGreaterEqual(items("daemonsets")[0]["status"]["numberReady"], 2)
+            self.assertGreaterEqual(items("deployments")[0]["status"]["readyReplicas"], 1)
+        upgrade("--set image.tag= --wait")
+
+    def test_an_update_proceeds_past_a_dead_node(self):
+        cluster.cut_power()
+        wait_for("its pod is marked", lambda: ready_of(pod_on("n3"))["status"] == "False")
+        upgrade("--set podLabels.release=next,kube.podLabels.release=next")
+        ready = """get pods -l release=next -o jsonpath='{..conditions[?(@.type=="Ready")].status}'"""
+        wait_for("both live Nodes run both new pods", lambda: kubectl(ready).count("True") == 4)
+        cluster.restore_power()
+        upgrade("--wait")
+
+    def test_chart_of_a_later_release_brings_its_image(self):
+        cluster.shell("helm package scripts/chart --version 9.9.9 --app-version 9.9.9")
+        manifests = cluster.shell("helm upgrade starling starling-9.9.9.tgz -n starling --reuse-values --dry-run=server")
+        self.assertEqual(set(re.findall(r'image: ".*:(.*)"', manifests)), {"9.9.9"})
+
+    def test_chart_options_are_accepted_and_keep_the_anti_affinity(self):
+        required = "requiredDuringSchedulingIgnoredDuringExecution"
+        nodes = {required: {"nodeSelectorTerms": [{"matchExpressions": [{"key": "pool", "operator": "Exists"}]}]}}
+        values = {"affinity": {"nodeAffinity": nodes}, "updateStrategy": {"type": "OnDelete"}, "podAnnotations": {"a": 1},
+                  "kube": {"affinity": {"podAntiAffinity": {required: [{"topologyKey": "rack"}]}}},
+                  "networkPolicy": {"enabled": True, "httpFrom": [{"podSelector": {}}]}}
+        output = cluster.shell("helm template scripts/chart -f - | kubectl apply --dry-run=server -o json -f -", input=json.dumps(values))
+        specs = {one["kind"]: one.get("spec") for one in json.loads(output)["items"]}
+        affinity = specs["Deployment"]["template"]["spec"]["affinity"]
+        self.assertEqual(affinity["nodeAffinity"], nodes)
+        self.assertEqual([term["topologyKey"] for term in affinity["podAntiAffinity"][required]], ["rack", "kubernetes.io/hostname"])
+        self.assertEqual(specs["DaemonSet"]["updateStrategy"]["type"], "OnDelete")
+        self.assertEqual(len(specs["NetworkPolicy"]["ingress"]), 3)
+        self.assertIn("kind: PodMonitor", cluster.shell("helm template scripts/chart --set podMonitor.enabled=true"))
 
     def test_controllers_recover_when_their_service_is_recreated(self):
         wait = "wait pods -l app.kubernetes.io/name=starling-kube --timeout 300s --for condition=Ready"

@@ -16,3 +16,18 @@ securityContext:
 {{- define "starling.restricted" -}}
 {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
 {{- end }}
+
+{{- define "starling.image" -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- end }}
+
+{{/* The controller needs a local Starling pod, so it inherits the node affinity. Its anti-affinity is always added. */}}
+{{- define "starling.kubeAffinity" -}}
+{{- $affinity := merge (deepCopy .Values.kube.affinity) (pick .Values.affinity "nodeAffinity") }}
+{{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- $selector := dict "matchLabels" (dict "app.kubernetes.io/name" "starling-kube") }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
+{{- $terms := append (dig "podAntiAffinity" $required list $affinity) $term }}
+{{- merge (dict "podAntiAffinity" (dict $required $terms)) $affinity | toJson }}
+{{- end }}

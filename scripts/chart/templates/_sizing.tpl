@@ -36,3 +36,29 @@ that is cordoned or down during an upgrade must not cost a replica permanently.
   {{- $count | default 3 | min 3 }}
 {{- end }}
 {{- end }}
+
+{{/*
+Pods on dead Nodes count against maxUnavailable, so they are added to it. No constant works: 1 stalls at a dead Node, and
+with 2, two of three pods with the same wrong key form a majority and become ready. From four live pods on, 2 is safe, and
+also covers a Node that fails during the rollout.
+*/}}
+{{- define "starling.maxUnavailable" -}}
+{{- $isDead := dict }}
+{{- range $node := (lookup "v1" "Node" "" "").items }}
+  {{- range dig "status" "conditions" list $node }}
+    {{- if eq .type "Ready" }}{{ $_ := set $isDead $node.metadata.name (ne .status "True") }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- $dead := 0 }}
+{{- $live := 0 }}
+{{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
+  {{- if eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "starling" }}
+    {{- $onDeadNode := get $isDead (.spec.nodeName | default "") }}
+    {{- range .status.conditions }}
+      {{- $onDeadNode = or $onDeadNode (eq (.reason | default "") "StarlingNodeDead") }}
+    {{- end }}
+    {{- if $onDeadNode }}{{ $dead = add1 $dead }}{{ else }}{{ $live = add1 $live }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- add $dead (ternary 2 1 (ge $live 4)) }}
+{{- end }}

@@ -3,20 +3,29 @@ apiVersion: apps/v1
 kind: DaemonSet
 metadata: {name: starling, namespace: {{ .Release.Namespace }}}
 spec:
+  {{- with .Values.updateStrategy }}
+  updateStrategy: {{ toJson . }}
+  {{- else }}
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: {maxUnavailable: {{ include "starling.maxUnavailable" . }}}
+  {{- end }}
   selector:
     matchLabels: {app.kubernetes.io/name: starling}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: starling}
+      labels: {{ merge (dict "app.kubernetes.io/name" "starling") .Values.podLabels | toJson }}
       annotations:
         kubectl.kubernetes.io/default-container: starlingd
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "7980"
+        {{- range $name, $value := .Values.podAnnotations }}
+        {{ quote $name }}: {{ quote $value }}
+        {{- end }}
         {{- if .Values.polling }}
         k8s.v1.cni.cncf.io/networks: starling
         {{- end }}
     spec:
       {{- include "starling.pod" . | nindent 6 }}
+      affinity: {{ toJson .Values.affinity }}
       tolerations: {{ toJson .Values.tolerations }}
       priorityClassName: {{ quote .Values.priorityClassName }}
       enableServiceLinks: false
@@ -25,11 +34,11 @@ spec:
       automountServiceAccountToken: false
       initContainers:
       - name: configure
-        image: {{ quote .Values.image }}
+        {{- include "starling.image" . | nindent 8 }}
         command: [starling-kube, --node=$(NODE_NAME), --account=/account, --configure=/etc/starling/starlingd.conf]
         env:
         - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
-        # The configuration is part of the pod, so a change is rolled out, and back, one pod at a time.
+        # The configuration is part of the pod, so a change is rolled out, and back, like a new image.
         - name: STARLINGD_CONFIG
           value: |
             [cluster]
@@ -48,7 +57,7 @@ spec:
         - {name: configuration, mountPath: /etc/starling}
       containers:
       - name: starlingd
-        image: {{ quote .Values.image }}
+        {{- include "starling.image" . | nindent 8 }}
         env:
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
         # The node saves here, for its next start, whether it drains and some members' addresses.
@@ -76,7 +85,7 @@ spec:
         - {name: run, mountPath: /run}
         - {name: state, mountPath: /var/lib/starling}
       - name: starling-web
-        image: {{ quote .Values.image }}
+        {{- include "starling.image" . | nindent 8 }}
         command:
         - starling-web
         - --listen=[::]:7980
@@ -94,7 +103,7 @@ spec:
         volumeMounts:
         - {name: run, mountPath: /run, readOnly: true}
       - name: prune
-        image: {{ quote .Values.image }}
+        {{- include "starling.image" . | nindent 8 }}
         command: [starling-kube, --node=$(NODE_NAME), --account=/account, --prune=/run/starling/starling.sock]
         env:
         - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
@@ -109,7 +118,7 @@ spec:
           sources:
           - serviceAccountToken: {path: token, expirationSeconds: 600}
           - configMap: {name: kube-root-ca.crt}
-      - {name: secret, secret: {secretName: {{ quote .Values.keysSecret }}, defaultMode: 0440}}
+      - {name: secret, secret: {secretName: {{ quote .Values.existingSecret }}, defaultMode: 0440}}
       - {name: configuration, emptyDir: {sizeLimit: 1Mi}}
       - {name: run, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
       - {name: state, emptyDir: {sizeLimit: 1Mi}}

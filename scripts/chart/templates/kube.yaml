@@ -15,24 +15,21 @@ spec:
     matchLabels: {app.kubernetes.io/name: starling-kube}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: starling-kube}
+      labels: {{ merge (dict "app.kubernetes.io/name" "starling-kube") .Values.kube.podLabels | toJson }}
       annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "7981"
+        {{- range $name, $value := .Values.kube.podAnnotations }}
+        {{ quote $name }}: {{ quote $value }}
+        {{- end }}
     spec:
       {{- include "starling.pod" . | nindent 6 }}
       tolerations: {{ toJson .Values.kube.tolerations }}
       priorityClassName: {{ quote .Values.kube.priorityClassName }}
       serviceAccountName: starling-kube
       enableServiceLinks: false
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-          - topologyKey: kubernetes.io/hostname
-            labelSelector: {matchLabels: {app.kubernetes.io/name: starling-kube}}
+      affinity: {{ include "starling.kubeAffinity" . }}
       containers:
       - name: starling-kube
-        image: {{ quote .Values.image }}
+        {{- include "starling.image" . | nindent 8 }}
         command: [starling-kube, --node=$(NODE_NAME){{ if .Values.kube.act }}, --act{{ end }}]
         env:
         - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
