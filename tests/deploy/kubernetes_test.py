@@ -266,7 +266,7 @@ class Faults(unittest.TestCase):
         ready = """get pods -l release=next -o jsonpath='{..conditions[?(@.type=="Ready")].status}'"""
         wait_for("both live Nodes run both new pods", lambda: kubectl(ready).count("True") == 4)
         cluster.restore_power()
-        upgrade("--wait")
+        cluster.follow_page("Upgrade")
 
     def test_chart_of_a_later_release_brings_its_image(self):
         cluster.shell("helm package scripts/chart --version 9.9.9 --app-version 9.9.9")
