@@ -118,6 +118,8 @@ json_t *sl_kube_request(struct sl_kube_client *c, const char *method, json_t *bo
         return json_incref(answer);
     if (c->status == 409) /* another copy has written first, which is normal */
         return NULL;
+    if (c->status == 404 && strstr(path, "/v1/nodes/") != NULL) /* routine with an autoscaler */
+        return NULL;
     curl_easy_getinfo(c->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
     if (c->status == 429 || c->status >= 500)
         sl_kube_limit_pause(&c->limit, (uint64_t)retry_after_s, sl_loop_now_ns());

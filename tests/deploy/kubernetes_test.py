@@ -279,7 +279,8 @@ class Faults(unittest.TestCase):
         values = {"affinity": {"nodeAffinity": nodes}, "updateStrategy": {"type": "OnDelete"}, "podAnnotations": {"a": 1},
                   "kube": {"affinity": {"podAntiAffinity": {required: [{"topologyKey": "rack"}]}}},
                   "networkPolicy": {"enabled": True, "httpFrom": [{"podSelector": {}}]}}
-        output = cluster.shell("helm template scripts/chart -f - | kubectl apply --dry-run=server -o json -f -", input=json.dumps(values))
+        output = cluster.shell("helm template scripts/chart -f - | kubectl apply --server-side --force-conflicts --dry-run=server -o json -f -",
+                               input=json.dumps(values))
         specs = {one["kind"]: one.get("spec") for one in json.loads(output)["items"]}
         affinity = specs["Deployment"]["template"]["spec"]["affinity"]
         self.assertEqual(affinity["nodeAffinity"], nodes)
@@ -321,6 +322,7 @@ class Faults(unittest.TestCase):
         self.assertTrue(json.loads(kubectl(f"exec {name_of(pod_on('n1'))} -- starling keyring --json"))["safe"])
         cluster.restore_power()
         self.setUp()
+        kubectl("delete pods -n default --all")  # Kubernetes may have moved the pods of the deleted Node.
 
     def test_pods_come_back_after_a_wrong_verdict(self):
         cluster.shell("ip link set n2 down")
