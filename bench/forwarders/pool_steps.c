@@ -64,6 +64,7 @@ int main(void)
     const struct sl_node_options options = {.size_bytes = sizeof(options),
                                             .cluster = "bench",
                                             .name = "self",
+                                            .is_insecure = 1,
                                             .v4 = sl_endpoint_v4(ip, SL_UDP_PORT),
                                             .send = send_nothing};
     struct sl_node *node;

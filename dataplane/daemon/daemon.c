@@ -36,14 +36,19 @@ static int daemon_credentials(struct sl_daemon *d)
     struct sl_options *o = d->options;
     const struct sl_credential_names paths = {o->node_key, o->authority, o->certificate};
     char why[SL_CREDENTIAL_WHY];
+    if (sl_secret_memory_take(&d->credentials_memory, sizeof(*d->credentials)) != 0) {
+        SL_LOG(SL_LOG_ERROR, "cannot allocate memory for the node key; raise the memory limit");
+        return -ENOMEM;
+    }
+    d->credentials = d->credentials_memory.at;
     if (o->sign_policy == SL_SIGN_POLICY_OFF)
         return 0;
     int error = sl_node_credentials_load(&paths, &o->config, sl_daemon_realtime_ns() / SL_SECOND_NS,
-                                         &d->credentials, why, sizeof(why));
+                                         d->credentials, why, sizeof(why));
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "%s", why);
     else
-        o->config.credentials = &d->credentials.known;
+        o->config.credentials = &d->credentials->known;
     if (o->sign_policy == SL_SIGN_POLICY_CHANGE)
         o->config.unsigned_for_ns = o->change_for_ns;
     return error;
@@ -64,7 +69,7 @@ static int daemon_runtime(struct sl_daemon *d)
         .busy = d->options->idle == SL_IDLE_BUSY,
         .wall_s = sl_daemon_realtime_ns() / SL_SECOND_NS,
         .sealing = sl_key_keeper_node(&d->keys),
-        .node_key = &d->credentials.node_key,
+        .node_key = &d->credentials->node_key,
         .wake = &d->loop.wake,
         .resolve = first.resolve,
         .ping = first.ping,
@@ -271,7 +276,7 @@ static void daemon_with_keys(struct sl_daemon *d)
         d->status = SL_EXIT_IN_USE;
     }
     sl_key_keeper_close(&d->keys);
-    explicit_bzero(&d->credentials, sizeof(d->credentials));
+    sl_secret_memory_free(&d->credentials_memory);
 }
 
 static void take_options(struct sl_daemon *d, struct sl_options *options)
@@ -313,7 +318,7 @@ enum sl_exit sl_daemon_check(struct sl_options *options)
         rc = check_keys(&d);
     if (rc == 0)
         rc = sl_platform_plan(d.platforms, d.planes, d.plane_count);
-    explicit_bzero(&d.credentials, sizeof(d.credentials));
+    sl_secret_memory_free(&d.credentials_memory);
     if (rc != 0)
         return SL_EXIT_OPTIONS;
     return sl_platform_check_machine(d.platforms, d.plane_count) == 0 ? SL_EXIT_DONE

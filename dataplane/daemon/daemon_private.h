@@ -51,7 +51,8 @@ struct sl_daemon {
     struct sl_control_place control;
     struct sl_control_server *server;
     struct sl_sandbox sandbox;
-    struct sl_node_credentials credentials; /* unless security.signed_claims = no */
+    struct sl_secret_memory credentials_memory;
+    struct sl_node_credentials *credentials; /* all zero if security.signed_claims = no */
     struct sl_signing_keeper signing;
     struct sl_self_saver self_saver;
     struct sl_reporter reporter;

@@ -11,10 +11,10 @@
 #include <rte_mempool.h>
 
 #include "dataplane/datapath/checker.h"
-#include "dataplane/datapath/secret_memory.h"
 #include "dataplane/datapath/worker.h"
 #include "lib/api/config.h"
 #include "lib/base/random.h"
+#include "lib/base/secret_memory.h"
 #include "ports/device/port.h"
 
 __BEGIN_DECLS

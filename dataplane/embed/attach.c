@@ -443,8 +443,7 @@ int sl_dpdk_detach(struct sl_dpdk *d)
     sl_dpdk_go_back(was_online);
     sl_dpdk_control_destroy(d->control);
     sl_bfd_peers_destroy(&d->peers);
-    if (d->sealing != NULL)
-        sl_node_sealing_destroy(&none, d->sealing);
+    sl_key_store_destroy(d->sealing);
     if (d->trust != NULL)
         sl_node_trust_destroy(&none, d->trust);
     sl_handle_end(d, sizeof(*d));

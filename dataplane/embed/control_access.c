@@ -13,7 +13,7 @@ static struct sl_key_stats key_stats(const struct sl_dpdk *d)
     struct sl_key_stats keys = {0};
     urcu_qsbr_thread_online();
     if (d->sealing != NULL)
-        keys = sl_node_sealing_stats(d->sealing);
+        keys = sl_key_store_stats(d->sealing);
     urcu_qsbr_thread_offline();
     return keys;
 }

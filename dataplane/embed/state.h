@@ -41,7 +41,7 @@ struct sl_dpdk {
     struct sl_node node; /* its engine runs in worker 0 */
     struct sl_runtime runtime;
     struct sl_config config;
-    struct sl_node_sealing *sealing; /* NULL: frames are in the clear */
+    struct sl_key_store *sealing;    /* NULL: frames are in the clear */
     struct sl_node_trust *trust;     /* NULL: nobody signs anything */
     struct sl_changes changes;       /* changes that the program makes to the node */
     struct sl_dpdk_control *control; /* NULL: no operator looks inside */

@@ -10,42 +10,36 @@
 
 #include "dataplane/platform/sandbox.h"
 #include "lib/base/refuse.h"
-#include "lib/crypto/seal/life.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 #include "ports/os/opener.h"
 
 #define HANGS "key file: its file system or the process starling-opener does not answer"
 
-/* Suites that this machine lacks stay without a library; only a key of such a suite is refused. */
-static int open_suites(struct sl_key_keeper *k)
+static int create_store(struct sl_key_keeper *k, uint64_t wall_s)
 {
-    size_t each = sl_aead_memory_bytes();
-    int rc =
-        sl_secret_memory_take(&k->memory, SL_SUITE_COUNT * each + 3 * sizeof(struct sl_key_ring));
-    if (rc != 0) {
-        SL_LOG(SL_LOG_ERROR, "room for keys: %s", strerror(-rc));
-        return rc;
+    struct sl_hash_key secret;
+    if (getrandom(&secret, sizeof(secret), 0) != (ssize_t)sizeof(secret)) {
+        const int error = errno;
+        SL_LOG(SL_LOG_ERROR, "getrandom: %s; is the system call filtered?", strerror(error));
+        return -error;
     }
-    uint8_t *at = k->memory.at;
-    for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++, at += each)
-        (void)sl_aead_init(&k->aeads[suite], (enum sl_suite)suite, at);
-    k->rings = (struct sl_key_ring *)(void *)at;
-    k->node.aeads = k->aeads;
-    return 0;
+    k->store = sl_key_store_create(secret, wall_s);
+    if (k->store != NULL)
+        return 0;
+    SL_LOG(SL_LOG_ERROR, "room for keys: %s", strerror(ENOMEM));
+    return -ENOMEM;
 }
 
 static int check_suites(const struct sl_key_keeper *k, const struct sl_key_ring *ring, char *why)
 {
-    for (uint32_t i = 0; i < ring->count; i++) {
-        const enum sl_suite suite = (enum sl_suite)ring->keys[i].suite;
-        if (k->aeads[suite].library == NULL)
-            return sl_refuse(
-                ENOPKG, why, SL_KEY_FILE_WHY,
-                "key file %s: no library can do %s on this machine; make a key of another suite",
-                k->path, sl_suite_name(suite));
-    }
-    return 0;
+    const char *suite = sl_key_store_missing_suite(k->store, ring);
+    if (suite == NULL)
+        return 0;
+    return sl_refuse(
+        ENOPKG, why, SL_KEY_FILE_WHY,
+        "key file %s: no library can do %s on this machine; make a key of another suite", k->path,
+        suite);
 }
 
 /* A name without a slash is that of a credential, which systemd gives to its service alone
@@ -77,7 +71,7 @@ static int open_file(void *path)
 static int load(struct sl_key_keeper *k, struct sl_config *config, gid_t group)
 {
     char why[SL_KEY_FILE_WHY];
-    struct sl_key_ring *ring = &k->rings[0];
+    struct sl_key_ring *ring = sl_key_store_clear_spare(k->store);
     k->file = (struct sl_key_follower){
         .open = open_file, .context = k->path, .path = k->path, .user = sl_key_user_of_process()};
     /* Other users of the system are in the group of nobody. */
@@ -90,7 +84,7 @@ static int load(struct sl_key_keeper *k, struct sl_config *config, gid_t group)
         SL_LOG(SL_LOG_ERROR, "%s", why);
         return rc;
     }
-    k->node.ring = ring;
+    sl_key_store_activate(k->store, 0);
     config->keys = sl_key_ring_note(ring);
     k->is_noted = true;
     return 0;
@@ -102,17 +96,11 @@ int sl_key_keeper_open(struct sl_key_keeper *k, struct sl_options *options, gid_
     memset(k, 0, sizeof(*k));
     if (options->security == SL_SECURITY_OFF)
         return 0;
-    k->node.life = sl_life_at(wall_s);
-    if (getrandom(&k->node.secret, sizeof(k->node.secret), 0) != (ssize_t)sizeof(k->node.secret)) {
-        const int error = errno;
-        SL_LOG(SL_LOG_ERROR, "getrandom: %s; is the system call filtered?", strerror(error));
-        return -error;
-    }
     int rc = sl_key_keeper_find_file(options->key_file, k->path)
                  ? 0
                  : refuse_credential(options->key_file);
     if (rc == 0)
-        rc = open_suites(k);
+        rc = create_store(k, wall_s);
     if (rc == 0)
         rc = load(k, &options->config, group);
     if (rc != 0)
@@ -122,7 +110,7 @@ int sl_key_keeper_open(struct sl_key_keeper *k, struct sl_options *options, gid_
 
 void sl_key_keeper_close(struct sl_key_keeper *k)
 {
-    sl_secret_memory_free(&k->memory);
+    sl_key_store_destroy(k->store);
     memset(k, 0, sizeof(*k));
 }
 
@@ -134,53 +122,43 @@ void sl_key_keeper_announce(const struct sl_key_keeper *k)
                "dead; `starling keygen` makes a key");
         return;
     }
-    const struct sl_key_ring *ring = k->node.ring;
+    const struct sl_key_ring *ring = k->store->node.ring;
     const struct sl_group_key *used = &ring->keys[0];
     SL_LOG(SL_LOG_NOTICE, "frames are sealed: key %04x of %s, %s by %s", used->id, k->path,
-           sl_suite_name((enum sl_suite)used->suite), sl_aead_name(&k->aeads[used->suite]));
+           sl_suite_name((enum sl_suite)used->suite), sl_aead_name(&k->store->aeads[used->suite]));
 }
 
 struct sl_seal_node *sl_key_keeper_node(struct sl_key_keeper *k)
 {
-    return k->path[0] != '\0' ? &k->node : NULL;
+    return k->path[0] != '\0' ? &k->store->node : NULL;
 }
 
 void sl_key_keeper_describe(const struct sl_key_keeper *k, char *out, size_t out_bytes)
 {
-    const struct sl_key_ring *ring = k->node.ring;
-    if (ring == NULL) {
+    if (k->store == NULL) {
         snprintf(out, out_bytes, "off");
         return;
     }
-    const struct sl_group_key *used = &ring->keys[0];
+    const struct sl_group_key *used = &k->store->node.ring->keys[0];
     snprintf(out, out_bytes, "sealed, key %04x, %s by %s", used->id,
-             sl_suite_name((enum sl_suite)used->suite), sl_aead_name(&k->aeads[used->suite]));
+             sl_suite_name((enum sl_suite)used->suite),
+             sl_aead_name(&k->store->aeads[used->suite]));
 }
 
 struct sl_key_stats sl_key_keeper_stats(const struct sl_key_keeper *k)
 {
-    const struct sl_key_ring *ring = k->node.ring;
-    if (ring == NULL)
-        return (struct sl_key_stats){0};
-    return (struct sl_key_stats){.used = ring->keys[0].id, .held = ring->count};
+    return sl_key_store_stats(k->store);
 }
 
 /* ---- changes of the file ---- */
 
-/* The ring that no worker reads. It is zero between calls. */
-static struct sl_key_ring *spare_ring(const struct sl_key_keeper *k)
-{
-    return &k->rings[k->node.ring == &k->rings[0]];
-}
-
 static void publish(struct sl_key_keeper *k, const struct sl_key_ring *found, uint64_t now_ns)
 {
     char ids[5 * SL_RING_KEYS_MAX + 1] = "";
-    struct sl_key_ring *next = memcpy(spare_ring(k), found, sizeof(*found));
-    sl_key_ring_succeed(next, k->node.ring, now_ns);
-    __atomic_store_n(&k->node.ring, next, __ATOMIC_RELEASE);
+    struct sl_key_ring *next = memcpy(sl_key_store_clear_spare(k->store), found, sizeof(*found));
+    sl_key_store_activate(k->store, now_ns);
     urcu_qsbr_synchronize_rcu();
-    explicit_bzero(spare_ring(k), sizeof(*next));
+    sl_key_store_clear_spare(k->store);
     k->is_noted = false;
     for (size_t i = 0; i < next->count && i < SL_RING_KEYS_MAX; i++)
         snprintf(ids + 5 * i, sizeof(ids) - 5 * i, " %04x", next->keys[i].id);
@@ -198,7 +176,7 @@ static void finish_note(void *context, uint64_t token, int result)
 /* After a failure the next poll tries again. */
 static void note_keys(struct sl_key_keeper *k, struct sl_runtime *runtime)
 {
-    const struct sl_key_note note = sl_key_ring_note(k->node.ring);
+    const struct sl_key_note note = sl_key_ring_note(k->store->node.ring);
     const struct sl_command command = {.run = sl_engine_note_keys,
                                        .arguments = &note,
                                        .bytes = sizeof(note),
@@ -211,8 +189,8 @@ static void note_keys(struct sl_key_keeper *k, struct sl_runtime *runtime)
 static int look_at_file(void *keeper)
 {
     struct sl_key_keeper *k = keeper;
-    const int rc = sl_key_follower_look(&k->file, sl_loop_now_ns(), &k->rings[2], k->why);
-    return rc != 0 ? rc : check_suites(k, &k->rings[2], k->why);
+    const int rc = sl_key_follower_look(&k->file, sl_loop_now_ns(), &k->store->file_ring, k->why);
+    return rc != 0 ? rc : check_suites(k, &k->store->file_ring, k->why);
 }
 
 int sl_key_keeper_follow(struct sl_key_keeper *k)
@@ -225,11 +203,11 @@ void sl_key_keeper_poll(struct sl_key_keeper *k, struct sl_runtime *runtime,
                         struct sl_alarms *alarms)
 {
     int rc = -EINPROGRESS;
-    if (k->node.ring == NULL)
+    if (k->store == NULL)
         return;
     k->hangs = sl_disk_thread_take(&k->disk, &rc) && k->disk.began_ns != 0;
-    if (rc == 0 && !sl_key_ring_equal(&k->rings[2], k->node.ring))
-        publish(k, &k->rings[2], sl_clock_now(&runtime->clock));
+    if (rc == 0 && !sl_key_ring_equal(&k->store->file_ring, k->store->node.ring))
+        publish(k, &k->store->file_ring, sl_clock_now(&runtime->clock));
     if (rc == 0)
         sl_alarms_clear(alarms, SL_ALARM_KEY_FILE, NULL);
     else if (rc != -EINPROGRESS)
@@ -246,9 +224,9 @@ void sl_key_keeper_poll(struct sl_key_keeper *k, struct sl_runtime *runtime,
 bool sl_key_keeper_has_file(struct sl_key_keeper *k)
 {
     char why[SL_KEY_FILE_WHY];
-    struct sl_key_ring *there = spare_ring(k);
+    struct sl_key_ring *there = sl_key_store_clear_spare(k->store);
     const bool is_equal = !k->hangs && sl_key_follower_read(&k->file, there, why) == 0 &&
-                          sl_key_ring_equal(there, k->node.ring);
+                          sl_key_ring_equal(there, k->store->node.ring);
     explicit_bzero(there, sizeof(*there));
     return is_equal;
 }

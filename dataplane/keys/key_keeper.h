@@ -9,10 +9,9 @@
 
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
-#include "dataplane/datapath/secret_memory.h"
 #include "dataplane/monitor/alarms.h"
 #include "lib/api/node_access.h"
-#include "lib/crypto/seal/seal.h"
+#include "lib/crypto/seal/key_store.h"
 #include "ports/os/disk_thread.h"
 #include "ports/os/key_file.h"
 
@@ -22,11 +21,8 @@ struct sl_key_keeper {
     char path[PATH_MAX]; /* empty: frames are in the clear */
     struct sl_key_follower file;
     bool is_noted; /* the engine has the note of the ring in force, or is about to get it */
-    struct sl_seal_node node;
-    struct sl_aead aeads[SL_SUITE_COUNT];
-    struct sl_key_ring *rings; /* the one that workers read, the next, and the file's */
-    struct sl_secret_memory memory;
-    struct sl_disk_thread disk; /* reads the file into the third ring, with the reason in `why` */
+    struct sl_key_store *store; /* NULL without encryption */
+    struct sl_disk_thread disk; /* reads the file into the store, with the reason in `why` */
     char why[SL_KEY_FILE_WHY];
     bool hangs; /* that read is late */
 };

@@ -161,7 +161,7 @@ unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, un
     else
         node->add_counters(node, &stats.counters);
     if (node->sealing != NULL)
-        stats.keys = sl_node_sealing_stats(node->sealing);
+        stats.keys = sl_key_store_stats(node->sealing);
     sl_metrics_show(&stats, take, &to);
     return to.count;
 }
@@ -173,7 +173,10 @@ unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, un
 void *sl_handle_create(size_t bytes)
 {
     void *handle = mmap(NULL, bytes, PROT_READ | PROT_WRITE, ANONYMOUS, -1, 0);
-    return handle != MAP_FAILED ? handle : NULL;
+    if (handle == MAP_FAILED)
+        return NULL;
+    sl_wipe_on_fork(handle, bytes);
+    return handle;
 }
 
 void sl_handle_end(void *handle, size_t bytes)
@@ -288,7 +291,7 @@ static int build(void *argument)
     if (rc == 0)
         rc = sl_node_trust_create(o, &c->config, &c->trust, c->why);
     if (rc == 0 && node->sealing != NULL)
-        rc = sl_node_sealing_open(o, node->sealing, &c->config);
+        rc = sl_key_store_open_lane(node->sealing, &c->config);
     if (rc == 0 && c->trust != NULL)
         rc = sl_node_trust_open(o, c->trust, &c->config);
     if (rc == 0)
@@ -301,8 +304,7 @@ static int build(void *argument)
 
 static void end(struct sl_node *node, struct sl_node_trust *trust)
 {
-    if (node->sealing != NULL)
-        sl_node_sealing_destroy(&node->options, node->sealing);
+    sl_key_store_destroy(node->sealing);
     if (trust != NULL)
         sl_node_trust_destroy(&node->options, trust);
     if (node->own != NULL)
@@ -493,7 +495,7 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYT
         return -ENOTRECOVERABLE;
     if (node->own != NULL && node->own->is_working) /* the keys may be in use further up */
         return -EDEADLK;
-    struct sl_node_sealing *sealing = node->sealing;
+    struct sl_key_store *sealing = node->sealing;
     if (keys == NULL)
         return sl_node_refuse(why, "the text of the keys is NULL");
     if (sealing == NULL)

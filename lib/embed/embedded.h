@@ -51,9 +51,9 @@ struct sl_node {
     struct sl_cluster cluster;
     struct sl_broadcast *feed;
     struct sl_event_cursor cursor;
-    struct sl_node_event event;      /* the event that was returned last */
-    struct sl_node_sealing *sealing; /* NULL: frames are in the clear */
-    struct sl_node_own *own;         /* NULL: the engine runs in another thread */
+    struct sl_node_event event;   /* the event that was returned last */
+    struct sl_key_store *sealing; /* NULL: frames are in the clear */
+    struct sl_node_own *own;      /* NULL: the engine runs in another thread */
     /* An agent's lock, called with options.context; else NULL. One thread may take it twice. */
     void (*lock)(void *context, bool takes);
     /* These are set if the engine runs in another thread. An agent sets read_clock and run. */
@@ -118,8 +118,8 @@ int sl_node_run_here(struct sl_node *node, uint64_t now_ns, sl_command_run_fn ru
 
 /* A handle is memory for an object whose address a program keeps. After the object's end the
  * address stays readable and shows only zeros, so a call that comes too late is an error and no
- * crash. An ended handle takes address space, but no memory. Returns zeroed memory; NULL: there is
- * none. */
+ * crash. A forked child sees every handle as ended, so it cannot reuse its parent's nonces. An
+ * ended handle takes address space, but no memory. Returns zeroed memory; NULL: there is none. */
 void *sl_handle_create(size_t bytes);
 
 void sl_handle_end(void *handle, size_t bytes);

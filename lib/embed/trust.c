@@ -62,6 +62,7 @@ static int take(struct sl_node_trust *t, const struct sl_node_options *o, struct
         config->authority = &t->authority;
     }
     explicit_bzero(&set, sizeof(set));
+    sl_secret_scrub();
     return rc != 0 ? -EINVAL : 0;
 }
 
@@ -72,16 +73,19 @@ int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *conf
         return 0;
     if (!sl_ed25519_start())
         return sl_node_refuse(why, "libsodium does not start; is getrandom() filtered?");
-    *out = sl_node_allocate(o, sizeof(**out));
-    return *out != NULL ? take(*out, o, config, why) : -ENOMEM;
+    struct sl_secret_memory memory;
+    if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
+        return -ENOMEM;
+    *out = memory.at;
+    (*out)->memory = memory;
+    return take(*out, o, config, why);
 }
 
 void sl_node_trust_destroy(const struct sl_node_options *o, struct sl_node_trust *t)
 {
     if (t->unchecked != NULL)
         sl_node_release(o, t->unchecked);
-    explicit_bzero(&t->credentials, sizeof(t->credentials));
-    sl_node_release(o, t);
+    sl_secret_memory_free(&t->memory);
 }
 
 int sl_node_trust_open(const struct sl_node_options *o, struct sl_node_trust *t,

@@ -2,12 +2,14 @@
 #pragma once
 /* The credentials of an embedder's node, and its checks of signatures. Made at set-up; then used by
  * the node's thread. */
+#include "lib/base/secret_memory.h"
 #include "lib/crypto/sign/certified.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/crypto/sign/pairing.h"
 #include "lib/starling/node.h"
 
 struct sl_node_trust {
+    struct sl_secret_memory memory;         /* holds this struct */
     struct sl_node_credentials credentials; /* all zero: members do not sign */
     struct sl_authority_keys authority;
     struct sl_sign_check check;

@@ -7,8 +7,8 @@
  * Threads: any thread may call any function at any time, also from `event`; only
  * sl_agent_destroy() must be the last call. Do not cancel a thread that is inside a call.
  * Signals: the agent's threads block all except those of faults. Call nothing from a handler.
- * Fork: a child has no agent. It may call only sl_agent_stop() and sl_agent_destroy(), which do
- * nothing there. It holds the UDP port until it calls exec or ends.
+ * Fork: a child has no agent. Its calls behave as if the agent were NULL, so most return -EBADF. It
+ * holds the UDP port until it calls exec or ends.
  */
 #include <starling/members.h>
 #include <starling/state.h>

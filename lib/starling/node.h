@@ -17,7 +17,7 @@
  *
  * Errors are -errno. No wrong call ends the program. Besides the errors that each function names:
  *
- *   -EBADF            the node or pool is NULL, or was destroyed
+ *   -EBADF            the node or pool is NULL, was destroyed, or was inherited through fork()
  *   -EINVAL           another pointer that the function needs is NULL
  *   -EDEADLK          a function of the options, other than `event`, has called the node
  *   -ENOTRECOVERABLE  the node is switched off (`failed`)
@@ -51,8 +51,8 @@ struct sl_node_options {
     /* Where others reach this node; port 0: none. Set v4, v6 or both. */
     struct sl_endpoint v4, v6;
     const char *profile; /* kind of network: "lan", "wan", "edge" or "metered"; NULL: "lan" */
-    const char *keys;    /* text of the cluster's key file (starling(1), keygen); NULL: frames are
-                            neither encrypted nor authenticated */
+    const char *keys;    /* text of the cluster's key file (starling(1), keygen); required unless
+                            is_insecure is set */
     /* Texts of files that `starling cert` makes; NULL: there is none. */
     const char *node_key;  /* this node's private key, if the cluster's members sign their claims */
     const char *authority; /* the authority whose certificates and revocations this node accepts;
@@ -98,7 +98,7 @@ struct sl_node_options {
 
     /* Set both or neither. `allocate` returns zeroed memory, aligned for any type; `release` frees
      * it. Called when a node or pool is created and destroyed. Without them: calloc() and
-     * free(). */
+     * free(). Keys are kept in separate mappings, which are excluded from core dumps. */
     void *(*allocate)(void *context, size_t bytes);
     void (*release)(void *context, void *memory);
 
@@ -146,6 +146,10 @@ struct sl_node_options {
     /* The local address, if a router translates it to v4 or v6; port 0: none. */
     struct sl_endpoint bound;
     uint8_t reserved2[4];
+
+    /* Set to 1 to allow `keys` to be NULL. Packets are then neither encrypted nor authenticated. An
+     * agent uses the field in its own options instead. */
+    uint64_t is_insecure;
 };
 
 /* Makes a node that is alone. 0; -EINVAL: an option is wrong; -ENOMEM. After an error *node is

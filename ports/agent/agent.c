@@ -168,8 +168,7 @@ static void release(struct sl_agent *a)
         close(a->event_fd);
     pthread_cond_destroy(&a->changed);
     pthread_mutex_destroy(&a->mutex);
-    explicit_bzero(&a->file_keys, sizeof(a->file_keys));
-    free(a);
+    sl_secret_memory_free(&a->memory);
 }
 
 static void *deliver_events(void *agent)
@@ -219,6 +218,7 @@ static int take_options(struct sl_agent *a, const struct sl_agent_options *o,
     a->event = n->event;
     a->context = n->context;
     n->size_bytes = sizeof(*n);
+    n->is_insecure = o->is_insecure;
     n->context = a;
     n->send = sl_agent_udp_send;
     n->event = note_event;
@@ -288,7 +288,7 @@ static int start_threads(struct sl_agent *a)
 static int start(struct sl_agent *a, const struct sl_agent_options *options, char *why)
 {
     *a = (struct sl_agent){
-        .pid = getpid(),
+        .memory = {a, sizeof(*a)},
         .event_fd = -1,
         .socket = {.fd = -1, .events = POLLIN, .wants_news = true, .run = serve_node, .context = a},
         .tick = {.fd = -1, .run = tick, .context = a},
@@ -309,9 +309,11 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
     char sentence[SL_WHY_BYTES] = "";
     if (out == NULL)
         return sl_node_refuse(why, "the place for the agent is NULL");
-    struct sl_agent *a = *out = malloc(sizeof(*a));
-    if (a == NULL)
+    struct sl_secret_memory memory;
+    *out = NULL;
+    if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
         return sl_node_lacks_memory(why);
+    struct sl_agent *a = *out = memory.at;
     const struct sl_log_sink sink = {add_log_line, a}, *sink_before = sl_log_divert(&sink);
     const sigset_t mask_before = sl_block_signals();
     const int rc = start(a, options, sentence);
@@ -326,6 +328,12 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
 }
 
 /* ---- the program's calls ---- */
+
+/* False in a forked child. */
+static bool is_valid(const struct sl_agent *a)
+{
+    return a != NULL && a->memory.at != NULL;
+}
 
 static struct timespec deadline_in(int timeout_ms)
 {
@@ -355,7 +363,7 @@ static int join_result(const struct sl_agent *a)
 int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char why[SL_WHY_BYTES])
 {
     const struct timespec deadline = deadline_in(timeout_ms);
-    if (a == NULL)
+    if (!is_valid(a))
         return -EBADF;
     SL_NODE_LOCK(a->node);
     while (join_result(a) == -EINPROGRESS && await_change(a, &deadline))
@@ -375,15 +383,15 @@ struct sl_node *sl_agent_node(const struct sl_agent *a)
 
 int sl_agent_fd(const struct sl_agent *a)
 {
-    return a != NULL ? a->event_fd : -EBADF;
+    return is_valid(a) ? a->event_fd : -EBADF;
 }
 
 int sl_agent_next_event(struct sl_agent *a, int timeout_ms, struct sl_node_event *event)
 {
     const struct timespec deadline = deadline_in(timeout_ms);
     eventfd_t unused;
-    if (a == NULL || event == NULL)
-        return a == NULL ? -EBADF : -EINVAL;
+    if (!is_valid(a) || event == NULL)
+        return !is_valid(a) ? -EBADF : -EINVAL;
     SL_NODE_LOCK(a->node);
     bool may_wait = timeout_ms != 0;
     while (!sl_feed_next(a->node->feed, &a->cursor, event)) {
@@ -424,7 +432,7 @@ int sl_agent_pool(struct sl_agent *a, const char *zone, const char *tag, bool wi
 uint64_t sl_agent_pick(struct sl_agent *a, int pool, uint64_t key)
 {
     SL_NODE_LOCK(sl_agent_node(a));
-    if (a == NULL || a->must_stop || pool < 0 || pool >= a->pool_count)
+    if (!is_valid(a) || a->must_stop || pool < 0 || pool >= a->pool_count)
         return 0;
     const struct sl_pool_member *member = sl_pool_pick(a->pools[pool], key);
     return member != NULL ? member->id : 0;
@@ -433,7 +441,7 @@ uint64_t sl_agent_pick(struct sl_agent *a, int pool, uint64_t key)
 void sl_agent_stop(struct sl_agent *a, int leave_ms)
 {
     const struct timespec deadline = deadline_in(leave_ms);
-    if (a == NULL || a->pid != getpid() || !a->has_thread)
+    if (!is_valid(a) || !a->has_thread)
         return;
     SL_NODE_LOCK(a->node);
     /* A node that has not joined might announce the leave of another one with its name. */
@@ -450,7 +458,7 @@ void sl_agent_stop(struct sl_agent *a, int leave_ms)
 
 void sl_agent_destroy(struct sl_agent *a)
 {
-    if (a == NULL || a->pid != getpid())
+    if (!is_valid(a))
         return;
     sl_agent_stop(a, 0);
     if (a->has_event_thread && pthread_equal(pthread_self(), a->event_thread)) {

@@ -16,7 +16,7 @@ struct sl_agent {
     struct sl_node *node;
     void (*event)(void *context, const struct sl_node_event *event);
     void *context;
-    pid_t pid;
+    struct sl_secret_memory memory; /* holds this struct, so it is all zero in a forked child */
     int event_fd;
     pthread_t thread, event_thread;
     bool has_thread, has_event_thread, has_disk_thread;

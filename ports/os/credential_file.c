@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/base/refuse.h"
+#include "lib/base/secret_memory.h"
 #include "ports/os/folder.h"
 #include "ports/os/key_file.h"
 
@@ -114,5 +115,6 @@ int sl_node_credentials_load(const struct sl_credential_names *paths,
     if (error == 0)
         error = sl_node_credentials_take(&set, config, wall_s, out, why, why_bytes);
     explicit_bzero(&set.node_key, sizeof(set.node_key));
+    sl_secret_scrub();
     return error;
 }

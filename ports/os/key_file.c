@@ -2,6 +2,7 @@
 #include "ports/os/key_file.h"
 #include "lib/base/hex.h"
 #include "lib/base/refuse.h"
+#include "lib/base/secret_memory.h"
 #include "lib/crypto/seal/key_ring.h"
 #include "ports/os/folder.h"
 
@@ -168,6 +169,7 @@ size_t sl_key_file_print(const struct sl_key_ring *ring, char text[SL_KEY_FILE_B
     size_t length = strlen(text);
     for (uint32_t i = 0; i < ring->count; i++)
         length += print_key(text + length, SL_KEY_FILE_BYTES - length, &ring->keys[i]);
+    sl_secret_scrub();
     return length;
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Nodes that run by themselves, on loopback with ports that the kernel chooses. */
+#include <dlfcn.h>
 #include <gtest/gtest.h>
 #include <malloc.h>
 #include <poll.h>
@@ -9,6 +10,7 @@
 
 #include <atomic>
 #include <filesystem>
+#include <fstream>
 #include <future>
 #include <thread>
 
@@ -309,6 +311,81 @@ TEST(Agent, AChildThatCleansUpDoesNotEndItsParentsNode)
     ASSERT_EQ(waitpid(child, &status, 0), child);
     EXPECT_EQ(status, 0);
     EXPECT_EQ(a.Wait(), 0);
+}
+
+TEST(Agent, CallsFailInForkedChild)
+{
+    Agent a("a");
+    int status;
+    ASSERT_EQ(a.Start(), 0);
+    ASSERT_EQ(a.Wait(), 0);
+    sl_node *node = a.Node();
+    const pid_t child = fork();
+    if (child == 0) {
+        sl_node_event event;
+        const bool all_fail = sl_agent_fd(a.agent) == -EBADF && a.Wait() == -EBADF &&
+                              sl_agent_next_event(a.agent, 0, &event) == -EBADF &&
+                              sl_agent_pool(a.agent, nullptr, nullptr, true) == -EBADF &&
+                              sl_node_leave(node, 0) == -EBADF &&
+                              sl_node_poll(node, 0) == UINT64_MAX;
+        execlp(all_fail ? "true" : "false", "child", nullptr);
+        _exit(1);
+    }
+    ASSERT_EQ(waitpid(child, &status, 0), child);
+    EXPECT_EQ(status, 0);
+}
+
+/* The key is computed byte by byte, so that the test itself holds no copy of it. */
+uint8_t KeyByte(int index)
+{
+    static volatile int step = 37;
+    return (uint8_t)(201 + index * step);
+}
+
+/* Counts the key in the writable mappings that the kernel would write to a core dump. */
+int CountDumpableKeys()
+{
+    std::ifstream maps("/proc/self/smaps");
+    int copies = 0;
+    uintptr_t start = 0, end = 0;
+    for (std::string line; std::getline(maps, line);) {
+        if (!isupper(line[0]))
+            sscanf(line.c_str(), "%lx-%lx", &start, &end);
+        if (line.rfind("VmFlags: rd wr", 0) != 0 || line.find(" dd") != std::string::npos)
+            continue;
+        for (uintptr_t at = start; at + 32 <= end; at++) {
+            int same = 0;
+            while (same < 32 && ((const uint8_t *)at)[same] == KeyByte(same))
+                same++;
+            copies += same == 32;
+        }
+    }
+    return copies;
+}
+
+TEST(Agent, ClusterKeyIsNotInDumpableMemory)
+{
+    if (dlsym(RTLD_DEFAULT, "__sanitizer_print_stack_trace") != nullptr)
+        GTEST_SKIP() << "sanitizers do not allow reading all memory";
+    TempDir dir;
+    std::string text = "AES-128-GCM ";
+    for (int i = 0; i < 32; i++) {
+        text += "0123456789abcdef"[KeyByte(i) >> 4];
+        text += "0123456789abcdef"[KeyByte(i) & 15];
+    }
+    const std::string path = dir.write("keys", text);
+    chmod(path.c_str(), 0600);
+    Agent a("a"), b("b");
+    a.node.keys = nullptr;
+    a.options.key_file = path.c_str();
+    b.node.keys = text.c_str();
+    ASSERT_EQ(b.Start(), 0) << b.why;
+    ASSERT_EQ(a.Start(b.At()), 0) << a.why;
+    ASSERT_EQ(a.Wait(), 0);
+    sl_agent_stop(a.agent, 0);
+    sl_agent_stop(b.agent, 0);
+    /* The key file's reader may still be parsing it, so one clean scan is enough. */
+    EXPECT_TRUE(CountDumpableKeys() == 0 || CountDumpableKeys() == 0);
 }
 
 long Entries(const char *folder)

@@ -1,4 +1,4 @@
-# Linked against the shared library, as other programs are. Six files look behind it: trust_test.cc plays the
+# Linked against the shared library, as other programs are. Some files look behind it: trust_test.cc plays the
 # authority, pool_test.cc fills a table, keys_test.cc looks for keys, outage_test.cc breaks an engine, and
 # liar_test.cc and message_test.cc write past a command's checks.
 embed_tests = executable('embed-tests', files('calls_test.cc', 'clock_test.cc', 'counters_test.cc', 'event_test.cc',

@@ -17,6 +17,7 @@ Host::Host(Network &network, const std::string &host_name, uint8_t number)
     options.cluster = "test";
     options.name = name.c_str();
     options.profile = "edge";
+    options.is_insecure = 1;
     options.max_members = 64;
     options.v4 = endpoint;
     options.unix_time_ns = 1800000000 * (1000 * MS) + number * MS;

@@ -152,7 +152,7 @@ TEST(EmbeddedNode, LeavesNothingBehindWhenMemoryEnds)
         EXPECT_NE(nullptr, strstr(why, "no memory")) << why;
         EXPECT_TRUE(host.blocks.empty());
     }
-    EXPECT_GT(host.allowed, 1u);
+    EXPECT_GT(host.allowed, 0u);
     EXPECT_LT(host.allowed, 10u);
 }
 

@@ -53,6 +53,8 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
              o->allocate = [](void *, size_t) -> void * { return nullptr; };
          }},
         {"no key", "options.keys: line 1", [](struct sl_node_options *o) { o->keys = "secret"; }},
+        {"implicit plaintext", "is_insecure",
+         [](struct sl_node_options *o) { o->is_insecure = 0; }},
         {"tiny frames", "frame_bytes", [](struct sl_node_options *o) { o->frame_bytes = 100; }},
     };
     Network network;

@@ -7,6 +7,7 @@
 #include <map>
 #include <sanitizer/asan_interface.h>
 
+#include "lib/embed/embedded.h"
 #include "tests/embed/network.h"
 
 #define KEYS "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"
@@ -34,6 +35,8 @@ class Machine : public Host
     void Save()
     {
         saved_ns_ = network_.now_ns;
+        for (const sl_secret_memory &keys : {node->sealing->memory, node->sealing->lane_memory})
+            blocks_[keys.at].resize(keys.bytes);
         for (auto &block : blocks_) {
             ASAN_UNPOISON_MEMORY_REGION(block.first, block.second.size()); /* it has red zones */
             memcpy(block.second.data(), block.first, block.second.size());

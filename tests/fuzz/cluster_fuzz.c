@@ -330,6 +330,7 @@ static struct sl_node_options options_of(struct host *h)
         .second = run.mode & PLANES ? address_of(number, 1, false) : none,
         .profile = run.mode & EDGE ? "edge" : "lan",
         .keys = run.mode & SEALED ? key_files[0] : NULL,
+        .is_insecure = 1,
         .max_members = MEMBERS_MAX,
         .unix_time_ns = UNIX_S * 1000ull * MS + run.now_ns,
         .random = draw_bytes,

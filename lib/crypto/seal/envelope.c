@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "lib/base/secret_memory.h"
+
 #define LABEL_BYTES  16
 #define SENDER_BYTES (SL_HEADER_LANE_AT - AT_CLUSTER) /* cluster, sender, boot salt */
 
@@ -27,4 +29,5 @@ void sl_envelope_key(const struct sl_aead *aeads, const struct sl_group_key *gro
     sl_aead_key_set(&aeads[group->suite], key, raw);
     explicit_bzero(&info, sizeof(info));
     explicit_bzero(raw, sizeof(raw));
+    sl_secret_scrub();
 }

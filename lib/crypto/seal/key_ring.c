@@ -9,6 +9,7 @@
 #include "lib/base/bytes.h"
 #include "lib/base/hex.h"
 #include "lib/base/refuse.h"
+#include "lib/base/secret_memory.h"
 
 struct sl_group_key sl_group_key_make(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES])
 {
@@ -31,6 +32,7 @@ static bool is_same(const struct sl_group_key *a, const struct sl_group_key *b)
     uint8_t differs = a->suite ^ b->suite;
     for (uint32_t i = 0; i < SL_SECRET_BYTES; i++)
         differs |= a->secret[i] ^ b->secret[i];
+    sl_secret_scrub();
     return differs == 0;
 }
 
@@ -122,8 +124,9 @@ static size_t without_blanks(const char **text, size_t bytes)
     return bytes;
 }
 
-/* Returns what is wrong with the line, or NULL. */
-static const char *take_line(const char *line, size_t bytes, struct sl_key_ring *ring)
+/* Returns what is wrong with the line, or NULL. Not inlined, so that its stack can be scrubbed. */
+static __attribute__((noinline)) const char *take_line(const char *line, size_t bytes,
+                                                       struct sl_key_ring *ring)
 {
     uint8_t secret[SL_SECRET_BYTES];
     bytes = without_blanks(&line, bytes);
@@ -160,6 +163,7 @@ int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, c
         const char *newline = memchr(text, '\n', (size_t)(end - text));
         const char *line_end = newline != NULL ? newline : end;
         const char *wrong = take_line(text, (size_t)(line_end - text), ring);
+        sl_secret_scrub();
         if (wrong != NULL)
             return sl_refuse(EBADMSG, why, why_bytes, "line %u: %s", number, wrong);
         text = line_end + 1;

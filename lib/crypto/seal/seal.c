@@ -31,18 +31,6 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
     return true;
 }
 
-void sl_seal_wipe(struct sl_seal *s)
-{
-    /* Each key has key_bytes bytes. The other keys were never touched. */
-    explicit_bzero(s->own, s->heard.key_bytes);
-    explicit_bzero(s->trial_key, s->heard.key_bytes);
-    explicit_bzero(s->heard.keys, (size_t)s->heard.slots_used * s->heard.key_bytes);
-    if (s->node->pairs == NULL)
-        return;
-    explicit_bzero(s->pair_heard.keys, (size_t)s->pair_heard.slots_used * s->pair_heard.key_bytes);
-    explicit_bzero(s->pair_keys.keys, (size_t)s->pair_keys.slots_used * s->pair_keys.key_bytes);
-}
-
 /* Finds out which key seals the next `count` frames, and prepares it if it has changed. Returns the
  * counter before the first of them. */
 static uint64_t ready_to_close(struct sl_seal *s, const struct sl_key_ring *ring, uint8_t *frame,

@@ -115,9 +115,6 @@ static inline void sl_seal_refresh_pairs(struct sl_seal *seal)
     sl_associations_forget_keys(&seal->pair_heard);
 }
 
-/* Forgets all prepared keys, before their memory is given back. Nothing is sealed afterwards. */
-void sl_seal_wipe(struct sl_seal *seal);
-
 /* Seals frames whose header is complete except for lane and counter, in place, and gives them the
  * boot salt of the present life. A frame for one member is sealed for all if the pair's secret is
  * not there, and so is a PING with SL_PROBE_EITHER. Inside a read-side critical section.

@@ -3,6 +3,8 @@
 
 #include <sodium.h>
 
+#include "lib/base/secret_memory.h"
+
 _Static_assert(sizeof(struct sl_private_key) == crypto_sign_SECRETKEYBYTES &&
                    SL_PRIVATE_KEY_BYTES == crypto_sign_SEEDBYTES &&
                    SL_PUBLIC_KEY_BYTES == crypto_sign_PUBLICKEYBYTES &&
@@ -18,12 +20,14 @@ void sl_ed25519_key(struct sl_private_key *out, const uint8_t seed[SL_PRIVATE_KE
 {
     uint8_t public_key[SL_PUBLIC_KEY_BYTES];
     crypto_sign_seed_keypair(public_key, out->bytes, seed);
+    sl_secret_scrub();
 }
 
 void sl_ed25519_sign(const struct sl_private_key *key, const uint8_t *message, size_t bytes,
                      uint8_t signature[SL_SIGNATURE_BYTES])
 {
     crypto_sign_detached(signature, NULL, message, bytes, key->bytes);
+    sl_secret_scrub();
 }
 
 bool sl_ed25519_agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], uint8_t shared[32])
@@ -34,6 +38,7 @@ bool sl_ed25519_agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], u
                    crypto_sign_ed25519_sk_to_curve25519(scalar, mine->bytes) == 0 &&
                    crypto_scalarmult(shared, scalar, point) == 0;
     sodium_memzero(scalar, sizeof(scalar));
+    sl_secret_scrub();
     return is_good;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
+#include "lib/base/secret_memory.h"
 #include "lib/store/view/view.h"
 
 /* Members looked at in one call while no lane waits: a thread that calls every millisecond covers
@@ -39,6 +40,7 @@ static bool make(struct sl_pairing *p, uint32_t slot, bool is_wanted)
     sl_pairs_put(p->pairs, cold->id, sl_be64_load(key), secret);
     explicit_bzero(shared, sizeof(shared));
     explicit_bzero(secret, sizeof(secret));
+    sl_secret_scrub();
     return true;
 }
 

@@ -2,8 +2,9 @@
 /* A load balancer in a DPDK loop: packets for one address go to a live member with the tag
  * role=backend, which answers its client directly.
  *
- *     forwarder [EAL's arguments] -- NAME IPV4 SEED SERVICE [KEYS]
+ *     forwarder [EAL's arguments] -- NAME IPV4 SEED SERVICE KEYS
  *
+ * KEYS is the path of the key file, or "insecure" to run without encryption.
  * A flow keeps its backend while that lives. The network of all addresses has 24 bits. */
 #include <arpa/inet.h>
 #include <rte_eal.h>
@@ -81,12 +82,12 @@ int main(int count, char **arguments)
 {
     char keys[4096] = "", why[SL_WHY_BYTES] = "no port";
     int used = rte_eal_init(count, arguments);
-    if (used < 0 || count - used < 5)
+    if (used < 0 || count - used < 6)
         return fprintf(stderr,
-                       "usage: forwarder [EAL's arguments] -- NAME IPV4 SEED SERVICE [KEYS]\n"),
+                       "usage: forwarder [EAL's arguments] -- NAME IPV4 SEED SERVICE KEYS\n"),
                2;
     arguments += used;
-    FILE *file = count - used > 5 ? fopen(arguments[5], "r") : NULL;
+    FILE *file = fopen(arguments[5], "r");
     if (file != NULL)
         keys[fread(keys, 1, sizeof(keys) - 1, file)] = '\0';
     struct sl_node_options node = {
@@ -94,6 +95,7 @@ int main(int count, char **arguments)
     node.v4 = endpoint_of(arguments[2]);
     node.max_pause_ns = 200000000;
     node.keys = keys[0] != '\0' ? keys : NULL;
+    node.is_insecure = strcmp(arguments[5], "insecure") == 0;
     struct sl_dpdk_options options = {
         .size_bytes = sizeof(options), .node = &node, .v4.prefix_bits = 24, .workers = 1};
     options.packets = open_port();

@@ -5,6 +5,7 @@
  *
  *     STARLING_NAME, STARLING_ADDRESS, STARLING_SEED   needed; the network has 24 bits
  *     STARLING_KEYS        the text of the cluster's key file
+ *     STARLING_INSECURE    if set, the node may run without keys, and so without encryption
  *     STARLING_FAST        if set, next hops are fast neighbours
  *     STARLING_SOCKET      path of a control socket
  *     STARLING_TELEMETRY   if set, DPDK's telemetry shows the node
@@ -56,6 +57,7 @@ static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
         .v4 = guest_endpoint("STARLING_ADDRESS"),
         .profile = "edge",
         .keys = getenv("STARLING_KEYS"),
+        .is_insecure = getenv("STARLING_INSECURE") != NULL,
         .neighbour_tag = getenv("STARLING_FAST") != NULL ? "role=hop" : NULL,
     };
     const struct sl_dpdk_options options = {

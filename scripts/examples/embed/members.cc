@@ -36,6 +36,7 @@ int main(int count, char **arguments)
     options.cluster = "demo";
     options.name = arguments[1];
     options.v4 = own;
+    options.is_insecure = 1; // set options.keys in production
     options.context = &fd;
     options.send = udp_send;
     sl_node *made = nullptr;

@@ -37,6 +37,7 @@ int main(int count, char **arguments)
                                       .cluster = "demo",
                                       .name = arguments[1],
                                       .v4 = own,
+                                      .is_insecure = 1, /* set .keys in production */
                                       .context = &fd,
                                       .send = udp_send};
     struct sl_node *node;

@@ -32,10 +32,10 @@ TEST_F(Node, DoesNotCountFromATimeThatNobodyBelieves)
 {
     TempDir dir;
     seal(dir.file("keys"));
-    EXPECT_EQ(keeper.node.life.count_from, 1700000000u);
+    EXPECT_EQ(keeper.store->node.life.count_from, 1700000000u);
     sl_key_keeper_close(&keeper);
     ASSERT_EQ(sl_key_keeper_open(&keeper, &options, getegid(), 3800000000), 0);
-    EXPECT_EQ(keeper.node.life.count_from, SL_GENERATION_START_MAX);
+    EXPECT_EQ(keeper.store->node.life.count_from, SL_GENERATION_START_MAX);
 }
 
 TEST_F(Node, SealsUnderNewKeysWhenTheHypervisorSaysThatTheMachineWasPutBack)

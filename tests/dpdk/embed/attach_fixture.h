@@ -38,6 +38,7 @@ class Attach : public testing::Test
             names_[i] = std::string(1, (char)('a' + i));
             endpoint[i] = frames::endpoint(i == 0 ? MY_V4 : PEER_V4, SL_UDP_PORT);
             node[i].size_bytes = sizeof(node[i]);
+            node[i].is_insecure = 1;
             node[i].cluster = "test";
             node[i].name = names_[i].c_str();
             node[i].profile = "edge";

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* A node's cluster keys and cipher state, in secret memory. The daemon and both libraries use it.
+ * One thread changes the store; lanes read the active ring under RCU. */
+#include "lib/api/config.h"
+#include "lib/api/node_access.h"
+#include "lib/base/secret_memory.h"
+#include "lib/crypto/seal/seal.h"
+#include "lib/starling/retire.h"
+
+__BEGIN_DECLS
+
+struct sl_key_store {
+    struct sl_secret_memory memory; /* holds this struct and the state of `aeads` */
+    struct sl_aead aeads[SL_SUITE_COUNT];
+    struct sl_seal_node node;
+    struct sl_key_ring rings[2];    /* the active ring and the spare one */
+    struct sl_key_ring file_ring;   /* owned by the thread that reads the key file */
+    struct sl_retire_ticket ticket; /* pending while lanes may still read the spare ring */
+
+    /* Only after sl_key_store_open_lane(). */
+    struct sl_secret_memory lane_memory;
+    struct sl_pairs pairs;
+    struct sl_seal seal;
+};
+
+/**
+ * Create a store without keys.
+ *
+ * @param secret
+ *   Random, and different at each start.
+ * @param wall_s
+ *   Seconds since 1970.
+ * @return
+ *   The store, or NULL if there is no memory.
+ */
+struct sl_key_store *sl_key_store_create(struct sl_hash_key secret, uint64_t wall_s);
+
+/** Free the store. NULL is ignored. */
+void sl_key_store_destroy(struct sl_key_store *store);
+
+/** Create `seal` for a single-lane node, and `pairs` if members sign. Return 0 or -ENOMEM. */
+int sl_key_store_open_lane(struct sl_key_store *store, const struct sl_config *config);
+
+/** Wipe and return the spare ring. A grace period must have passed since the last activation. */
+struct sl_key_ring *sl_key_store_clear_spare(struct sl_key_store *store);
+
+/** Return the name of a cipher suite in `ring` that this machine cannot run, or NULL. */
+const char *sl_key_store_missing_suite(const struct sl_key_store *store,
+                                       const struct sl_key_ring *ring);
+
+/** Publish the spare ring to the lanes. `now_ns` is on the engine's clock. */
+void sl_key_store_activate(struct sl_key_store *store, uint64_t now_ns);
+
+/** Describe the active ring; all zero if `store` is NULL. Any RCU reader may call it. */
+struct sl_key_stats sl_key_store_stats(const struct sl_key_store *store);
+
+__END_DECLS
