@@ -8,10 +8,12 @@
 
 /* ---- members whose counters went back ---- */
 
-#define TELL_INTERVAL_NS 10000000ull
+#define TELL_INTERVAL_NS    10000000ull
 /* Frames of old lives that are opened per TELL_INTERVAL_NS: several, because not every frame has
  * room for an answer. */
-#define OLD_LIVES_OPENED 8
+#define OLD_LIVES_OPENED    8
+/* Long enough that one sender's quota is well below the lane's budget. */
+#define OLD_QUOTA_PERIOD_NS (10 * TELL_INTERVAL_NS)
 
 static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns)
 {
@@ -19,6 +21,7 @@ static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane
         return;
     lane->old_lives_refilled_ns = now_ns;
     lane->seal->old_lives_left = OLD_LIVES_OPENED;
+    lane->seal->old_period = (uint32_t)(now_ns / OLD_QUOTA_PERIOD_NS);
     lane->seal->heard.now_s = lane->seal->pair_heard.now_s =
         sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED)) -
         SL_GENERATION_AHEAD_S;

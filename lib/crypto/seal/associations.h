@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "lib/api/arena.h"
+#include "lib/base/hash.h"
 #include "lib/crypto/aead/aead.h"
 #include "lib/crypto/seal/replay.h"
 #include "lib/wire/frame.h"
@@ -57,7 +58,8 @@ struct sl_associations {
     uint32_t next_slot; /* a free one, or else the one that was taken first */
     uint32_t key_bytes;
     uint32_t bucket_count;
-    uint64_t now_s; /* since 1970, by this node's clock; the owner refreshes it */
+    struct sl_hash_key bucket_key; /* secret, so that nobody can choose IDs that evict a member */
+    uint64_t now_s;                /* since 1970, by this node's clock; the owner refreshes it */
 };
 
 /* Room for all members with two associations each. prepared_bytes: the size of a prepared key. The
@@ -77,14 +79,16 @@ static inline struct sl_replay *sl_association_replay(const struct sl_associatio
     return &table->replays[a->slot];
 }
 
-/* A multiplication maps the hash to any number of buckets (Lemire 2019). */
+/* The hash is a keyed folded multiply, because SipHash is too slow for every packet. A second
+ * multiplication maps the hash to any number of buckets (Lemire 2019). */
 static inline uint32_t sl_association_bucket(const struct sl_associations *table,
                                              uint64_t sender_id, uint8_t lane, uint32_t which)
 {
-    uint32_t half = (uint32_t)(which == 0 ? sender_id : sender_id >> 32);
-    return (uint32_t)((uint64_t)(half * 0x9e3779b9u + lane * 0x85ebca6bu) * table->bucket_count >>
-                      32) *
-           SL_BUCKET_PLACES;
+    const __uint128_t product =
+        (__uint128_t)(sender_id ^ table->bucket_key.k0) * (table->bucket_key.k1 ^ lane);
+    const uint64_t hash = (uint64_t)(product >> 64) ^ (uint64_t)product;
+    const uint64_t half = which == 0 ? hash >> 32 : (uint32_t)hash;
+    return (uint32_t)(half * table->bucket_count >> 32) * SL_BUCKET_PLACES;
 }
 
 static inline void sl_associations_prefetch(const struct sl_associations *table,

@@ -19,6 +19,7 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
     *seal = (struct sl_seal){.node = node, .lane = lane};
     seal->own = sl_arena_take(arena, 1, prepared_bytes);
     seal->trial_key = sl_arena_take(arena, 1, prepared_bytes);
+    seal->old_quotas = sl_arena_take(arena, SL_OLD_QUOTAS, sizeof(*seal->old_quotas));
     bool whole = sl_associations_create(&seal->heard, arena, max_members, prepared_bytes);
     if (node->pairs != NULL) {
         (void)sl_associations_create(&seal->pair_heard, arena, max_members, prepared_bytes);
@@ -26,6 +27,8 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
     }
     if (!whole)
         return false;
+    seal->heard.bucket_key = seal->pair_heard.bucket_key = (struct sl_hash_key){
+        sl_hash(&node->secret, "buckets 0", 9), sl_hash(&node->secret, "buckets 1", 9)};
     seal->next = node->lanes;
     node->lanes = seal;
     return true;
@@ -249,6 +252,32 @@ static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_ass
     }
 }
 
+/* Returns whether a frame with an old counter may be opened. Anybody can replay such frames, so
+ * neither one recorded frame nor one sender may use up the lane's budget: a member that was
+ * restored from a snapshot reuses nonces until one of its frames is opened and answered. Probes
+ * have their own quota, because most other frames have no room for that answer. */
+static bool charge_old_frame(struct sl_seal *s, const struct sl_header *header)
+{
+    if (s->old_lives_left == 0)
+        return false;
+    /* The period is hashed too, so that two senders never share a quota for long. */
+    const uint64_t input[] = {header->sender_id, s->old_period};
+    const bool is_probe = header->type == SL_FRAME_PING || header->type == SL_FRAME_ACK;
+    const uint64_t hash = sl_hash(&s->heard.bucket_key, input, sizeof(input));
+    struct sl_old_quota *quota = &s->old_quotas[(hash + is_probe) % SL_OLD_QUOTAS];
+    if (quota->period != s->old_period)
+        *quota = (struct sl_old_quota){.period = s->old_period};
+    if (quota->count == SL_OLD_QUOTA_FRAMES)
+        return false;
+    for (uint32_t i = 0; i < quota->count; i++) {
+        if (quota->counters[i] == (uint32_t)header->counter)
+            return false;
+    }
+    quota->counters[quota->count++] = (uint32_t)header->counter;
+    s->old_lives_left--;
+    return true;
+}
+
 /* Opens a frame of a life that is new to this lane, or under a key that is not prepared. Nothing is
  * changed before it has proven genuine. */
 static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
@@ -261,9 +290,8 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
     c->frame->newest = 0;
     if (!sl_associations_allow(c->heard, a, header))
         return SL_DROP_WORD_AHEAD;
-    if (is_old && s->old_lives_left == 0)
+    if (is_old && !charge_old_frame(s, header))
         return SL_DROP_OLD_BOOT;
-    s->old_lives_left -= is_old;
     if (!prepare_key(s, c))
         return SL_DROP_PAIR_UNKNOWN;
     if (!opens(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
@@ -285,9 +313,8 @@ static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *s,
                                                             const struct candidate *c)
 {
     c->frame->newest = 0;
-    if (s->old_lives_left == 0)
+    if (!charge_old_frame(s, c->frame->header))
         return SL_DROP_REPLAYED;
-    s->old_lives_left--;
     if (prepare_key(s, c) && opens(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
         c->frame->newest = sl_associations_newest(c->heard, c->frame->header);
     return SL_DROP_REPLAYED;

@@ -60,6 +60,15 @@ static inline uint64_t sl_life_salt(const struct sl_seal_node *node, struct sl_l
     return (uint64_t)__atomic_load_n(&node->salt_high, __ATOMIC_RELAXED) << 32 | life.salt;
 }
 
+#define SL_OLD_QUOTAS       128 /* senders are hashed into this many quotas */
+#define SL_OLD_QUOTA_FRAMES 4
+
+/* The old counters of one sender that were opened during one period. */
+struct sl_old_quota {
+    uint32_t period, count;
+    uint32_t counters[SL_OLD_QUOTA_FRAMES]; /* low 32 bits */
+};
+
 struct sl_seal {
     struct sl_seal_node *node;
     struct sl_seal *next; /* the node's next lane */
@@ -85,6 +94,8 @@ struct sl_seal {
     /* Frames with old counters that may still be opened. Anybody can replay such frames, and
      * opening one takes longer than refusing it. The lane refills it. */
     uint32_t old_lives_left;
+    uint32_t old_period; /* the lane advances it, which renews all quotas */
+    struct sl_old_quota *old_quotas;
 };
 
 /* A frame on its way through sl_seal_close() or sl_seal_open(). */

@@ -108,6 +108,7 @@ struct Node {
             sealed[i].length_bytes = (uint32_t)frames[i].size();
             sealed[i].header = &headers[i];
         }
+        seal.old_period++;
         sl_seal_open(&seal, sealed.data(), (uint32_t)sealed.size());
         for (const sl_sealed &s : sealed)
             refused.push_back(s.refused);

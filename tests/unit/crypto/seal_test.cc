@@ -360,6 +360,28 @@ TEST(Seal, TakesAnotherKeyBeforeOneHasSealedTooMuch)
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
 }
 
+TEST(Seal, SendersThatCollideAtOneNodeDoNotEvictAWindowAtAnother)
+{
+    Node member(1), attacker(2), target(3);
+    target.shared.secret = {7, 8};
+    target.shared.lanes = nullptr;
+    Memory memory(4u << 20);
+    ASSERT_TRUE(sl_seal_create(&target.seal, &memory.arena, &target.shared, Node::MEMBERS, 0));
+    const Bytes recorded = member.send();
+    ASSERT_EQ(target.receive(recorded), SL_DROP_COUNT);
+    auto collides = [&](uint64_t id, uint32_t which) {
+        return sl_association_bucket(&attacker.seal.heard, id, 0, which) ==
+               sl_association_bucket(&attacker.seal.heard, member.id, 0, which);
+    };
+    for (uint64_t id = 100, sent = 0; sent < 32; id += 0x9e3779b97f4a7c15) {
+        if (!collides(id, 0) || !collides(id, 1))
+            continue;
+        ASSERT_EQ(target.receive(Node(id, BORN + 9).send()), SL_DROP_COUNT);
+        sent++;
+    }
+    EXPECT_EQ(target.receive(recorded), SL_DROP_REPLAYED);
+}
+
 TEST(Seal, FindsRoomForNewSendersByForgettingTheOldestLives)
 {
     Node b(11);

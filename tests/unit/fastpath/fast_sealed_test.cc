@@ -190,9 +190,23 @@ TEST_F(SealedFast, SaysSoToFewOldLivesAtOnce)
         EXPECT_EQ(run(frame), SL_VERDICT_ANSWER);
         EXPECT_LE(io.length_bytes, frame.size());
         EXPECT_EQ(run(frame), SL_VERDICT_DROP);
-        now += 20000000;
+        now += 100000000;
         EXPECT_EQ(run(frame), SL_VERDICT_ANSWER);
     }
+}
+
+TEST_F(SealedFast, ReplayedFrameDoesNotSuppressOldCounterReplies)
+{
+    const Bytes recorded = sealed_by(peer, ping()), reused = sealed_by(peer, ping());
+    ASSERT_EQ(run(recorded), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(reused), SL_VERDICT_ANSWER);
+    now += SECOND - now % SECOND;
+    for (int i = 0; i < 150; i++) {
+        now += SECOND / 3000;
+        run(recorded);
+    }
+    ASSERT_EQ(run(reused), SL_VERDICT_ANSWER);
+    EXPECT_EQ(answer_to_peer()[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
 }
 
 /* To open a frame takes longer than to refuse it. */
@@ -206,7 +220,7 @@ TEST_F(SealedFast, OpensFewFramesOfOldLivesAtOnce)
     now += SECOND;
     for (uint32_t i = 0; i < 100; i++)
         EXPECT_EQ(run(frame), SL_VERDICT_DROP);
-    EXPECT_EQ(self.seal.old_lives_left, 0u);
+    EXPECT_EQ(self.seal.old_lives_left, 7u) << "a repeated frame is opened once";
     EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 100u);
     frame.back() ^= 1;
     EXPECT_EQ(run(frame), SL_VERDICT_DROP);
