@@ -113,7 +113,7 @@ const struct sl_node_event *sl_node_next_event(struct sl_node *node)
 {
     if (sl_node_engine(node) == NULL)
         return NULL;
-    return sl_feed_next(node->feed, &node->cursor, &node->event) ? &node->event : NULL;
+    return sl_feed_read(node->feed, &node->cursor, &node->event) ? &node->event : NULL;
 }
 
 /* Passes events to the embedder's `event`, if there is one, until that destroys the node. */

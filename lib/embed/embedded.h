@@ -50,7 +50,7 @@ struct sl_node {
     struct sl_guard guard;
     struct sl_cluster cluster;
     struct sl_broadcast *feed;
-    struct sl_event_cursor cursor;
+    struct sl_feed_reader cursor;
     struct sl_node_event event;   /* the event that was returned last */
     struct sl_key_store *sealing; /* NULL: frames are in the clear */
     struct sl_node_own *own;      /* NULL: the engine runs in another thread */

@@ -394,7 +394,7 @@ int sl_agent_next_event(struct sl_agent *a, int timeout_ms, struct sl_node_event
         return !is_valid(a) ? -EBADF : -EINVAL;
     SL_NODE_LOCK(a->node);
     bool may_wait = timeout_ms != 0;
-    while (!sl_feed_next(a->node->feed, &a->cursor, event)) {
+    while (!sl_feed_read(a->node->feed, &a->cursor, event)) {
         if (a->is_stopped)
             return -ESHUTDOWN;
         if (!may_wait) {

@@ -43,7 +43,7 @@ struct sl_agent {
     /* Guards the node and all below. Recursive, because the node's functions take it, too. */
     pthread_mutex_t mutex;
     pthread_cond_t changed; /* there is a new event, or the agent has stopped */
-    struct sl_event_cursor cursor;
+    struct sl_feed_reader cursor;
     bool is_readable; /* event_fd is */
     bool must_stop, is_stopped;
     int join_error; /* 0: no reason is known why the node does not join */

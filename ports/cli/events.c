@@ -371,6 +371,9 @@ static int event_exec_compare(const struct sl_cli *cli, const char *program, boo
 #define BACKLOG_MAX   4096
 #define BACKLOG_EVERY 64
 
+/* Messages that may wait for the program. Beyond that, the oldest are dropped. */
+#define MESSAGES_MAX 1024
+
 struct events {
     struct sl_cli *cli;
     const char *program;          /* runs for each event; NULL: events are printed */
@@ -385,7 +388,8 @@ struct events {
     uint64_t done_ns;  /* when the last event that is held is due */
     uint64_t rerun_ns; /* when the program runs again because it failed; 0: it did not */
     struct event_order order;
-    json_t *traffic; /* an event that has not been passed to the program yet, or NULL */
+    json_t *traffic;  /* an event that has not been passed to the program yet, or NULL */
+    json_t *messages; /* array of deferred messages; NULL if messages are not deferred */
 };
 
 /* Holds the event until wait_ns after the node received it. An older event need not wait: its
@@ -418,7 +422,10 @@ static int run_program(struct events *e, json_t *event)
     bool has_failed = true;
     int code = event_exec(e->cli, e->program, event, e->missed, &has_failed);
     note_result(e, has_failed);
-    __atomic_store_n(&e->follower->last, sl_json_number(event, "sequence"), __ATOMIC_RELAXED);
+    /* A deferred message runs only after all other events so far have finished. */
+    const uint64_t finished =
+        sl_json_is(event, "type", "message") ? e->last : sl_json_number(event, "sequence");
+    __atomic_store_n(&e->follower->last, finished, __ATOMIC_RELAXED);
     e->missed = code == SL_CLI_OK ? 0 : e->missed + 1;
     e->may_differ |= code != SL_CLI_OK;
     return e->is_followed ? SL_CLI_OK : code;
@@ -491,6 +498,26 @@ static bool skip_backlog(struct events *e, const json_t *event)
     return skips;
 }
 
+static void defer_message(struct events *e, json_t *message)
+{
+    if (json_array_size(e->messages) == MESSAGES_MAX) {
+        json_array_remove(e->messages, 0);
+        e->missed++;
+    }
+    e->missed += json_array_append(e->messages, message) != 0;
+}
+
+/* Runs the program for deferred messages while no other event is pending. An empty socket does
+ * not prove that, because the node may still be sending a backlog. */
+static void run_for_messages(struct events *e)
+{
+    while (json_array_size(e->messages) > 0 && !sl_cli_await(e->cli, 0) &&
+           ask_newest(e->cli) <= e->last) {
+        run_program(e, json_array_get(e->messages, 0));
+        json_array_remove(e->messages, 0);
+    }
+}
+
 /* Shows the event, or holds it to be shown in order. */
 static int take(struct events *e, json_t *event)
 {
@@ -503,6 +530,10 @@ static int take(struct events *e, json_t *event)
     e->last = sequence;
     if ((!e->skips_old && skip_backlog(e, event)) || !is_wanted(e, event))
         return SL_CLI_OK;
+    if (e->messages != NULL && sl_json_is(event, "type", "message")) {
+        defer_message(e, event);
+        return SL_CLI_OK;
+    }
     if (e->program != NULL && sl_json_is(event, "type", "traffic")) {
         json_decref(e->traffic);
         e->traffic = json_incref(event);
@@ -545,6 +576,8 @@ static int receive(struct events *e, bool follow)
             code = event_order_show(&e->order, e->cli, sl_time_ns(CLOCK_MONOTONIC));
         if (code != SL_CLI_OK)
             break;
+        if (follow)
+            run_for_messages(e);
         if (follow && !has_come(e)) {
             settle(e);
             continue;
@@ -661,9 +694,12 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     setvbuf(stdout, NULL, _IOLBF, 0); /* so that the reader of a pipe gets each event at once */
     if (events.program != NULL)
         events.follower = event_exec_prepare(cli);
+    if (events.program != NULL && events.is_followed && !events.only_users)
+        events.messages = json_array();
     const int code = events.program != NULL && events.is_followed ? receive_for_ever(&events)
                                                                   : receive_all(&events);
     json_decref(events.traffic);
+    json_decref(events.messages);
     event_order_free(&events.order);
     return code;
 }

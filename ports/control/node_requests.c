@@ -448,7 +448,10 @@ static int events(struct sl_call *call)
             break; /* the session sees the gap, and ends */
         call->cursor.lost = 0;
         call->has_event = true;
-        sl_call_put(call, sl_event_json(&event, sl_control_life()));
+        json_t *line = sl_event_json(&event, sl_control_life());
+        if (!call->may_change)
+            sl_event_json_redact(line);
+        sl_call_put(call, line);
     }
     return SL_CALL_MORE;
 }

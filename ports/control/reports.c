@@ -361,6 +361,15 @@ json_t *sl_event_json(const struct sl_node_event *e, uint32_t life)
     return line;
 }
 
+bool sl_event_json_redact(json_t *event)
+{
+    if (!sl_json_is(event, "type", "message"))
+        return false;
+    json_object_set_new(event, "payload", json_null());
+    json_object_set_new(event, "base64", json_null());
+    return true;
+}
+
 /* ---- an item of soft state ---- */
 
 json_t *sl_item_json(const struct sl_soft_item *item)

@@ -14,7 +14,7 @@ const (
 	Up      EventType = "up"      // Member may get traffic now
 	Down    EventType = "down"    // Member has died, has left, drains, or is out of reach
 	Value   EventType = "value"   // Member has set the key Detail, or it is gone; call Get
-	Message EventType = "message" // Member has sent Payload to this node
+	Message EventType = "message" // Member has sent Payload to this node; see Messages
 	User    EventType = "user"    // Member has announced Detail with Payload to all
 	Lost    EventType = "lost"    // events are missing here; read members and values again
 )
@@ -26,13 +26,24 @@ type Event struct {
 	Payload        []byte
 }
 
-// Events returns the node's one channel of events, which Close closes. It need not be read: once
-// some thousand events wait, one of type Lost replaces further ones.
+// Events returns the channel of all events except messages, which Close closes. It need not be
+// read: once some thousand events wait, one of type Lost replaces further ones.
 func (n *Node) Events() <-chan Event { return n.events }
+
+// Messages returns the channel of events of type Message, which Close closes. It is separate so
+// that messages never delay membership events. While it is full, new messages are dropped.
+func (n *Node) Messages() <-chan Event { return n.messages }
 
 // put keeps the channel's last place for Lost. That stands for all events until the channel is half
 // empty, or else a slow reader would soon get nothing but Lost.
 func (n *Node) put(event Event) {
+	if event.Type == Message {
+		select {
+		case n.messages <- event:
+		default:
+		}
+		return
+	}
 	if n.losing && len(n.events) > cap(n.events)/2 {
 		return
 	}
@@ -45,6 +56,7 @@ func (n *Node) put(event Event) {
 func (n *Node) readEvents(log func(level, text string)) {
 	defer close(n.drained)
 	defer close(n.events)
+	defer close(n.messages)
 	var e C.struct_sl_node_event
 	for last := e.sequence; C.sl_agent_next_event(n.agent, -1, &e) == 0; last = e.sequence {
 		if e.sequence != last+1 {

@@ -36,11 +36,8 @@ func ExampleNode_Send() {
 	if err := node.Send(context.Background(), "one", []byte("job 42")); err != nil {
 		log.Fatal(err)
 	}
-	for event := range node.Events() {
-		if event.Type == starling.Message {
-			fmt.Printf("%s from %s\n", event.Payload, event.Member)
-			node.Close()
-		}
-	}
+	event := <-node.Messages()
+	fmt.Printf("%s from %s\n", event.Payload, event.Member)
+	node.Close()
 	// Output: job 42 from one
 }

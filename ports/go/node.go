@@ -58,10 +58,11 @@ type Config struct {
 
 // Node is this program's member of a cluster.
 type Node struct {
-	events  chan Event
-	drained chan struct{} // closed after the last event
-	losing  bool          // the newest event is Lost; only put uses it
-	closing sync.Once
+	events   chan Event
+	messages chan Event
+	drained  chan struct{} // closed after the last event
+	losing   bool          // the newest event is Lost; only put uses it
+	closing  sync.Once
 
 	mutex sync.Mutex         // guards all below
 	agent *C.struct_sl_agent // nil after Close, like node; the library refuses calls with nil
@@ -177,7 +178,7 @@ func Start(config Config) (*Node, error) {
 		return nil, failure{C.GoString(&why[0]), syscall.Errno(-result)}
 	}
 	n := &Node{agent: agent, node: C.sl_agent_node(agent), names: map[C.uint64_t]string{},
-		events: make(chan Event, 4096), drained: make(chan struct{})}
+		events: make(chan Event, 4096), messages: make(chan Event, 4096), drained: make(chan struct{})}
 	go n.readEvents(config.Log)
 	return n, nil
 }

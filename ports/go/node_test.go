@@ -65,7 +65,7 @@ func TestMembersShareValuesMessagesAndWork(t *testing.T) {
 	}
 	want(t, b.Send(ctx, "nobody", nil), ErrNoMember)
 	want(t, b.Send(ctx, "a", make([]byte, MaxMessage)), nil)
-	if event := await(a, Message, "b"); len(event.Payload) != MaxMessage {
+	if event := <-a.Messages(); event.Member != "b" || len(event.Payload) != MaxMessage {
 		t.Error(event)
 	}
 	want(t, b.Announce("deploy", nil), nil)

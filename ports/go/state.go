@@ -72,7 +72,7 @@ func (n *Node) Announce(name string, payload []byte) error {
 	return check("announce "+name, result)
 }
 
-// Send sends one datagram to a member, which reports it as an event of type Message, unless it is
+// Send sends one datagram to a member, which delivers it on its Messages channel, unless it is
 // lost. It waits until the member's address has answered, and the byte budget has room (18 KB/s).
 // The sender's name is proven only where members sign. A message can come twice.
 func (n *Node) Send(ctx context.Context, member string, payload []byte) error {

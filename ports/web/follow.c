@@ -10,6 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "ports/control/reports.h"
+
 static void forget(struct sl_http_follow *f)
 {
     for (uint32_t i = 0; i < SL_HTTP_EVENTS_MAX; i++)
@@ -34,9 +36,16 @@ static void keep(struct sl_http_follow *f, const char *line)
     struct sl_http_event event = {
         .life = (uint64_t)json_integer_value(json_object_get(json, "life")),
         .sequence = (uint64_t)json_integer_value(json_object_get(json, "sequence"))};
+    /* HTTP clients are anonymous, even if this process is an administrator of the node. */
+    char *redacted = NULL;
+    if (json == NULL || sl_event_json_redact(json))
+        line = redacted = json_dumps(json, JSON_COMPACT | JSON_ENSURE_ASCII);
     json_decref(json);
+    if (line == NULL)
+        return;
     int bytes = asprintf(&event.text, "id: %" PRIu64 "-%" PRIu64 "\ndata: %s\n\n", event.life,
                          event.sequence, line);
+    free(redacted);
     if (bytes < 0)
         return;
     event.bytes = (size_t)bytes;

@@ -313,6 +313,19 @@ TEST(Agent, AChildThatCleansUpDoesNotEndItsParentsNode)
     EXPECT_EQ(a.Wait(), 0);
 }
 
+TEST(Agent, MembershipEventsOvertakePendingMessages)
+{
+    Agent a("a");
+    ASSERT_EQ(a.Start(), 0);
+    ASSERT_EQ(a.Wait(), 0);
+    ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), "job", 3), 0);
+    sl_agent_stop(a.agent, kPatienceMs);
+    sl_node_event event = {};
+    for (uint64_t sequence = 1; sl_agent_next_event(a.agent, 0, &event) == 0; sequence++)
+        EXPECT_EQ(event.sequence, sequence);
+    EXPECT_EQ(event.type, SL_EVENT_MESSAGE);
+}
+
 TEST(Agent, CallsFailInForkedChild)
 {
     Agent a("a");

@@ -121,3 +121,24 @@ bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *curso
     memcpy(out->payload, user + p.user_bytes, p.payload_bytes);
     return true;
 }
+
+bool sl_feed_read(const struct sl_broadcast *feed, struct sl_feed_reader *reader,
+                  struct sl_node_event *out)
+{
+    struct sl_node_event event; /* `out` must not change if there is nothing to read */
+    bool found = false;
+    while (!found && sl_feed_next(feed, &reader->events, &event)) {
+        reader->sequence += reader->events.lost;
+        found = event.type != SL_EVENT_MESSAGE;
+        if (found && reader->messages.sequence + 1 == reader->events.sequence)
+            reader->messages = reader->events; /* no message is pending, so skip the second pass */
+    }
+    while (!found && reader->messages.sequence < reader->events.sequence &&
+           sl_feed_next(feed, &reader->messages, &event))
+        found = event.type == SL_EVENT_MESSAGE;
+    if (found) {
+        *out = event;
+        out->sequence = ++reader->sequence;
+    }
+    return found;
+}

@@ -24,4 +24,22 @@ void sl_feed_add(struct sl_broadcast *feed, const struct sl_event *event, uint64
 bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor,
                   struct sl_node_event *out);
 
+/** The position of a reader that gets all other events before messages. Initially all zero. */
+struct sl_feed_reader {
+    struct sl_event_cursor events, messages;
+    uint64_t sequence; /* of the last event returned */
+};
+
+/**
+ * Read the oldest unread event that is not a message, or else the oldest unread message.
+ *
+ * Events are numbered in the order of delivery. The numbers have a gap if anything other than a
+ * message may have been overwritten.
+ *
+ * @return
+ *   False if there is nothing to read.
+ */
+bool sl_feed_read(const struct sl_broadcast *feed, struct sl_feed_reader *reader,
+                  struct sl_node_event *out);
+
 __END_DECLS

@@ -132,6 +132,24 @@ TEST_F(CliExec, AFollowerIsToldToCompareAfterItBeganOrJoinedOrMissedEvents)
     finish();
 }
 
+TEST_F(CliExec, MembershipEventsRunBeforePendingMessages)
+{
+    const std::string log = dir_.file("log");
+    std::string expected = "dead\ncompare\n";
+    fake_.add_member("n1", SL_ALIVE);
+    for (int i = 0; i < 40; i++) { // the fake node reports 41 as its newest event
+        fake_.add_event(SL_EVENT_MESSAGE, "n3");
+        expected += "message\n";
+    }
+    fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
+    serve();
+    start({"--socket", path_, "events", "--follow", "--exec",
+           program("echo $STARLING_EVENT >>" + log)});
+    await_lines(log, expected);
+    kill(pid_, SIGTERM);
+    finish();
+}
+
 TEST_F(CliExec, AFollowerCanBeginWithNewEvents)
 {
     const std::string log = dir_.file("log");

@@ -293,6 +293,30 @@ int send_lingering(int fd, int flags)
     return sink;
 }
 
+TEST_F(Control, OnlyAdministratorsReadMessagePayloads)
+{
+    if (geteuid() != 0)
+        GTEST_SKIP() << "only root can become other users";
+    sl_node_event message = {};
+    message.type = SL_EVENT_MESSAGE;
+    message.payload_bytes = 6;
+    memcpy(message.payload, "secret", 6);
+    fake_.add_event(message);
+    ASSERT_EQ(chmod(dir_.path().c_str(), 0755), 0);
+    sl_control_server_destroy(server_);
+    const struct sl_control_place place = {path_.c_str(), "", 0666, "54321"};
+    ASSERT_EQ(sl_control_server_create(&server_, &loop_, &place, patience_, fake_.node()), 0);
+    for (uid_t user : {0u, 4711u}) {
+        ASSERT_EQ(seteuid(user), 0);
+        const int fd = connect_client();
+        ASSERT_EQ(seteuid(0), 0);
+        ask(fd, "events");
+        const Answer event = answer(fd);
+        EXPECT_EQ(event.text("type"), "message");
+        EXPECT_EQ(event.text("payload"), user == 0 ? "secret" : "");
+    }
+}
+
 TEST_F(Control, ADescriptorThatIsSlowToCloseEndsOnlyItsSendersConnection)
 {
     const int pass_rights = 83, yes = 1; // as before Linux 6.16

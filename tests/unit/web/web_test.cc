@@ -242,6 +242,22 @@ TEST_F(Followed, EventsComeAsTheyHappenAndGoOnAfterTheLastOne)
     EXPECT_EQ(text_of(parse(next(second).second).get(), "name"), "n3");
 }
 
+TEST_F(Followed, MessagePayloadsAreOmitted)
+{
+    sl_node_event message = {};
+    message.type = SL_EVENT_MESSAGE;
+    message.payload_bytes = 6;
+    memcpy(message.payload, "secret", 6);
+    fake_.add_event(message);
+    serve();
+    Client client(at_);
+    client.ask("/v1/events");
+    client.read_to("retry: 1000\n\n");
+    const std::string data = next(client).second;
+    EXPECT_EQ(text_of(parse(data).get(), "type"), "message");
+    EXPECT_EQ(data.find("secret"), std::string::npos);
+}
+
 TEST_F(Followed, AnIdOfAnotherProcessHidesNothing)
 {
     add("n1");
