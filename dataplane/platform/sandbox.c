@@ -195,6 +195,7 @@ static const struct row {
      "getcpu exit exit_group restart_syscall",
      ALWAYS},
     {ANY, "rt_sigaction rt_sigprocmask rt_sigreturn sigaltstack", ALWAYS},
+    {ANY, "timer_create timer_settime timer_delete", ALWAYS}, /* interrupts a slow close() */
     {ANY, "clone", 0, CLONE_THREAD | SPACES, CLONE_THREAD},
     {ANY, "prctl", 0, NUMBER, PR_SET_NAME},
     {ANY, "prctl", 0, NUMBER, PR_SET_TIMERSLACK},

@@ -15,6 +15,7 @@
 
 #define LOOK_NS     SL_SECOND_NS /* between two checks that the socket's file exists */
 #define WAITING_MAX 256          /* threads that drop the clients' descriptors */
+#define BUSY_NS     10000000ull  /* pause in accepting while that many threads run */
 #define PLACES      (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
 #define NEWCOMERS   16 /* the latest clients, which may be between two requests, and not idle */
 #define READERS_NS  5000000ull /* once readers have taken this time of a turn, no other one runs */
@@ -230,6 +231,8 @@ static void run_server(struct sl_source *source, short ready)
     /* After an error the socket stays readable, so it rests until the next check of its file. */
     source->events = fd >= 0 || fd == -EAGAIN ? POLLIN : 0;
     look_at_file(server);
+    if (fd == -EBUSY)
+        source->due_ns = sl_loop_now_ns() + BUSY_NS;
     sl_log_rate_flush(&server->readers.refusals, sl_loop_now_ns());
 }
 

@@ -3,12 +3,20 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdint.h>
+#include <time.h>
 #include <unistd.h>
 
 #ifndef SO_PASSRIGHTS
 #define SO_PASSRIGHTS 83
 #endif
+
+#ifndef sigev_notify_thread_id
+#define sigev_notify_thread_id _sigev_un._tid
+#endif
+
+#define INTERRUPT_INTERVAL_NS 1000000
 
 static unsigned waiting; /* threads in close_and_wait(); any thread reads and writes it */
 
@@ -50,9 +58,43 @@ ssize_t sl_local_peer_receive(int fd, void *out, size_t bytes)
     return got >= 0 ? got : -errno;
 }
 
+static void ignore_signal(int number)
+{
+    (void)number;
+}
+
+/* Starts a timer that keeps interrupting the calling thread's system calls. That takes a signal
+ * handler. SIGURG is ignored by default, so an empty handler does not disturb a host program, and a
+ * handler that the program has installed stays. */
+static bool start_interrupts(timer_t *timer)
+{
+    const struct sigaction empty = {.sa_handler = ignore_signal, .sa_flags = SA_RESTART};
+    const struct itimerspec period = {{0, INTERRUPT_INTERVAL_NS}, {0, INTERRUPT_INTERVAL_NS}};
+    struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGURG};
+    struct sigaction current;
+    sigset_t urgent;
+    sigaction(SIGURG, NULL, &current);
+    if (current.sa_handler == SIG_DFL || current.sa_handler == SIG_IGN)
+        sigaction(SIGURG, &empty, NULL);
+    sigemptyset(&urgent);
+    sigaddset(&urgent, SIGURG);
+    pthread_sigmask(SIG_UNBLOCK, &urgent, NULL);
+    event.sigev_notify_thread_id = gettid();
+    if (timer_create(CLOCK_MONOTONIC, &event, timer) != 0)
+        return false;
+    timer_settime(*timer, 0, &period, NULL);
+    return true;
+}
+
+/* A pending signal ends the kernel's wait for every lingering descriptor in the connection, so
+ * the peer cannot choose how long this thread counts against the limit. */
 static void *close_and_wait(void *fd)
 {
+    timer_t timer;
+    const bool has_timer = start_interrupts(&timer);
     close((int)(intptr_t)fd);
+    if (has_timer)
+        timer_delete(timer);
     __atomic_fetch_sub(&waiting, 1, __ATOMIC_RELAXED);
     return NULL;
 }

@@ -271,6 +271,9 @@ int send_lingering(int fd, int flags)
     struct sockaddr_in at = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
     socklen_t at_bytes = sizeof(at);
     const int sink = socket(AF_INET, SOCK_STREAM, 0), slow = socket(AF_INET, SOCK_STREAM, 0);
+    const int buffer_bytes = 4096;
+    setsockopt(sink, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof(buffer_bytes));
+    setsockopt(slow, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof(buffer_bytes));
     EXPECT_EQ(bind(sink, (sockaddr *)&at, at_bytes), 0);
     EXPECT_EQ(listen(sink, 1), 0);
     getsockname(sink, (sockaddr *)&at, &at_bytes);
@@ -314,6 +317,17 @@ TEST_F(Control, OnlyAdministratorsReadMessagePayloads)
         const Answer event = answer(fd);
         EXPECT_EQ(event.text("type"), "message");
         EXPECT_EQ(event.text("payload"), user == 0 ? "secret" : "");
+    }
+}
+
+TEST_F(Control, ManyLingeringDescriptorsDoNotBlockNewClients)
+{
+    const int pass_rights = 83, yes = 1; // as before Linux 6.16
+    setsockopt(loop_.sources[1]->fd, SOL_SOCKET, pass_rights, &yes, sizeof(yes));
+    for (int i = 0; i < 270; i++) {
+        const int fd = greeted();
+        fds_.push_back(send_lingering(fd, 0));
+        ASSERT_TRUE(closed(fd));
     }
 }
 
