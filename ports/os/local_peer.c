@@ -63,10 +63,9 @@ static void ignore_signal(int number)
     (void)number;
 }
 
-/* Starts a timer that keeps interrupting the calling thread's system calls. That takes a signal
- * handler. SIGURG is ignored by default, so an empty handler does not disturb a host program, and a
- * handler that the program has installed stays. */
-static bool start_interrupts(timer_t *timer)
+/* Only a signal with a handler interrupts a wait. SIGURG is ignored by default, so an empty handler
+ * does not disturb a host program, and a handler that the program has installed stays. */
+bool sl_local_peer_start_interrupts(timer_t *timer)
 {
     const struct sigaction empty = {.sa_handler = ignore_signal, .sa_flags = SA_RESTART};
     const struct itimerspec period = {{0, INTERRUPT_INTERVAL_NS}, {0, INTERRUPT_INTERVAL_NS}};
@@ -91,7 +90,7 @@ static bool start_interrupts(timer_t *timer)
 static void *close_and_wait(void *fd)
 {
     timer_t timer;
-    const bool has_timer = start_interrupts(&timer);
+    const bool has_timer = sl_local_peer_start_interrupts(&timer);
     close((int)(intptr_t)fd);
     if (has_timer)
         timer_delete(timer);

@@ -3,7 +3,9 @@
 /* UNIX stream sockets whose peer may be any user. He can attach a descriptor to his bytes, and the
  * thread that drops it last waits as long as he has chosen (SO_LINGER). recv() and close() drop
  * such descriptors; these functions never do. Any thread. */
+#include <stdbool.h>
 #include <sys/socket.h>
+#include <time.h>
 
 __BEGIN_DECLS
 
@@ -22,5 +24,13 @@ ssize_t sl_local_peer_receive(int fd, void *out, size_t bytes);
 
 /* Closes a connection; in a thread of its own if a descriptor is in it. */
 void sl_local_peer_close(int fd);
+
+/**
+ * Send SIGURG to the calling thread every millisecond, so that no dropped descriptor can linger.
+ *
+ * @return
+ *   True if the timer runs. Stop it with timer_delete().
+ */
+bool sl_local_peer_start_interrupts(timer_t *timer);
 
 __END_DECLS

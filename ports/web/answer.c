@@ -9,6 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* Fresh answers for different values of `since`. The next answer is the whole list, which serves
+ * every client, so no choice of `since` can start more readers. */
+#define PARTIAL_ANSWERS_MAX 3
+
 static void destroy(struct sl_http_answer *a)
 {
     struct sl_http_answer **at = &a->owner->newest;
@@ -112,13 +116,19 @@ static struct sl_http_answer *begin(struct sl_http_answers *answers,
 struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *answers,
                                            const struct sl_http_resource *resource, uint64_t since)
 {
-    struct sl_http_answer *a = answers->newest;
-    while (a != NULL && a->resource != resource)
-        a = a->older;
-    bool is_usable = a != NULL && (a->reader.pid != 0 ||
-                                   (sl_loop_now_ns() < a->fresh_until_ns && a->since <= since));
-    if (!is_usable)
-        a = begin(answers, resource, since);
+    const uint64_t now_ns = sl_loop_now_ns();
+    struct sl_http_answer *a = NULL;
+    uint32_t fresh_count = 0;
+    for (struct sl_http_answer *cached = answers->newest; cached != NULL; cached = cached->older) {
+        if (cached->resource != resource ||
+            (cached->reader.pid == 0 && now_ns >= cached->fresh_until_ns))
+            continue;
+        fresh_count++;
+        if (cached->since <= since && a == NULL)
+            a = cached;
+    }
+    if (a == NULL)
+        a = begin(answers, resource, fresh_count < PARTIAL_ANSWERS_MAX ? since : 0);
     if (a != NULL)
         a->clients++;
     return a;

@@ -40,7 +40,7 @@ struct sl_http_answers {
 };
 
 /* The client gives it back by sl_http_answer_leave(). NULL: no process or memory for it.
- * A resource has one reader at a time, so the answer may be for another `since`. */
+ * Answers are shared, so this one may be for a smaller `since`. */
 struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *answers,
                                            const struct sl_http_resource *resource, uint64_t since);
 void sl_http_answer_leave(struct sl_http_answer *answer);

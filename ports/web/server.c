@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
+#include "ports/os/local_peer.h"
 #include "ports/web/answer.h"
 #include "ports/web/follow.h"
 #include "ports/web/request.h"
@@ -79,7 +80,7 @@ static int bind_and_listen(const union address *address, socklen_t bytes)
     if (fd < 0)
         return -errno;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-    if (bind(fd, &address->any, bytes) == 0 && listen(fd, BACKLOG) == 0)
+    if (bind(fd, &address->any, bytes) == 0 && sl_local_peer_listen(fd, BACKLOG) == 0)
         return fd;
     int error = -errno;
     close(fd);
@@ -135,6 +136,7 @@ struct client {
     struct sl_source source; /* its deadline, and a hang-up while the connection is suspended */
     LIST_ENTRY(client) link;
     struct MHD_Connection *connection;
+    struct in6_addr peer; /* see identify_peer() */
     enum state state;
     uint64_t since_ns; /* when it entered this state */
     bool is_suspended;
@@ -152,6 +154,7 @@ static struct {
     struct sl_source source; /* the library's epoll descriptor */
     struct sl_loop *loop;
     struct MHD_Daemon *library;
+    int family; /* of the listening socket */
     const char *const *names;
     struct sl_http_answers answers;
     struct sl_http_follow follow;
@@ -218,24 +221,42 @@ static void drop(struct client *c)
     server.source.due_ns = 0;
 }
 
-static bool is_follower(const struct client *c)
-{
-    return c->is_follower;
-}
-
 /* An honest client needs only milliseconds to send or to read. */
 static bool is_slow(const struct client *c)
 {
     return (c->state == READING || c->state == SENDING) && sl_loop_now_ns() - c->since_ns > SLOW_NS;
 }
 
-/* Drops the matching client that has been in its state longest. False: none matches. */
-static bool drop_oldest(bool (*matches)(const struct client *))
+/* Counts the connections of the same peer and kind. */
+static uint32_t count_siblings(const struct client *c)
+{
+    const struct client *other;
+    uint32_t count = 0;
+    LIST_FOREACH(other, &server.clients, link)
+    {
+        count += other->state != DROPPED && other->is_follower == c->is_follower &&
+                 IN6_ARE_ADDR_EQUAL(&other->peer, &c->peer);
+    }
+    return count;
+}
+
+/* Drops the oldest follower, or the oldest slow client, of the peer that has the most connections
+ * of that kind. A greedy peer thus displaces only itself. Returns false if there is none. */
+static bool drop_oldest(bool of_followers)
 {
     struct client *oldest = NULL, *c;
+    uint32_t max_siblings = 0;
     LIST_FOREACH(c, &server.clients, link)
     {
-        if (matches(c) && (oldest == NULL || c->since_ns < oldest->since_ns))
+        if (c->state == DROPPED || c->is_follower != of_followers)
+            continue;
+        const uint32_t siblings = count_siblings(c);
+        if (siblings > max_siblings) {
+            max_siblings = siblings;
+            oldest = NULL;
+        }
+        if (siblings == max_siblings && (of_followers || is_slow(c)) &&
+            (oldest == NULL || c->since_ns < oldest->since_ns))
             oldest = c;
     }
     if (oldest != NULL)
@@ -256,6 +277,20 @@ static void run_client(struct sl_source *source, short ready)
     resume(c);
 }
 
+/* Returns the peer's IP address, or its user ID on a UNIX socket. */
+static struct in6_addr identify_peer(int fd)
+{
+    union address address = {.local = {.sun_family = AF_UNSPEC}};
+    socklen_t bytes = sizeof(address);
+    struct in6_addr peer = in6addr_any;
+    getpeername(fd, &address.any, &bytes);
+    if (address.any.sa_family == AF_INET6)
+        return address.v6.sin6_addr;
+    peer.s6_addr32[0] =
+        address.any.sa_family == AF_INET ? address.v4.sin_addr.s_addr : sl_local_peer(fd).uid;
+    return peer;
+}
+
 static struct client *add_client(struct MHD_Connection *connection)
 {
     const int fd =
@@ -268,6 +303,7 @@ static struct client *add_client(struct MHD_Connection *connection)
     }
     c->source = (struct sl_source){.fd = fd, .run = run_client, .context = c};
     c->connection = connection;
+    c->peer = identify_peer(fd);
     enter(c, READING, FIRST_NS);
     LIST_INSERT_HEAD(&server.clients, c, link);
     server.count++;
@@ -308,6 +344,9 @@ static void set_reply(struct client *c, int status, const char *type, const char
     add_field(c, "Cross-Origin-Resource-Policy", "same-origin");
     add_field(c, "Referrer-Policy", "no-referrer");
     add_field(c, "X-Content-Type-Options", "nosniff");
+    /* Busy keep-alive connections are never slow, and could hold every slot. */
+    if (server.count > CLIENTS_MAX)
+        add_field(c, "Connection", "close");
     enter(c, SENDING, UNREAD_NS);
     resume(c);
 }
@@ -449,7 +488,7 @@ static bool follow(struct client *c, const struct sl_http_resource *resource)
     /* A follower that has vanished is noticed only late, so the oldest one makes room. It misses
      * nothing if it reconnects with the id of its last event. */
     if (server.follow.clients > FOLLOWERS_MAX)
-        drop_oldest(is_follower);
+        drop_oldest(true);
     c->is_follower = true;
     c->cursor = sl_http_follow_from(&server.follow, field_of(c, "Last-Event-ID"));
     if (server.follow.is_connected)
@@ -553,8 +592,13 @@ static void run_library(struct sl_source *source, short ready)
     MHD_UNSIGNED_LONG_LONG wait_ms;
     (void)ready;
     source->due_ns = UINT64_MAX;
+    /* The library's recv() and close() drop any descriptors that a client has passed. */
+    timer_t timer;
+    const bool has_timer = server.family == AF_UNIX && sl_local_peer_start_interrupts(&timer);
     MHD_run(server.library);
-    while (server.count > CLIENTS_MAX && drop_oldest(is_slow))
+    if (has_timer)
+        timer_delete(timer);
+    while (server.count > CLIENTS_MAX && drop_oldest(false))
         continue;
     uint64_t wait_ns = server.count > CLIENTS_MAX ? SLOW_NS : UINT64_MAX;
     if (MHD_get_timeout(server.library, &wait_ms) == MHD_YES && wait_ms * 1000000 < wait_ns)
@@ -575,6 +619,7 @@ int sl_http_serve(struct sl_loop *loop, int listen_fd, const struct sl_cli *cli,
         {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)end_request, NULL},
         {MHD_OPTION_END, 0, NULL},
     };
+    getsockopt(listen_fd, SOL_SOCKET, SO_DOMAIN, &server.family, &(socklen_t){sizeof(int)});
     server.loop = loop;
     server.names = names;
     server.answers = (struct sl_http_answers){.loop = loop, .cli = cli, .changed = note_answer};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // starling-web with a fake node.
 #include <list>
+#include <set>
 
 #include "tests/unit/web/web_fixture.h"
 
@@ -209,6 +210,26 @@ TEST_F(Web, SlowClientsHoldUpNobody)
     EXPECT_EQ(client.get("/v1/members"), 200);
 }
 
+TEST_F(Web, FallingCursorsNeitherHideMembersNorDefeatTheCache)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    serve();
+    std::list<Client> clients;
+    std::set<uint64_t> answers;
+    const time_t start_s = time(nullptr);
+    for (int since = 39; since >= 0; since--)
+        clients.emplace_back(at_).ask("/v1/members/changes?since=" + std::to_string(since));
+    uint64_t requested = 39;
+    for (Client &client : clients) {
+        ASSERT_EQ(client.answer(), 200);
+        const uint64_t since =
+            json_integer_value(json_object_get(parse(client.body).get(), "since"));
+        EXPECT_LE(since, requested--);
+        answers.insert(since);
+    }
+    EXPECT_LE((time_t)answers.size(), 4 * (time(nullptr) - start_s + 1));
+}
+
 class Followed : public Web
 {
   protected:
@@ -294,6 +315,29 @@ TEST_F(Followed, ThoseWhoNeverReadKeepNobodyOut)
     add("n2");
     EXPECT_EQ(text_of(parse(next(client).second).get(), "name"), "n2") << "the latest may stay";
     EXPECT_EQ(Client(at_).get("/v1/info"), 200);
+}
+
+TEST_F(Followed, GreedyPeerDisplacesOnlyItself)
+{
+    if (geteuid() != 0)
+        GTEST_SKIP() << "only root can become other users";
+    serve();
+    ASSERT_EQ(chmod(dir_.path().c_str(), 0755), 0);
+    ASSERT_EQ(chmod(at_.c_str(), 0666), 0);
+    ASSERT_EQ(seteuid(4711), 0);
+    Client follower(at_), idle(at_);
+    ASSERT_EQ(seteuid(0), 0);
+    ASSERT_EQ(idle.get("/v1/info"), 200);
+    ASSERT_EQ(follower.get("/v1/events"), 200);
+    follower.read_to("retry: 1000\n\n");
+    std::list<Client> greedy;
+    for (int i = 0; i < 100; i++) {
+        greedy.emplace_back(at_);
+        greedy.emplace_back(at_).get("/v1/events");
+    }
+    add("n1");
+    EXPECT_NE(follower.read_to("n1").find("n1"), std::string::npos);
+    EXPECT_EQ(idle.get("/v1/info"), 200);
 }
 
 TEST_F(Followed, ThoseWhoHaveGoneTakeNobodysPlace)
