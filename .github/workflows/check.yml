@@ -1,6 +1,6 @@
 # Every change, by the scripts that people run by hand.
 name: check
-on: [push, pull_request]
+on: [push, pull_request, workflow_call]
 permissions:
   contents: read
 jobs:

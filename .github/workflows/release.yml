@@ -4,26 +4,46 @@ on:
   push:
     tags: ["v[0-9]*"]
 permissions:
-  contents: write
+  contents: read
 jobs:
-  release:
+  check:
+    uses: ./.github/workflows/check.yml
+  build:
     runs-on: ubuntu-latest
     # Privileged, because the packages are built in mount namespaces.
     container: { image: "debian:12", options: "--privileged" }
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates gh
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
         with: { fetch-depth: 0, persist-credentials: false }
       # The checkout belongs to the runner's user, and the container runs as root.
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: git config --global --add safe.directory '*'
       - run: scripts/install-deps --release
+      - run: scripts/dev/try-release
+      - uses: actions/upload-artifact@v4
+        with: { name: release, path: packages/release }
+  # Only this job sees the signing key. It is unprivileged, builds nothing, and waits for the environment's reviewers.
+  publish:
+    needs: [check, build]
+    environment: release
+    permissions:
+      contents: write
+    runs-on: ubuntu-latest
+    container: { image: "debian:12" }
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates gh gpg gpg-agent apt-utils
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0, persist-credentials: false }
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/download-artifact@v4
+        with: { name: release, path: packages/release }
       - name: Import the signing key
         env:
           RELEASE_KEY: ${{ secrets.RELEASE_KEY }}
         run: printenv RELEASE_KEY | gpg --batch --import
-      - name: Make the release
+      - name: Sign the release
         run: |
-          scripts/release "$(gpg --list-secret-keys --with-colons | awk -F: '$1 == "fpr" { print $10; exit }')"
+          scripts/release --sign "$(gpg --list-secret-keys --with-colons | awk -F: '$1 == "fpr" { print $10; exit }')"
       - name: Publish its files
         env:
           GH_TOKEN: ${{ github.token }}

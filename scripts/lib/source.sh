@@ -3,6 +3,11 @@
 # The source that packages and releases are made of. Source it after common.sh.
 . "$ROOT/scripts/addresses.conf"
 
+# source_checksums DIRECTORY: lists every file with its SHA-256. After upgrading uPlot with npm, write this to uplot.sha256.
+source_checksums() (
+    cd "$1" && find . ! -type d -print0 | LC_ALL=C sort -z | xargs -0 sha256sum
+)
+
 # source_export FOLDER VERSION: copies what is committed, or an unpacked release, to a new folder. The copy calls itself VERSION,
 # and builds without git and npm. Files from git have the commit's time.
 source_export() {
@@ -14,6 +19,9 @@ source_export() {
     else # something may have been built there since
         tar -c -C "$ROOT" --exclude='./build*' --exclude=./packages --exclude=node_modules . | tar -x -C "$1"
     fi
-    cp -r "$ROOT/$uplot" "$1/$uplot"
+    cp -rLT "$ROOT/$uplot" "$1/$uplot"
+    # git ignores uPlot, so a clean clone says nothing about its files.
+    source_checksums "$1/$uplot" | diff "$1/ports/web/page/uplot.sha256" - >&2 ||
+        die "$uplot does not match ports/web/page/uplot.sha256; run 'npm ci' in ports/web/page"
     echo "$2" >"$1/.version"
 }

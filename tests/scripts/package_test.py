@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The files that scripts/package gives to Debian's tools, which are fakes here; versions; what scripts/release refuses."""
+import hashlib
 import os
 import pathlib
 import shutil
@@ -24,6 +25,7 @@ class Package(unittest.TestCase):
         for name in ("build/starlingd", "ports/web/page/node_modules/uplot/uplot.js", "ports/web/page/node_modules/other/other.js"):
             (self.root / name).parent.mkdir(parents=True)
             (self.root / name).touch()
+        (self.root / "ports/web/page/uplot.sha256").write_text(f"{hashlib.sha256().hexdigest()}  ./uplot.js\n")
         (self.out / "bin").mkdir()
         for name, script in TOOLS.items():
             (self.out / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
@@ -42,7 +44,7 @@ class Package(unittest.TestCase):
 
     def test_what_is_committed_is_packaged(self):
         self.git("init", "-q")
-        self.git("add", "scripts", "meson.build")
+        self.git("add", "scripts", "meson.build", "ports/web/page/uplot.sha256")
         self.git("commit", "-qm", "all")
         files = self.package()
         self.assertIn("./debian/rules", files)
@@ -56,6 +58,14 @@ class Package(unittest.TestCase):
         self.assertIn("./ports/web/page/node_modules/uplot/uplot.js", files)
         for other in ("build/", "packages/", "other.js"):
             self.assertFalse([file for file in files if other in file])
+
+    def test_an_added_or_modified_uplot_file_is_refused(self):
+        for name in ("added.js", "uplot.js"):
+            planted = self.root / "ports/web/page/node_modules/uplot" / name
+            planted.write_text("planted")
+            with self.assertRaisesRegex(AssertionError, "does not match"):
+                self.package()
+            planted.unlink()
 
     def commit(self, release):
         (self.root / "meson.build").write_text(f"project('starling',\n  version: '{release}',\n)\n")
