@@ -19,6 +19,10 @@
 /* The frames that waited meanwhile all count towards the byte cap of the next second. */
 #define WAKING_NS 3000000000ull
 
+/* The byte cap exists to smooth bursts, and one burst can span two polls. It raises an alarm only
+ * if it delayed packets in this many of the last eight. */
+#define CAP_POLLS_MIN 3
+
 #define SENDER_BYTES (SL_ENDPOINT_BYTES + 18)
 
 /* A healthy network causes fewer drops than this in a minute. */
@@ -170,7 +174,7 @@ static void write_sender(char out[SENDER_BYTES], const struct sl_drop_sender *se
 }
 
 /* lasts: the counter had also grown at the last look. */
-static void raise_alarm(const struct sl_drop_watch *w, struct sl_alarms *t, enum sl_drop reason,
+static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_drop reason,
                         bool lasts)
 {
     const bool is_in_clear = reason == SL_DROP_KEY_UNKNOWN && w->is_clear;
@@ -180,8 +184,11 @@ static void raise_alarm(const struct sl_drop_watch *w, struct sl_alarms *t, enum
     /* Members refuse a few unsigned claims at any time, such as news of items that have expired. */
     if (is_explained(t, reason) || (reason == SL_DROP_CLAIM_UNSIGNED && !w->is_alone))
         return;
-    if (reason == SL_DROP_BYTE_CAP && w->looked_ns < w->awake_ns)
-        return;
+    if (reason == SL_DROP_BYTE_CAP) {
+        w->cap_history |= w->looked_ns >= w->awake_ns;
+        if (__builtin_popcount(w->cap_history) < CAP_POLLS_MIN)
+            return;
+    }
     if (is_loss(reason))
         sl_alarms_raise(t, SL_ALARM_OVERLOAD, sl_drop_name(reason), LOSS_NS,
                         "run `starling doctor`; give the node CPUs of its own (workers.cpus), or "
@@ -227,6 +234,7 @@ void sl_drop_watch_look(struct sl_drop_watch *w, struct sl_alarms *alarms,
     if (w->looked_ns != 0 && now_ns - w->looked_ns >= PAUSE_NS)
         w->awake_ns = now_ns + WAKING_NS;
     w->looked_ns = now_ns;
+    w->cap_history = (uint8_t)(w->cap_history << 1);
     for (uint32_t i = 0; i < SL_DROP_COUNT; i++) {
         enum sl_drop reason = (enum sl_drop)i;
         bool grew = drops[i] != w->seen[i];

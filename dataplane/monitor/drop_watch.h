@@ -26,6 +26,7 @@ struct sl_drop_watch {
     bool is_alone;       /* set by the caller: it knows no other live member */
     uint64_t looked_ns;  /* time of the last look */
     uint64_t awake_ns;   /* until then, a pause or a join explains that the byte cap is reached */
+    uint8_t cap_history; /* one bit per recent poll that found unexplained byte cap drops */
     uint64_t logged[SL_DROP_COUNT]; /* count when it was last logged */
     uint64_t seen[SL_DROP_COUNT];   /* count at the last look */
     bool grew[SL_DROP_COUNT];       /* at the last look */

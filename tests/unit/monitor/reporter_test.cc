@@ -410,12 +410,14 @@ TEST_F(Reporter, NodeThatNobodyAnswersNeedsNoHigherByteCap)
     uint64_t *drops = fake_.next_stats.counters.drops;
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("other", SL_ALIVE);
-    drops[SL_DROP_BYTE_CAP] = 1;
-    turn(11 * S);
+    for (uint64_t second = 11; second <= 13; second++) {
+        drops[SL_DROP_BYTE_CAP]++;
+        turn(second * S);
+    }
     EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP));
     fake_.next_stats.engine.cut_off = 1;
-    drops[SL_DROP_BYTE_CAP] = 2;
-    turn(12 * S);
+    drops[SL_DROP_BYTE_CAP]++;
+    turn(14 * S);
     EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP));
 }
 
@@ -427,10 +429,18 @@ TEST_F(Reporter, NodeThatWakesFromAPauseNeedsNoHigherByteCapUnlessTheDropsGoOn)
         return sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP);
     };
     turn(11 * S);
-    EXPECT_FALSE(is_alarm_after_drop(21 * S));
-    EXPECT_FALSE(is_alarm_after_drop(22 * S));
-    EXPECT_FALSE(is_alarm_after_drop(23 * S));
-    EXPECT_TRUE(is_alarm_after_drop(24 * S));
+    for (uint64_t second = 21; second <= 25; second++)
+        EXPECT_FALSE(is_alarm_after_drop(second * S));
+    EXPECT_TRUE(is_alarm_after_drop(26 * S));
+}
+
+TEST_F(Reporter, OccasionalBurstsRaiseNoByteCapAlarm)
+{
+    for (uint64_t second = 20; second < 60; second++) {
+        fake_.next_stats.counters.drops[SL_DROP_BYTE_CAP] += second % 10 < 2;
+        turn(second * S);
+        ASSERT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP)) << second;
+    }
 }
 
 TEST_F(Reporter, RevokedNodeIsNotSentToItsFirewall)
