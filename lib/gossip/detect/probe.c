@@ -709,6 +709,8 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
 static void learn_of_length(struct sl_engine *e, const struct sl_probe *p, uint32_t answered_try)
 {
     uint32_t zone = sl_pmtu_zone(e, p->slot);
+    if (answered_try == 1)
+        sl_pmtu_confirm(e, zone, p->first_bytes);
     if (p->first_bytes > sl_pmtu_bytes(e, zone))
         sl_pmtu_tested(e, zone, p->first_bytes, answered_try == 0);
     else if (answered_try == 0)

@@ -9,6 +9,15 @@
 /* Size of a record or two: a longer frame is not worth a PING that may be lost. */
 #define SEARCH_BYTES_MIN 64
 
+/* At any rate of random loss, a reply to a full-size PING is likelier than a confirmation. At 40%
+ * loss each way, three in ten million needless fallbacks collect this many confirmations first. */
+#define CONFIRMATIONS_MIN 16
+
+static bool is_confirmed(const struct sl_pmtu *pmtu)
+{
+    return pmtu->confirmations == CONFIRMATIONS_MIN;
+}
+
 static void set_bytes(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
     uint32_t least = e->config.frame_bytes;
@@ -81,14 +90,21 @@ void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone)
     sl_pmtu_doubt(e, zone);
     if (pmtu->bytes == SL_FRAME_BYTES_MIN || ++pmtu->long_lost < LONG_LOST_MIN)
         return;
-    bool is_new = pmtu->bytes == e->config.frame_bytes;
     pmtu->long_lost = 0;
     pmtu->is_doubted = false;
     pmtu->most_bytes = pmtu->bytes;
     pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
     set_bytes(e, zone, SL_FRAME_BYTES_MIN);
     SL_STAT(e, pmtu_black_holes);
-    if (is_new)
+}
+
+void sl_pmtu_confirm(struct sl_engine *e, uint32_t zone, uint32_t bytes)
+{
+    struct sl_pmtu *pmtu = &e->pmtu[zone];
+    if (bytes <= pmtu->bytes || is_confirmed(pmtu))
+        return;
+    pmtu->confirmations++;
+    if (is_confirmed(pmtu))
         notify(e, SL_EVENT_PMTU_SHORT, zone);
 }
 
@@ -96,7 +112,8 @@ uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     if (e->now_ns < pmtu->test_ns)
-        return 0;
+        return pmtu->bytes < e->config.frame_bytes && !is_confirmed(pmtu) ? e->config.frame_bytes
+                                                                          : 0;
     if (pmtu->bytes == e->config.frame_bytes)
         return pmtu->is_doubted ? pmtu->bytes : 0;
     uint32_t span = pmtu->most_bytes - pmtu->bytes;
@@ -127,5 +144,7 @@ void sl_pmtu_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool ans
     if (bytes < e->config.frame_bytes)
         return;
     pmtu->wait_ns = TEST_NS_MIN;
-    notify(e, SL_EVENT_PMTU_LONG, zone);
+    if (is_confirmed(pmtu))
+        notify(e, SL_EVENT_PMTU_LONG, zone);
+    pmtu->confirmations = 0;
 }

@@ -7,7 +7,10 @@
  * makes the next PING to that zone as long as the longest allowed frame. While the zone gets short
  * frames, a padded PING from time to time tests a length halfway between the longest that passed
  * and the shortest that did not (after RFC 8899). A frame for several zones fits all of their
- * paths. One thread.
+ * paths.
+ *
+ * Random loss can trigger the fallback, too. The node therefore keeps sending full-size PINGs, and
+ * reports a black hole only after many more have been lost. One thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,12 +20,13 @@ __BEGIN_DECLS
 struct sl_engine;
 
 struct sl_pmtu {
-    uint32_t bytes;      /* longest frame that is sent to the zone, or requested from it */
-    uint32_t most_bytes; /* while limited: shortest length that was lost */
-    uint32_t long_lost;  /* probes in a row whose long PING was lost and a short one was not */
-    bool is_doubted;     /* the next PING is to show whether the longest frames pass */
-    uint64_t test_ns;    /* earliest time of the next padded PING */
-    uint64_t wait_ns;    /* from the end of a search to the next one */
+    uint32_t bytes;        /* longest frame that is sent to the zone, or requested from it */
+    uint32_t most_bytes;   /* while limited: shortest length that was lost */
+    uint32_t long_lost;    /* probes in a row whose long PING was lost and a short one was not */
+    bool is_doubted;       /* the next PING is to show whether the longest frames pass */
+    uint8_t confirmations; /* test PINGs lost since the fallback; see sl_pmtu_confirm() */
+    uint64_t test_ns;      /* earliest time of the next padded PING */
+    uint64_t wait_ns;      /* from the end of a search to the next one */
 };
 
 void sl_pmtu_create(struct sl_engine *e);
@@ -36,6 +40,8 @@ uint32_t sl_pmtu_least_bytes(const struct sl_engine *e);
 void sl_pmtu_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes);
 /* A member missed a long PING, and answered the short one that followed. */
 void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone);
+/** Record that a test PING of `bytes` was lost although the very next, short PING got a reply. */
+void sl_pmtu_confirm(struct sl_engine *e, uint32_t zone, uint32_t bytes);
 /* Long frames may be lost on this path; the next PING tests it. */
 void sl_pmtu_doubt(struct sl_engine *e, uint32_t zone);
 /* Length of a PING that tests whether longer frames pass; 0: no test is due. */

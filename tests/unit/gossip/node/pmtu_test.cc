@@ -26,6 +26,9 @@ class Pmtu : public ProbeFixture
     {
         for (int i = 0; i < times; i++)
             sl_pmtu_long_lost(&engine(), zone);
+        // Confirm the black hole, if this has caused a fallback.
+        for (int i = 0; i < 16; i++)
+            sl_pmtu_confirm(&engine(), zone, MOST);
     }
     // Tests the next length on a path of `mtu` bytes, and returns that length.
     uint32_t Search(uint32_t mtu)
@@ -40,7 +43,7 @@ class Pmtu : public ProbeFixture
     }
 };
 
-TEST_F(Pmtu, FourLongFramesInARowThatVanishLimitItOnceAndAreTold)
+TEST_F(Pmtu, ConfirmedBlackHoleLimitsFramesAndIsReportedOnce)
 {
     Swallow(3);
     EXPECT_EQ(Bytes(), MOST);
@@ -182,6 +185,27 @@ TEST(PathCluster, AMemberThatReceivesNothingShortensNoPath)
     cluster.run(60 * kS);
     for (auto &[number, node] : cluster.nodes)
         EXPECT_EQ(node->stats().pmtu_black_holes, 0u) << "node " << number;
+}
+
+TEST(PathCluster, RandomLossIsNotReportedAsABlackHole)
+{
+    Cluster cluster;
+    for (int i = 1; i <= 5; i++)
+        cluster.start(i, {1});
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
+    cluster.loss_percent = 40;
+    for (int i = 0; i < 20; i++) {
+        for (auto &[number, node] : cluster.nodes)
+            sl_pmtu_doubt(node->engine, sl_pmtu_zone(node->engine, SL_SLOT_NONE));
+        cluster.run(10 * kS);
+    }
+    uint64_t fallbacks = 0;
+    for (auto &[number, node] : cluster.nodes) {
+        fallbacks += node->stats().pmtu_black_holes;
+        EXPECT_EQ(node->count_events(SL_EVENT_PMTU_SHORT), 0u) << "node " << number;
+        EXPECT_EQ(node->count_events(SL_EVENT_PMTU_LONG), 0u) << "node " << number;
+    }
+    EXPECT_GT(fallbacks, 0u);
 }
 
 uint8_t type_of(const ClusterPacket &packet)
