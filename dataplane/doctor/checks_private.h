@@ -28,6 +28,9 @@ sl_doctor_check_fn sl_check_routes, sl_check_arp_answers, sl_check_shared_subnet
 /* check_fence.c */
 sl_doctor_check_fn sl_check_fence;
 
+/* check_gateway.c */
+sl_doctor_check_fn sl_check_vip_gateway;
+
 /* check_node.c */
 sl_doctor_check_fn sl_check_seeds, sl_check_alarms, sl_check_founder, sl_check_members,
     sl_check_paths, sl_check_neighbours, sl_check_missed;

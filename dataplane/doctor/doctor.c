@@ -33,6 +33,7 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"shared-subnet", NETWORK, sl_check_shared_subnet},
     {"firewall", NETWORK | SL_HAS_PORT, sl_check_firewall},
     {"fence", NETWORK, sl_check_fence},
+    {"vip-gateway", CONFIGURED, sl_check_vip_gateway},
     {"arp-table", NETWORK, sl_check_arp_table},
     {"kernel-drops", CONFIGURED, sl_check_kernel_drops},
     {"clock-sync", 0, sl_check_clock},

@@ -18,6 +18,22 @@ constexpr const char *kMemory = "MemAvailable:    4096000 kB\nHugePages_Total:  
                                 "HugePages_Free:       12\nHugePages_Rsvd:        2\n"
                                 "Hugepagesize:       2048 kB\n";
 
+TEST_F(Doctor, TwoMembersWithTwoPlanesNeedAGateway)
+{
+    const std::string plane = "[port.b]\nspec = udp\naddress = 10.1.0.2/24\n";
+    const std::string group = "[owners]\nwitnesses = n, m, w\n[owner vip]\ncandidates = n, m\n"
+                              "address = 10.0.0.100/24\ninterface = eth0\n";
+    configure("udp", plane + group, SL_HAS_NODE);
+    d_->sample_count = 2;
+    EXPECT_EQ(findings("vip-gateway"), "");
+    d_->sample_count = 1;
+    expect("vip-gateway", "set gateway in [owner vip]");
+    configure("udp", plane + group + "gateway = 10.0.0.1\n", SL_HAS_NODE);
+    EXPECT_EQ(findings("vip-gateway"), "");
+    configure("udp", group, SL_HAS_NODE);
+    EXPECT_EQ(findings("vip-gateway"), "");
+}
+
 TEST_F(Doctor, HugePagesThatAreTooFewComeWithTheNumberToReserve)
 {
     machine_says("/proc/meminfo", kMemory);
