@@ -162,6 +162,7 @@ other_sources = lib_tables + files(
   'modules/fastprobe/verdict.c',
   'modules/lease/candidate.c',
   'modules/lease/check.c',
+  'modules/lease/drain.c',
   'modules/lease/frames.c',
   'modules/lease/lease.c',
   'modules/lease/rivals.c',

@@ -133,7 +133,7 @@ struct sl_node_info {
     char second_link[8];  /* that port's link */
     char security[80];    /* how frames are sealed: suite and library, id of the key; or "off" */
     char waits_for[80];   /* why the node is not ready, even as a member; empty: it is */
-    char needed_for[80];  /* what no other node can serve now; empty: nothing */
+    char needed_for[80];  /* what blocked the latest drain; empty if unknown */
     char revocation_reason[SL_NODE_REASON_BYTES]; /* its beginning; may be empty */
     struct sl_alarm alarms[SL_NODE_ALARMS_MAX];   /* oldest first */
 };

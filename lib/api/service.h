@@ -36,14 +36,15 @@ static inline const char *sl_service_name(enum sl_service service)
 }
 
 struct sl_service_command {
-    uint64_t for_ns;  /* duration, after which the node is SERVING again; 0: no end, which
-                         MAINTENANCE may not have. At most SL_MAINTENANCE_NS_MAX */
-    uint32_t service; /* enum sl_service */
-    uint32_t reserved;
+    uint64_t for_ns;     /* duration, after which the node is SERVING again; 0: no end, which
+                            MAINTENANCE may not have. At most SL_MAINTENANCE_NS_MAX */
+    uint32_t service;    /* enum sl_service */
+    uint32_t is_guarded; /* nonzero: fail rather than leave a group without an owner */
 };
 
 /* Announces this node's service. A command (command.h) with a struct sl_service_command. 0 or an
- * error of sl_soft_set(). */
+ * error of sl_soft_set(). A guarded command may also return -EINPROGRESS or -EBUSY, as described
+ * for sl_node_drain(). */
 int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *command,
                         uint32_t bytes);
 

@@ -127,8 +127,8 @@ unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id,
 
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains)
 {
-    const struct sl_service_command c = {.service =
-                                             drains ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING};
+    const struct sl_service_command c = {
+        .service = drains ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING, .is_guarded = true};
     return sl_node_run(node, now_ns, sl_service_announce, &c, sizeof(c));
 }
 

@@ -173,8 +173,9 @@ int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, co
 
 /* Takes the next list of witnesses; nodes may get it in any order. 0; -EINVAL: not the next
  * version, or not exactly one name more or less; -EAGAIN: other nodes have not had the present list
- * for 4 s yet; -EHOSTUNREACH: too few of its witnesses are known to answer. The node then asks the
- * new one, so call again within 4 s. */
+ * for 4 s yet; -EHOSTUNREACH: no majority of the new list has replied yet. The first call
+ * queries the witnesses and always returns this, so repeat it, for example every 100 ms. Replies
+ * count for 2 s from the first call; a later call starts over. */
 int sl_owner_set_witnesses(struct sl_node *node, uint64_t now_ns,
                            const struct sl_owner_witnesses *witnesses);
 

@@ -44,8 +44,25 @@ int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const cha
 unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id,
                            char (*keys)[SL_KEY_BYTES_MAX + 1], unsigned count);
 
-/* While a node drains, it stays a member, but is not up and is in no pool. 0, or an error of
- * sl_node_set(). */
+/**
+ * Start or stop draining. A draining node stays a member, but is not up and is in no pool.
+ *
+ * An eligible candidate of a group (owner.h) drains only once another candidate serves that group.
+ * The call does not wait for this. To drain regardless, first make the node ineligible with
+ * sl_owner_set_obstacle().
+ *
+ * @param node
+ *   The node.
+ * @param now_ns
+ *   The node's current time.
+ * @param drains
+ *   true to drain; false to serve again, or to cancel a drain that is in progress.
+ * @return
+ *   0 on success, an error of sl_node_set(), or, on candidates only:
+ *   - -EINPROGRESS: The handover is in progress. Keep the node running and repeat the call; a
+ *     request that is not repeated within 4 s is canceled.
+ *   - -EBUSY: No other candidate can serve one of the groups. The node keeps serving.
+ */
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
 
 /* Sends up to SL_MESSAGE_BYTES_MAX bytes to one member, maybe this one, which reports them

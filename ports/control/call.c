@@ -170,6 +170,17 @@ void sl_call_done(void *context, uint64_t token, int status)
     free_call(call);
 }
 
+void sl_call_retry(struct sl_call *call, uint64_t delay_ns)
+{
+    if (call->session == NULL) {
+        sl_call_done(call, 0, -ECANCELED);
+        return;
+    }
+    call->is_pending = false;
+    call->retry_ns = sl_loop_now_ns() + delay_ns;
+    call->session->source.due_ns = call->retry_ns;
+}
+
 /* ---- what a request's function may do ---- */
 
 /* A random number identifies this process, because neither its pid nor the time can: a container
@@ -306,11 +317,14 @@ static int parse(struct sl_call *call, const char *line, size_t bytes)
 
 static enum turn run(struct sl_control_session *s)
 {
+    if (s->call->retry_ns != 0 && sl_loop_now_ns() < s->call->retry_ns)
+        return TURN_WAIT;
+    s->call->retry_ns = 0;
     const int status = s->call->request->run(s->call);
     if (s->call == NULL) /* the node has called sl_call_done() at once */
         return TURN_AGAIN;
     s->call->is_first = false;
-    s->call->is_pending = status == SL_CALL_PENDING;
+    s->call->is_pending = status == SL_CALL_PENDING && s->call->retry_ns == 0;
     if (status <= 0)
         sl_call_done(s->call, 0, status);
     return status > SL_CALL_MORE ? TURN_WAIT : TURN_AGAIN;
@@ -392,6 +406,8 @@ bool sl_control_session_serve(struct sl_control_session *s, short ready, uint32_
     else if (s->deadline_ns == UINT64_MAX)
         s->deadline_ns = sl_loop_now_ns() + unread_ms * 1000000ull;
     s->source.due_ns = turn == TURN_AGAIN ? 0 : s->deadline_ns;
+    if (turn == TURN_WAIT && s->call != NULL && s->call->retry_ns != 0)
+        s->source.due_ns = s->call->retry_ns;
     s->source.events = turn == TURN_READ ? POLLIN : turn == TURN_WRITE ? POLLOUT : 0;
     s->source.wants_news = s->call != NULL;
     return true;

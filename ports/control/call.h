@@ -46,6 +46,7 @@ struct sl_call {
     struct sl_control_session *session; /* NULL: the client has disconnected */
     uint32_t uid, pid;
     bool is_pending;
+    uint64_t retry_ns; /* when to run the request again; 0 if no retry is scheduled */
 };
 
 struct sl_request {
@@ -90,6 +91,16 @@ int sl_call_submit(struct sl_call *call, sl_command_run_fn run, const void *argu
 
 /* An sl_command_done_fn whose context is a call. It frees the call. */
 void sl_call_done(void *call, uint64_t token, int status);
+
+/**
+ * Run a pending call's request again later, instead of ending it with sl_call_done().
+ *
+ * @param call
+ *   The call. It is freed if its client has disconnected.
+ * @param delay_ns
+ *   Minimum time until the next run.
+ */
+void sl_call_retry(struct sl_call *call, uint64_t delay_ns);
 
 /* Whether the node runs inside another program, which alone joins, leaves and configures it. */
 static inline bool sl_call_is_embedded(const struct sl_call *call)

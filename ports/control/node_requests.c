@@ -20,6 +20,8 @@
 #define CAPTURED_BYTES    32768 /* of packets in one run */
 #define ROW_BYTES         1024  /* more than any member takes in the form "row" */
 
+#define DRAIN_POLL_NS 20000000ull /* between two checks of a drain that waits for a handover */
+
 /* ---- the node ---- */
 
 static int hello(struct sl_call *call)
@@ -73,27 +75,38 @@ static int histogram(struct sl_call *call)
     return 0;
 }
 
+static void finish_health(void *context, uint64_t token, int status)
+{
+    struct sl_call *call = context;
+    if (status == -EINPROGRESS) {
+        sl_call_retry(call, DRAIN_POLL_NS);
+        return;
+    }
+    if (status == -EBUSY) {
+        struct sl_node_info node = {.needed_for = ""};
+        (void)call->node->info(call->node->context, &node);
+        sl_call_refuse(
+            call, EBUSY,
+            "no other node can serve %s now; repair another candidate first, or add --force",
+            node.needed_for[0] != '\0' ? node.needed_for : "one of this node's groups");
+    }
+    sl_call_done(call, token, status);
+}
+
 static int health(struct sl_call *call)
 {
     const char *name;
     json_int_t for_ns = 0;
     int force = 0;
-    struct sl_node_info info = {.needed_for = ""};
     if (sl_call_unpack(call, "{s:s, s?I, s?b}", "service", &name, "for_ns", &for_ns, "force",
                        &force) != 0)
         return -EBADMSG;
-    const struct sl_service_command service = {(uint64_t)for_ns, sl_service_named(name), 0};
+    const struct sl_service_command service = {(uint64_t)for_ns, sl_service_named(name), !force};
     if (service.service == SL_SERVICE_COUNT || service.for_ns > SL_MAINTENANCE_NS_MAX ||
         (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
         return sl_call_refuse(call, EINVAL,
                               "there is no such service, or for_ns is too long or missing");
-    if (service.service != SL_SERVICE_SERVING && !force &&
-        call->node->info(call->node->context, &info) == 0 && info.needed_for[0] != '\0')
-        return sl_call_refuse(
-            call, EBUSY,
-            "no other node can serve %s now; repair another candidate first, or add --force",
-            info.needed_for);
-    const int error = call->node->announce(call->node->context, &service, sl_call_done, call);
+    const int error = call->node->announce(call->node->context, &service, finish_health, call);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 

@@ -137,6 +137,17 @@ class Owner : public testing::Test
         Run(400);
     }
 
+    /* Change the witnesses as the daemon does: repeat the call while replies are missing. */
+    int Reload(Member &member, const sl_owner_witnesses &list)
+    {
+        int result = sl_owner_set_witnesses(member.node, network.now_ns, &list);
+        for (int tries = 0; result == -EHOSTUNREACH && tries < 10; tries++) {
+            EXPECT_EQ(Run(10), 0u);
+            result = sl_owner_set_witnesses(member.node, network.now_ns, &list);
+        }
+        return result;
+    }
+
     void Cut(Member &member)
     {
         for (Member *other : all)

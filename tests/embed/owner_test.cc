@@ -149,24 +149,21 @@ TEST_F(Owner, ALeavingOwnerStaysToRepeatAHandoverThatWasLost)
 
 TEST_F(Owner, TheListOfWitnessesChangesByOneNameAtATimeWithoutAGap)
 {
-    const auto set = [&](Member &member, const sl_owner_witnesses &list) {
-        return sl_owner_set_witnesses(member.node, network.now_ns, &list);
-    };
     Form();
-    EXPECT_EQ(set(d, List(1, "cba")), 0);
-    EXPECT_EQ(set(d, List(2, "abe")), -EINVAL);
-    EXPECT_EQ(set(d, List(3, "abce")), -EINVAL);
-    EXPECT_EQ(set(d, List(2, "eabc")), 0);
+    EXPECT_EQ(Reload(d, List(1, "cba")), 0);
+    EXPECT_EQ(Reload(d, List(2, "abe")), -EINVAL);
+    EXPECT_EQ(Reload(d, List(3, "abce")), -EINVAL);
+    EXPECT_EQ(Reload(d, List(2, "eabc")), 0);
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(set(d, List(3, "abe")), -EAGAIN) << "the witnesses still accept the first list";
+    EXPECT_EQ(Reload(d, List(3, "abe")), -EAGAIN) << "the witnesses still accept the first list";
     for (Member *member : {&a, &b, &c})
-        EXPECT_EQ(set(*member, List(2, "abce")), 0);
+        EXPECT_EQ(Reload(*member, List(2, "abce")), 0);
     EXPECT_EQ(Run(3000), 0u);
     EXPECT_EQ(e.Why(), "standby") << "the witnesses wait for it";
-    EXPECT_EQ(set(e, List(2, "abce")), 0);
-    EXPECT_EQ(set(d, List(3, "abe")), -EAGAIN);
+    EXPECT_EQ(Reload(e, List(2, "abce")), 0);
+    EXPECT_EQ(Reload(d, List(3, "abe")), -EAGAIN);
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(set(d, List(3, "abe")), 0);
+    EXPECT_EQ(Reload(d, List(3, "abe")), 0);
     b.Kill();
     c.Kill();
     EXPECT_EQ(Run(1000), 0u);
@@ -201,7 +198,7 @@ TEST_F(Owner, AWitnessThatCameByACheckedStepCannotHoldACandidateBack)
     Until([&] { return e.Serves(); });
     Run(500);
     const sl_owner_witnesses next = List(2, "abcd");
-    ASSERT_EQ(sl_owner_set_witnesses(e.node, network.now_ns, &next), 0);
+    ASSERT_EQ(Reload(e, next), 0);
     for (bool is_present : {true, false}) {
         ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
                   0);

@@ -10,10 +10,6 @@ namespace
 class Rivals : public Owner
 {
   protected:
-    int Reload(Member &member, const sl_owner_witnesses &list)
-    {
-        return sl_owner_set_witnesses(member.node, network.now_ns, &list);
-    }
     void SetObstacle(Member &member, sl_owner_why why, bool is_present)
     {
         ASSERT_EQ(sl_owner_set_obstacle(member.node, network.now_ns, 0, why, is_present), 0);
@@ -101,6 +97,30 @@ TEST_F(Rivals, WitnessesMayGetTheNextListBeforeTheOwner)
         EXPECT_EQ(Reload(*member, List(2, "abce")), 0);
         EXPECT_EQ(Run(2000), 0u);
     }
+}
+
+TEST_F(Rivals, RepliesFromBeforeAWitnessChangeDoNotCount)
+{
+    Form();
+    c.Kill();
+    for (Member *member : {&d, &e, &a}) {
+        EXPECT_EQ(Reload(*member, List(2, "abcf")), -EHOSTUNREACH) << member->name;
+    }
+    EXPECT_EQ(Run(1000), 0u);
+}
+
+TEST_F(Rivals, RepliesToAnEarlierWitnessChangeDoNotCount)
+{
+    Form();
+    const sl_owner_witnesses next = List(2, "abcf");
+    for (Member *member : {&d, &e})
+        ASSERT_EQ(sl_owner_set_witnesses(member->node, network.now_ns, &next), -EHOSTUNREACH);
+    Run(10);
+    c.Kill();
+    EXPECT_EQ(sl_ownership_propose_witnesses(d.node->engine, network.now_ns, &next, sizeof(next)),
+              -EHOSTUNREACH);
+    Run(2000);
+    EXPECT_EQ(Reload(e, next), -EHOSTUNREACH);
 }
 
 TEST_F(Rivals, ADeadWitnessIsReplacedOnlyOnceTheNewOneVotes)

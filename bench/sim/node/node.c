@@ -406,6 +406,8 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
     node->sent = 0;
     if (node->unplugged != node->reported_unplugged)
         sim_planes_report(node);
+    if (node->leases.reload_until_ns != 0)
+        sim_leases_poll_reload(node);
     uint64_t own_ns = sim_node_now_ns(node);
     struct sl_step step = sl_engine_step(node->engine, own_ns, input);
     while ((input = sim_signer_next(node)) != NULL)

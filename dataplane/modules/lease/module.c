@@ -69,19 +69,19 @@ static int serve(struct sl_daemon *d)
     return sl_owner_keeper_serve(&keeper, &d->runtime, &d->loop, &d->reporter.alarms);
 }
 
-/* The engine asks a new witness whose vote it needs, so a reload waits this long for the answer. */
-#define NEWCOMER_NS SL_SECOND_NS
+/* How long a reload waits for replies from a majority of the new witnesses. */
+#define PROPOSAL_TIMEOUT_NS SL_SECOND_NS
 
 static struct sl_reload *waiting_reload;
 static uint64_t waits_until_ns;
 
-static void submit_witnesses(struct sl_reload *r);
+static void submit_witnesses(struct sl_reload *r, sl_command_run_fn run);
 
 static void repeat_reload(struct sl_daemon *d)
 {
     (void)d;
     if (waiting_reload != NULL)
-        submit_witnesses(waiting_reload);
+        submit_witnesses(waiting_reload, sl_ownership_set_witnesses);
 }
 
 static void look_at_mover(struct sl_daemon *d)
@@ -148,10 +148,10 @@ static void finish_witnesses(void *context, uint64_t token, int result)
     sl_reload_continue(r);
 }
 
-static void submit_witnesses(struct sl_reload *r)
+static void submit_witnesses(struct sl_reload *r, sl_command_run_fn run)
 {
     const struct sl_owner_witnesses *fresh = &r->fresh->ownership.witnesses;
-    const struct sl_command command = {.run = sl_ownership_set_witnesses,
+    const struct sl_command command = {.run = run,
                                        .arguments = fresh,
                                        .bytes = sizeof(*fresh),
                                        .done = finish_witnesses,
@@ -171,8 +171,8 @@ static void reload(struct sl_reload *r)
         sl_reload_continue(r);
         return;
     }
-    waits_until_ns = sl_loop_now_ns() + NEWCOMER_NS;
-    submit_witnesses(r);
+    waits_until_ns = sl_loop_now_ns() + PROPOSAL_TIMEOUT_NS;
+    submit_witnesses(r, sl_ownership_propose_witnesses);
 }
 
 static void close_module(void)

@@ -346,9 +346,11 @@ int sl_owner_report_list(const struct sl_owner_keeper *k,
 
 void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info *info)
 {
-    struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
-    const uint32_t count =
-        k->runtime != NULL ? sl_ownership_list(k->runtime->loop.engine, reports) : 0;
+    const uint32_t count = k->runtime != NULL ? k->options->ownership.group_count : 0;
+    const struct sl_owner_group *blocker =
+        count > 0 ? sl_ownership_drain_blocker(k->runtime->loop.engine) : NULL;
+    if (blocker != NULL)
+        snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'", blocker->name);
     if (info->phase == SL_PHASE_JOINING) /* the join's progress says more */
         return;
     if (is_witness(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_PROMISE_NS_MAX)
@@ -357,9 +359,6 @@ void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info
         if ((obstacles_of(k, i, false) & 1u << SL_OWNER_CHECK_FAILED) != 0 &&
             k->mover.board->failures[i][0] == '\0')
             strcpy(info->waits_for, "a group's check has no result yet");
-        if (reports[i].owner_id == info->self.id && reports[i].standbys == 0)
-            snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'",
-                     k->options->leases[i].name);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "lib/api/macros.h"
 #include "lib/gossip/items/owned_state.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/soft.h"
@@ -114,6 +115,11 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
     if (bytes != sizeof(*command) || command->service >= SL_SERVICE_COUNT ||
         !is_valid(command->service, command->for_ns != 0, command->for_ns))
         return -EINVAL;
+    SL_MODULES_WITH (sl_modules, prepare_service, m) {
+        const int error = m->prepare_service(e, now_ns, command);
+        if (error != 0)
+            return error;
+    }
     return sl_service_write(e, now_ns, command);
 }
 

@@ -27,6 +27,7 @@ struct sl_engine;
 struct sl_input;
 struct sl_owned_change;
 struct sl_owned_shared;
+struct sl_service_command;
 
 /* Any function may be NULL. */
 struct sl_module {
@@ -62,6 +63,9 @@ struct sl_module {
     void (*key_changed)(struct sl_engine *e, const struct sl_owned_change *change);
     /* Members have gone up or down in this step, or this node has begun to leave. */
     void (*traffic_changed)(struct sl_engine *e);
+    /* This node is about to announce a service. Return 0 to allow it, or the command's -errno. */
+    int (*prepare_service)(struct sl_engine *e, uint64_t now_ns,
+                           const struct sl_service_command *command);
     /* true: it still has frames to send. A leave waits for these, within its time. */
     bool (*delays_leave)(const struct sl_engine *e);
 };

@@ -124,7 +124,7 @@ void sl_asking_try_newcomer(struct sl_engine *e)
     describe(l, &ask);
     ask.version++;
     ask.witnesses_hash += l->newcomer.id;
-    l->newcomer.lacks_groups = true;
+    l->newcomer.lacks_groups = l->is_candidate;
     ask_one(e, &l->newcomer, &ask);
 }
 
@@ -189,19 +189,6 @@ static void take_vote(struct sl_lease *l, struct sl_voter *v, const struct sl_gr
     count_promises(l, v);
 }
 
-/* The holder 0 means that the witness has just started, or does not know this candidate. */
-static bool can_vote(const struct sl_lease *l, const struct sl_grant *grant)
-{
-    for (uint32_t h = 0; h < grant->holder_count; h++) {
-        for (uint32_t i = 0; grant->holders[h].id == 0 && i < l->config->group_count; i++) {
-            if (l->groups[i].self != SL_LEASE_NOBODY &&
-                sl_group_bits_has(&grant->holders[h].groups, i))
-                return false;
-        }
-    }
-    return !(grant->flags & SL_GRANT_NO_PROMISE) && grant->version >= l->version;
-}
-
 void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
 {
     struct sl_lease *l = e->lease;
@@ -215,10 +202,10 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
     }
     if (rival != NULL)
         sl_rival_take(l, rival, grant);
-    if (voter != NULL)
+    /* Other nodes send ASKs only for a proposal, so their copy of the votes would go stale. */
+    if (voter != NULL && l->is_candidate)
         take_vote(l, voter, grant);
-    else if (id == l->newcomer.id && can_vote(l, grant))
-        l->newcomer_ns = l->now_ns + SL_LEASE_WAIT_NS;
+    sl_proposal_handle_grant(l, id, grant);
 }
 
 /* ---- HANDOVERs only say when to give and when to ask; the witnesses decide as always ---- */
@@ -547,7 +534,8 @@ static void stand_by(struct sl_engine *e, struct sl_group *g, const struct sl_vo
 
 static void step_aside(struct sl_engine *e, struct sl_group *g, enum sl_owner_why obstacle)
 {
-    if (g->until_ns != 0)
+    /* A node that drains during a try may hold votes that a third candidate is waiting for. */
+    if (g->until_ns != 0 || (g->is_wanted && sl_drain_is_pending(e->lease)))
         handover_note(e->lease, g, SL_HANDOVER_FREE, SL_LEASE_NOBODY);
     else if (g->note_step == SL_HANDOVER_REQUEST)
         g->note_sends = 0;

@@ -167,7 +167,8 @@ enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_g
         return SL_OWNER_LEAVING;
     if (e->is_revoked)
         return SL_OWNER_REVOKED;
-    if (e->services[e->self_slot] != SL_SERVICE_SERVING)
+    if (e->services[e->self_slot] != SL_SERVICE_SERVING ||
+        e->lease->drain.phase == SL_DRAIN_RELEASED)
         return SL_OWNER_NOT_SERVING;
     if ((g->obstacles & ~SL_LEASE_IMPAIRMENTS) != 0)
         return (enum sl_owner_why)__builtin_ctz(g->obstacles & ~SL_LEASE_IMPAIRMENTS);
@@ -297,6 +298,7 @@ static struct sl_lease_due decide(struct sl_engine *e)
     struct sl_lease *l = e->lease;
     struct sl_lease_due due = {SL_LEASE_NEVER, SL_LEASE_NEVER};
     sl_voters_review(e);
+    sl_drain_advance(e, &due);
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         if (g->self == SL_LEASE_NOBODY)
             watch(e, g, &due);
@@ -462,5 +464,6 @@ const struct sl_module sl_lease_module = {
     .fire = fire,
     .take_frame = take_frame,
     .traffic_changed = traffic_changed,
+    .prepare_service = sl_drain_prepare_service,
     .delays_leave = delays_leave,
 };

@@ -107,12 +107,40 @@ struct sl_group {
     uint64_t taken_back_ns; /* when the last of these take-backs got the group */
     uint64_t offer_ns;      /* when an owner that is impaired invites the others again */
     uint64_t last_owner_id;
+    bool needs_successor; /* this node was eligible when the pending drain began */
 
     /* The HANDOVER that is being sent. */
     uint8_t note_step, note_sends;
     uint8_t note_to; /* a bit for each candidate */
 
     struct sl_owner_report report;
+};
+
+enum sl_drain_phase {
+    SL_DRAIN_IDLE,
+    SL_DRAIN_CHECKING, /* still eligible; waiting for a standby or another owner of each group */
+    SL_DRAIN_RELEASED, /* not eligible; waiting until others serve each group */
+    SL_DRAIN_REFUSED,  /* eligible again; the caller has not collected the result yet */
+};
+
+/* A guarded drain (drain.c). */
+struct sl_drain {
+    enum sl_drain_phase phase;
+    uint32_t last_stale_number;           /* the last ASK before this phase */
+    uint64_t deadline_ns;                 /* of this phase */
+    uint64_t requested_ns;                /* the caller's latest call */
+    const struct sl_owner_group *blocker; /* written by the engine, read by any thread */
+};
+
+/* The check that a majority of a proposed list of witnesses is able to vote (witness.c). */
+struct sl_proposal {
+    uint64_t witnesses_hash;
+    uint64_t expires_ns; /* 0 if there is no proposal */
+    uint64_t next_ask_ns;
+    uint32_t last_stale_number; /* the last ASK before the proposal */
+    uint32_t count;
+    uint64_t ids[SL_OWNER_WITNESSES_MAX];
+    uint32_t replied; /* bit mask over `ids` */
 };
 
 struct sl_lease {
@@ -125,9 +153,9 @@ struct sl_lease {
     uint64_t list_ns; /* since when this node has the list */
     uint32_t voter_count;
     struct sl_voter voters[SL_OWNER_WITNESSES_MAX];
-    struct sl_rival newcomer; /* the witness that the last refused list would have added */
-    uint64_t newcomer_ns;     /* until when its answer counts that it can vote */
-    uint32_t report_count;    /* any thread loads it */
+    struct sl_rival newcomer; /* the witness that `proposal` adds, if any */
+    struct sl_proposal proposal;
+    uint32_t report_count; /* any thread loads it */
     struct sl_owner_witness_report reports[SL_OWNER_WITNESSES_MAX];
 
     struct sl_group groups[SL_OWNER_GROUPS_MAX];
@@ -143,6 +171,7 @@ struct sl_lease {
     bool must_ask;
     uint64_t notes_ns; /* when to send HANDOVERs; 0: there are none */
 
+    struct sl_drain drain;
     struct sl_promises promises;
     uint32_t rival_count;
     struct sl_rival rivals[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
@@ -227,6 +256,11 @@ static inline uint32_t sl_lease_index(const struct sl_lease *l, const struct sl_
     return (uint32_t)(g - l->groups);
 }
 
+static inline bool sl_drain_is_pending(const struct sl_lease *l)
+{
+    return l->drain.phase == SL_DRAIN_CHECKING || l->drain.phase == SL_DRAIN_RELEASED;
+}
+
 /* lease.c */
 /* Does all that is due or follows from a change of this node, and sets the timer. */
 void sl_lease_turn(struct sl_engine *e);
@@ -270,6 +304,8 @@ const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t grou
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list);
 /* NULL: the member is no witness. */
 struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id);
+/* Count a reply toward the proposed list of witnesses. */
+void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_grant *grant);
 /* Updates step_ns and short_ns. */
 void sl_voters_review(struct sl_engine *e);
 struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group);
@@ -304,5 +340,12 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
 
 void sl_handover_send(struct sl_engine *e);
 void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
+
+/* drain.c */
+/* Advance a pending drain, and lower `due` to its next ASK. Call it before deciding on groups. */
+void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due);
+/* The module's `prepare_service` hook. */
+int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
+                             const struct sl_service_command *command);
 
 __END_DECLS

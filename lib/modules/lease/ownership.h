@@ -50,6 +50,10 @@ int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *mov
 int sl_ownership_set_witnesses(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
                                uint32_t bytes);
 
+/** Like sl_ownership_set_witnesses(), but first discard the replies to earlier attempts. */
+int sl_ownership_propose_witnesses(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
+                                   uint32_t bytes);
+
 /* Reports that the machine may have been put back to a snapshot. The node stops serving, asks anew,
  * and promises nothing for 4 s. No arguments. 0. */
 int sl_ownership_note_snapshot(struct sl_engine *engine, uint64_t now_ns, const void *none,
@@ -75,6 +79,9 @@ struct sl_owner_witness_report {
 /* Writes the reports of the witnesses, in the order of the list in use, and returns how many. */
 uint32_t sl_ownership_witnesses(const struct sl_engine *engine,
                                 struct sl_owner_witness_report out[SL_OWNER_WITNESSES_MAX]);
+
+/** Return the group that the latest guarded drain waited for last, or NULL if there was none. */
+const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *engine);
 
 /* Where the engine keeps the group's last argument of `set_deadline`. Load it with acquire. */
 const uint64_t *sl_ownership_deadline(const struct sl_engine *engine, uint32_t group);

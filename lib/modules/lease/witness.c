@@ -265,6 +265,11 @@ bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *as
 /* Candidates ask this long after one another, unless a round trip is longer. */
 #define STEP_NS_MIN (5 * SL_LEASE_MS)
 
+/* Bounds the age of the replies that justify a new list; allows several round trips on a WAN. */
+#define PROPOSAL_LIFETIME_NS (2000 * SL_LEASE_MS)
+/* Minimum time between ASKs for a proposal, however often the caller polls. */
+#define PROPOSAL_RETRY_NS    (50 * SL_LEASE_MS)
+
 struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id)
 {
     for (uint32_t i = 0; i < l->voter_count; i++) {
@@ -335,29 +340,70 @@ static bool has_voted_lately(const struct sl_lease *l, const struct sl_voter *v)
     return v->asked_ns != 0 && l->now_ns - v->answered_ns <= 2 * l->promise_ns;
 }
 
-/* Would this candidate lose its majority by the list? */
-static bool loses_majority(const struct sl_engine *e, const struct sl_owner_witnesses *list)
+/* Would the sender of this GRANT vote under the next version of the list? */
+static bool can_vote(const struct sl_lease *l, const struct sl_grant *grant, bool is_newcomer)
 {
-    const struct sl_lease *l = e->lease;
-    uint32_t before = 0, after = l->now_ns < l->newcomer_ns && is_listed(e, list, l->newcomer.id);
-    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
-        before += has_voted_lately(l, v);
-        after += has_voted_lately(l, v) && is_listed(e, list, v->id);
+    /* A current witness is queried with the current list, which it refuses once it has moved on. */
+    if (grant->flags & SL_GRANT_OTHER_LIST)
+        return grant->version > l->version + is_newcomer;
+    if (grant->version < l->version || (l->is_candidate && (grant->flags & SL_GRANT_SEND_GROUPS)))
+        return false;
+    /* Holder 0 means that the witness has just started or does not know this candidate, except in
+     * the last entry, where it stands for the holders that did not fit. */
+    for (uint32_t h = 0; h < grant->holder_count && h < SL_HOLDERS_MAX - 1; h++) {
+        for (uint32_t i = 0; grant->holders[h].id == 0 && i < l->config->group_count; i++) {
+            if (l->groups[i].self != SL_LEASE_NOBODY &&
+                sl_group_bits_has(&grant->holders[h].groups, i))
+                return false;
+        }
     }
-    return before >= sl_lease_majority(l) && after <= list->count / 2;
+    return true;
 }
 
-/* Asks the witness that the list adds, if any, so that the next call knows whether it votes. */
-static void try_newcomer(struct sl_engine *e, const struct sl_owner_witnesses *list)
+void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_grant *grant)
+{
+    struct sl_proposal *p = &l->proposal;
+    if (l->now_ns >= p->expires_ns || !sl_lease_is_newer(grant->number, p->last_stale_number))
+        return;
+    for (uint32_t i = 0; i < p->count; i++) {
+        if (p->ids[i] == id && can_vote(l, grant, id == l->newcomer.id))
+            p->replied |= 1u << i;
+    }
+}
+
+/* Start a proposal, unless one for this list is still running. */
+static void propose(struct sl_engine *e, const struct sl_owner_witnesses *list)
 {
     struct sl_lease *l = e->lease;
+    struct sl_proposal next = {.expires_ns = l->now_ns + PROPOSAL_LIFETIME_NS,
+                               .last_stale_number = l->number,
+                               .count = list->count};
+    l->newcomer = (struct sl_rival){.id = 0};
     for (uint32_t i = 0; i < list->count; i++) {
-        if (sl_voters_find(l, id_at(e, list, i)) != NULL)
-            continue;
-        l->newcomer = (struct sl_rival){.id = id_at(e, list, i)};
-        l->newcomer_ns = 0;
-        sl_asking_try_newcomer(e);
+        next.ids[i] = id_at(e, list, i);
+        next.witnesses_hash += next.ids[i];
+        if (sl_voters_find(l, next.ids[i]) == NULL)
+            l->newcomer.id = next.ids[i];
     }
+    if (l->now_ns >= l->proposal.expires_ns || next.witnesses_hash != l->proposal.witnesses_hash)
+        l->proposal = next;
+}
+
+/* Return whether a majority of the proposed witnesses has replied. If not, query them again. */
+static bool poll_proposal(struct sl_engine *e)
+{
+    struct sl_lease *l = e->lease;
+    struct sl_proposal *p = &l->proposal;
+    if ((uint32_t)__builtin_popcount(p->replied) > p->count / 2)
+        return true;
+    if (l->now_ns >= p->next_ask_ns) {
+        p->next_ask_ns = l->now_ns + PROPOSAL_RETRY_NS;
+        sl_asking_send(e);
+        if (l->newcomer.id != 0)
+            sl_asking_try_newcomer(e);
+        sl_lease_turn(e);
+    }
+    return false;
 }
 
 int sl_ownership_set_witnesses(struct sl_engine *e, uint64_t now_ns, const void *arguments,
@@ -384,16 +430,23 @@ int sl_ownership_set_witnesses(struct sl_engine *e, uint64_t now_ns, const void 
         return -EINVAL;
     if (!is_list_settled(l))
         return -EAGAIN;
-    if (loses_majority(e, list)) {
-        try_newcomer(e, list);
+    propose(e, list);
+    if (!poll_proposal(e))
         return -EHOSTUNREACH;
-    }
-    l->newcomer_ns = 0;
+    l->proposal.expires_ns = 0;
     sl_voters_set(e, list);
     for (uint32_t i = 0; i < l->voter_count; i++)
         l->voters[i].has_agreed = true;
     sl_lease_turn(e);
     return 0;
+}
+
+int sl_ownership_propose_witnesses(struct sl_engine *e, uint64_t now_ns, const void *arguments,
+                                   uint32_t bytes)
+{
+    if (e->lease != NULL)
+        e->lease->proposal.expires_ns = 0;
+    return sl_ownership_set_witnesses(e, now_ns, arguments, bytes);
 }
 
 /* ---- what the voters' answers add up to ---- */

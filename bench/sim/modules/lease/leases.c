@@ -2,12 +2,16 @@
 #include "bench/sim/modules/lease/leases.h"
 
 #include <err.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "bench/sim/network/machine.h"
 #include "bench/sim/world/world.h"
+#include "lib/api/command.h"
 #include "lib/modules/lease/lease_record.h"
+
+#define RELOAD_TIMEOUT_NS 1000000000ull /* as in the daemon */
 
 /* ---- fences: which nodes serve each group ---- */
 
@@ -213,6 +217,7 @@ const struct sl_ownership_config *sim_leases_config(struct sim_node *node)
     c->read_clock = read_clock;
     c->set_deadline = set_deadline;
     l->starts++;
+    l->reload_until_ns = 0;
     for (uint32_t i = 0; i < c->group_count; i++) {
         l->config->groups[i] = s->owners.groups[i];
         if (s->owners.is_changing[i])
@@ -269,23 +274,42 @@ void sim_leases_hand(struct sim_node *node, uint32_t to)
         (void)sl_ownership_move(node->engine, sim_node_now_ns(node), &move, sizeof(move));
 }
 
-static bool reload(struct sim_node *node, uint32_t list)
+static void submit_list(struct sim_node *node, sl_command_run_fn run)
 {
-    const struct sim_owners *o = &node->world->scenario->owners;
-    const bool is_taken =
-        list < o->list_count && sl_ownership_set_witnesses(node->engine, sim_node_now_ns(node),
-                                                           &o->lists[list], sizeof(*o->lists)) == 0;
-    sim_world_count(node->world, SIM_METRIC_lists_taken, is_taken);
-    return is_taken;
+    struct sim_leases *l = &node->leases;
+    const struct sl_owner_witnesses *list = &node->world->scenario->owners.lists[l->reload_list];
+    const int result = run(node->engine, sim_node_now_ns(node), list, sizeof(*list));
+    if (result != -EHOSTUNREACH)
+        l->reload_until_ns = 0;
+    if (result == 0)
+        l->list = l->reload_list;
+    sim_world_count(node->world, SIM_METRIC_lists_taken, result == 0);
+}
+
+static void reload(struct sim_node *node, uint32_t list)
+{
+    if (list >= node->world->scenario->owners.list_count)
+        return;
+    node->leases.reload_list = list;
+    node->leases.reload_until_ns = sim_node_now_ns(node) + RELOAD_TIMEOUT_NS;
+    submit_list(node, sl_ownership_propose_witnesses);
+}
+
+void sim_leases_poll_reload(struct sim_node *node)
+{
+    if (sim_node_now_ns(node) < node->leases.reload_until_ns)
+        submit_list(node, sl_ownership_set_witnesses);
+    else
+        node->leases.reload_until_ns = 0;
 }
 
 void sim_leases_relist(struct sim_node *node)
 {
-    node->leases.list += reload(node, node->leases.list + 1);
+    reload(node, node->leases.list + 1);
 }
 
 void sim_leases_edit(struct sim_node *node)
 {
     node->leases.list = sl_prng_below(&node->world->prng, node->world->scenario->owners.list_count);
-    (void)reload(node, node->leases.list);
+    reload(node, node->leases.list);
 }

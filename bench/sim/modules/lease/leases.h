@@ -22,6 +22,8 @@ struct sim_leases {
     struct sim_ownership *config; /* NULL: neither candidate nor witness, or never started */
     uint32_t list;                /* index of its list of witnesses; it outlives a crash */
     uint32_t starts;
+    uint32_t reload_list;      /* index of the list that a pending reload proposes */
+    uint64_t reload_until_ns;  /* when that reload times out; 0 if none is pending */
     uint64_t excused_until_ns; /* latest deadline that an ASK from before a freeze can bring */
     uint64_t bytes[2];         /* sent and received in this life, on the wire */
 };
@@ -45,6 +47,8 @@ void sim_leases_relist(struct sim_node *node);
 /* The node's file gets a random list. The node reloads it if it can, and else starts with it next.
  */
 void sim_leases_edit(struct sim_node *node);
+/* Retry a pending reload, which waits for replies from the witnesses. */
+void sim_leases_poll_reload(struct sim_node *node);
 
 /* ---- fences: which nodes serve each group ---- */
 

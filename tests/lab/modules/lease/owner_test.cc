@@ -482,11 +482,9 @@ TEST_F(Owners, TheLastCandidateThatCanServeDrainsOnlyByForce)
         return cluster[0]->ask({"health", "draining"})->ends() == 0;
     }));
     for (const char *service : {"draining", "maintenance"})
-        EXPECT_TRUE(await("n2 refuses", [&] {
-            cluster[1]->ask({"health", "serving"});
-            return serves(2) && cluster[1]->ask({"health", service})->err().find("group 'vip'") !=
-                                    std::string::npos;
-        }));
+        EXPECT_NE(cluster[1]->ask({"health", service})->err().find("group 'vip'"),
+                  std::string::npos);
+    EXPECT_TRUE(await("n2 serves", [&] { return serves(2); }));
     EXPECT_EQ(cluster[1]->ask({"health", "draining", "--force"})->ends(), 0);
     EXPECT_TRUE(cluster[1]->says({"owners"}, "not-serving"));
 }

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Guarded drain: a candidate announces draining or maintenance only after other candidates have
+ * confirmed that they serve its groups.
+ *
+ * The node stops offering itself as a standby before it queries the others, and counts only replies
+ * to later ASKs. Of two candidates that drain at once, at least one therefore sees that the other
+ * is unavailable (as in Dekker's algorithm). This only affects eligibility; the leases still
+ * provide mutual exclusion.
+ */
+#include <errno.h>
+
+#include "lib/api/macros.h"
+#include "lib/api/service.h"
+#include "lib/modules/lease/lease_private.h"
+
+/* Both phases together must end within the CLI's timeout of 5 s. */
+#define PHASE_TIMEOUT_NS    (2 * SL_SECOND_NS)
+/* A request that the caller has not repeated for this long is abandoned. */
+#define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
+/* ASKs that exceed the sender's share are dropped, and they also carry the renewals. */
+#define ASKS_PER_PROMISE    16
+#define ASK_INTERVAL_NS_MIN (SL_OWNER_PROMISE_NS_MIN / 4)
+
+/* How well other candidates cover a group, from worst to best. */
+enum coverage { COVERAGE_NONE, COVERAGE_UNKNOWN, COVERAGE_STANDBY, COVERAGE_SERVED };
+
+static enum coverage rival_coverage(const struct sl_engine *e, const struct sl_rival *r,
+                                    uint32_t group)
+{
+    const struct sl_lease *l = e->lease;
+    if (r == NULL)
+        return COVERAGE_NONE;
+    const bool is_fresh = r->asked_ns != 0 && l->now_ns < r->asked_ns + sl_lease_length_ns(l) &&
+                          sl_lease_is_newer(r->number, l->drain.last_stale_number);
+    if (!is_fresh)
+        return sl_word_is_live(sl_view_word(e->view, r->id)) ? COVERAGE_UNKNOWN : COVERAGE_NONE;
+    switch (r->roles[group]) {
+    case SL_ROLE_NONE:
+        return COVERAGE_NONE;
+    case SL_ROLE_STANDBY:
+        return COVERAGE_STANDBY;
+    case SL_ROLE_WANTS: /* also the role of any node that has just started, eligible or not */
+        return COVERAGE_UNKNOWN;
+    default:
+        return COVERAGE_SERVED;
+    }
+}
+
+/* Return the coverage of the worst covered group, and publish that group as the blocker. */
+static enum coverage evaluate_coverage(struct sl_engine *e)
+{
+    struct sl_lease *l = e->lease;
+    enum coverage worst = COVERAGE_SERVED;
+    for (uint32_t group = 0; group < l->config->group_count; group++) {
+        const struct sl_group *g = &l->groups[group];
+        if (!g->needs_successor || (g->obstacles & ~SL_LEASE_IMPAIRMENTS) != 0)
+            continue;
+        enum coverage best = COVERAGE_NONE;
+        for (uint32_t i = 0; i < g->config->candidate_count; i++) {
+            const enum coverage coverage = rival_coverage(e, g->rivals[i], group);
+            best = coverage > best ? coverage : best;
+        }
+        if (best < worst) {
+            worst = best;
+            __atomic_store_n(&l->drain.blocker, g->config, __ATOMIC_RELAXED);
+        }
+    }
+    return worst;
+}
+
+static void enter_phase(struct sl_lease *l, enum sl_drain_phase phase, uint64_t timeout_ns)
+{
+    l->drain.phase = phase;
+    l->drain.last_stale_number = l->number;
+    l->drain.deadline_ns = l->now_ns + timeout_ns;
+    l->must_ask = true;
+}
+
+void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
+{
+    struct sl_lease *l = e->lease;
+    if (l->now_ns >= l->drain.requested_ns + REQUEST_TIMEOUT_NS)
+        l->drain.phase = SL_DRAIN_IDLE;
+    if (!sl_drain_is_pending(l))
+        return;
+
+    const enum coverage coverage = evaluate_coverage(e);
+    const bool is_overdue = coverage != COVERAGE_SERVED && l->now_ns >= l->drain.deadline_ns;
+    if (l->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
+        /* A standby that misses the HANDOVER finds the group free within one promise. */
+        enter_phase(l, SL_DRAIN_RELEASED, sl_lease_least(2 * l->promise_ns, PHASE_TIMEOUT_NS));
+    } else if (coverage == COVERAGE_NONE || is_overdue) {
+        l->drain.phase = SL_DRAIN_REFUSED;
+        return;
+    }
+    const uint64_t interval_ns =
+        sl_lease_most(l->promise_ns / ASKS_PER_PROMISE, ASK_INTERVAL_NS_MIN);
+    due->ask_ns = sl_lease_least(due->ask_ns, sl_lease_asked_ns(l) + interval_ns);
+}
+
+/* Return false if this node is not eligible for any group, so that no group depends on it. */
+static bool start_drain(struct sl_engine *e)
+{
+    struct sl_lease *l = e->lease;
+    bool is_needed = false;
+    l->drain.phase = SL_DRAIN_IDLE;
+    for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
+        g->needs_successor =
+            g->self != SL_LEASE_NOBODY && sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE;
+        is_needed |= g->needs_successor;
+    }
+    if (is_needed)
+        enter_phase(l, SL_DRAIN_CHECKING, PHASE_TIMEOUT_NS);
+    return is_needed;
+}
+
+static int poll_drain(struct sl_engine *e)
+{
+    struct sl_lease *l = e->lease;
+    const bool is_new =
+        l->drain.phase == SL_DRAIN_IDLE || l->now_ns >= l->drain.requested_ns + REQUEST_TIMEOUT_NS;
+    if (is_new && !start_drain(e))
+        return 0;
+    l->drain.requested_ns = l->now_ns;
+    sl_lease_turn(e);
+    if (l->drain.phase == SL_DRAIN_REFUSED)
+        return -EBUSY;
+    if (l->drain.phase == SL_DRAIN_RELEASED && evaluate_coverage(e) == COVERAGE_SERVED)
+        return 0;
+    return -EINPROGRESS;
+}
+
+int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
+                             const struct sl_service_command *command)
+{
+    if (e->phase >= SL_PHASE_LEAVING || !sl_lease_enter(e, now_ns))
+        return 0;
+    struct sl_lease *l = e->lease;
+    const bool is_guarded = command->is_guarded && command->service != SL_SERVICE_SERVING;
+    const int result = is_guarded ? poll_drain(e) : 0;
+    if (result != -EINPROGRESS && l->drain.phase != SL_DRAIN_IDLE) {
+        l->drain.phase = SL_DRAIN_IDLE;
+        /* Reevaluate eligibility only after the caller has written the announcement. */
+        sl_timer_set(&e->timers, &l->timer, e->now_ns);
+    }
+    return result;
+}
+
+const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *e)
+{
+    return e->lease == NULL ? NULL : __atomic_load_n(&e->lease->drain.blocker, __ATOMIC_RELAXED);
+}

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A drain never leaves a group without an owner. */
+#include <starling/state.h>
+
+#include "tests/embed/owner_fixture.h"
+
+using namespace owner_test;
+
+namespace
+{
+
+class Drain : public Owner
+{
+  protected:
+    int Request(Member &member)
+    {
+        return sl_node_drain(member.node, network.now_ns, true);
+    }
+
+    /* Repeat the request until it has a result, and add the time without an owner to gap_ms. */
+    int Complete(Member &member)
+    {
+        int result = -EINPROGRESS;
+        gap_ms += Until([&] { return Poll(member, result); });
+        return result;
+    }
+
+    bool Poll(Member &member, int &result)
+    {
+        if (result == -EINPROGRESS)
+            result = Request(member);
+        return result != -EINPROGRESS;
+    }
+
+    static bool IsDraining(const Member &member)
+    {
+        const sl_engine *engine = member.node->engine;
+        return sl_service_of(engine, engine->self_id) == SL_SERVICE_DRAINING;
+    }
+
+    unsigned gap_ms = 0;
+};
+
+TEST_F(Drain, OwnerDrainsOnlyOnceTheStandbyServes)
+{
+    Form();
+    EXPECT_EQ(Complete(d), 0);
+    EXPECT_TRUE(e.Serves());
+    EXPECT_TRUE(IsDraining(d));
+    EXPECT_LE(gap_ms, 4u);
+    EXPECT_EQ(d.Last(SL_EVENT_OWNER_GIVEN), "d vip not-serving");
+}
+
+TEST_F(Drain, OwnerIsRefusedRightAfterTheStandbyDrained)
+{
+    Form();
+    EXPECT_EQ(Complete(e), 0);
+    EXPECT_EQ(Complete(d), -EBUSY);
+    EXPECT_FALSE(IsDraining(d));
+    EXPECT_EQ(gap_ms + Run(500), 0u);
+}
+
+TEST_F(Drain, ConcurrentDrainsNeverBothSucceed)
+{
+    Form();
+    for (int offset_ms = -8; offset_ms <= 8; offset_ms++) {
+        SCOPED_TRACE(offset_ms);
+        Member &first = d.Serves() == (offset_ms < 0) ? d : e, &second = &first == &d ? e : d;
+        const uint64_t second_ns = network.now_ns + (uint64_t)abs(offset_ms) * MS;
+        int results[] = {-EINPROGRESS, -EINPROGRESS};
+        gap_ms = Until([&] {
+            const bool is_first_done = Poll(first, results[0]);
+            return network.now_ns >= second_ns && Poll(second, results[1]) && is_first_done;
+        });
+        EXPECT_TRUE(results[0] == -EBUSY || results[1] == -EBUSY);
+        EXPECT_LE(gap_ms + Run(400), 50u);
+        for (Member *member : {&d, &e})
+            ASSERT_EQ(sl_node_drain(member->node, network.now_ns, false), 0);
+        Run(400);
+    }
+}
+
+TEST_F(Drain, ThirdCandidateTakesOverFromTwoConcurrentDrains)
+{
+    for (Member *member : all)
+        member->group.candidates[member->group.candidate_count++] = {"c", 50};
+    Form();
+    for (uint64_t offset_ms = 0; offset_ms <= 12; offset_ms++) {
+        SCOPED_TRACE(offset_ms);
+        const uint64_t second_ns = network.now_ns + offset_ms * MS;
+        int results[] = {-EINPROGRESS, -EINPROGRESS};
+        gap_ms = 0;
+        Until([&] {
+            gap_ms += !c.Serves() && !d.Serves() && !e.Serves();
+            const bool is_first_done = Poll(d, results[0]);
+            return network.now_ns >= second_ns && Poll(e, results[1]) && is_first_done;
+        });
+        EXPECT_TRUE(results[0] == 0 && results[1] == 0 && c.Serves());
+        EXPECT_LE(gap_ms, 50u);
+        for (Member *member : {&d, &e})
+            ASSERT_EQ(sl_node_drain(member->node, network.now_ns, false), 0);
+        Run(400);
+        ASSERT_EQ(sl_owner_hand_over(c.node, network.now_ns, 0, "d"), 0);
+        Run(400);
+    }
+}
+
+TEST_F(Drain, OwnerKeepsTheGroupIfTheStandbyJustCrashed)
+{
+    Form();
+    e.Kill();
+    EXPECT_EQ(Complete(d), -EBUSY);
+    EXPECT_EQ(gap_ms, 0u);
+}
+
+TEST_F(Drain, StandbyIsRefusedIfTheOwnerJustCrashed)
+{
+    Form();
+    d.Kill();
+    EXPECT_EQ(Complete(e), -EBUSY);
+    Until([&] { return e.Serves(); });
+}
+
+TEST_F(Drain, OwnerRegainsTheGroupIfTheStandbyCrashesDuringTheHandover)
+{
+    Form();
+    ASSERT_EQ(Request(d), -EINPROGRESS);
+    Until([&] { return !d.Serves(); });
+    e.Kill();
+    EXPECT_LE(Until([&] { return d.Serves(); }), 700u);
+    EXPECT_EQ(Request(d), -EBUSY);
+}
+
+TEST_F(Drain, AbandonedRequestLeavesTheNodeEligible)
+{
+    Form();
+    ASSERT_EQ(Request(d), -EINPROGRESS);
+    Run(4500);
+    EXPECT_EQ(d.Why(), "standby");
+}
+
+TEST_F(Drain, ObstacleReleasesTheGroupDuringADrainAndLetsItComplete)
+{
+    Form();
+    e.Kill();
+    ASSERT_EQ(Request(d), -EINPROGRESS);
+    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    EXPECT_FALSE(d.Serves());
+    EXPECT_EQ(Request(d), 0);
+}
+
+TEST_F(Drain, WitnessThatIsNoCandidateDrainsImmediately)
+{
+    Form();
+    EXPECT_EQ(Request(a), 0);
+}
+
+} // namespace
