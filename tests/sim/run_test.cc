@@ -79,6 +79,18 @@ TEST(SimRun, NodesToBeStartedAtRandomAreDrawnOfThoseThatAreDown)
     EXPECT_TRUE(run.holds());
 }
 
+TEST(SimRun, LeaveAfterRestartIsNotHeldToTheDeadlineOfTheEarlierCrash)
+{
+    // The invariant is sampled once per second, so try every phase.
+    for (int leave_ms = 70000; leave_ms < 71000; leave_ms += 100) {
+        Played run("nodes 30\nprofile wan\nrtt 100ms\nstart formed\nrun 73s\nat 40s crash n9\n"
+                   "at 60s restart n9\nat " +
+                       std::to_string(leave_ms) + "ms leave n9\n",
+                   1);
+        EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u) << leave_ms;
+    }
+}
+
 TEST(SimRun, CrashesAreSeenAndPausesAreNot)
 {
     Played run(

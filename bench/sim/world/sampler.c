@@ -79,6 +79,9 @@ static void check_last_crash(struct sim_world *w)
     const struct sim_news *crash = &crashes->all[crashes->count - 1];
     const struct sl_config *c = &w->scenario->options.config;
     const uint64_t since_ns = sim_world_ns(w) - crash->at_ns;
+    /* A node that has restarted and left since is down again, but not because of this crash. */
+    if (w->nodes[crash->node].crash != crashes->count - 1)
+        return;
     if (crash->count == 0 || w->nodes[crash->node].state != SIM_NODE_DOWN ||
         sim_node_namesake(&w->nodes[crash->node]) != NULL ||
         (crashes->count > FEW_CRASHES &&
