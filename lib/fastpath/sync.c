@@ -79,6 +79,7 @@ static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *st
     struct sl_compare compare = {
         .store = store,
         .self_id = pass->fast->self_id,
+        .now_ns = pass->now_ns,
         .salt = body->salt,
         .first_id = body->first_id,
         .last_id = body->last_id,

@@ -110,6 +110,7 @@ unit_sources = files(
   'gossip/kv/soft_test.cc',
   'gossip/kv/tags_test.cc',
   'device/spec_test.cc',
+  'gossip/kv/ttl_stall_test.cc',
   'gossip/kv/user_event_test.cc',
   'store/store_test.cc',
   'store/store_recycled_test.cc',

@@ -47,6 +47,21 @@ void sl_stall_late_step(struct sl_engine *e)
         sl_engine_note_stall(e, e->now_ns, SL_STALL_LATE_STEP, late_ns);
 }
 
+/* Running time in which a node drains the frames that were queued during a stall. */
+#define BACKLOG_DRAIN_NS SL_SECOND_NS
+
+/* A short stall must not hide a longer one whose backlog is still queued. Durations are not summed,
+ * because the bound would then grow without limit on a node that is starved of CPU time. */
+static void record_backlog(struct sl_engine *e, enum sl_stall evidence, uint64_t lasted_ns)
+{
+    if (evidence == SL_STALL_LATE_STEP)
+        e->backlog_until_ns += lasted_ns; /* nothing was drained during this stall */
+    if (lasted_ns < sl_engine_max_queue_delay_ns(e))
+        return;
+    e->backlog_age_ns = lasted_ns;
+    e->backlog_until_ns = e->now_ns + BACKLOG_DRAIN_NS;
+}
+
 void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall evidence,
                           uint64_t lasted_ns)
 {
@@ -62,6 +77,7 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
     if (evidence == SL_STALL_LATE_STEP || evidence == SL_STALL_MISSED_POLLS) {
         e->resumed_ns = now_ns;
         e->stood_ns = lasted_ns;
+        record_backlog(e, evidence, lasted_ns);
     }
     sl_engine_contradicted(e);
     sl_probe_put_off_all(e, lasted_ns, lost, most_ns);

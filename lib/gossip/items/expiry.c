@@ -53,6 +53,24 @@ void sl_expiry_remove(struct sl_owned *o, uint32_t slot)
     o->expiring_count--;
 }
 
+bool sl_expiry_confirm(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
+{
+    uint64_t word;
+    const uint32_t slot = sl_store_find(&o->store, r->id, &word);
+    if (o->config.kept_ms != 0 || slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
+        return false;
+    const struct sl_state_record held =
+        sl_owned_record(sl_owned_cold(o, slot, r->id, word), word, e->now_ns);
+    if (r->word != (held.word | SL_ITEM_DELETED) || !held.has_ttl || held.tail == NULL ||
+        held.owner_id == e->self_id)
+        return false;
+    const uint64_t signed_end_us = sl_item_version(word) + sl_be32_load(held.tail) * 1000ull;
+    if (sl_engine_wall_us(e) < signed_end_us)
+        return false;
+    sl_owned_expire(e, o, slot);
+    return true;
+}
+
 static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 {
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);

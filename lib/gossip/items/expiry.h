@@ -13,6 +13,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 struct sl_owned;
+struct sl_state_record;
 
 /* An item that is in a list already stays there. */
 void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms);
@@ -23,5 +24,19 @@ void sl_expiry_remove(struct sl_owned *o, uint32_t slot);
 
 /* The sweep's timer fired: does a step, and sets the timer again. */
 void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o);
+
+/**
+ * Expire a signed key that a peer reports as expired, if the wall clock agrees.
+ *
+ * A copy that was queued during a stall would otherwise outlive the original. Neither source
+ * suffices alone: the report is unsigned, and the clock may differ from the originator's.
+ *
+ * @param record
+ *   An unsigned record from a peer.
+ * @return
+ *   True if the key has been expired.
+ */
+bool sl_expiry_confirm(struct sl_engine *e, struct sl_owned *o,
+                       const struct sl_state_record *record);
 
 __END_DECLS

@@ -260,12 +260,15 @@ uint32_t sl_owned_write_slot(const struct sl_engine *e, const struct sl_owned *o
 }
 
 uint32_t sl_owned_write_item(const struct sl_store *store, const struct sl_item *item,
-                             uint64_t self_id, uint8_t *out, uint32_t room_bytes)
+                             uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t room_bytes)
 {
     (void)self_id;
     const struct sl_owned *o = (const struct sl_owned *)(const void *)store;
     const struct sl_owned_cold *cold = sl_owned_cold(o, item->slot, item->id, item->word);
-    uint64_t now_ns = __atomic_load_n(&o->clock_ns, __ATOMIC_RELAXED);
+    /* A worker reads the time once per burst, possibly before the item was written. */
+    const uint64_t written_ns = __atomic_load_n(&o->clock_ns, __ATOMIC_RELAXED);
+    if (now_ns < written_ns)
+        now_ns = written_ns;
     if (cold == NULL)
         return 0;
     struct sl_state_record record = sl_owned_record(cold, item->word, now_ns);

@@ -76,6 +76,6 @@ uint32_t sl_owned_write_slot(const struct sl_engine *e, const struct sl_owned *o
                              uint8_t *out, uint32_t room_bytes);
 /* The `write` of struct sl_kind. */
 uint32_t sl_owned_write_item(const struct sl_store *store, const struct sl_item *item,
-                             uint64_t self_id, uint8_t *out, uint32_t room_bytes);
+                             uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t room_bytes);
 
 __END_DECLS

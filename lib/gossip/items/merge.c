@@ -177,6 +177,9 @@ static bool is_old(const struct sl_engine *e, struct sl_owned *o, const struct s
     return sl_owned_is_busy(e, o) || sl_item_version(r->word) + news_us < sl_engine_wall_us(e);
 }
 
+/* Error in a TTL that is accepted like network delay. It matches the resolution of expiry. */
+#define TTL_TOLERANCE_NS SL_SECOND_NS
+
 /* How a record came to this node. */
 enum way { BY_ROUND, BY_ANSWER, BY_REPAIR };
 
@@ -186,6 +189,9 @@ static void spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owne
                    const struct sl_state_record *r, enum way way)
 {
     if (way == BY_REPAIR && o->pace.gap_ns != 0)
+        return;
+    /* This copy's TTL may be too long by the stall, so leave gossip to nodes that kept running. */
+    if (r->has_ttl && sl_engine_max_queue_delay_ns(e) > TTL_TOLERANCE_NS)
         return;
     /* Otherwise each joiner would offer the whole store to members that have it. */
     if (way == BY_REPAIR && e->phase == SL_PHASE_JOINING && !sl_owned_is_hard(o) && is_old(e, o, r))
@@ -239,6 +245,8 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
     }
     struct sl_owned_place place = sl_owned_find(in->o, r->id, in->owner_slot, in->slot);
     const bool is_new = place.held == 0;
+    if (is_new && r->has_ttl && r->left_ms == 0) /* expired, but not yet swept by the sender */
+        return;
     /* A held item is not void, unless the sweep after a new floor is still due. */
     const bool may_be_void = is_new || sl_owners_is_due(in->o, in->owner_slot);
     if (r->word <= place.held || (may_be_void && sl_floor_voids(in->o, r)))
@@ -258,17 +266,11 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
 
 /* ---- the records of a frame, which are read ahead ---- */
 
-/* After a node stood still, it empties its queues within this time. */
-#define QUEUES_NS SL_SECOND_NS
-
-/* A record may have waited for as long as this node stood still. false: it has expired since. */
-static bool shorten(const struct sl_engine *e, struct sl_state_record *r)
+/* After a stall, queued records cannot be told from fresh ones, so a TTL is never reduced. A record
+ * that may have expired in the queue is dropped; anti-entropy fetches it again if it is live. */
+static bool may_have_expired(const struct sl_engine *e, const struct sl_state_record *r)
 {
-    if (!r->has_ttl || e->resumed_ns == 0 || e->now_ns - e->resumed_ns > QUEUES_NS)
-        return true;
-    uint64_t stood_ms = e->stood_ns / 1000000;
-    r->left_ms = r->left_ms > stood_ms ? r->left_ms - (uint32_t)stood_ms : 0;
-    return r->left_ms > 0;
+    return r->has_ttl && r->left_ms * 1000000ull < sl_engine_max_queue_delay_ns(e);
 }
 
 /* The greatest version that is accepted now. A node without a clock would refuse what all others
@@ -288,11 +290,13 @@ static bool read(struct sl_engine *e, const uint8_t *record, uint32_t length_byt
     /* The host checks signatures, and passes the record in again. */
     if (in->o == NULL || (!is_checked && sl_sign_must_check(record, e->evidence.keeps_signatures)))
         return false;
+    const bool is_well_formed = sl_state_record_read(record, length_bytes, &in->record);
     if (e->evidence.is_signed && !sl_record_is_signed(record)) {
-        sl_engine_drop(e, SL_DROP_CLAIM_UNSIGNED);
+        if (!is_well_formed || !sl_expiry_confirm(e, in->o, &in->record))
+            sl_engine_drop(e, SL_DROP_CLAIM_UNSIGNED);
         return false;
     }
-    if (!sl_state_record_read(record, length_bytes, &in->record)) {
+    if (!is_well_formed) {
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
         return false;
     }
@@ -303,7 +307,7 @@ static bool read(struct sl_engine *e, const uint8_t *record, uint32_t length_byt
         return false;
     }
     in->record.hops = (uint8_t)(in->record.hops + (in->record.hops < UINT8_MAX));
-    return shorten(e, &in->record);
+    return !may_have_expired(e, &in->record);
 }
 
 /* Prefetches for all records at once. Each concerns another place in memory, so look-ups in

@@ -182,7 +182,7 @@ struct sl_owned {
     struct sl_meter changes;     /* counts changes, not bytes */
     uint64_t last_round_ns;
     struct sl_timer round_timer, sweep_timer;
-    uint64_t clock_ns; /* time of the last round or change, for workers that write; load relaxed */
+    uint64_t clock_ns;       /* time of the last change, for workers that write; load relaxed */
     struct sl_delays delays; /* only of soft state */
     struct sl_wants wants;
     uint64_t

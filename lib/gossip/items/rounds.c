@@ -324,7 +324,6 @@ void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
 {
     const bool is_news = sl_rumours_count(&o->rumours) > 0;
     o->last_round_ns = e->now_ns;
-    __atomic_store_n(&o->clock_ns, e->now_ns, __ATOMIC_RELAXED);
     if (o->config.kind == SL_STORE_SOFT) {
         const uint32_t count = o->store.totals.item_count;
         const uint64_t head_bytes = sl_state_record_bytes(0, 0, o->keeps_signatures);

@@ -96,6 +96,8 @@ struct sl_engine {
     struct sl_timer join_timer; /* asks the seeds */
     uint64_t resumed_ns,
         stood_ns; /* when this node last resumed after a stall, and how long that stall was */
+    /* Until backlog_until_ns, a received frame may have been queued for up to backlog_age_ns. */
+    uint64_t backlog_until_ns, backlog_age_ns;
     /* From this time on, all members have probed this node and validated its address. */
     uint64_t validated_ns;
 
@@ -191,6 +193,11 @@ uint32_t sl_engine_zone(struct sl_engine *e, const char *zone, uint8_t zone_byte
 static inline uint64_t sl_engine_wall_us(const struct sl_engine *e)
 {
     return e->wall_us + e->now_ns / 1000;
+}
+/** Return an upper bound on how long a stall has delayed the current frame, or 0 without one. */
+static inline uint64_t sl_engine_max_queue_delay_ns(const struct sl_engine *e)
+{
+    return e->now_ns < e->backlog_until_ns ? e->backlog_age_ns : 0;
 }
 /* A revoked node asks only for facts. While it joins, it asks like any node: it may have missed the
  * fact that allows it again, and knows no member to ask for facts. */

@@ -44,6 +44,7 @@ struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_
     return (struct sl_compare){
         .store = e->stores[sync->subject->kind],
         .self_id = e->self_id,
+        .now_ns = e->now_ns,
         .salt = sync->salt,
         .first_id = pull->first_id,
         .last_id = pull->last_id,

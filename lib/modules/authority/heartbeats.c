@@ -19,6 +19,9 @@ void sl_heartbeats_note(struct sl_engine *e, const struct sl_owned_change *chang
         return;
     uint64_t left_ns = sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
     uint64_t age_ns = left_ns < SL_HEARTBEAT_TTL_NS ? SL_HEARTBEAT_TTL_NS - left_ns : 0;
+    /* A heartbeat that was queued during a stall must not make the policy look fresher. */
+    if (cold->owner_id != e->self_id)
+        age_ns += sl_engine_max_queue_delay_ns(e);
     uint64_t at_ns = e->now_ns > age_ns ? e->now_ns - age_ns : 1;
     if (at_ns > e->facts->heartbeat.told_ns)
         e->facts->heartbeat.told_ns = at_ns;

@@ -39,7 +39,7 @@ bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, u
         return true;
     }
     if (c->length_bytes < room_bytes)
-        bytes = kind->write(c->store, item, c->self_id, c->out + c->length_bytes,
+        bytes = kind->write(c->store, item, c->self_id, c->now_ns, c->out + c->length_bytes,
                             room_bytes - c->length_bytes);
     c->length_bytes += bytes;
     c->written += bytes != 0;

@@ -32,6 +32,7 @@ struct sl_compare {
     /* set by the caller */
     const struct sl_store *store;
     uint64_t self_id;
+    uint64_t now_ns;
     uint64_t salt;
     uint64_t first_id, last_id; /* ITEMS and WANT concern ids in here only */
     uint32_t live_count;        /* live items in the larger of the two stores */

@@ -138,7 +138,8 @@ static bool write_record(struct turn *t, const struct sl_item *item, uint32_t ke
     if (taken == 0)
         kept_bytes = 0;
     if (taken + kept_bytes < c->room_bytes)
-        bytes = c->store->config.kind->write(c->store, item, c->self_id, c->out + c->length_bytes,
+        bytes = c->store->config.kind->write(c->store, item, c->self_id, c->now_ns,
+                                             c->out + c->length_bytes,
                                              c->room_bytes - taken - kept_bytes);
     c->length_bytes += bytes;
     c->written += bytes != 0;

@@ -40,9 +40,10 @@ struct sl_kind {
     size_t (*cold_bytes)(const void *cold);
 
     /* Writes the record by which another node learns of an item. self_id: this node, which vouches
-       for what the item's owner did not say. Returns the bytes written; 0: no room. Any thread. */
+       for what the item's owner did not say. now_ns: the caller's time, for remaining TTLs. Returns
+       the bytes written; 0: no room. Any thread. */
     uint32_t (*write)(const struct sl_store *store, const struct sl_item *item, uint64_t self_id,
-                      uint8_t *out, uint32_t room_bytes);
+                      uint64_t now_ns, uint8_t *out, uint32_t room_bytes);
 
     /* true: comparisons do not send this item's record for now. May be NULL. Any thread. */
     bool (*is_withheld)(const struct sl_store *store, const struct sl_item *item);

@@ -99,8 +99,9 @@ static inline uint32_t write_member(const struct sl_view *view, const struct sl_
 
 /* `write` of struct sl_kind: a member's own claim while it is live, even if suspected. */
 static uint32_t write_item(const struct sl_store *store, const struct sl_item *item,
-                           uint64_t self_id, uint8_t *out, uint32_t room_bytes)
+                           uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t room_bytes)
 {
+    (void)now_ns;
     return write_member((const struct sl_view *)(const void *)store, item, self_id, out,
                         room_bytes);
 }

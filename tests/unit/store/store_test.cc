@@ -32,7 +32,8 @@ size_t label_bytes(const void *cold)
     return sizeof(Label) + static_cast<const Label *>(cold)->bytes;
 }
 
-uint32_t write_counter(const sl_store *, const sl_item *item, uint64_t, uint8_t *out, uint32_t room)
+uint32_t write_counter(const sl_store *, const sl_item *item, uint64_t, uint64_t, uint8_t *out,
+                       uint32_t room)
 {
     const Label *label = static_cast<const Label *>(item->cold);
     uint32_t bytes = kHead + label->bytes;

@@ -265,7 +265,7 @@ TEST_F(UserEvents, AWorkersAnswerDoesNotSayThatOneLivesForLongerThanItsOwnerSaid
     for (; sl_store_range_next(&range, &item); count++) {
         uint8_t bytes[SL_STATE_BYTES_MAX];
         sl_state_record record;
-        uint32_t length = sl_owned_write_item(store, &item, 0, bytes, sizeof(bytes));
+        uint32_t length = sl_owned_write_item(store, &item, 0, 0, bytes, sizeof(bytes));
         ASSERT_TRUE(sl_state_record_read(bytes, length, &record));
         EXPECT_LE(record.left_ms, SL_USER_EVENT_KEPT_NS / 1000000);
     }
