@@ -115,6 +115,22 @@ static uint32_t served_bytes(struct sl_pass *pass)
     return (uint32_t)(served < most ? served : most);
 }
 
+/* A numbered request for one other member comes from a node that does not know it. Requests about
+ * known dead members are frequent and have no number, so their replies stay short. */
+static uint32_t write_range(const struct sl_pass *pass, uint8_t *out, uint32_t room_bytes,
+                            struct sl_sync_body *body)
+{
+    const struct sl_view *view = pass->fast->view;
+    const struct sl_header *header = &pass->frame->header;
+    const bool wants_identity = body->first_id == body->last_id && header->probe != 0 &&
+                                body->first_id != header->sender_id;
+    uint32_t bytes = sl_view_write_range(view, body->first_id, &body->last_id, pass->fast->self_id,
+                                         out, room_bytes);
+    if (wants_identity)
+        bytes += sl_view_write_dead_claim(view, body->first_id, out + bytes, room_bytes - bytes);
+    return bytes;
+}
+
 /* Writes the answer over the request. */
 static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store, uint32_t room,
                               bool validated)
@@ -127,8 +143,7 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
     if (body.salt != 0)
         bytes = write_comparison(pass, store, room, validated, &body);
     else
-        bytes = sl_view_write_range(pass->fast->view, body.first_id, &body.last_id,
-                                    pass->fast->self_id, pass->io->bytes + records_at, room);
+        bytes = write_range(pass, pass->io->bytes + records_at, room, &body);
     bool is_of_members = body.kind == SL_STORE_MEMBERS;
     /* A comparison may also end early because it has gone through many gone members. */
     bool stuck = body.salt == 0 && bytes == 0 && body.last_id != pass->body.sync.last_id;

@@ -42,8 +42,10 @@ bool sl_record_next(struct sl_record_cursor *cursor, struct sl_record *out,
     out->accuser_id = sl_record_accuser_id(&prefix);
     if (prefix.type == SL_RECORD_ALIVE)
         out->identity = sl_record_body_identity(&prefix);
-    if (prefix.type == SL_RECORD_ALIVE && prefix.at[SL_RECORD_AT_HAS_LEFT])
+    if (prefix.type == SL_RECORD_ALIVE && prefix.at[SL_RECORD_AT_HAS_LEFT] == SL_RECORD_MARK_LEFT)
         out->word = out->identity.signed_last.word = sl_word_with_status(prefix.word, SL_LEFT);
+    if (prefix.type == SL_RECORD_ALIVE && prefix.at[SL_RECORD_AT_HAS_LEFT] == SL_RECORD_MARK_DEAD)
+        out->word = sl_word_with_status(prefix.word, SL_DEAD);
     cursor->at += prefix.length_bytes;
     if (sl_record_is_signed(prefix.at))
         out->signature = cursor->at - SL_SIGNATURE_BYTES;
@@ -134,7 +136,8 @@ uint32_t sl_record_write_leaver(uint8_t *out, uint32_t room_bytes, uint64_t id, 
             ? sl_record_write_signed(out, room_bytes, id, &alive)
             : sl_record_write_alive(out, room_bytes, id, alive.signed_last.word, &alive);
     if (length != 0)
-        out[SL_RECORD_AT_HAS_LEFT] = 1;
+        out[SL_RECORD_AT_HAS_LEFT] =
+            sl_word_status(word) == SL_LEFT ? SL_RECORD_MARK_LEFT : SL_RECORD_MARK_DEAD;
     return length;
 }
 

@@ -109,8 +109,8 @@ uint32_t sl_record_write_zone_report(uint8_t *out, uint64_t zone_id);
 /* Bytes that sl_record_write_alive() would write. */
 uint32_t sl_record_alive_bytes(const struct sl_identity *identity);
 
-/* Describes a member that has left, to a node that never knew it: an ALIVE with the mark "has
- * left". It is read with the word of the LEFT, and has the LEFT's signature, if any. */
+/* Describes a LEFT or DEAD member to a node that never knew it: an ALIVE with a mark for the status
+ * of `word`, with which it is also read. It has the signature of the LEFT or of the last claim. */
 uint32_t sl_record_write_leaver(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
                                 const struct sl_identity *identity);
 

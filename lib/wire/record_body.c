@@ -32,7 +32,8 @@ bool sl_record_body_is_good(const struct sl_record_prefix *record)
     if (record->type == SL_RECORD_ALIVE) {
         struct sl_packed_identity p = packed(record);
         return is_tail(record, record->length_bytes - sl_record_body_bytes(&p)) &&
-               record->at[SL_RECORD_AT_HAS_LEFT] <= 1 && sl_packed_identity_is_valid(&p);
+               record->at[SL_RECORD_AT_HAS_LEFT] <= SL_RECORD_MARK_DEAD &&
+               sl_packed_identity_is_valid(&p);
     }
     if (!sl_record_is_accusation(record->type))
         return true;

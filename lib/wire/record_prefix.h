@@ -16,6 +16,10 @@
 #define SL_RECORD_AT_PORTS    20 /* in an ALIVE: IPv4, IPv6 */
 #define SL_RECORD_AT_LENGTHS  24 /* in an ALIVE: name, zone, fields, and the mark "has left" */
 #define SL_RECORD_AT_HAS_LEFT 27
+
+/* Values at SL_RECORD_AT_HAS_LEFT, other than 0 for a live member. */
+#define SL_RECORD_MARK_LEFT   1
+#define SL_RECORD_MARK_DEAD   2
 #define SL_RECORD_AT_VARIABLE 28 /* in an ALIVE: addresses, strings and fields */
 
 /* The fields that every skippable record has: type, flags, length. */

@@ -25,10 +25,10 @@ static uint32_t write_signed(uint8_t *out, uint32_t room, const struct sl_record
     return sl_record_write_signed(out, room, r->id, &identity);
 }
 
-/* An ALIVE with the mark "has left". The mark is in the body, so the prefix does not show it. */
+/* An ALIVE marked as left or dead. The mark is in the body, so the prefix does not show it. */
 static bool is_leaver(const struct sl_record *r)
 {
-    return r->type == SL_RECORD_ALIVE && sl_word_status(r->word) == SL_LEFT;
+    return r->type == SL_RECORD_ALIVE && !sl_word_is_live(r->word);
 }
 
 static uint32_t record_write(uint8_t *out, uint32_t room, const struct sl_record *r)
@@ -103,7 +103,8 @@ static void check_records(const uint8_t *from, const uint8_t *end)
         SL_ASSERT(sl_record_next_prefix(&prefixes, &type, &id, &word, &error));
         SL_ASSERT(prefixes.at == full.at);
         SL_ASSERT(type == record.type && id == record.id);
-        SL_ASSERT(record.word == (is_leaver(&record) ? sl_word_with_status(word, SL_LEFT) : word));
+        SL_ASSERT(word ==
+                  (is_leaver(&record) ? sl_word_with_status(record.word, SL_ALIVE) : record.word));
         SL_ASSERT(!sl_word_is_accusation(word) || sl_word_is_acceptable(sl_word_refute(word)));
         check_record(&record, full.at - record.length_bytes);
     }

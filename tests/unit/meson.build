@@ -127,6 +127,7 @@ unit_sources = files(
   'gossip/sync/sync_test.cc',
   'gossip/engine/tarantool_cases_test.cc',
   'base/timers_test.cc',
+  'gossip/kv/dead_sender_test.cc',
   'gossip/kv/maintenance_test.cc',
   'store/view_model_test.cc',
   'store/view_forget_test.cc',

@@ -169,10 +169,11 @@ static bool is_good(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record, 
     if (r.type != SL_RECORD_ALIVE)
         return is_signed_with(c, known_key(c, r.accuser_id != 0 ? r.accuser_id : r.id), record,
                               length);
-    uint8_t left[SL_RECORD_LEFT_BYTES + SL_SIGNATURE_BYTES];
-    if (sl_word_status(r.word) == SL_LEFT) { /* sl_record_write_leaver() */
-        length = sl_record_write_signed(left, sizeof(left), r.id, &r.identity);
-        record = left;
+    /* A record from sl_record_write_leaver() has the signature of a LEFT or an unmarked claim. */
+    uint8_t original[SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX];
+    if (!sl_word_is_live(r.word)) {
+        length = sl_record_write_signed(original, sizeof(original), r.id, &r.identity);
+        record = original;
     }
     return (!c->credentials->has_authority || is_certified(c, wall_us / 1000000, &r)) &&
            is_signed_with(c, r.identity.signed_last.tail, record, length);

@@ -111,7 +111,7 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
         return false;
     if (!e->evidence.keeps_signatures)
         strip(&record);
-    if (record.type == SL_RECORD_ALIVE && sl_word_status(record.word) == SL_LEFT)
+    if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
         sl_merge_leaver(e, source, &record);
     else if (record.id == e->self_id)
         merge_about_self(e, &record);

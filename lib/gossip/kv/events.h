@@ -18,7 +18,7 @@ bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
 
 struct sl_input;
 
-/* Views pass on no member that has left, so a repair may bring events of a member that this node
+/* Views pass on no dead or left member, so a repair may bring events of a member that this node
  * never knew. Asks for the first such sender; the next repair then brings its events again. */
 void sl_events_ask_for_sender(struct sl_engine *e, const struct sl_input *input);
 

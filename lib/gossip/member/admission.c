@@ -70,6 +70,7 @@ void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_
         !sl_silent_addresses_ping(&e->silent, &input->from, e->now_ns, false))
         return;
     a->questioned_ns = e->now_ns;
+    a->requested_id = id;
     (void)sl_request_range(e, &input->from, id, id,
                            sl_admission_question(e, input->header.sender_id, &input->from), true,
                            SL_CLAIM_QUESTION_BYTES);

@@ -36,6 +36,7 @@ struct sl_admission {
     bool wants_room;           /* a first-hand claim has found no room */
     struct sl_hash_key secret; /* random key of the questions' numbers */
     uint64_t questioned_ns;    /* when a sender was last asked for its own claim; 0: never */
+    uint64_t requested_id;     /* the member whose claim was requested last */
 };
 
 void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,

@@ -187,6 +187,11 @@ static void add_claimed(struct sl_engine *e, const struct sl_member_source *sour
 void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
                      const struct sl_record *r)
 {
+    /* No signature proves a death, so a peer must not be able to preempt the claims of live members
+     * with it. Accept it only once the view is complete, and only for the requested member. */
+    const bool is_dead = sl_word_status(r->word) == SL_DEAD;
+    if (is_dead && (e->phase != SL_PHASE_MEMBER || r->id != e->member->admission.requested_id))
+        return;
     uint32_t slot = sl_view_find(e->view, r->id, NULL);
     if (slot != SL_SLOT_NONE || !source->asked_for || r->word > sl_self_word_accused(e) ||
         !sl_merge_is_of_its_name(e, r, slot) || !sl_admission_add(e, source, r, &slot))
@@ -194,7 +199,7 @@ void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
     e->member->gone_count++;
     sl_ages_note(&e->member->ages, slot, e->now_ns - e->started_ns);
     sl_member_observe(e, slot, r->word, 0);
-    became_gone(e, slot, r->word, 0, 0);
+    became_gone(e, slot, r->word, 0, is_dead ? source->input->header.sender_id : 0);
 }
 
 int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity)

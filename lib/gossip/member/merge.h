@@ -44,8 +44,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
 /* Merges any other claim. */
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r);
-/* Adds an unknown member that has left (sl_record_write_leaver()), if this node has asked for it.
- */
+/* Adds an unknown LEFT or DEAD member (sl_record_write_leaver()), if this node requested it. */
 void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
                      const struct sl_record *r);
 /* Replaces a member's cold record. 0 or -ENOBUFS. */

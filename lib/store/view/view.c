@@ -129,6 +129,24 @@ static uint32_t write_leaver(const struct sl_view *view, const struct sl_item *i
     return sl_record_write_leaver(out, room_bytes, item->id, item->word, &identity);
 }
 
+uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8_t *out,
+                                  uint32_t room_bytes)
+{
+    struct sl_view_range range;
+    struct sl_view_item item;
+    sl_view_range_begin(&range, view, id, id);
+    if (!sl_view_range_next(&range, &item) ||
+        (sl_word_status(item.word) != SL_DEAD && !item.removed))
+        return 0;
+    const struct sl_identity identity = sl_cold_identity(item.cold);
+    const struct sl_signed *last = &identity.signed_last;
+    /* A signature is valid only for the word that the member signed, which may be a LEFT. */
+    uint64_t word = last->tail_bytes != 0 ? last->word : sl_word_with_status(item.word, SL_ALIVE);
+    if (sl_word_is_live(word))
+        word = sl_word_with_status(word, SL_DEAD);
+    return sl_record_write_leaver(out, room_bytes, id, word, &identity);
+}
+
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,
                              uint64_t self_id, uint8_t *out, uint32_t room_bytes)
 {

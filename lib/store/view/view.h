@@ -140,6 +140,15 @@ bool sl_view_range_next(struct sl_view_range *range, struct sl_view_item *out);
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,
                              uint64_t self_id, uint8_t *out, uint32_t room_bytes);
 
+/**
+ * Write the identity of a dead or removed member, for a node that never knew it.
+ *
+ * @return
+ *   Bytes written, or 0 if the member is unknown, is live, has left by itself, or does not fit.
+ */
+uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8_t *out,
+                                  uint32_t room_bytes);
+
 /* Is the member validated: has it answered this node from its present address? Read its cold record
    first, because a new address is published only after the old one's validation is cleared. */
 bool sl_view_is_validated(const struct sl_view *view, uint32_t slot);
