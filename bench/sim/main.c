@@ -7,6 +7,7 @@
 
 #include "bench/output.h"
 #include "bench/sim/base/arguments.h"
+#include "bench/sim/node/footprint.h"
 #include "bench/sim/report/plot.h"
 #include "bench/sim/report/report.h"
 #include "bench/sim/swarm/swarm.h"
@@ -81,6 +82,7 @@ static bool play_and_report(const struct sim_scenario *s, const struct request *
     struct sim_capture capture;
     struct sim_cost cost;
     uint64_t began_ms = sim_wall_ms();
+    sim_footprint_require(s);
     if (sim_world_create(&w, s, r->has_seed ? r->seed : s->seed) != 0)
         errx(2, "%s: not enough memory for %u nodes", s->path, s->node_count);
     cost.build_ms = sim_wall_ms() - began_ms;

@@ -28,6 +28,7 @@ sim_sources = files(
   'network/packet.c',
   'network/sealing.c',
   'network/sending.c',
+  'node/footprint.c',
   'node/memory.c',
   'node/node.c',
   'report/curve.c',

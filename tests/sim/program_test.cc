@@ -52,6 +52,13 @@ class Program : public ::testing::Test
     std::string path, output;
 };
 
+TEST_F(Program, RefusesAScenarioThatCannotFitInMemory)
+{
+    write("nodes 16000\nstart formed\nrun 2s\nat 1s set all record*500\n");
+    EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path), 2);
+    EXPECT_NE(output.find("nodes need an estimated"), std::string::npos) << output;
+}
+
 TEST_F(Program, JsonHasEveryExpectationAndMetric)
 {
     ASSERT_EQ(run(SL_SIM_PROGRAM, "run " + path + " --json"), 0) << output;

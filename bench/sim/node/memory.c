@@ -7,6 +7,10 @@
 
 #define PAGE_BYTES 4096ul
 
+/* Huge pages save TLB misses, but make every reserved byte resident. A node without item stores
+ * uses most of its memory and stays below this size. Stores reserve far more than they touch. */
+#define DENSE_BYTES_MAX (256ul << 10)
+
 static size_t whole_pages(size_t bytes)
 {
     return (bytes + PAGE_BYTES - 1) & ~(PAGE_BYTES - 1);
@@ -18,7 +22,10 @@ static void *map(void *at, size_t bytes, int file)
     flags |= at != NULL ? MAP_FIXED : 0;
     flags |= file < 0 ? MAP_ANONYMOUS : 0;
     void *memory = mmap(at, bytes, PROT_READ | PROT_WRITE, flags, file, 0);
-    return memory == MAP_FAILED ? NULL : memory;
+    if (memory == MAP_FAILED)
+        return NULL;
+    madvise(memory, bytes, MADV_NOHUGEPAGE); /* the system's default may be "always" */
+    return memory;
 }
 
 bool sim_memory_create(struct sim_memory *m, uint32_t count, size_t own_bytes, size_t array_bytes)
@@ -33,7 +40,8 @@ bool sim_memory_create(struct sim_memory *m, uint32_t count, size_t own_bytes, s
     m->arrays = map(NULL, count * m->array_bytes, -1);
     if (m->own == NULL || m->arrays == NULL)
         return false;
-    madvise(m->own, count * m->own_bytes, MADV_HUGEPAGE);
+    if (m->own_bytes <= DENSE_BYTES_MAX)
+        madvise(m->own, count * m->own_bytes, MADV_HUGEPAGE);
     return true;
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Memory of the nodes. Each has a part of its own, in huge pages, and a part with the arrays of its
- * engine. In a formed cluster the arrays are the same for all at first, so the nodes share one
+ * Memory of the nodes. Each has a part of its own, and a part with the arrays of its engine.
+ * In a formed cluster the arrays are the same for all at first, so the nodes share one
  * image, page by page, until they write there (10,000 views of 10,000 members would be 3 GB).
  */
 #include <stdbool.h>

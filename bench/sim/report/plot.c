@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "bench/sim/base/arguments.h"
+#include "bench/sim/node/footprint.h"
 #include "bench/sim/report/figures.h"
 #include "lib/api/macros.h"
 
@@ -348,6 +349,7 @@ static bool plot(const struct request *r, const char *path)
     char why[SIM_WHY_BYTES];
     if (sim_scenario_read(&scenario, path, why, sizeof(why)) != 0)
         errx(2, "%s", why);
+    sim_footprint_require(&scenario);
     if (sim_world_create(&w, &scenario, r->has_seed ? r->seed : scenario.seed) != 0)
         errx(2, "%s: not enough memory for %u nodes", path, scenario.node_count);
     w.samples_equality = true;

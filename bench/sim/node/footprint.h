@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Estimates the memory that a scenario needs. Nodes map their memory lazily, so a scenario that is
+ * too large would otherwise run until the kernel kills it. */
+#include "bench/sim/language/scenario.h"
+
+__BEGIN_DECLS
+
+/** Return a low estimate of the resident bytes once all nodes have joined and set their keys. */
+uint64_t sim_footprint_bytes(const struct sim_scenario *scenario);
+
+/** Exit with status 2 and a message if the estimate exceeds the machine's or container's memory. */
+void sim_footprint_require(const struct sim_scenario *scenario);
+
+__END_DECLS

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Memory budgets per node. The largest scenarios multiply any growth by 10,000.
+#include <gtest/gtest.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "lib/api/profile.h"
+#include "tests/sim/played.h"
+
+namespace
+{
+
+constexpr size_t kKiB = 1024, kPageBytes = 4096;
+
+size_t resident_bytes(uint8_t *start, size_t bytes)
+{
+    std::vector<unsigned char> pages(bytes / kPageBytes);
+    EXPECT_EQ(mincore(start, bytes, pages.data()), 0);
+    return kPageBytes * (size_t)std::count_if(pages.begin(), pages.end(),
+                                              [](unsigned char page) { return page & 1; });
+}
+
+TEST(SimMemory, NodeWithTheTablesOfTheLargestScenarioStaysWithinItsBudget)
+{
+    if ((size_t)getpagesize() != kPageBytes)
+        GTEST_SKIP() << "the budget assumes 4 KiB pages";
+    // The settings of long/revoked_cut_10000, and enough keys to touch the whole hash table.
+    Played run("nodes 20\nprofile wan\nset max_members 10000\nset table_load_percent 85\n"
+               "set max_facts 64\nset max_rumours 512\nset max_suspicions 64\nset max_keys 16000\n"
+               "authority\nstart formed\nrun 20s\nat 1s set all record*30 30 times\n",
+               1);
+    const sim_memory &m = run.world.memory;
+    EXPECT_LE(resident_bytes(m.own, m.count * m.own_bytes) / m.count, 900 * kKiB);
+    EXPECT_LE(m.own_bytes + m.array_bytes, 4400 * kKiB);
+}
+
+// A host that uses huge pages pays for all of this. docs/embed.md and docs/l3fwd.md give the sizes.
+TEST(SimMemory, EngineWithDefaultLimitsStaysWithinItsBudget)
+{
+    sl_config config = {};
+    sl_profile_load(&config, "lan");
+    EXPECT_LE(sl_engine_arena_bytes(&config, nullptr), 23000 * kKiB);
+}
+
+} // namespace
