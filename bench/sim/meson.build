@@ -41,6 +41,7 @@ sim_sources = files(
   'truth/estimates.c',
   'truth/item_figures.c',
   'truth/items.c',
+  'truth/joins.c',
   'truth/picking.c',
   'truth/repairs.c',
   'truth/sights.c',

@@ -81,14 +81,27 @@ TEST(SimRun, NodesToBeStartedAtRandomAreDrawnOfThoseThatAreDown)
 
 TEST(SimRun, LeaveAfterRestartIsNotHeldToTheDeadlineOfTheEarlierCrash)
 {
-    // The invariant is sampled once per second, so try every phase.
-    for (int leave_ms = 70000; leave_ms < 71000; leave_ms += 100) {
-        Played run("nodes 30\nprofile wan\nrtt 100ms\nstart formed\nrun 73s\nat 40s crash n9\n"
-                   "at 60s restart n9\nat " +
-                       std::to_string(leave_ms) + "ms leave n9\n",
-                   1);
-        EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u) << leave_ms;
-    }
+    // The invariant is sampled at 151 s, when n9 has stopped and its LEFT is still spreading.
+    Played run("nodes 30\nprofile wan\nrtt 100ms\nstart formed\nrun 153s\nat 120s crash n9\n"
+               "at 140s restart n9\nat 150800ms leave n9\n",
+               1);
+    EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
+}
+
+TEST(SimRun, JoinThatIsCanceledByALeaveCountsWithTheTimeThatItLasted)
+{
+    const std::string text = "nodes 5\nstart formed n1-n4\nloss 100%\nrun 6s\nat 1s join n5\n"
+                             "expect joined n5 within 2s\n";
+    EXPECT_TRUE(Played(text + "at 2s leave n5\n", 1).holds());
+    EXPECT_FALSE(Played(text + "at 4s leave n5\n", 1).holds());
+}
+
+TEST(SimRun, JoinTimeExcludesTheTimeInWhichAllSeedsHaveLeft)
+{
+    Played run("nodes 6\nstart formed n1-n5\nrun 70s\nat 1s leave n1-n3\nat 5s join n6\n"
+               "at 45s join n1-n3\nexpect joined n6 within 20s\n",
+               1);
+    EXPECT_TRUE(run.holds());
 }
 
 TEST(SimRun, CrashesAreSeenAndPausesAreNot)

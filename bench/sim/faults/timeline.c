@@ -8,6 +8,7 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/faults/lies.h"
 #include "bench/sim/network/machine.h"
+#include "bench/sim/truth/joins.h"
 #include "bench/sim/truth/picking.h"
 #include "lib/api/macros.h"
 #include "lib/api/soft_state.h"
@@ -211,6 +212,7 @@ static void leave(struct sim_node *node, const struct sim_action *a, struct sim_
 {
     (void)a, (void)rank;
     node->crash = SIM_NEWS_NONE;
+    sim_joins_cancel(node);
     node_leave(node);
 }
 

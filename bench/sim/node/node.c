@@ -8,6 +8,7 @@
 #include "bench/sim/base/trace.h"
 #include "bench/sim/language/settings.h"
 #include "bench/sim/network/machine.h"
+#include "bench/sim/truth/joins.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
@@ -253,7 +254,7 @@ int sim_node_start(struct sim_node *node)
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t ids[SL_SEEDS_MAX];
     int64_t wall_s = (int64_t)(SIM_WALL_S + sim_world_ns(w) / SL_SECOND_NS + 1) + node->clock_s;
-    node->start = sim_watch_start(&w->watch, sim_world_ns(w), node->number);
+    sim_joins_begin(node);
     sim_node_settle(node);
     struct sl_config config;
     sim_settings_of_node(w->scenario, node->number, &config);

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Measures join times. No join can succeed while all seeds have left, so that time is excluded. */
+#include <sys/cdefs.h>
+
+__BEGIN_DECLS
+
+struct sim_node;
+
+/** Start timing the join of a node that is about to start. */
+void sim_joins_begin(struct sim_node *node);
+
+/** Record how long a leaving node's unfinished join lasted, so that only a stuck one is late. */
+void sim_joins_cancel(struct sim_node *node);
+
+__END_DECLS
