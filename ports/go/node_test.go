@@ -102,13 +102,24 @@ func TestAWrongKeyIsAnErrorAndALogLine(t *testing.T) {
 }
 
 func TestASlowReaderLearnsOfItsLoss(t *testing.T) {
-	a := start(t, Config{Name: "a"}, "1", nil)
-	for len(a.events) < cap(a.events) {
-		want(t, a.Send(ctx, "a", nil), nil)
+	a := &Node{events: make(chan Event, 100)}
+	for i := 0; i < 200; i++ {
+		a.put(Event{Type: Up})
 	}
-	a.Close()
+	close(a.events)
 	if last := await(a, "", ""); last.Type != Lost {
 		t.Error(last)
+	}
+}
+
+func TestUnreadMessagesDoNotDelayEvents(t *testing.T) {
+	n := Node{events: make(chan Event, 100), messages: make(chan Event, 100)}
+	for i := 0; i < 200; i++ {
+		n.put(Event{Type: Message})
+	}
+	n.put(Event{Type: Down})
+	if first := <-n.Events(); first.Type != Down {
+		t.Error(first)
 	}
 }
 
