@@ -11,6 +11,7 @@ ports_plain_sources = files(
   'control/service_manager.c',
   'control/state_requests.c',
   'device/address_lock.c',
+  'device/host_guard.c',
   'device/interface.c',
   'device/memif_socket.c',
   'device/own_address.c',

@@ -13,6 +13,7 @@
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/platform/firewall.h"
 #include "dataplane/platform/machine.h"
+#include "ports/device/host_guard.h"
 #include "ports/device/interface.h"
 #include "ports/os/netlink.h"
 
@@ -112,19 +113,16 @@ void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;
-    char address[INET6_ADDRSTRLEN];
+    char address[SL_HOST_USE_SIZE], errbuf[SL_OPTIONS_WHY];
     if (sl_doctor_shares_interface(d) &&
         sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
         sl_finding_add(f, SL_LOG_ERROR,
-                       "the kernel has the node's address %s on %s, and would answer "
+                       "the kernel has the node's address %s, and would answer "
                        "instead; " SL_OWN_ADDRESS,
-                       address, o->port.device);
-    else if (sl_kernel_loses_address(&o->port, address))
-        sl_finding_add(f, SL_LOG_ERROR,
-                       "the kernel has %s on %s, and would get no frames any more; write "
-                       "af_xdp:%s,shared in port.spec",
-                       address, o->port.device, o->port.device);
+                       address);
+    else if (sl_host_guard_check(&o->port, errbuf, sizeof(errbuf)) != 0)
+        sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
 }
 
 /* Ports that poll an interface get their frames before the kernel filters any. */

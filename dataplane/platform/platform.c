@@ -14,7 +14,7 @@
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/platform/eal.h"
 #include "lib/base/assert.h"
-#include "ports/device/interface.h"
+#include "ports/device/host_guard.h"
 #include "ports/device/memif_socket.h"
 #include "ports/device/xdp_program.h"
 #include "ports/net/nd.h"
@@ -24,16 +24,14 @@
 
 /* ---- checks before EAL starts, because its own messages do not help an operator ---- */
 
-/* Refuses to take the interface from the kernel, because the operator may be logged in by its
- * address. */
-static int platform_refuse_interface(const struct sl_options *o, const char *address)
+static int platform_check_host(const struct sl_options *o)
 {
-    char where[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_WHY], where[SL_OPTIONS_WHY];
+    const int rc = sl_host_guard_check(&o->port, errbuf, sizeof(errbuf));
+    if (rc == 0)
+        return 0;
     sl_options_where(o, "port", "spec", where, sizeof(where));
-    SL_LOG(SL_LOG_ERROR,
-           "%s: port %s: the kernel has %s on %s, and would get no frames any more; write "
-           "af_xdp:%s,shared",
-           where, o->port.text, address, o->port.device, o->port.device);
+    SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
     return -EADDRINUSE;
 }
 
@@ -41,15 +39,13 @@ static int platform_refuse_interface(const struct sl_options *o, const char *add
 static int platform_check_address(const struct sl_options *o)
 {
     bool polls_interface = o->port.kind == SL_PORT_AF_PACKET || o->port.kind == SL_PORT_AF_XDP;
-    char where[SL_OPTIONS_WHY], address[INET6_ADDRSTRLEN];
+    char where[SL_OPTIONS_WHY], address[SL_HOST_USE_SIZE];
     if (!polls_interface || !sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
                                                    o->v6.set ? o->v6.address : NULL, address))
-        return sl_kernel_loses_address(&o->port, address) ? platform_refuse_interface(o, address)
-                                                          : 0;
+        return platform_check_host(o);
     sl_options_where(o, "port", strchr(address, ':') != NULL ? "address6" : "address", where,
                      sizeof(where));
-    SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s on %s, too; %s", where, o->port.text,
-           address, o->port.device,
+    SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s, too; %s", where, o->port.text, address,
            o->bfd.bfdd[0] != '\0' ? "give the node another free address of that network, because "
                                     "the router needs this one"
                                   : SL_OWN_ADDRESS);

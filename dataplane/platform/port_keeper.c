@@ -13,6 +13,7 @@
 #include "dataplane/datapath/capture.h"
 #include "lib/api/macros.h"
 #include "lib/api/planes.h"
+#include "ports/device/host_guard.h"
 #include "ports/device/interface.h"
 #include "ports/device/memif_socket.h"
 #include "ports/net/address_guard.h"
@@ -459,7 +460,7 @@ static bool has_kernel_addresses(const struct sl_port_keeper *k)
 static void keeper_report_addresses(struct sl_port_keeper *k)
 {
     const struct sl_options *o = k->options;
-    char address[INET6_ADDRSTRLEN];
+    char address[SL_HOST_USE_SIZE];
     if (!k->watch.addresses_changed || !has_kernel_addresses(k))
         return;
     k->watch.addresses_changed = false;
@@ -467,9 +468,9 @@ static void keeper_report_addresses(struct sl_port_keeper *k)
                               o->v6.set ? o->v6.address : NULL, address))
         sl_alarms_raise(k->alarms, SL_ALARM_KERNEL_ADDRESS, link_subject(k->options), 0,
                         SL_OWN_ADDRESS,
-                        "port %s: the kernel has this node's address %s on %s, and answers "
+                        "port %s: the kernel has this node's address %s, and answers "
                         "beside it",
-                        o->port.text, address, k->watch.name);
+                        o->port.text, address);
     else
         sl_alarms_clear(k->alarms, SL_ALARM_KERNEL_ADDRESS, link_subject(k->options));
 }

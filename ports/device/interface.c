@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/device/interface.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
+#include <glob.h>
 #include <net/if.h>
 #include <net/if_arp.h>
-#include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -13,9 +13,6 @@
 
 #include <linux/ethtool.h>
 #include <linux/sockios.h>
-
-#include "lib/starling/endpoint.h"
-#include "ports/device/own_address.h"
 
 static int ask(const char *name, unsigned long what, struct ifreq *request)
 {
@@ -120,35 +117,16 @@ int sl_interface_stop_merging(const char *name)
     return error != 0 ? error : merges;
 }
 
-/* ---- the kernel's addresses ---- */
-
-/* wanted: NULL stands for any address by which other machines can reach this one. */
-static bool find(const char *interface, bool is_v6, const uint8_t *wanted,
-                 char text[INET6_ADDRSTRLEN])
+bool sl_interface_of_pci(const struct sl_port_spec *spec, unsigned position, char *name)
 {
-    struct sl_address_list list = sl_own_address_list(is_v6);
-    bool found = false;
-    for (uint32_t i = 0; i < list.count && !found; i++) {
-        const uint8_t *ip = list.all[i].address.ip;
-        const bool is_wanted = wanted != NULL ? memcmp(ip, wanted, is_v6 ? 16 : 4) == 0
-                                              : !is_v6 || !sl_ip_is_link_local(ip);
-        found = is_wanted && strcmp(list.all[i].interface.ifr_name, interface) == 0 &&
-                inet_ntop(is_v6 ? AF_INET6 : AF_INET, ip, text, INET6_ADDRSTRLEN) != NULL;
-    }
-    free(list.all);
+    char pattern[128];
+    glob_t paths = {0};
+    if (spec->kind != SL_PORT_PCI)
+        return false;
+    snprintf(pattern, sizeof(pattern), "/sys/bus/pci/devices/%s/{,virtio*/}net/*", spec->device);
+    const bool found = glob(pattern, GLOB_BRACE, NULL, &paths) == 0 && position < paths.gl_pathc;
+    if (found)
+        snprintf(name, IF_NAMESIZE, "%s", strrchr(paths.gl_pathv[position], '/') + 1);
+    globfree(&paths);
     return found;
-}
-
-bool sl_kernel_has_address(const char *interface, const uint8_t *mine4, const uint8_t *mine6,
-                           char text[INET6_ADDRSTRLEN])
-{
-    return (mine4 != NULL && find(interface, false, mine4, text)) ||
-           (mine6 != NULL && find(interface, true, mine6, text));
-}
-
-bool sl_kernel_loses_address(const struct sl_port_spec *port, char text[INET6_ADDRSTRLEN])
-{
-    return port->kind == SL_PORT_AF_XDP && !port->is_shared &&
-           strstr(port->options, "xdp_prog=") == NULL &&
-           (find(port->device, false, NULL, text) || find(port->device, true, NULL, text));
 }

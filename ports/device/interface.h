@@ -27,20 +27,18 @@ bool sl_interface_has_unread_queues(const char *name, uint32_t queues);
  * them (GRO). Returns 1 if it did merge them, 0 if it did not, or -errno. */
 int sl_interface_stop_merging(const char *name);
 
-/* Checks whether the kernel has the address of a node that polls the kernel's interface. It must
- * not, because it would answer for the node and refuse its packets. mine4, mine6: the node's, in
- * network order; NULL: it has none of that family. text: the address that the kernel has, too. */
-bool sl_kernel_has_address(const char *interface, const uint8_t *mine4, const uint8_t *mine6,
-                           char text[INET6_ADDRSTRLEN]);
-
-/* The advice for that case. It never suggests removing the address: somebody may be logged in
- * through it, or the default route may need it. */
-#define SL_OWN_ADDRESS                                                                   \
-    "set port.spec = udp, with which a node lives on the machine's address, or give it " \
-    "another free one of that network"
-
-/* Whether this port would take all frames from the kernel on an interface where the kernel has an
- * address. Others reach this machine by that address, which is written to `text`. */
-bool sl_kernel_loses_address(const struct sl_port_spec *port, char text[INET6_ADDRSTRLEN]);
+/**
+ * Get a kernel interface of a PCI port. A NIC that is bound to vfio or uio has none.
+ *
+ * @param spec
+ *   The port.
+ * @param position
+ *   Which of the NIC's interfaces, counted from 0.
+ * @param name
+ *   Receives the name; IF_NAMESIZE bytes.
+ * @return
+ *   False if there is no such interface, or if the port is not a PCI port.
+ */
+bool sl_interface_of_pci(const struct sl_port_spec *spec, unsigned position, char *name);
 
 __END_DECLS

@@ -15,6 +15,7 @@ lab_sources = files(
   'machine_test.cc',
   'membership_test.cc',
   'modules/fastprobe/neighbour_test.cc',
+  'nic_test.cc',
   'operator_test.cc',
   'modules/lease/owner_test.cc',
   'page_test.cc',

@@ -24,10 +24,9 @@ case $1 in
 esac
 """
 # Each answers one question and is silent otherwise, as for a route that is not there.
-ROUTE = "[ \"$*\" = '-o route show default' ] && echo default via 192.0.2.1 dev {}"
-PEER = "[ \"$*\" = '-o route get {} from {}' ] && echo {} from {} dev {}"
-OWN = "[ \"$*\" = '-o address show to {}' ] && echo '3: {}    inet {}/24 scope global {}'"
-LOGIN = "#!/bin/sh\necho '0 0 {} {} users:((\"{}\",pid=9,fd=4))'\n"
+ROUTE = "[ \"$*\" = '-o route show table all' ] && echo default via 192.0.2.1 dev {}"
+OWN = "[ \"$*\" = '-o address show' ] && echo '3: eth1    {} scope global'"
+CONNECTION = "#!/bin/sh\necho '0      0      {} [fe80::7]:52000'\n"
 
 
 def link(path, target):
@@ -158,19 +157,19 @@ class Bind(unittest.TestCase):
 
     def test_the_card_of_the_default_route_stays(self):
         self.routes(ROUTE.format("eth1"))
-        self.refused("eth1, by which")
+        self.refused("arrives on eth1;")
 
     def test_so_does_one_whose_driver_has_the_interface_in_a_folder_of_its_own(self):
         self.interface("eth2", self.device / "virtio3")
         self.routes(ROUTE.format("eth2"))
-        self.refused("eth2, by which")
+        self.refused("arrives on eth2;")
 
     def test_so_does_one_whose_virtual_function_has_the_default_route(self):
         function = self.device.parent / "0000:3b:02.1"
         self.interface("eth1v1", function)
         link(self.device / "virtfn1", function)
         self.routes(ROUTE.format("eth1v1"))
-        self.refused("eth1v1, by which")
+        self.refused("arrives on eth1v1;")
 
     def test_so_does_one_below_the_bond_bridge_or_vlan_of_the_default_route(self):
         self.interface("eth1", self.device, below="bond0")
@@ -178,35 +177,23 @@ class Bind(unittest.TestCase):
         self.interface("bond0.7", self.sys / "devices/virtual", below="br0")
         for name in ("bond0", "bond0.7", "br0"):
             self.routes(ROUTE.format(name))
-            self.refused("eth1, by which")
+            self.refused("arrives on eth1;")
 
     def test_so_does_one_of_open_vswitch_whose_ports_do_not_say_where_they_lead(self):
         self.interface("eth1", self.device, below="ovs-system")
         self.routes(ROUTE.format("br-ex"))
-        self.refused("eth1, by which")
+        self.refused("arrives on eth1;")
 
-    def test_the_card_by_which_a_login_is_answered_stays(self):
-        for own, peer, plain in (("192.0.2.5:22", "198.51.100.7:52000", ("198.51.100.7", "192.0.2.5")),
-                                 ("[::ffff:192.0.2.5]:22", "[::ffff:198.51.100.7]:52000", ("198.51.100.7", "192.0.2.5")),
-                                 ("[2001:db8::5]:22", "[2001:db8::7]:52000", ("2001:db8::7", "2001:db8::5"))):
-            for program in ("sshd", "sshd-session"):
-                self.commands["ss"] = LOGIN.format(own, peer, program)
-                self.routes(PEER.format(*plain, *plain, "eth1"))
-                self.refused("eth1, by which")
+    def test_a_nic_with_an_address_is_refused(self):
+        for family, address in (("inet", "192.0.2.5"), ("inet6", "2001:db8::5")):
+            self.routes(OWN.format(f"{family} {address}/24"))
+            self.refused(f"the kernel has {address} on eth1")
 
-    def test_the_card_at_whose_address_a_login_comes_in_stays(self):
-        self.commands["ss"] = LOGIN.format("192.0.2.5:22", "198.51.100.7:52000", "sshd")
-        self.routes(OWN.format("192.0.2.5", "eth1", "192.0.2.5", "eth1"),
-                    PEER.format("198.51.100.7", "192.0.2.5", "198.51.100.7", "192.0.2.5", "eth0"))
-        self.refused("eth1, by which")
-        for own in ("[fe80::5]%eth1:22", "192.0.2.5%eth1:22"):
-            self.commands["ss"] = LOGIN.format(own, "[fe80::7]:52000", "sshd")
-            self.routes()
-            self.refused("eth1, by which")
-
-    def test_other_connections_do_not_hold_a_card(self):
-        self.commands["ss"] = LOGIN.format("192.0.2.5:80", "198.51.100.7:52000", "nginx")
-        self.routes(OWN.format("192.0.2.5", "eth1", "192.0.2.5", "eth1"))
+    def test_a_link_local_address_counts_only_with_a_connection(self):
+        self.routes(OWN.format("inet6 fe80::5/64"))
+        self.commands["ss"] = CONNECTION.format("[fe80::5]%eth1:22")
+        self.refused("the kernel has fe80::5 on eth1")
+        self.commands["ss"] = CONNECTION.format("[fe80::6]%eth0:22")
         self.assertEqual(self.run_script("lend"), "")
 
     def test_no_card_is_lent_when_nobody_can_say_how_the_machine_is_reached(self):

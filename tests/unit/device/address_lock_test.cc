@@ -7,7 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "ports/device/interface.h"
+#include "ports/device/host_guard.h"
 #include "ports/os/process.h"
 #include "tests/unit/captured_log.h"
 
@@ -195,7 +195,7 @@ TEST_F(AddressLock, ADeviceThatOneProcessOpensNeedsNone)
 TEST(KernelAddress, TheNodesOwnIsToldFromOthers)
 {
     const uint8_t there[4] = {127, 0, 0, 1}, elsewhere[4] = {127, 0, 0, 9};
-    char found[INET6_ADDRSTRLEN];
+    char found[SL_HOST_USE_SIZE];
     struct sockaddr_in address = {};
     address.sin_family = AF_INET;
     memcpy(&address.sin_addr, there, sizeof(there));
@@ -206,7 +206,7 @@ TEST(KernelAddress, TheNodesOwnIsToldFromOthers)
         GTEST_SKIP() << "the loopback interface has no address";
     EXPECT_FALSE(sl_kernel_has_address("lo", elsewhere, nullptr, found));
     ASSERT_TRUE(sl_kernel_has_address("lo", there, nullptr, found));
-    EXPECT_STREQ(found, "127.0.0.1");
+    EXPECT_STREQ(found, "127.0.0.1 on lo");
     EXPECT_FALSE(sl_kernel_has_address("none", there, nullptr, found));
 }
 

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* How a node treats the host's interfaces, and how it copes with the behavior of real NICs. */
+#include <signal.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "tests/lab/fixture/node.h"
+#include "tests/lab/test_paths.h"
+
+namespace lab
+{
+namespace
+{
+using testing::IsNotSubstring;
+using testing::IsSubstring;
+
+class Nic : public LabTest
+{
+  protected:
+    void prepare() override
+    {
+        build(2);
+        std::filesystem::create_directory(scratch);
+    }
+
+    void TearDown() override
+    {
+        std::filesystem::remove_all(scratch);
+    }
+
+    std::string shell(const std::string &script, const std::string &host = "1")
+    {
+        return run(net().inside(host, {"bash", "-ec", script}));
+    }
+
+    const std::string scratch = folder() + "/nic";
+};
+
+/* In a fake /sys/bus, eth0 belongs to an mlx5 NIC. */
+class HostGuard : public Nic
+{
+  protected:
+    void prepare() override
+    {
+        Nic::prepare();
+        node = std::make_unique<Node>(net(), 1);
+        shell("sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0\n"
+              "ip address add fe80::1/64 dev eth0 nodad\n"
+              "nic=" +
+              scratch +
+              "/sys/bus/pci/devices/0000:3b:00.0\n"
+              "mkdir -p $nic/net/eth0; ln -s mlx5_core $nic/driver\n"
+              "echo 0x15b3 >$nic/vendor; echo 0x020000 >$nic/class");
+    }
+
+    /* Returns the output of each program that applies the guard. */
+    std::vector<std::string> verdicts()
+    {
+        std::vector<std::string> outputs;
+        for (const std::string spec : {"af_xdp:eth0", "pci:0000:3b:00.0"}) {
+            run({"sed", "-i", "s/^spec = .*/spec = " + spec + "/", node->config});
+            for (const char *program : {SL_DAEMON_PROGRAM " --check", SL_CLI_PROGRAM " doctor"})
+                outputs.push_back(shell("mount --bind " + scratch + "/sys/bus /sys/bus\n" +
+                                        program + " --config " + node->config +
+                                        " 2>&1 | tr -s ' \n' ' '"));
+        }
+        outputs.push_back(shell("export ROOT=" + scratch +
+                                "; mkdir -p $ROOT/sys/class/net\n"
+                                "cd $ROOT/sys/class/net; ln -s /sys/class/net/* .\n"
+                                "ln -sfn $ROOT/sys/bus/pci/devices/*/net/eth0 eth0\n"
+                                "ln -s /sys/class/net/eth0/upper_* eth0/\n" SL_SOURCE_ROOT
+                                "/scripts/dist/starling-bind lend 0000:3b:00.0 2>&1 || true"));
+        return outputs;
+    }
+
+    void expect_refused(const std::string &use)
+    {
+        for (const std::string &output : verdicts())
+            ASSERT_PRED_FORMAT2(IsSubstring, "the kernel has " + use, output);
+        node->start({"--port.spec=af_xdp:eth0"});
+        EXPECT_EQ(node->process().ends(), 1);
+        EXPECT_PRED_FORMAT2(IsSubstring, use, node->process().err());
+    }
+
+    std::unique_ptr<Node> node;
+};
+
+TEST_F(HostGuard, RefusesAddressOnBridge)
+{
+    shell("ip link add br0 up type bridge; ip link set eth0 master br0\n"
+          "ip address add 192.0.2.1/24 dev br0");
+    expect_refused("192.0.2.1 on br0");
+}
+
+TEST_F(HostGuard, RefusesLabeledAddressOnMacvlanAboveBridge)
+{
+    shell("ip link add br0 up type bridge; ip link set eth0 master br0\n"
+          "ip link add mv0 link br0 up type macvlan\n"
+          "ip address add 192.0.2.1/24 dev mv0 label mv0:1");
+    expect_refused("192.0.2.1 on mv0");
+}
+
+TEST_F(HostGuard, RefusesUnnumberedInterfaceOfMultipathRoute)
+{
+    shell("ip link add other up type veth peer name far\n"
+          "ip route add 192.0.2.0/24 table 7 nexthop dev other nexthop via inet6 fe80::2 dev eth0");
+    expect_refused("a route to 192.0.2.0/24 on eth0");
+}
+
+TEST_F(HostGuard, RefusesLinkLocalAddressWithConnection)
+{
+    shell("sysctl -qw net.ipv6.conf.lo.disable_ipv6=0; ip link set lo up");
+    Process login(
+        net().inside("1", {"python3", "-c",
+                           "import signal, socket\n"
+                           "server = socket.create_server(('::', 22), family=socket.AF_INET6)\n"
+                           "client = socket.create_connection(('fe80::1%eth0', 22))\n"
+                           "print('connected', flush=True); signal.pause()"}));
+    ASSERT_TRUE(await("the client connects", [&] { return !login.out().empty(); })) << login.err();
+    expect_refused("fe80::1 on eth0");
+}
+
+TEST_F(HostGuard, AcceptsInterfaceWhoseVethPeerHasAddress)
+{
+    shell("ip link delete eth0; ip link add eth0 up type veth peer name far; ip link set far up\n"
+          "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0; ip address add 192.0.2.1/24 dev far");
+    for (const std::string &output : verdicts())
+        EXPECT_PRED_FORMAT2(IsNotSubstring, "would lose", output);
+}
+
+TEST_F(HostGuard, SharedPortRefusesHostAddressOnBridge)
+{
+    shell("ip link add br0 up type bridge; ip link set eth0 master br0\n"
+          "ip address add 10.77.0.1/24 dev br0");
+    node->start({"--port.spec=af_xdp:eth0,shared"});
+    EXPECT_EQ(node->process().ends(), 1);
+    EXPECT_PRED_FORMAT2(IsSubstring, "10.77.0.1 on br0", node->process().err());
+}
+} // namespace
+} // namespace lab
