@@ -58,6 +58,7 @@ ports_sources = files(
   'device/link_watch.c',
   'device/memif_guard.c',
   'device/port.c',
+  'device/port_fault.c',
   'device/port_read.c',
   'device/port_ring.c',
   'device/port_udp.c',

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The sources that the control thread serves, one row each. */
+#include <errno.h>
+
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/daemon/signals.h"
 #include "dataplane/keys/signing_watch.h"
@@ -93,7 +95,11 @@ static void keep_ports(struct sl_daemon *d)
     int rc = 0;
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
         rc = sl_port_keeper_poll(&d->keepers[i], &d->joiner);
-    if (rc != 0 || sl_daemon_join(d) != 0) {
+    if (rc == -ENETRESET) {
+        if (d->leave_until_ns == 0) /* an exit that was requested must not become a restart */
+            d->status = SL_EXIT_FAILED;
+        sl_daemon_leave(d);
+    } else if (rc != 0 || sl_daemon_join(d) != 0) {
         d->status = SL_EXIT_FAILED;
         d->has_ended = true;
     }

@@ -20,6 +20,7 @@
 #include "lib/embed/embedded.h"
 #include "lib/embed/node_options.h"
 #include "lib/embed/spare.h"
+#include "ports/device/port_fault.h"
 #include "ports/os/signal_mask.h"
 
 /* ---- the port, as the program has set it up ---- */
@@ -407,7 +408,10 @@ static int note_port_end(uint16_t port, enum rte_eth_event_type type, void *cont
 static int dpdk_watch_port(struct sl_dpdk *d)
 {
     d->watches_port = true;
-    return rte_eth_dev_callback_register(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, note_port_end, d);
+    int rc = rte_eth_dev_callback_register(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, note_port_end, d);
+    for (uint32_t plane = 0; plane < d->runtime.host.port_count && rc == 0; plane++)
+        rc = sl_port_fault_subscribe(d->runtime.host.ports[plane].port);
+    return rc;
 }
 
 static int close_runtime(void *argument)
@@ -417,6 +421,8 @@ static int close_runtime(void *argument)
         (void)rte_eth_dev_callback_unregister(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, note_port_end, d);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
         tx_queues_leave(d, plane);
+    for (uint32_t plane = 0; plane < d->runtime.host.port_count; plane++)
+        sl_port_fault_unsubscribe(d->runtime.host.ports[plane].port);
     if (d->runtime.worker_count > 0)
         sl_runtime_close(&d->runtime);
     return 0;

@@ -14,11 +14,16 @@
 #include "dataplane/embed/attach.h"
 #include "dataplane/embed/state.h"
 #include "dataplane/monitor/seed_watch.h"
+#include "lib/api/planes.h"
 #include "ports/control/server.h"
+#include "ports/device/port_fault.h"
 #include "ports/os/clocks.h"
 #include "ports/telemetry/telemetry.h"
 
 #define TICK_MS 100u
+
+/* For this long after a device fault, the RX counter may still grow from earlier frames. */
+#define FAULT_SETTLE_NS SL_SECOND_NS
 
 /* ---- log and alarms ---- */
 
@@ -54,6 +59,31 @@ static void watch_join(struct sl_dpdk_control *c, uint64_t now_ns)
     }
 }
 
+/* The port belongs to the application, so the library only reports a fault. DPDK has no event for
+ * the application's recovery; received traffic proves it. */
+static void watch_device(struct sl_dpdk_control *c, uint32_t plane, uint64_t now_ns)
+{
+    const struct sl_engine_host *host = &c->dpdk->runtime.host;
+    const char *subject = host->port_count > 1 ? sl_plane_name(plane) : "";
+    const enum sl_port_fault fault = sl_port_fault_poll(host->ports[plane].port);
+    if (fault != SL_PORT_FAULT_NONE) {
+        c->devices[plane].fault_ns = now_ns;
+        sl_alarms_raise(&c->reporter.alarms, SL_ALARM_LINK, subject, 0,
+                        "the application must recover its port; restart it if it does not",
+                        "port %s: %s", plane == 0 ? c->port : c->second_port,
+                        sl_port_fault_text(fault));
+    }
+    if (c->devices[plane].fault_ns == 0)
+        return;
+    const uint64_t received = sl_port_counts(host->ports[plane].port).received;
+    if (received > c->devices[plane].received &&
+        now_ns - c->devices[plane].fault_ns > FAULT_SETTLE_NS) {
+        c->devices[plane].fault_ns = 0;
+        sl_alarms_clear(&c->reporter.alarms, SL_ALARM_LINK, subject);
+    }
+    c->devices[plane].received = received;
+}
+
 static int post(void *changes, const struct sl_command *command)
 {
     return sl_changes_post(changes, command);
@@ -67,6 +97,8 @@ static void tick(struct sl_source *source, short ready)
     source->due_ns = now_ns + TICK_MS * 1000000ull;
     sl_reporter_poll(&c->reporter, now_ns, sl_time_ns(CLOCK_REALTIME));
     watch_join(c, now_ns);
+    for (uint32_t plane = 0; plane < c->dpdk->runtime.host.port_count; plane++)
+        watch_device(c, plane, now_ns);
     if (__atomic_load_n(&c->dpdk->has_why_off, __ATOMIC_ACQUIRE))
         sl_alarms_raise(&c->reporter.alarms, SL_ALARM_OFF, "", 0,
                         "the program goes on with the members that it knew; restart it soon",

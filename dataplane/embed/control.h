@@ -20,6 +20,10 @@ struct sl_dpdk_control {
     struct sl_source tick;
     struct sl_reporter reporter;
     uint64_t joining_since_ns; /* 0: the node does not join */
+    struct {
+        uint64_t fault_ns; /* time of a reset or removal that is not over yet, or 0 */
+        uint64_t received; /* the port's RX counter at the previous tick */
+    } devices[SL_PLANES];
     struct sl_guard guard; /* apart from the node's, so that operators can see a node that is off */
     struct sl_log_sink sink;
     void (*log)(void *context, int level, const char *line); /* the program's; may be NULL */

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include <rte_random.h>
+#include <unistd.h>
 
 #include "dataplane/config/machine_address.h"
 #include "dataplane/datapath/capture.h"
@@ -375,6 +376,55 @@ static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner
     return 0;
 }
 
+/* ---- device reset and removal ---- */
+
+static enum sl_port_fault detect_fault(struct sl_port_keeper *k)
+{
+    const struct sl_port_spec *spec = &k->options->port;
+    char path[128];
+    /* uio reports a removal to nobody. */
+    if (spec->kind == SL_PORT_PCI && !k->own->port->is_lost) {
+        snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/driver", spec->device);
+        if (access(path, F_OK) != 0 && errno == ENOENT)
+            return SL_PORT_FAULT_REMOVED;
+    }
+    return sl_port_fault_poll(k->own->port);
+}
+
+static bool other_plane_is_up(const struct sl_port_keeper *k)
+{
+    return sl_options_has_planes(k->options) &&
+           sl_port_link(k->runtime->host.ports[1 - k->options->plane].port) == SL_LINK_UP;
+}
+
+/* Initializing a device needs privileges that the sandbox has dropped, so recovery is a restart.
+ * That would move the VIPs, and is left to the operator for as long as the other plane is up. */
+static int handle_fault(struct sl_port_keeper *k)
+{
+    const struct sl_port_spec *spec = &k->options->port;
+    k->platform->port.keeps_mbufs = true; /* the driver may fail to stop its queues */
+    if (k->is_exiting)
+        return 0;
+    if (!other_plane_is_up(k)) {
+        k->is_exiting = true;
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: %s, and no other plane is up; releasing VIPs and exiting, because only a "
+               "restart can initialize the device",
+               spec->text, sl_port_fault_text(k->fault));
+        return -ENETRESET;
+    }
+    if (k->own->port->is_lost)
+        return 0;
+    sl_alarms_clear(k->alarms, SL_ALARM_LINK, link_subject(k->options));
+    sl_alarms_raise(k->alarms, SL_ALARM_LINK, link_subject(k->options), 0,
+                    "check `dmesg`, and restart starlingd when the device is available",
+                    "port %s: %s; %s", spec->text, sl_port_fault_text(k->fault),
+                    link_consequence(k->options));
+    const int rc = keeper_take_away(k);
+    sl_port_release(&k->platform->port, spec);
+    return rc;
+}
+
 /* ---- watching the link and the interface ---- */
 
 #define SETTLE_LOOK_NS   5000000l
@@ -534,6 +584,10 @@ static void keeper_report_link(struct sl_port_keeper *k)
 int sl_port_keeper_poll(struct sl_port_keeper *k, struct sl_joiner *joiner)
 {
     sl_link_watch_run(&k->watch, k->own->port);
+    if (k->fault == SL_PORT_FAULT_NONE)
+        k->fault = detect_fault(k);
+    if (k->fault != SL_PORT_FAULT_NONE)
+        return handle_fault(k);
     keeper_report_link(k);
     keeper_report_rival(k);
     keeper_report_addresses(k);

@@ -12,7 +12,7 @@
 #include "dataplane/monitor/alarms.h"
 #include "dataplane/platform/platform.h"
 #include "ports/device/link_watch.h"
-#include "ports/device/port.h"
+#include "ports/device/port_fault.h"
 #include "ports/dns/joiner.h"
 
 __BEGIN_DECLS
@@ -29,16 +29,18 @@ struct sl_port_keeper {
     uint64_t address_wait_ns; /* between the last look and the next */
     uint64_t rest_ns;         /* no look before this time, whatever has changed */
     struct sl_address_search search;
-    uint64_t turn_ns;      /* when the search's turn ends */
-    uint32_t tries;        /* addresses that the node has left because no member answered */
-    uint64_t seed_results; /* the joiner's count when the search noted the seeds */
-    unsigned interface;    /* udp:IF: its index; sockets do not follow a recreated interface */
+    uint64_t turn_ns;         /* when the search's turn ends */
+    uint32_t tries;           /* addresses that the node has left because no member answered */
+    uint64_t seed_results;    /* the joiner's count when the search noted the seeds */
+    unsigned interface;       /* udp:IF: its index; sockets do not follow a recreated interface */
+    enum sl_port_fault fault; /* only a restart clears it */
     enum sl_link reported_link;
     uint64_t reopen_ns;      /* earliest retry after a failed attempt */
     uint64_t reopen_wait_ns; /* between that attempt and the next; 0: none has failed */
     uint64_t redial_ns;      /* memif: when to look next for the server */
     uint64_t xdp_ns;         /* af_xdp: when to look next at the queues */
     uint64_t reported_rival; /* MAC */
+    bool is_exiting;         /* the fault has been reported as fatal */
     bool was_up;             /* the link has been up since the port was opened */
     bool reported_short;     /* udp: the interface's MTU is too small */
     bool reported_taken;     /* that host has the address, and this node waits */
@@ -60,7 +62,9 @@ int sl_port_keeper_fd(const struct sl_port_keeper *keeper);
 
 /* While the port cannot be opened again, the workers stand still unless there is another plane, and
  * further attempts follow. 0, or -errno after logging one line: the workers cannot go on. joiner:
- * knows the seeds' addresses, by which a node on the machine's address chooses its own. */
+ * knows the seeds' addresses, by which a node on the machine's address chooses its own.
+ * -ENETRESET: the device has failed and no other plane works. The workers still run, so that the
+ * caller can shut down in order. */
 int sl_port_keeper_poll(struct sl_port_keeper *keeper, struct sl_joiner *joiner);
 
 void sl_port_keeper_close(struct sl_port_keeper *keeper);

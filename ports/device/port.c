@@ -11,6 +11,7 @@
 #include "ports/device/doorbell.h"
 #include "ports/device/interface.h"
 #include "ports/device/memif_guard.h"
+#include "ports/device/port_fault.h"
 #include "ports/device/port_ring.h"
 #include "ports/device/port_udp.h"
 #include "ports/device/spread.h"
@@ -180,6 +181,7 @@ static int configure(struct sl_port *port, const struct sl_port_config *config)
     struct rte_eth_conf conf;
     memset(&conf, 0, sizeof(conf));
     conf.rxmode.mtu = on_interface(config) ? 0 : config->mtu;
+    conf.intr_conf.rmv = (*info.dev_flags & RTE_ETH_DEV_INTR_RMV) != 0;
     choose_offloads(port, config, &info, &conf);
     sl_steer_configure(&conf, &info, port->queues);
     error = rte_eth_dev_configure(port->ethdev_id, port->queues, port->queues, &conf);
@@ -228,6 +230,17 @@ static int read_facts(struct sl_port *port, const struct sl_port_config *config)
     return 0;
 }
 
+static int watch_faults(struct sl_port *port, const struct sl_port_config *config)
+{
+    if (port->ring[0] != NULL)
+        return 0;
+    if (has_hardware(config))
+        sl_port_fault_handle_sigbus();
+    const int error = sl_port_fault_subscribe(port);
+    return error ? failed(config, error, "cannot subscribe to device events", "raise eal.memory_mb")
+                 : 0;
+}
+
 static int start(struct sl_port *port, const struct sl_port_config *config, int other_doorbell)
 {
     int error = rte_eth_dev_start(port->ethdev_id);
@@ -269,6 +282,8 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
     const int other_doorbell = sl_doorbell_of_other(&config->spec);
     error = configure(port, config);
     if (!error)
+        error = watch_faults(port, config);
+    if (!error)
         error = start(port, config, other_doorbell);
     if (error)
         sl_port_close(port);
@@ -280,6 +295,7 @@ void sl_port_close(struct sl_port *port)
     if (!port->is_open)
         return;
     port->is_open = false;
+    sl_port_fault_unsubscribe(port);
     sl_kernel_missed_stop(&port->kernel_missed);
     if (rte_eth_promiscuous_get(port->ethdev_id) == 1)
         rte_eth_promiscuous_disable(port->ethdev_id); /* the kernel's interface would keep it */
@@ -294,6 +310,13 @@ void sl_port_close(struct sl_port *port)
         sl_port_ring_destroy(port);
     else
         rte_eth_dev_close(port->ethdev_id);
+}
+
+void sl_port_release(struct sl_port *port, const struct sl_port_spec *spec)
+{
+    sl_port_close(port);
+    if (spec->kind == SL_PORT_PCI)
+        rte_eal_hotplug_remove("pci", spec->device);
 }
 
 int sl_port_replug(const struct sl_port_config *config)

@@ -39,6 +39,11 @@ enum sl_link {
     SL_LINK_GONE, /* the kernel's interface was deleted */
 };
 
+/** Counts of device events; see port_fault.h. */
+struct sl_port_events {
+    uint32_t resets, removals;
+};
+
 struct sl_port {
     bool is_open;
     uint16_t ethdev_id;
@@ -63,6 +68,9 @@ struct sl_port {
     struct sl_udp_socket *udp_spares[SL_PORT_SPARES_MAX]; /* queue 0 has them, too */
     uint16_t first_spare, spare_count; /* their first UDP port, and how many are open */
     const struct rte_eth_rxtx_callback *udp_receive[SL_WORKERS_MAX], *udp_send[SL_WORKERS_MAX];
+
+    bool is_subscribed;           /* to device events */
+    struct sl_port_events events; /* as of the last sl_port_fault_poll() */
 };
 
 /* Finds the device by its spec (for ring: creates it), configures and starts it. Returns 0 or
@@ -72,6 +80,10 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config);
 /* Stops and closes; all mbufs still in the device's rings return to their pools, unless
  * keeps_mbufs. Does nothing to a port that is not open. */
 void sl_port_close(struct sl_port *port);
+
+/** Close @p port for good, and release the PCI device in @p spec so that the kernel can remove it.
+ */
+void sl_port_release(struct sl_port *port, const struct sl_port_spec *spec);
 
 /* Removes a closed port's virtual device, and has its driver recreate it on the interface that has
  * the name now. Open the port afterwards. Returns 0, or -errno after logging one line. */

@@ -137,5 +137,69 @@ TEST_F(HostGuard, SharedPortRefusesHostAddressOnBridge)
     EXPECT_EQ(node->process().ends(), 1);
     EXPECT_PRED_FORMAT2(IsSubstring, "10.77.0.1 on br0", node->process().err());
 }
+
+/* fixture/emulated_nic.c describes the traits. */
+class EmulatedNic : public Nic
+{
+  protected:
+    void prepare() override
+    {
+        if (SL_SANITIZED)
+            GTEST_SKIP() << "the sanitizer runtime must be the first library";
+        Nic::prepare();
+        /* The sandboxed node must see the traits. */
+        run({"chmod", "a+x", folder(), scratch});
+    }
+
+    void add_trait(const std::string &name)
+    {
+        std::ofstream(scratch + "/" + name).flush();
+    }
+
+    /* Makes the node the only voter and candidate of a group. */
+    static void add_vip(const Node &node, const std::string &options)
+    {
+        std::ofstream(node.config, std::ios::app)
+            << "[owners]\nwitnesses = n1\n[owner vip]\nprefer = any\ncandidates = n1\n"
+            << options;
+    }
+
+    static testing::AssertionResult answers_probes(const Node &node)
+    {
+        const long long before = node.pings_answered();
+        return await("it answers probes", [&] { return node.pings_answered() > before + 3; });
+    }
+
+    const Process::Command emulation = {"env", "EMULATED_NIC=" + scratch,
+                                        "LD_PRELOAD=" SL_EMULATED_NIC_LIBRARY};
+};
+
+TEST_F(EmulatedNic, ResetOfOnlyPortReleasesVipAndExitsForRestart)
+{
+    const auto has_vip = [&] { return !shell("ip address show to 10.77.0.100").empty(); };
+    Node node(net(), 1);
+    add_vip(node, "address = 10.77.0.100/24\ninterface = eth0\n");
+    node.start({}, emulation);
+    ASSERT_TRUE(await("it has the VIP", has_vip)) << node.process().err();
+    add_trait("reset");
+    ASSERT_EQ(node.process().ends(), 1);
+    EXPECT_TRUE(node.logs("the device was reset"));
+    EXPECT_FALSE(has_vip());
+}
+
+TEST_F(EmulatedNic, RemovalKeepsNodeOnOtherPlaneUntilThatFails)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1, "af_packet", "af_packet"), peer(net(), 2, "af_packet", "af_packet");
+    node.start({"--protocol.max_pause=3s"}, emulation);
+    peer.start({"--protocol.max_pause=3s"});
+    ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
+    add_trait("removed");
+    ASSERT_TRUE(node.logs("the device was removed"));
+    EXPECT_PRED_FORMAT2(IsSubstring, "restart starlingd", node.alarm("link"));
+    EXPECT_TRUE(answers_probes(node));
+    shell("ip link set eth1 down");
+    EXPECT_EQ(node.process().ends(), 1);
+}
 } // namespace
 } // namespace lab

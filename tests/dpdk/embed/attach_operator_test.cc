@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The control socket of a node that lives in another program. */
+#include <dlfcn.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include <algorithm>
 #include <atomic>
 #include <thread>
 
@@ -140,6 +142,26 @@ TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
     });
     EXPECT_STREQ(info.alarms[0].kind, "switched-off");
     EXPECT_NE(strstr(info.alarms[0].text, "assertion failed"), nullptr);
+}
+
+TEST_P(AttachOperator, DeviceRemovalRaisesAlarmUntilTrafficResumes)
+{
+    const auto has_alarm = [&] {
+        as_operator([&] { ask_info(); });
+        return std::any_of(info.alarms, info.alarms + info.alarm_count, [](const auto &alarm) {
+            return strstr(alarm.text, "the device was removed") != nullptr;
+        });
+    };
+    const auto report = reinterpret_cast<void (*)(const char *, rte_dev_event_type)>(
+        dlsym(RTLD_DEFAULT, "rte_dev_event_callback_process"));
+    char name[RTE_ETH_NAME_MAX_LEN];
+    ASSERT_EQ(rte_eth_dev_get_name_by_port(options[0].port_id, name), 0);
+    start(0);
+    report(name, RTE_DEV_EVENT_REMOVE);
+    ASSERT_TRUE(until(has_alarm));
+    start(1);
+    join();
+    EXPECT_TRUE(until([&] { return !has_alarm(); }));
 }
 
 TEST_P(AttachOperator, LogCannotDetachTheNode)
