@@ -61,6 +61,7 @@ ports_sources = files(
   'device/port_fault.c',
   'device/port_read.c',
   'device/port_ring.c',
+  'device/port_sampler.c',
   'device/port_udp.c',
   'device/share.c',
   'device/spread.c',

@@ -6,6 +6,9 @@
 
 #define LOOK_NS_MIN 10000000ull
 
+/* Alarms and statistics use the samples too, so they must be fresh even with a slow profile. */
+#define SAMPLE_NS_MAX 100000000ull
+
 /* The port counts as deaf if it missed more than one in DEAF_SHARE frames between two checks.
  * Smaller losses are harmless, because a verdict needs several lost answers over several checks.
  * And a node that blames itself for every loss never detects a death. */
@@ -18,6 +21,14 @@ uint64_t sl_self_watch_interval_ns(const struct sl_config *config)
         return LOOK_NS_MIN;
     return config->probe_try_interval_ns > LOOK_NS_MIN ? config->probe_try_interval_ns
                                                        : LOOK_NS_MIN;
+}
+
+int sl_self_watch_start_sampler(const struct sl_self_watch *w, uint32_t plane,
+                                struct sl_port_sampler *sampler)
+{
+    const uint64_t interval_ns = RTE_MIN(w->every_ns, SAMPLE_NS_MAX);
+    return sl_port_sampler_start(sampler, w->host->ports[plane].port,
+                                 w->host->port_count > 1 ? LOOK_NS_MIN : interval_ns, interval_ns);
 }
 
 static bool watch_port(struct sl_self_watch *w, uint32_t plane)

@@ -11,7 +11,7 @@
 #include "dataplane/datapath/engine_host.h"
 #include "lib/api/engine.h"
 #include "lib/api/node_access.h"
-#include "ports/device/port.h"
+#include "ports/device/port_sampler.h"
 
 __BEGIN_DECLS
 
@@ -37,6 +37,15 @@ struct sl_self_watch {
  * as fresh as the silence that it explains, but at least 10 ms, because querying the device costs
  * system calls. */
 uint64_t sl_self_watch_interval_ns(const struct sl_config *config);
+
+/**
+ * Start @p sampler for the port of @p plane, at the rate at which @p watch reads the samples.
+ *
+ * @return
+ *   The result of sl_port_sampler_start().
+ */
+int sl_self_watch_start_sampler(const struct sl_self_watch *watch, uint32_t plane,
+                                struct sl_port_sampler *sampler);
 
 /* Looks if that is due. True: the engine got a report and must be stepped. */
 bool sl_self_watch_look(struct sl_self_watch *watch, uint64_t now_ns);

@@ -81,6 +81,7 @@ static int dpdk_port_read(struct sl_port *port, const struct sl_dpdk_options *o,
     const int rc = check_port(o, info.nb_tx_queues, why);
     if (rc != 0)
         return rc;
+    snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
     read_offloads(port, o->transmit == NULL, o->first_queue);
     if (o->workers > 1)
         sl_spread_read(&port->spread, o->port_id, o->workers, udp_port);
@@ -367,6 +368,8 @@ static void stop(struct sl_dpdk *d)
     __atomic_store_n(&d->node.engine, NULL, __ATOMIC_RELAXED);
     if (d->control != NULL)
         sl_dpdk_control_stop(d->control);
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++)
+        sl_port_sampler_stop(&d->samplers[plane]);
     sl_checker_stop(&d->runtime.checker);
     if (!has_worker_except(d, sl_dpdk_thread())) /* such a worker may never report again */
         urcu_qsbr_barrier();
@@ -382,6 +385,7 @@ static bool lose_port(struct sl_dpdk *d, uint16_t ethdev_id)
         struct sl_port *port = d->runtime.host.ports[plane].port;
         if (port->ethdev_id == ethdev_id) {
             __atomic_store_n(&port->is_lost, true, __ATOMIC_RELAXED);
+            sl_port_sampler_stop(&d->samplers[plane]);
             for (unsigned i = 0; i < SL_DPDK_WORKERS_MAX; i++)
                 d->seats[i].queue_watches[plane] = NULL;
         }
@@ -615,6 +619,8 @@ static int build(void *argument)
         return rc;
     describe(d, &a->node);
     rc = dpdk_watch_port(d);
+    for (uint32_t plane = 0; plane < d->runtime.host.port_count && rc == 0; plane++)
+        rc = sl_self_watch_start_sampler(&d->runtime.loop.watch, plane, &d->samplers[plane]);
     if (rc == 0)
         rc = sl_runtime_start_checker(&d->runtime);
     if (rc != 0)

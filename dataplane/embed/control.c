@@ -3,9 +3,6 @@
 
 #include <errno.h>
 #include <rte_ethdev.h>
-#include <rte_lcore.h>
-#include <rte_thread.h>
-#include <rte_version.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <syslog.h>
@@ -16,6 +13,7 @@
 #include "dataplane/monitor/seed_watch.h"
 #include "lib/api/planes.h"
 #include "ports/control/server.h"
+#include "ports/device/control_thread.h"
 #include "ports/device/port_fault.h"
 #include "ports/os/clocks.h"
 #include "ports/telemetry/telemetry.h"
@@ -138,7 +136,7 @@ int sl_dpdk_control_turn(struct sl_dpdk_control *c, unsigned wait_ms)
     return rc;
 }
 
-static uint32_t serve(void *argument)
+static sl_thread_result serve(void *argument)
 {
     urcu_qsbr_register_thread();
     urcu_qsbr_thread_offline();
@@ -147,28 +145,6 @@ static uint32_t serve(void *argument)
     urcu_qsbr_unregister_thread();
     return 0;
 }
-
-/* DPDK keeps its control threads away from the CPUs of the packet cores. */
-#if RTE_VERSION >= RTE_VERSION_NUM(23, 11, 0, 0)
-static int start_thread(struct sl_dpdk_control *c)
-{
-    rte_thread_t thread = {0};
-    const int rc = rte_thread_create_control(&thread, "starling", serve, c);
-    c->thread = (pthread_t)thread.opaque_id;
-    return rc;
-}
-#else
-static void *serve_as_pthread(void *argument)
-{
-    (void)serve(argument);
-    return NULL;
-}
-
-static int start_thread(struct sl_dpdk_control *c)
-{
-    return rte_ctrl_thread_create(&c->thread, "starling", NULL, serve_as_pthread, c);
-}
-#endif
 
 /* ---- beginning and end ---- */
 
@@ -244,7 +220,7 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
     (void)sl_log_divert(before);
     if (rc != 0 || !c->has_thread)
         return rc;
-    c->runs = start_thread(c) == 0;
+    c->runs = sl_control_thread_create(&c->thread, "starling", serve, c) == 0;
     if (!c->runs)
         (void)sl_node_refuse(why, "the thread for operators does not start");
     return c->runs ? 0 : -EAGAIN;

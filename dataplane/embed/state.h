@@ -52,6 +52,7 @@ struct sl_dpdk {
     bool watches_port;
     bool has_rcu; /* as in struct sl_dpdk_options */
     struct sl_dpdk_outlet outlets[SL_PLANES];
+    struct sl_port_sampler samplers[SL_PLANES];
 
     struct sl_guard program_guard; /* passes the reason of a failure on to the program, once */
     bool has_why_off;              /* stored by the thread that failed, after `why_off` */

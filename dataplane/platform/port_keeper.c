@@ -301,12 +301,25 @@ static void keeper_move(struct sl_port_keeper *k, struct sl_joiner *joiner)
     sl_joiner_note_move(joiner);
 }
 
+static int start_watching(struct sl_port_keeper *k)
+{
+    sl_link_watch_start(&k->watch, k->own->port);
+    const int rc =
+        sl_self_watch_start_sampler(&k->runtime->loop.watch, k->options->plane, &k->sampler);
+    if (rc != 0)
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: cannot start its statistics thread: %s; raise the task limit",
+               k->options->port.text, strerror(-rc));
+    return rc;
+}
+
 /* Takes the port from the workers. Closing and opening may take longer than a member may pause, so
  * the workers go on meanwhile if there is another plane. */
 static int keeper_take_away(struct sl_port_keeper *k)
 {
     if (k->own->port->is_lost)
         return 0;
+    sl_port_sampler_stop(&k->sampler); /* may block, so the workers must still be running */
     sl_runtime_stop(k->runtime);
     sl_runtime_drop_packets(k->runtime);
     if (k->runtime->capture != NULL)
@@ -327,7 +340,9 @@ static int keeper_give_back(struct sl_port_keeper *k, struct sl_joiner *joiner)
         sl_capture_attach(k->runtime->capture, k->options->plane, k->own->port) != 0)
         SL_LOG(SL_LOG_WARNING, "port %s: no memory to capture its packets; capture them anew",
                spec->text);
-    sl_link_watch_start(&k->watch, k->own->port);
+    const int rc = start_watching(k);
+    if (rc != 0)
+        return rc;
     if (spec->kind == SL_PORT_UDP)
         keeper_move(k, joiner);
     else if (spec->kind == SL_PORT_MEMIF)
@@ -448,9 +463,7 @@ int sl_port_keeper_open(struct sl_port_keeper *k, struct sl_options *options,
         link_report(alarms, options, k->own->port, SL_LINK_GONE);
     }
     int rc = sl_link_watch_open(&k->watch, &options->port);
-    if (rc == 0)
-        sl_link_watch_start(&k->watch, k->own->port);
-    return rc;
+    return rc != 0 ? rc : start_watching(k);
 }
 
 void sl_port_keeper_settle(const struct sl_port_keeper *k)
@@ -598,5 +611,6 @@ int sl_port_keeper_poll(struct sl_port_keeper *k, struct sl_joiner *joiner)
 
 void sl_port_keeper_close(struct sl_port_keeper *k)
 {
+    sl_port_sampler_stop(&k->sampler);
     sl_link_watch_close(&k->watch);
 }

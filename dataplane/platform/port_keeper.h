@@ -25,6 +25,7 @@ struct sl_port_keeper {
     struct sl_runtime *runtime;
     struct sl_alarms *alarms;
     struct sl_link_watch watch;
+    struct sl_port_sampler sampler;
     uint64_t address_ns;      /* udp: when to look next whether the machine has another address */
     uint64_t address_wait_ns; /* between the last look and the next */
     uint64_t rest_ns;         /* no look before this time, whatever has changed */

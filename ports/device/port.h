@@ -39,6 +39,11 @@ enum sl_link {
     SL_LINK_GONE, /* the kernel's interface was deleted */
 };
 
+struct sl_port_counts {
+    uint64_t received;
+    uint64_t missed; /* dropped by the device, or the kernel before it: a queue was full */
+};
+
 /** Counts of device events; see port_fault.h. */
 struct sl_port_events {
     uint32_t resets, removals;
@@ -71,6 +76,10 @@ struct sl_port {
 
     bool is_subscribed;           /* to device events */
     struct sl_port_events events; /* as of the last sl_port_fault_poll() */
+
+    bool is_sampled;       /* port_sampler.h writes the next two fields; any thread loads them */
+    uint32_t sampled_link; /* enum sl_link */
+    struct sl_port_counts sampled_counts;
 };
 
 /* Finds the device by its spec (for ring: creates it), configures and starts it. Returns 0 or
@@ -103,12 +112,14 @@ enum sl_link sl_port_link(const struct sl_port *port);
 /* Like sl_port_link(), but also up while this machine refuses to send the port's frames. */
 enum sl_link sl_port_carrier(const struct sl_port *port);
 
-struct sl_port_counts {
-    uint64_t received;
-    uint64_t missed; /* dropped by the device, or the kernel before it: a queue was full */
-};
-
 /* Frames so far. Any thread, but always on the copy of the port that receives. */
 struct sl_port_counts sl_port_counts(struct sl_port *port);
+
+/** Query the driver for the link state of @p port. May block: never call it on a polling core. */
+enum sl_link sl_port_query_link(const struct sl_port *port);
+
+/** Likewise for the counters. Returns false, and leaves @p counts unchanged, if the driver fails.
+ */
+bool sl_port_query_counts(struct sl_port *port, struct sl_port_counts *counts);
 
 __END_DECLS

@@ -2,7 +2,6 @@
 /* Reads a running port's state. This is separate from port.c, because nodes on other programs'
  * ports must not link our drivers. */
 #include <rte_ethdev.h>
-#include <string.h>
 
 #include "ports/device/port.h"
 
@@ -19,11 +18,18 @@ enum sl_link sl_port_link(const struct sl_port *port)
 
 enum sl_link sl_port_carrier(const struct sl_port *port)
 {
-    struct rte_eth_link link;
     if (sl_port_is_lost(port))
         return SL_LINK_GONE;
     if (port->trusts_kernel)
         return (enum sl_link)__atomic_load_n(&port->kernel_link, __ATOMIC_RELAXED);
+    if (port->is_sampled)
+        return (enum sl_link)__atomic_load_n(&port->sampled_link, __ATOMIC_RELAXED);
+    return sl_port_query_link(port);
+}
+
+enum sl_link sl_port_query_link(const struct sl_port *port)
+{
+    struct rte_eth_link link;
     bool up =
         rte_eth_link_get_nowait(port->ethdev_id, &link) == 0 && link.link_status == RTE_ETH_LINK_UP;
     return up ? SL_LINK_UP : SL_LINK_DOWN;
@@ -42,14 +48,27 @@ static struct sl_port_counts udp_counts(const struct sl_port *port)
 
 struct sl_port_counts sl_port_counts(struct sl_port *port)
 {
-    struct rte_eth_stats stats;
+    struct sl_port_counts counts = {0};
     if (sl_port_is_lost(port))
         return (struct sl_port_counts){.missed = port->missed_earlier};
     if (port->udp[0] != NULL)
         return udp_counts(port);
+    if (port->is_sampled) {
+        counts.missed = __atomic_load_n(&port->sampled_counts.missed, __ATOMIC_RELAXED);
+        counts.received = __atomic_load_n(&port->sampled_counts.received, __ATOMIC_RELAXED);
+    } else {
+        (void)sl_port_query_counts(port, &counts);
+    }
+    counts.missed += port->missed_earlier;
+    return counts;
+}
+
+bool sl_port_query_counts(struct sl_port *port, struct sl_port_counts *counts)
+{
+    struct rte_eth_stats stats;
     if (rte_eth_stats_get(port->ethdev_id, &stats) != 0)
-        memset(&stats, 0, sizeof(stats));
-    uint64_t missed = stats.imissed + sl_kernel_missed_read(&port->kernel_missed);
-    return (struct sl_port_counts){.received = stats.ipackets,
-                                   .missed = port->missed_earlier + missed};
+        return false;
+    counts->received = stats.ipackets;
+    counts->missed = stats.imissed + sl_kernel_missed_read(&port->kernel_missed);
+    return true;
 }

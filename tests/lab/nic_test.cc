@@ -201,5 +201,17 @@ TEST_F(EmulatedNic, RemovalKeepsNodeOnOtherPlaneUntilThatFails)
     shell("ip link set eth1 down");
     EXPECT_EQ(node.process().ends(), 1);
 }
+
+TEST_F(EmulatedNic, NodeAnswersWhileStatisticsCallBlocks)
+{
+    Node node(net(), 1), peer(net(), 2);
+    node.start({}, emulation);
+    ASSERT_TRUE(node.logs("is up"));
+    add_trait("slow");
+    ASSERT_TRUE(node.logs("emulated NIC: blocked"));
+    peer.start();
+    ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
+    EXPECT_TRUE(answers_probes(node));
+}
 } // namespace
 } // namespace lab

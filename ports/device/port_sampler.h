@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/**
+ * @file
+ * Reads a device's link state and statistics on a dedicated thread.
+ *
+ * A driver may wait for its firmware or its PF in these calls; iavf does for up to 2 s. Neither a
+ * polling core nor the control thread can afford that, so sl_port_link() and sl_port_counts()
+ * return the latest sample instead.
+ */
+#include <pthread.h>
+#include <semaphore.h>
+
+#include "ports/device/port.h"
+
+__BEGIN_DECLS
+
+/** All zero is a stopped sampler. */
+struct sl_port_sampler {
+    struct sl_port *port; /**< NULL unless the thread runs. */
+    uint64_t link_interval_ns, stats_interval_ns;
+    pthread_t thread;
+    sem_t stop;
+};
+
+/**
+ * Read the first sample, which may block, and start the thread. Does nothing for a port that is
+ * lost or backed by in-memory rings.
+ *
+ * @param sampler
+ *   A stopped sampler.
+ * @param port
+ *   The workers' copy of the port, before they use it.
+ * @param link_interval_ns, stats_interval_ns
+ *   Time between samples. The first must not exceed the second.
+ * @return
+ *   0 on success, or -EAGAIN if the thread cannot be created.
+ */
+int sl_port_sampler_start(struct sl_port_sampler *sampler, struct sl_port *port,
+                          uint64_t link_interval_ns, uint64_t stats_interval_ns);
+
+/** Stop @p sampler, if it runs, and wait for a pending driver call. The last sample remains. */
+void sl_port_sampler_stop(struct sl_port_sampler *sampler);
+
+__END_DECLS
