@@ -54,6 +54,7 @@ dep_net_ring = cc.find_library('rte_net_ring')
 ports_sources = files(
   'device/doorbell.c',
   'device/driver_socket.c',
+  'device/interface_changes.c',
   'device/kernel_missed.c',
   'device/link_watch.c',
   'device/memif_guard.c',

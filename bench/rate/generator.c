@@ -140,12 +140,42 @@ static void neighbour_rival(void *context, const struct sl_rival *rival)
     (void)context, (void)rival; /* resolve() reads the state of the address */
 }
 
+static volatile sig_atomic_t is_interrupted; /* the signal's number */
+
+static void note_signal(int number)
+{
+    is_interrupted = number;
+}
+
+/* Defers termination until the port is closed, which restores the interface. */
+static void defer_signals(void)
+{
+    const struct sigaction action = {.sa_handler = note_signal};
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+    if (signal(SIGHUP, SIG_IGN) != SIG_IGN) /* respects nohup */
+        sigaction(SIGHUP, &action, NULL);
+}
+
+/* No other lcore may be using the port. */
+static void exit_if_interrupted(struct bench_generator *g)
+{
+    if (!is_interrupted)
+        return;
+    sl_port_close(&g->port);
+    signal(is_interrupted, SIG_DFL);
+    raise(is_interrupted);
+    _Exit(1); /* PID 1 of a container survives the signal */
+}
+
 static int await_link(struct bench_generator *g)
 {
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + LINK_MS * MS;
-    for (; sl_time_ns(CLOCK_MONOTONIC) < end_ns; rte_delay_us_sleep(1000))
+    for (; sl_time_ns(CLOCK_MONOTONIC) < end_ns; rte_delay_us_sleep(1000)) {
+        exit_if_interrupted(g);
         if (sl_port_link(&g->port) == SL_LINK_UP)
             return 0;
+    }
     warnx("the link of %s is down; %s", g->config.spec.text,
           g->config.spec.kind == SL_PORT_MEMIF ? SL_MEMIF_REFUSED
                                                : "check the cable, and that the node runs");
@@ -164,6 +194,7 @@ static int resolve(struct bench_generator *g)
     SL_ASSERT(g->neighbours != NULL);
     sl_neighbour_start(g->neighbours, now_ns);
     for (; now_ns < end_ns; now_ns = sl_time_ns(CLOCK_MONOTONIC)) {
+        exit_if_interrupted(g);
         rte_pktmbuf_free(receive(g));
         sl_neighbour_tick(g->neighbours, now_ns);
         if (sl_neighbours_address(g->neighbours) == SL_ADDRESS_TAKEN) {
@@ -388,20 +419,6 @@ static bool introduce_batch(struct bench_generator *g, uint32_t first, uint32_t 
     return false;
 }
 
-static volatile sig_atomic_t is_interrupted;
-
-static void note_signal(int number)
-{
-    is_interrupted = number;
-}
-
-static void handle_signals(void (*handler)(int))
-{
-    signal(SIGINT, handler);
-    signal(SIGTERM, handler);
-    signal(SIGHUP, handler);
-}
-
 int bench_generator_introduce(struct bench_generator *g)
 {
     const struct bench_target *t = &g->target;
@@ -409,14 +426,13 @@ int bench_generator_introduce(struct bench_generator *g)
     bool is_done = !t->is_in_use;
     for (uint32_t i = 0; !t->is_echo && i < count; i++) /* an older life might be a recorded one */
         g->members.words[i] = sl_word(sl_word_generation(t->word), 1, SL_ALIVE);
-    g->senders.gap = 1;          /* else the asker's counter would overtake the clock */
-    handle_signals(note_signal); /* ends it between two batches, when no invented member is alive */
+    g->senders.gap = 1; /* else the asker's counter would overtake the clock */
+    /* A signal takes effect between two batches, when no invented member is alive. */
     for (uint32_t first = 1; is_done && !is_interrupted && !t->is_echo && first < count;
          first += BATCH) {
         bench_progress("introducing member %u of %u", first, count);
         is_done = introduce_batch(g, first, RTE_MIN(first + BATCH, count));
     }
-    handle_signals(SIG_DFL);
     g->senders.gap = count;
     bench_progress_end();
     if (t->is_in_use || t->live_count > 1)
@@ -466,6 +482,7 @@ int bench_generator_open(struct bench_generator *g, const struct bench_generator
             return -1;
         port.pool[i] = g->queues[i].pool;
     }
+    defer_signals();
     if (sl_port_open(&g->port, &port) != 0 || await_link(g) != 0)
         return -1;
     create_net(g);
@@ -474,6 +491,7 @@ int bench_generator_open(struct bench_generator *g, const struct bench_generator
 
 void bench_generator_close(struct bench_generator *g)
 {
+    exit_if_interrupted(g);
     if (g->neighbours != NULL)
         sl_neighbours_destroy(g->neighbours);
     sl_port_close(&g->port);
@@ -587,7 +605,7 @@ int bench_generator_prepare(struct bench_generator *g)
 
 static uint64_t end_of(const struct bench_generator *g)
 {
-    return __atomic_load_n(&g->end_tsc, __ATOMIC_RELAXED);
+    return is_interrupted ? 0 : __atomic_load_n(&g->end_tsc, __ATOMIC_RELAXED);
 }
 
 /* Answers are not opened: their type and probe number are readable. RSS may bring them to any
@@ -724,6 +742,7 @@ static void run_on_queues(struct bench_generator *g, lcore_function_t *run)
         rte_eal_remote_launch(run, &g->queues[i], i);
     run(g->queues);
     rte_eal_mp_wait_lcore();
+    exit_if_interrupted(g);
 }
 
 /* Receives the last answers of a part, and adds the part's counts to `flow`. */
@@ -838,7 +857,8 @@ int bench_generator_capture(struct bench_generator *g, const char *path)
     struct rte_mbuf *m = rte_pktmbuf_alloc(g->queues[0].pool);
     FILE *out = fopen(path, "we");
     bool is_written = out != NULL && fwrite(&head, sizeof(head), 1, out) == 1;
-    for (uint32_t i = 0; is_written && i < g->config.ahead; i++) { /* a microsecond apart */
+    for (uint32_t i = 0; is_written && !is_interrupted && i < g->config.ahead; i++) {
+        /* a microsecond apart */
         const uint32_t packet[] = {i / 1000000, i % 1000000, g->frame_bytes, g->frame_bytes};
         write_ping(&g->queues[i % g->port.queues], m, i);
         is_written = fwrite(packet, sizeof(packet), 1, out) == 1 &&

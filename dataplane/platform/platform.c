@@ -305,7 +305,8 @@ static void platform_close_port(struct sl_platform *s)
 static void platform_release(struct sl_platform *s)
 {
     platform_close_port(s);
-    platform_free_pools(s);
+    if (!sl_port_any_left_open())
+        platform_free_pools(s);
 }
 
 int sl_platform_reopen(struct sl_platform *s, uint64_t missed)
@@ -391,6 +392,7 @@ void sl_platform_close(struct sl_platform *all, uint32_t count)
         had_memif |= all[i].options->port.kind == SL_PORT_MEMIF;
         platform_release(&all[i]);
     }
-    if (!had_memif) /* else EAL would unmap a handle that its interrupt thread reads */
+    /* After a memif, EAL would unmap a handle that its interrupt thread reads. */
+    if (!had_memif && !sl_port_any_left_open())
         sl_eal_stop();
 }

@@ -547,7 +547,7 @@ static void keeper_stop_merging(struct sl_port_keeper *k)
     if (!k->watch.features_changed || spec->kind != SL_PORT_AF_PACKET)
         return;
     k->watch.features_changed = false;
-    int result = sl_interface_stop_merging(k->watch.name);
+    int result = sl_interface_changes_disable_gro(&k->platform->port.changes);
     snprintf(advice, sizeof(advice),
              "run `ethtool -K %s rx-udp-gro-forwarding off rx-gro-list off` as root",
              k->watch.name);
@@ -564,7 +564,7 @@ static void keeper_stop_merging(struct sl_port_keeper *k)
         sl_alarms_clear(k->alarms, SL_ALARM_MERGED, link_subject(k->options));
 }
 
-/* A node whose program was replaced does not end, because its driver would remove the new one. */
+/* A node whose program was replaced does not end, because it could not start again. */
 static void keeper_report_xdp(struct sl_port_keeper *k)
 {
     const struct sl_options *o = k->options;

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <pwd.h>
 #include <sched.h>
@@ -29,6 +30,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "ports/device/interface.h"
 #include "ports/os/log.h"
 #include "ports/os/process.h"
 
@@ -369,9 +371,12 @@ static int become_user(const struct sl_sandbox *s)
     return rc;
 }
 
-static uint64_t needed_by_port(enum sl_port_kind kind, uint32_t udp_port)
+static uint64_t needed_by_port(const struct sl_port_spec *spec, uint32_t mtu, uint32_t udp_port)
 {
-    switch (kind) {
+    char interface[IF_NAMESIZE];
+    switch (spec->kind) {
+    case SL_PORT_PCI: /* the MTU of a bifurcated driver's interface is restored at exit */
+        return mtu != 0 && sl_interface_of_pci(spec, 0, interface) ? SL_CAN(NET_ADMIN) : 0;
     case SL_PORT_UDP: /* its sockets are opened again when the machine's address changes */
         return udp_port < IPPORT_RESERVED ? SL_CAN(NET_BIND_SERVICE) : 0;
     case SL_PORT_AF_PACKET: /* it is opened again when its interface was deleted and made again */
@@ -385,8 +390,9 @@ static uint64_t needed_by_port(enum sl_port_kind kind, uint32_t udp_port)
 
 static uint64_t needed(const struct sl_options *o)
 {
-    return needed_by_port(o->port.kind, o->udp_port) |
-           (sl_options_has_planes(o) ? needed_by_port(o->second.port.kind, o->udp_port) : 0);
+    return needed_by_port(&o->port, o->mtu, o->udp_port) |
+           (sl_options_has_planes(o) ? needed_by_port(&o->second.port, o->second.mtu, o->udp_port)
+                                     : 0);
 }
 
 static void report(const char *what, int rc)

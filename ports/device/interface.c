@@ -72,15 +72,17 @@ bool sl_interface_has_unread_queues(const char *name, uint32_t queues)
            (ask_ethtool(name, &rules) != 0 || rules.rule_cnt == 0);
 }
 
+bool sl_interface_is_promiscuous(const char *name)
+{
+    struct ifreq request;
+    memset(&request, 0, sizeof(request));
+    return ask(name, SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_PROMISC) != 0;
+}
+
 #define FEATURES_MAX 256 /* a kernel keeps them in 64 bits */
 #define WORDS_MAX    (FEATURES_MAX / 32)
 
-static bool merges_udp(const char *feature)
-{
-    return strcmp(feature, "rx-udp-gro-forwarding") == 0 || strcmp(feature, "rx-gro-list") == 0;
-}
-
-int sl_interface_stop_merging(const char *name)
+uint64_t sl_interface_active_feature(const char *name, const char *feature)
 {
     /* Each request ends in an array, for which `room` has the bytes. */
     union {
@@ -92,6 +94,18 @@ int sl_interface_stop_merging(const char *name)
         uint8_t room[sizeof(struct ethtool_gfeatures) +
                      WORDS_MAX * sizeof(struct ethtool_get_features_block)];
     } now = {.head = {.cmd = ETHTOOL_GFEATURES, .size = WORDS_MAX}};
+    if (ask_ethtool(name, &all) != 0 || ask_ethtool(name, &now) != 0)
+        return 0;
+    for (uint32_t i = 0; i < all.head.len && i < 64; i++) {
+        if (strcmp((const char *)&all.head.data[i * ETH_GSTRING_LEN], feature) == 0)
+            return (uint64_t)(now.head.features[i / 32].active >> i % 32 & 1) << i;
+    }
+    return 0;
+}
+
+int sl_interface_set_features(const char *name, uint64_t features, bool enable)
+{
+    struct ethtool_gfeatures size_query = {.cmd = ETHTOOL_GFEATURES};
     union {
         struct ethtool_sfeatures head;
         uint8_t room[sizeof(struct ethtool_sfeatures) +
@@ -99,22 +113,15 @@ int sl_interface_stop_merging(const char *name)
     } wanted;
     memset(&wanted, 0, sizeof(wanted));
     wanted.head.cmd = ETHTOOL_SFEATURES;
-    int error = ask_ethtool(name, &all);
-    if (error == 0)
-        error = ask_ethtool(name, &now);
+    const int error = ask_ethtool(name, &size_query);
     if (error != 0)
         return error;
-    bool merges = false;
-    for (uint32_t i = 0; i < all.head.len && i < FEATURES_MAX; i++) {
-        uint32_t bit = now.head.features[i / 32].active & 1u << i % 32;
-        if (bit != 0 && merges_udp((const char *)&all.head.data[i * ETH_GSTRING_LEN])) {
-            wanted.head.features[i / 32].valid |= bit;
-            merges = true;
-        }
+    wanted.head.size = size_query.size;
+    for (unsigned i = 0; i < 2; i++) {
+        wanted.head.features[i].valid = (uint32_t)(features >> 32 * i);
+        wanted.head.features[i].requested = enable ? UINT32_MAX : 0;
     }
-    wanted.head.size = (all.head.len + 31) / 32;
-    error = merges ? ask_ethtool(name, &wanted) : 0;
-    return error != 0 ? error : merges;
+    return ask_ethtool(name, &wanted);
 }
 
 bool sl_interface_of_pci(const struct sl_port_spec *spec, unsigned position, char *name)

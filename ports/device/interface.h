@@ -23,9 +23,16 @@ bool sl_interface_has_unread_queues(const char *name, uint32_t queues);
 #define SL_UNREAD_QUEUES                                                                           \
     "raise workers.count, steer the node's frames to its queues (`ethtool -N`), or give the card " \
     "fewer (`ethtool -L`, which may interrupt its link)"
-/* Makes the kernel hand over UDP datagrams singly, which it would merge for a host that forwards
- * them (GRO). Returns 1 if it did merge them, 0 if it did not, or -errno. */
-int sl_interface_stop_merging(const char *name);
+
+/** Return whether an administrator has put the interface @p name into promiscuous mode. */
+bool sl_interface_is_promiscuous(const char *name);
+
+/** Return the bit of the ethtool @p feature if it is enabled on the interface @p name, or else 0.
+ */
+uint64_t sl_interface_active_feature(const char *name, const char *feature);
+
+/** Enable or disable @p features, a mask of such bits. Returns 0 or a negative errno value. */
+int sl_interface_set_features(const char *name, uint64_t features, bool enable);
 
 /**
  * Get a kernel interface of a PCI port. A NIC that is bound to vfio or uio has none.

@@ -2,6 +2,7 @@
 #include "ports/device/port.h"
 
 #include <errno.h>
+#include <net/if.h>
 #include <rte_dev.h>
 #include <rte_ethdev.h>
 #include <stdio.h>
@@ -15,9 +16,12 @@
 #include "ports/device/port_ring.h"
 #include "ports/device/port_udp.h"
 #include "ports/device/spread.h"
+#include "ports/device/xdp_program.h"
 #include "ports/os/log.h"
 
 #define DESCRIPTORS_DEFAULT 1024
+
+static bool any_left_open;
 
 /* One line: which port, what failed, why, what to do. */
 static int failed(const struct sl_port_config *config, int error, const char *what,
@@ -154,12 +158,15 @@ static int set_up_queues(const struct sl_port *port, const struct sl_port_config
 }
 
 /* Drivers on a kernel interface assume an MTU of 1,500, whatever the interface has. */
-static int set_mtu(const struct sl_port *port, const struct sl_port_config *config)
+static int set_mtu(struct sl_port *port, const struct sl_port_config *config)
 {
     int error = 0;
-    if (config->mtu != 0)
-        error = on_interface(config) ? sl_interface_set_mtu(config->spec.device, config->mtu)
-                                     : rte_eth_dev_set_mtu(port->ethdev_id, config->mtu);
+    if (config->mtu == 0)
+        return 0;
+    if (port->changes.index != 0)
+        error = sl_interface_changes_set_mtu(&port->changes, config->mtu);
+    if (error == 0 && !on_interface(config))
+        error = rte_eth_dev_set_mtu(port->ethdev_id, config->mtu);
     if (error != 0 && error != -ENOTSUP)
         return failed(config, error, "cannot set the MTU", "choose a smaller one or leave it 0");
     return 0;
@@ -194,11 +201,21 @@ static int configure(struct sl_port *port, const struct sl_port_config *config)
     return set_up_queues(port, config, &info);
 }
 
-/* Frames to solicited-node groups must get in; drivers without all-multicast have promiscuous
- * mode. */
-static void accept_groups(const struct sl_port *port)
+/* Returns 0 if the port has no kernel interface. A NIC with a bifurcated driver has one. */
+static unsigned interface_index(const struct sl_port_config *config)
 {
-    if (rte_eth_allmulticast_enable(port->ethdev_id) == -ENOTSUP)
+    char name[IF_NAMESIZE];
+    if (on_interface(config))
+        return if_nametoindex(config->spec.device);
+    return sl_interface_of_pci(&config->spec, 0, name) ? if_nametoindex(name) : 0;
+}
+
+/* Frames to solicited-node groups must get in. */
+static void accept_groups(struct sl_port *port, const struct sl_port_config *config)
+{
+    if (on_interface(config))
+        (void)sl_interface_changes_add_filter(&port->changes, NULL);
+    else if (rte_eth_allmulticast_enable(port->ethdev_id) == -ENOTSUP)
         rte_eth_promiscuous_enable(port->ethdev_id);
 }
 
@@ -243,6 +260,9 @@ static int watch_faults(struct sl_port *port, const struct sl_port_config *confi
 
 static int start(struct sl_port *port, const struct sl_port_config *config, int other_doorbell)
 {
+    /* Starting overwrites the interface's flag with ethdev's own. */
+    if (on_interface(config) && sl_interface_is_promiscuous(config->spec.device))
+        rte_eth_promiscuous_enable(port->ethdev_id);
     int error = rte_eth_dev_start(port->ethdev_id);
     if (error == -1 && config->spec.kind == SL_PORT_MEMIF) /* the driver gives no errno */
         return failed(config, -ENOTCONN, "cannot reach a server at this socket",
@@ -251,7 +271,7 @@ static int start(struct sl_port *port, const struct sl_port_config *config, int 
         return failed(config, error, "the device does not start", "see the driver's lines above");
     if (config->spec.kind == SL_PORT_MEMIF)
         sl_memif_guard_start(port->ethdev_id);
-    accept_groups(port);
+    accept_groups(port, config);
     error = read_facts(port, config);
     if (error == 0 && config->spec.kind == SL_PORT_UDP)
         error = sl_port_udp_attach(port);
@@ -280,7 +300,10 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
         return error;
     port->is_open = true;
     const int other_doorbell = sl_doorbell_of_other(&config->spec);
+    port->changes.index = interface_index(config);
     error = configure(port, config);
+    if (config->spec.kind == SL_PORT_AF_XDP)
+        port->xdp_program = sl_xdp_program_id(port->changes.index);
     if (!error)
         error = watch_faults(port, config);
     if (!error)
@@ -290,6 +313,20 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
     return error;
 }
 
+/* Closing an af_xdp device detaches whatever XDP program the interface has. */
+static bool would_detach_foreign_program(const struct sl_port *port)
+{
+    if (strcmp(port->driver, "net_af_xdp") != 0)
+        return false;
+    const uint32_t attached = sl_xdp_program_id(port->changes.index);
+    return attached != 0 && attached != port->xdp_program;
+}
+
+bool sl_port_any_left_open(void)
+{
+    return any_left_open;
+}
+
 void sl_port_close(struct sl_port *port)
 {
     if (!port->is_open)
@@ -297,8 +334,6 @@ void sl_port_close(struct sl_port *port)
     port->is_open = false;
     sl_port_fault_unsubscribe(port);
     sl_kernel_missed_stop(&port->kernel_missed);
-    if (rte_eth_promiscuous_get(port->ethdev_id) == 1)
-        rte_eth_promiscuous_disable(port->ethdev_id); /* the kernel's interface would keep it */
     if (strcmp(port->driver, "net_memif") == 0) {
         sl_memif_guard_close(port->ethdev_id);
         return;
@@ -308,8 +343,11 @@ void sl_port_close(struct sl_port *port)
         sl_port_udp_destroy(port);
     else if (port->ring[0] != NULL)
         sl_port_ring_destroy(port);
+    else if (would_detach_foreign_program(port))
+        any_left_open = true;
     else
         rte_eth_dev_close(port->ethdev_id);
+    sl_interface_changes_undo(&port->changes);
 }
 
 void sl_port_release(struct sl_port *port, const struct sl_port_spec *spec)

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "lib/api/limits.h"
+#include "ports/device/interface_changes.h"
 #include "ports/device/kernel_missed.h"
 #include "ports/device/spec.h"
 #include "ports/device/spread.h"
@@ -74,6 +75,9 @@ struct sl_port {
     uint16_t first_spare, spare_count; /* their first UDP port, and how many are open */
     const struct rte_eth_rxtx_callback *udp_receive[SL_WORKERS_MAX], *udp_send[SL_WORKERS_MAX];
 
+    struct sl_interface_changes changes;
+    uint32_t xdp_program; /* af_xdp: ID of the program that feeds the port */
+
     bool is_subscribed;           /* to device events */
     struct sl_port_events events; /* as of the last sl_port_fault_poll() */
 
@@ -89,6 +93,12 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config);
 /* Stops and closes; all mbufs still in the device's rings return to their pools, unless
  * keeps_mbufs. Does nothing to a port that is not open. */
 void sl_port_close(struct sl_port *port);
+
+/**
+ * Return whether sl_port_close() had to leave a device open to protect a foreign XDP program. The
+ * process must then exit without freeing the packet pools and without rte_eal_cleanup().
+ */
+bool sl_port_any_left_open(void);
 
 /** Close @p port for good, and release the PCI device in @p spec so that the kernel can remove it.
  */

@@ -24,6 +24,7 @@ static const struct mode {
 struct attached {
     char name[BPF_OBJ_NAME_LEN]; /* "": there is no program, or this process may not ask */
     const struct mode *mode;
+    uint32_t id;
 };
 
 static void read_name(uint32_t id, char name[BPF_OBJ_NAME_LEN])
@@ -51,17 +52,30 @@ static void take_link(void *context, const struct nlmsghdr *message)
     if (id == 0 || mode >= SL_COUNT_OF(modes))
         return;
     a->mode = &modes[mode];
-    read_name(id, a->name);
+    a->id = id;
+}
+
+static struct attached query_attached(unsigned index)
+{
+    const struct ifinfomsg link = {.ifi_index = (int)index};
+    struct sl_netlink_request request;
+    struct attached a = {"", NULL, 0};
+    sl_netlink_begin(&request, RTM_GETLINK, 0, &link, sizeof(link));
+    if (link.ifi_index != 0)
+        sl_netlink_ask_once(&request, take_link, &a);
+    return a;
+}
+
+uint32_t sl_xdp_program_id(unsigned index)
+{
+    return query_attached(index).id;
 }
 
 static struct attached find_attached(const char *interface)
 {
-    const struct ifinfomsg link = {.ifi_index = (int)if_nametoindex(interface)};
-    struct sl_netlink_request request;
-    struct attached a = {"", NULL};
-    sl_netlink_begin(&request, RTM_GETLINK, 0, &link, sizeof(link));
-    if (link.ifi_index != 0)
-        sl_netlink_ask_once(&request, take_link, &a);
+    struct attached a = query_attached(if_nametoindex(interface));
+    if (a.id != 0)
+        read_name(a.id, a.name);
     return a;
 }
 

@@ -2,6 +2,10 @@
 #pragma once
 /* The XDP program on an interface, which has room for one. Control thread. */
 #include <stdbool.h>
+#include <stdint.h>
+
+/** Return the ID of the XDP program on the interface with this @p index, or 0 if there is none. */
+uint32_t sl_xdp_program_id(unsigned index);
 
 /* Returns the word by which `ip link set` takes off the XDP program of another program: "xdp",
  * "xdpgeneric" or "xdpoffload". Returns NULL if a node can start here: there is no XDP program, a

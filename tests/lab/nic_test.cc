@@ -213,5 +213,40 @@ TEST_F(EmulatedNic, NodeAnswersWhileStatisticsCallBlocks)
     ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
     EXPECT_TRUE(answers_probes(node));
 }
+
+TEST_F(Nic, ExitRestoresMtuGroAndPromiscuousMode)
+{
+    const std::string settings = "cat /sys/class/net/eth0/{mtu,flags}; ethtool -k eth0";
+    for (const std::string mode : {"on", "off"}) {
+        shell("ethtool -K eth0 gro on rx-udp-gro-forwarding on; ip link set eth0 promisc " + mode);
+        const std::string before = shell(settings);
+        Node node(net(), 1);
+        node.start({"--port.mtu=1600"});
+        ASSERT_TRUE(node.logs("merged UDP frames"));
+        node.process().signal(mode == "on" ? SIGINT : SIGTERM);
+        node.expect_clean_end();
+        EXPECT_EQ(shell(settings), before);
+    }
+}
+
+TEST_F(Nic, ExitKeepsForeignXdpProgramAndMtu)
+{
+    if (Process({"clang", "--version"}).ends() != 0)
+        GTEST_SKIP() << "clang compiles the program";
+    const std::string program = scratch + "/filter.o";
+    shell("echo '__attribute__((section(\"xdp\"))) int filter(void *c) { return 2; }' |\n"
+          "clang -O2 -target bpf -xc -c - -o " +
+          program);
+    for (const std::string spec : {"af_xdp:eth0", "af_xdp:eth0,shared"}) {
+        Node node(net(), 1);
+        node.start({"--port.spec=" + spec, "--port.mtu=1600"});
+        ASSERT_TRUE(node.logs("is up"));
+        shell("ip -force link set eth0 mtu 1700 xdp object " + program + " section xdp");
+        node.process().signal(SIGTERM);
+        node.expect_clean_end();
+        EXPECT_PRED_FORMAT2(IsSubstring, "mtu 1700 xdp", shell("ip link show eth0"));
+        shell("ip link set eth0 mtu 1500 xdp off");
+    }
+}
 } // namespace
 } // namespace lab

@@ -117,6 +117,17 @@ class Rate(unittest.TestCase):
         self.assertIn("It has stopped", said)
         self.assertNotIn("byte_cap", said)
 
+    def test_a_signal_during_a_trial_restores_the_interface(self):
+        self.start(more="[protocol]\nbyte_cap = none")
+        for number, port in ((signal.SIGINT, "af_packet:eth2"), (signal.SIGTERM, "af_xdp:eth2")):
+            answered = self.stats()["records"]["pings_answered"]
+            generator = self.begin("--records", 0, "--members", 100, "--pps", 200, "--repetitions", 30, port=port)
+            wait_for("the load runs", lambda: self.stats()["records"]["pings_answered"] > answered + 20)
+            generator.send_signal(number)
+            generator.communicate(timeout=60)
+            self.assertEqual(generator.returncode, -number)
+            self.assertNotRegex(run("ip", "-d", "link", "show", "eth2"), "prog/xdp|promiscuity [1-9]")
+
     def test_a_signal_leaves_no_invented_member_alive(self):
         for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
             self.start()

@@ -113,5 +113,6 @@ int main(int count, char **arguments)
     sl_pool_destroy(backends);
     sl_dpdk_end(dpdk, 0);
     sl_dpdk_detach(dpdk);
+    rte_eth_promiscuous_disable(0);
     return 0;
 }
