@@ -64,6 +64,7 @@ ports_sources = files(
   'device/port_ring.c',
   'device/port_sampler.c',
   'device/port_udp.c',
+  'device/rx_filter.c',
   'device/share.c',
   'device/spread.c',
   'device/udp_socket.c',

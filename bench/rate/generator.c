@@ -482,6 +482,8 @@ int bench_generator_open(struct bench_generator *g, const struct bench_generator
             return -1;
         port.pool[i] = g->queues[i].pool;
     }
+    port.v6.set = !sl_endpoint_is_v4(&c->from);
+    memcpy(port.v6.ip, c->from.ip, sizeof(port.v6.ip));
     defer_signals();
     if (sl_port_open(&g->port, &port) != 0 || await_link(g) != 0)
         return -1;

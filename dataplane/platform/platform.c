@@ -235,6 +235,11 @@ static struct sl_port_config platform_port_config(const struct sl_platform *s,
     config.v4.set = o->v4.set;
     config.v6.set = o->v6.set;
     config.dscp = (uint8_t)o->dscp;
+    _Static_assert(SL_PORT_VIPS_MAX >= SL_OWNER_GROUPS_MAX, "each group may have an IPv6 VIP");
+    for (uint32_t i = 0; i < o->ownership.group_count && o->plane == 0; i++) {
+        if (o->groups[i].v6.set && !sl_group_is_fenced(&o->groups[i]))
+            config.vips6[config.vip6_count++] = o->groups[i].v6.address;
+    }
     return config;
 }
 

@@ -15,6 +15,7 @@
 #include "ports/device/port_fault.h"
 #include "ports/device/port_ring.h"
 #include "ports/device/port_udp.h"
+#include "ports/device/rx_filter.h"
 #include "ports/device/spread.h"
 #include "ports/device/xdp_program.h"
 #include "ports/os/log.h"
@@ -210,15 +211,6 @@ static unsigned interface_index(const struct sl_port_config *config)
     return sl_interface_of_pci(&config->spec, 0, name) ? if_nametoindex(name) : 0;
 }
 
-/* Frames to solicited-node groups must get in. */
-static void accept_groups(struct sl_port *port, const struct sl_port_config *config)
-{
-    if (on_interface(config))
-        (void)sl_interface_changes_add_filter(&port->changes, NULL);
-    else if (rte_eth_allmulticast_enable(port->ethdev_id) == -ENOTSUP)
-        rte_eth_promiscuous_enable(port->ethdev_id);
-}
-
 /* AF_XDP takes single receive queues from the kernel: frames on the others do not reach us. */
 static void warn_of_other_queues(const struct sl_port_config *config)
 {
@@ -271,12 +263,12 @@ static int start(struct sl_port *port, const struct sl_port_config *config, int 
         return failed(config, error, "the device does not start", "see the driver's lines above");
     if (config->spec.kind == SL_PORT_MEMIF)
         sl_memif_guard_start(port->ethdev_id);
-    accept_groups(port, config);
     error = read_facts(port, config);
     if (error == 0 && config->spec.kind == SL_PORT_UDP)
         error = sl_port_udp_attach(port);
     if (error)
         return error;
+    sl_rx_filter_apply(port, config);
     warn_of_other_queues(config);
     sl_kernel_missed_start(&port->kernel_missed, &config->spec);
     if (port->queues == 1)

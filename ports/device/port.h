@@ -20,6 +20,7 @@ struct rte_ring;
 struct rte_eth_rxtx_callback;
 
 #define SL_PORT_SPARES_MAX 15 /* UDP ports that only later tries of probes leave from */
+#define SL_PORT_VIPS_MAX   90
 
 struct sl_port_config {
     struct sl_port_spec spec;
@@ -30,8 +31,10 @@ struct sl_port_config {
     uint16_t udp_port;                        /* first gossip port (struct sl_net) */
     uint16_t spare_ports;                     /* they follow those of the queues */
     struct rte_mempool *pool[SL_WORKERS_MAX]; /* per queue, on the worker's NUMA node */
-    struct sl_own_address v4, v6;             /* udp: where the sockets are */
-    uint8_t dscp;                             /* udp: the DSCP that the kernel writes */
+    struct sl_own_address v4, v6;             /* the node's addresses */
+    const uint8_t *vips6[SL_PORT_VIPS_MAX];   /* further IPv6 addresses that it may serve */
+    uint32_t vip6_count;
+    uint8_t dscp; /* udp: the DSCP that the kernel writes */
 };
 
 enum sl_link {

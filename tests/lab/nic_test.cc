@@ -248,5 +248,34 @@ TEST_F(Nic, ExitKeepsForeignXdpProgramAndMtu)
         shell("ip link set eth0 mtu 1500 xdp off");
     }
 }
+
+TEST_F(EmulatedNic, AddressAndVipResolveWithoutAllMulticast)
+{
+    shell("sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0; ip address add fd77::2/64 dev eth0 nodad",
+          "2");
+    for (const char *trait : {"list", "no-list"}) {
+        Node node(net(), 1);
+        add_trait(trait);
+        add_vip(node, "address6 = fd77::100/64\n");
+        node.start({"--port.address6=fd77::51/64"}, emulation);
+        for (const std::string address : {"fd77::51", "fd77::100"}) {
+            /* The first reply may be due to an unsolicited advertisement. */
+            const std::string ping = "ip neigh flush dev eth0; ping -c 1 -W 1 " + address + "\n";
+            ASSERT_TRUE(await(address + " resolves", [&] {
+                return Process(net().inside("2", {"sh", "-ec", ping + ping})).ends() == 0;
+            })) << node.process().err();
+        }
+        node.process().signal(SIGTERM);
+        node.expect_clean_end();
+    }
+}
+
+TEST_F(Nic, JoinsSolicitedNodeGroupOnKernelInterface)
+{
+    Node node(net(), 1);
+    node.start({"--port.address6=fd77::12:3456/64"});
+    ASSERT_TRUE(node.logs("is up"));
+    EXPECT_PRED_FORMAT2(IsSubstring, "33:33:ff:12:34:56", shell("ip maddress show dev eth0"));
+}
 } // namespace
 } // namespace lab

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/device/rx_filter.h"
+
+#include <errno.h>
+#include <rte_ethdev.h>
+#include <string.h>
+
+#include "ports/os/log.h"
+
+#define OWN_GROUPS    3  /* all nodes, the link-local address and the node's address */
+#define VF_GROUPS_MAX 30 /* ixgbe and igb VFs silently ignore further groups */
+
+struct groups {
+    uint32_t count;
+    struct rte_ether_addr macs[OWN_GROUPS + SL_PORT_VIPS_MAX];
+};
+
+/* `suffix` is the last three bytes of an address (RFC 4291, 2.7.1, and RFC 2464, 7). */
+static void add_solicited_node_group(struct groups *groups, const uint8_t *suffix)
+{
+    const struct rte_ether_addr mac = {{0x33, 0x33, 0xff, suffix[0], suffix[1], suffix[2]}};
+    for (uint32_t i = 0; i < groups->count; i++) {
+        if (rte_is_same_ether_addr(&groups->macs[i], &mac))
+            return;
+    }
+    groups->macs[groups->count++] = mac;
+}
+
+static struct groups list_groups(const struct sl_port *port, const struct sl_port_config *config)
+{
+    const struct rte_ether_addr all_nodes = {{0x33, 0x33, 0, 0, 0, 1}};
+    struct groups groups = {.count = 1, .macs = {all_nodes}};
+    add_solicited_node_group(&groups, port->mac.addr_bytes + 3); /* the link-local address */
+    if (config->v6.set)
+        add_solicited_node_group(&groups, config->v6.ip + 13);
+    for (uint32_t i = 0; i < config->vip6_count; i++)
+        add_solicited_node_group(&groups, config->vips6[i] + 13);
+    return groups;
+}
+
+/* ice, i40e and virtio have no multicast list, but accept groups as MAC address filters. af_packet
+ * and af_xdp have neither. */
+static int join_groups(struct sl_port *port, struct groups *groups)
+{
+    int rc = rte_eth_dev_set_mc_addr_list(port->ethdev_id, groups->macs, groups->count);
+    if (rc != -ENOTSUP)
+        return rc;
+    rc = 0;
+    for (uint32_t i = 0; i < groups->count && rc == 0; i++) {
+        rc = rte_eth_dev_mac_addr_add(port->ethdev_id, &groups->macs[i], 0);
+        if (rc == -ENOTSUP && port->changes.index != 0)
+            rc = sl_interface_changes_add_filter(&port->changes, groups->macs[i].addr_bytes);
+    }
+    return rc;
+}
+
+void sl_rx_filter_apply(struct sl_port *port, const struct sl_port_config *config)
+{
+    const enum sl_port_kind kind = config->spec.kind;
+    /* Promiscuous mode also lifts the NIC's filter for VLANs that the kernel does not know. */
+    if (kind == SL_PORT_AF_PACKET || kind == SL_PORT_AF_XDP)
+        (void)sl_interface_changes_add_filter(&port->changes, NULL);
+    else if (kind != SL_PORT_PCI)
+        return;
+    if (!config->v6.set && config->vip6_count == 0)
+        return;
+
+    struct groups groups = list_groups(port, config);
+    const int rc = join_groups(port, &groups);
+    if (rc != 0 && rc != -ENOTSUP)
+        SL_LOG(SL_LOG_WARNING,
+               "port %s: cannot join %u IPv6 multicast groups: %s; receiving all multicast "
+               "instead, which on a VF needs `ip link set PF vf N trust on`",
+               config->spec.text, groups.count, strerror(-rc));
+    const bool needs_all = kind == SL_PORT_PCI && (rc != 0 || groups.count > VF_GROUPS_MAX);
+    if (needs_all && rte_eth_allmulticast_enable(port->ethdev_id) == -ENOTSUP)
+        rte_eth_promiscuous_enable(port->ethdev_id);
+}
