@@ -9,6 +9,7 @@
 
 #include <rte_eal.h>
 #include <rte_errno.h>
+#include <rte_log.h>
 #include <urcu/urcu-qsbr.h>
 
 #include "bench/rate/report.h"
@@ -16,6 +17,7 @@
 #include "dataplane/platform/machine.h"
 #include "lib/api/limits.h"
 #include "lib/base/version.h"
+#include "ports/device/spec.h"
 
 /* ---- EAL ---- */
 
@@ -39,6 +41,17 @@ static int choose_lcores(unsigned lcores, char *out, size_t out_bytes)
     return -1;
 }
 
+/* EAL quotes the device arguments in some errors. It flushes the stream after each message. */
+static ssize_t write_redacted(void *cookie, const char *text, size_t size)
+{
+    char line[1024];
+    (void)cookie;
+    snprintf(line, sizeof(line), "%.*s", (int)size, text);
+    sl_port_spec_redact(line);
+    fputs(line, stderr);
+    return (ssize_t)size;
+}
+
 static int try_start(const struct bench_eal *eal, const char *lcores, bool hugepages)
 {
     char memory[16];
@@ -59,6 +72,7 @@ static int try_start(const struct bench_eal *eal, const char *lcores, bool hugep
         arguments[count++] = (char *)(uintptr_t)eal->device;
     if (eal->device == NULL || strncmp(eal->device, "--vdev", 6) == 0)
         arguments[count++] = "--no-pci";
+    rte_openlog_stream(fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_redacted}));
     return rte_eal_init(count, arguments);
 }
 

@@ -385,6 +385,12 @@ static bool families_are_equal(const struct sl_options_family *a, const struct s
                         memcmp(a->address, b->address, sizeof(a->address)) == 0));
 }
 
+/* The text alone would hide a changed secret. */
+static bool specs_are_equal(const struct sl_port_spec *a, const struct sl_port_spec *b)
+{
+    return strcmp(a->text, b->text) == 0 && strcmp(a->options, b->options) == 0;
+}
+
 bool sl_option_is_equal(const struct sl_option *o, const struct sl_options *a,
                         const struct sl_options *b)
 {
@@ -395,8 +401,7 @@ bool sl_option_is_equal(const struct sl_option *o, const struct sl_options *a,
     case SL_OPTION_WORD:
         return strcmp(one, other) == 0;
     case SL_OPTION_PORT:
-        return strcmp(((const struct sl_port_spec *)one)->text,
-                      ((const struct sl_port_spec *)other)->text) == 0;
+        return specs_are_equal(one, other);
     case SL_OPTION_PREFIX4:
     case SL_OPTION_PREFIX6:
         return families_are_equal(one, other, false);

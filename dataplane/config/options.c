@@ -183,6 +183,14 @@ static int __attribute__((format(printf, 2, 3))) refuse(struct loader *l, const 
     return -EINVAL;
 }
 
+static int refuse_argument(struct loader *l, const char *argument)
+{
+    char shown[64];
+    snprintf(shown, sizeof(shown), "%s", argument);
+    sl_port_spec_redact(shown);
+    return refuse(l, "starlingd: unexpected argument '%.60s'; `starlingd --help` shows how", shown);
+}
+
 static int keep(struct loader *l, int row, const char *value, uint32_t origin)
 {
     l->text[row] = strdup(value);
@@ -294,8 +302,7 @@ static int take_flags(struct loader *l, int argc, char *const argv[], FILE *out)
         else if (strcmp(flag, "--check") == 0)
             l->only_checks = true;
         else if (strncmp(flag, "--", 2) != 0 || flag[2] == '\0')
-            return refuse(l, "starlingd: unexpected argument '%.60s'; `starlingd --help` shows how",
-                          flag);
+            return refuse_argument(l, flag);
         else if ((used = take_flag(l, argv + i)) < 0)
             return used;
     }
@@ -322,7 +329,7 @@ static int understand(struct loader *l, uint32_t row)
 {
     const struct sl_option *o = sl_option_at(row);
     const char *text = l->text[row] != NULL ? l->text[row] : o->fallback;
-    char where[PATH_MAX + 16], reason[256];
+    char where[PATH_MAX + 16], reason[256], shown[64];
 
     if (text == NULL && o->example != NULL && l->config == NULL)
         return refuse(l,
@@ -336,7 +343,9 @@ static int understand(struct loader *l, uint32_t row)
     if (text == NULL || sl_option_parse(o, text, l->options, reason, sizeof(reason)) == 0)
         return 0;
     sl_options_where(l->options, o->section, o->key, where, sizeof(where));
-    return refuse(l, "%s: [%s] %s = %.60s: %s", where, o->section, o->key, text, reason);
+    snprintf(shown, sizeof(shown), "%s", text);
+    sl_port_spec_redact(shown);
+    return refuse(l, "%s: [%s] %s = %.60s: %s", where, o->section, o->key, shown, reason);
 }
 
 /* A megabyte has room for the tables and the state of this many members that sign. */

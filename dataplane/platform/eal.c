@@ -239,6 +239,7 @@ static int prepare(struct arguments *a, const struct sl_eal_config *config, bool
  * may fail without EAL failing: then the port will not be found, and this line says why. */
 static void log_outcome(int rc, char *lines)
 {
+    sl_port_spec_redact(lines);
     lines[strcspn(lines, "\n")] = '\0';
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR, "DPDK did not start (%s): %s", rte_strerror(-rc),

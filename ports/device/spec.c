@@ -164,42 +164,61 @@ static int refuse_kind(const char *text, size_t kind_bytes, char *why, size_t wh
                      text, (int)(kind_bytes < 32 ? kind_bytes : 32), text, meant);
 }
 
+void sl_port_spec_redact(char *text)
+{
+    static const char key[] = "secret=";
+    while ((text = strcasestr(text, key)) != NULL) {
+        text += strlen(key);
+        const char *rest = text + strcspn(text, ",\n");
+        if (rest == text)
+            continue;
+        *text++ = '*';
+        memmove(text, rest, strlen(rest) + 1);
+    }
+}
+
 int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, size_t why_bytes)
 {
+    char shown[sizeof(spec->text)];
+    snprintf(shown, sizeof(shown), "%s", text);
+    sl_port_spec_redact(shown);
     memset(spec, 0, sizeof(*spec));
     size_t length = strlen(text);
     size_t kind = strcspn(text, ":,");
     if (text[kind] == '\0' && !parse_kind(text, kind, &spec->kind) && is_interface(text)) {
         spec->kind = SL_PORT_UDP;
         memcpy(spec->device, text, length);
-        memcpy(spec->text, text, length);
+        strcpy(spec->text, shown);
         return 0;
     }
     if (!parse_kind(text, kind, &spec->kind))
-        return refuse_kind(text, kind, why, why_bytes);
+        return refuse_kind(shown, strcspn(shown, ":,"), why, why_bytes);
 
     const char *device = text + kind + (text[kind] == ':');
     size_t device_bytes = strcspn(device, ",");
     const char *options = device + device_bytes;
     if (*options == ',' && *++options == '\0')
         return sl_refuse(EINVAL, why, why_bytes, "port \"%.64s\": nothing after the comma; " FORMS,
-                         text);
+                         shown);
     options = read_shared(spec, options);
-    if (copy_part(spec->text, sizeof(spec->text), text, length) ||
+    strcpy(spec->text, shown);
+    if (length >= sizeof(spec->text) ||
         copy_part(spec->device, sizeof(spec->device), device, device_bytes) ||
         copy_part(spec->options, sizeof(spec->options), options, strlen(options)))
         return sl_refuse(
             EINVAL, why, why_bytes,
-            "port \"%.64s...\": too long; a device has at most %zu characters, options %zu", text,
+            "port \"%.64s...\": too long; a device has at most %zu characters, options %zu", shown,
             sizeof(spec->device) - 1, sizeof(spec->options) - 1);
     const char *wrong = check_device(spec);
     if (wrong)
-        return sl_refuse(EINVAL, why, why_bytes, "port \"%.64s\": \"%s\" is %s; " FORMS, text,
+        return sl_refuse(EINVAL, why, why_bytes, "port \"%.64s\": \"%s\" is %s; " FORMS, shown,
                          spec->device, wrong);
-    if (!are_options(spec->options))
+    if (!are_options(spec->options)) {
+        sl_port_spec_redact(spec->options);
         return sl_refuse(EINVAL, why, why_bytes,
-                         "port \"%.64s\": options \"%.64s\" are not option=value; " FORMS, text,
+                         "port \"%.64s\": options \"%.64s\" are not option=value; " FORMS, shown,
                          spec->options);
+    }
     return 0;
 }
 

@@ -23,7 +23,7 @@ struct sl_port_spec {
     char device[64];   /* PCI address, interface, socket path; empty for ring */
     char options[128]; /* handed to the driver as they stand; may be empty. memif's zero-copy=yes
                           also needs EAL's --single-file-segments */
-    char text[192];    /* as written */
+    char text[192];    /* for display: as written, but with secrets masked */
     bool is_shared;    /* the kernel uses the interface, too */
     char program[32];  /* the XDP program's file, if shared (share.h); empty as parsed */
     unsigned number;   /* among this process's ports of the kind; 0 as parsed */
@@ -33,6 +33,9 @@ struct sl_port_spec {
 /* Returns 0, or -EINVAL and a sentence in `why` that names what is wrong and the forms that are
  * right. */
 int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, size_t why_bytes);
+
+/** Replace the value of each `secret=` option in @p text with an asterisk, in place. */
+void sl_port_spec_redact(char *text);
 
 /* Before EAL starts, because EAL's own messages do not help an operator: does the device exist, may
    this process open it, does this kind of port carry packets that long? Returns 0, or -errno and a

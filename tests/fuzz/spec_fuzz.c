@@ -19,6 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int error = sl_port_spec_parse(text, &spec, why, sizeof(why));
     SL_ASSERT(error == 0 ? why[0] == '\0' : why[0] != '\0');
     if (error == 0) {
+        sl_port_spec_redact(text);
         SL_ASSERT(strcmp(spec.text, text) == 0);
         sl_port_spec_device_name(&spec, device, sizeof(device));
         (void)sl_port_spec_eal_argument(&spec, 32, argument, sizeof(argument));

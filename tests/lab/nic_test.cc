@@ -277,5 +277,23 @@ TEST_F(Nic, JoinsSolicitedNodeGroupOnKernelInterface)
     ASSERT_TRUE(node.logs("is up"));
     EXPECT_PRED_FORMAT2(IsSubstring, "33:33:ff:12:34:56", shell("ip maddress show dev eth0"));
 }
+
+TEST_F(Nic, MemifSecretAppearsInNoOutput)
+{
+    const std::string spec = "memif:" + scratch + "/m,secret=Sesame42,role=server";
+    Node node(net(), 1);
+    node.start({"--port.spec=" + spec});
+    ASSERT_TRUE(node.suffers("link"));
+    EXPECT_PRED_FORMAT2(IsSubstring, "secret=*,role=server", node.info("port"));
+    EXPECT_PRED_FORMAT2(IsNotSubstring, "Sesame", node.ask({"info"})->out() + node.process().err());
+    node.crash();
+    for (const char *invalid :
+         {"--port.spec=memif:/m,secret=Sesame42,role", "--port.spec=memfi:/m,secret=Sesame42",
+          "--port.spec=memif:m,secret=Sesame42", "memif:/m,secret=Sesame42"}) {
+        node.start({invalid});
+        EXPECT_EQ(node.process().ends(), 2);
+        EXPECT_PRED_FORMAT2(IsNotSubstring, "Sesame", node.process().err());
+    }
+}
 } // namespace
 } // namespace lab
