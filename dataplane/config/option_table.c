@@ -82,6 +82,12 @@ static const struct sl_option core[] = {
         "several equal paths chooses one by the ports, so a broken link then takes only some "
         "tries. Firewalls need no rule for them. With udp the kernel chooses them; else they "
         "follow those of the workers. For both planes."),
+    SL_OPTION("port", "rx_descriptors", NUMBER, rx_descriptors, 64, 32768, NULL, "1024", NULL,
+              "Size of each RX ring of a pci port, in both planes. It is adjusted to the limits of "
+              "the device. Larger rings absorb longer bursts, and need more eal.memory_mb."),
+    SL_OPTION("port", "tx_descriptors", NUMBER, tx_descriptors, 64, 32768, NULL, "1024", NULL,
+              "Size of each TX ring of a pci port, in both planes. It is adjusted to the limits of "
+              "the device. Larger rings absorb longer bursts, and need more eal.memory_mb."),
     SL_OPTION(
         "port.b", "spec", PORT, second.port, 0, 0, NULL, "", NULL,
         "A second network, such as udp:eth2: a member is up while it answers in either. Of any "

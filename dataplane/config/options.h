@@ -135,6 +135,7 @@ struct sl_options {
     uint32_t dscp;
     uint32_t udp_port; /* first of the node's ports: see struct sl_net */
     uint32_t spare_ports;
+    uint32_t rx_descriptors, tx_descriptors;
     struct sl_options_second second;
     uint32_t plane; /* the one that `port` and the fields up to `vlan` describe */
     uint32_t seed_count;

@@ -30,6 +30,12 @@ void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
         sl_finding_add(f, SL_LOG_ERROR,
                        "port %s: the node would read only %u of the receive queues; %s",
                        d->options.port.text, d->options.workers + 1, SL_UNREAD_QUEUES);
+    if (d->options.port.kind == SL_PORT_AF_XDP && d->options.vlan != 0 &&
+        sl_interface_active_feature(d->options.port.device, "rx-vlan-hw-parse") != 0)
+        sl_finding_add(f, SL_LOG_ERROR,
+                       "port %s: the NIC strips VLAN tags before AF_XDP sees them, so the node "
+                       "would drop the frames of VLAN %u; run `ethtool -K %s rxvlan off`",
+                       d->options.port.text, d->options.vlan, d->options.port.device);
     if (!d->options.lacks_address)
         return;
     sl_machine_address_say_lack(&d->options, why, sizeof(why));

@@ -235,17 +235,20 @@ static int prepare(struct arguments *a, const struct sl_eal_config *config, bool
     return rc < 0 ? rc : build(a, config, *huge);
 }
 
-/* The first line that EAL and drivers logged is the cause, the others are consequences. A driver
- * may fail without EAL failing: then the port will not be found, and this line says why. */
+/* Logs every line from EAL and the drivers, because any of them may name the cause. A driver may
+ * fail without EAL failing: then the port will not be found, and these lines say why. */
 static void log_outcome(int rc, char *lines)
 {
+    char *rest = NULL;
     sl_port_spec_redact(lines);
-    lines[strcspn(lines, "\n")] = '\0';
-    if (rc != 0)
+    const char *line = strtok_r(lines, "\n", &rest);
+    if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "DPDK did not start (%s): %s", rte_strerror(-rc),
-               lines[0] != '\0' ? lines : "no reason given; run as root, or see eal.memory_mb");
-    else if (lines[0] != '\0')
-        SL_LOG(SL_LOG_WARNING, "DPDK: %s", lines);
+               line != NULL ? line : "no reason given; run as root, or see eal.memory_mb");
+        line = strtok_r(NULL, "\n", &rest);
+    }
+    for (; line != NULL; line = strtok_r(NULL, "\n", &rest))
+        SL_LOG(SL_LOG_WARNING, "DPDK: %s", line);
 }
 
 /* EAL makes this directory even in the modes used here, which put nothing in it. It is removed at

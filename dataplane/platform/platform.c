@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <rte_bitops.h>
 #include <rte_common.h>
 #include <rte_errno.h>
 
@@ -114,12 +115,15 @@ static bool is_one_socket(const struct sl_platform *s)
            !sl_options_has_planes(s->options);
 }
 
-/* Per queue: both descriptor rings of 1,024, bursts under way, one and a half caches, and the
+/* Per queue: both descriptor rings, bursts under way, one and a half caches, and the
  * packets that wait for the engine or for a neighbour. The kernel's sockets have buffers of their
  * own. */
 static unsigned packets_per_queue(const struct sl_options *o)
 {
-    return o->port.kind == SL_PORT_UDP ? 1023 : 4095;
+    if (o->port.kind != SL_PORT_PCI)
+        return o->port.kind == SL_PORT_UDP ? 1023 : 4095;
+    /* Some drivers round a ring up to a power of two. */
+    return rte_align32pow2(o->rx_descriptors) + rte_align32pow2(o->tx_descriptors) + 2047;
 }
 
 static int platform_check_memory(struct sl_platform *all, uint32_t count)
@@ -229,6 +233,10 @@ static struct sl_port_config platform_port_config(const struct sl_platform *s,
         .udp_port = (uint16_t)o->udp_port,
         .spare_ports = (uint16_t)o->spare_ports,
     };
+    if (o->port.kind != SL_PORT_UDP && o->port.kind != SL_PORT_RING) {
+        config.rx_descriptors = (uint16_t)o->rx_descriptors;
+        config.tx_descriptors = (uint16_t)o->tx_descriptors;
+    }
     memcpy(config.pool, s->packets, sizeof(config.pool));
     memcpy(config.v4.ip, o->v4.address, sizeof(config.v4.ip));
     memcpy(config.v6.ip, o->v6.address, sizeof(config.v6.ip));

@@ -20,8 +20,6 @@
 #include "ports/device/xdp_program.h"
 #include "ports/os/log.h"
 
-#define DESCRIPTORS_DEFAULT 1024
-
 static bool any_left_open;
 
 /* One line: which port, what failed, why, what to do. */
@@ -83,10 +81,10 @@ static int find(struct sl_port *port, const struct sl_port_config *config)
     char name[64];
     sl_port_spec_device_name(&config->spec, name, sizeof(name));
     if (rte_eth_dev_get_port_by_name(name, &port->ethdev_id) != 0)
-        return failed_to_share(
-            config, ring_bytes(config), -ENODEV, "DPDK brought up no such device",
-            "a line of DPDK's above says why (too many workers?); if there is none, the "
-            "driver is missing: apt install librte-meta-net");
+        return failed_to_share(config, ring_bytes(config), -ENODEV,
+                               "DPDK brought up no such device",
+                               "see the driver's errors above; if there are none, the "
+                               "driver is missing: apt install librte-meta-net");
     return 0;
 }
 
@@ -112,13 +110,6 @@ static void choose_offloads(struct sl_port *port, const struct sl_port_config *c
     port->tx_checksum_udp = tx & RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
 }
 
-static uint16_t first_set(uint16_t wanted, uint16_t preferred)
-{
-    if (wanted)
-        return wanted;
-    return preferred ? preferred : DESCRIPTORS_DEFAULT;
-}
-
 /* An XDP program needs each packet within one page, so drivers refuse it if the MTU allows longer
  * packets. DPDK's driver does not pass on the reason. */
 static const char *receive_queue_hint(const struct sl_port_config *config, int error)
@@ -136,11 +127,17 @@ static int set_up_queues(const struct sl_port *port, const struct sl_port_config
 {
     /* Keeps descriptors near the device. */
     unsigned socket = (unsigned)rte_eth_dev_socket_id(port->ethdev_id);
-    uint16_t rx = first_set(config->rx_descriptors, info->default_rxportconf.ring_size);
-    uint16_t tx = first_set(config->tx_descriptors, info->default_txportconf.ring_size);
+    uint16_t rx = config->rx_descriptors != 0 ? config->rx_descriptors : SL_PORT_DESCRIPTORS;
+    uint16_t tx = config->tx_descriptors != 0 ? config->tx_descriptors : SL_PORT_DESCRIPTORS;
+    /* With an RX ring smaller than its fixed fill ring, af_xdp would not count its drops. */
+    if (config->spec.kind == SL_PORT_AF_XDP) {
+        rx = info->default_rxportconf.ring_size;
+        tx = info->default_txportconf.ring_size;
+    }
     int error = rte_eth_dev_adjust_nb_rx_tx_desc(port->ethdev_id, &rx, &tx);
     if (error)
-        return failed(config, error, "cannot fit the descriptor counts", "leave them at 0");
+        return failed(config, error, "cannot fit the descriptor counts",
+                      "change port.rx_descriptors and port.tx_descriptors");
     for (uint16_t q = 0; q < port->queues; q++) {
         error = rte_eth_rx_queue_setup(port->ethdev_id, q, rx, socket, NULL, config->pool[q]);
         if (error)

@@ -22,10 +22,13 @@ struct rte_eth_rxtx_callback;
 #define SL_PORT_SPARES_MAX 15 /* UDP ports that only later tries of probes leave from */
 #define SL_PORT_VIPS_MAX   90
 
+/** Default ring size. mlx5 and i40e prefer 256, which lasts only 85 us at 3 Mpps. */
+#define SL_PORT_DESCRIPTORS 1024
+
 struct sl_port_config {
     struct sl_port_spec spec;
     uint16_t queues;         /* queue pairs: one per worker */
-    uint16_t rx_descriptors; /* 0 = the driver's preference or 1,024 */
+    uint16_t rx_descriptors; /* 0 selects SL_PORT_DESCRIPTORS */
     uint16_t tx_descriptors;
     uint16_t mtu;                             /* 0 = leave the device's */
     uint16_t udp_port;                        /* first gossip port (struct sl_net) */

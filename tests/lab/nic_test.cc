@@ -295,5 +295,29 @@ TEST_F(Nic, MemifSecretAppearsInNoOutput)
         EXPECT_PRED_FORMAT2(IsNotSubstring, "Sesame", node.process().err());
     }
 }
+
+TEST_F(EmulatedNic, RingSizesFollowOptionsInsteadOfDriverPreference)
+{
+    Node node(net(), 1);
+    node.start({"--port.rx_descriptors=4096"}, emulation);
+    EXPECT_TRUE(node.logs("rings of 4096 and 1024"));
+}
+
+TEST_F(EmulatedNic, EveryDriverErrorIsLogged)
+{
+    Node node(net(), 1);
+    add_trait("no-firmware");
+    node.start({}, emulation);
+    EXPECT_TRUE(node.logs("DPDK: cannot load the firmware"));
+}
+
+TEST_F(Nic, DoctorReportsVlanStrippingUntilDisabled)
+{
+    Node node(net(), 1, "af_xdp");
+    std::ofstream(node.config, std::ios::app) << "[port]\nvlan = 7\n";
+    const std::string doctor = SL_CLI_PROGRAM " doctor --config " + node.config + " || true";
+    EXPECT_PRED_FORMAT2(IsSubstring, "rxvlan", shell("ethtool -K eth0 rxvlan on; " + doctor));
+    EXPECT_PRED_FORMAT2(IsNotSubstring, "rxvlan", shell("ethtool -K eth0 rxvlan off; " + doctor));
+}
 } // namespace
 } // namespace lab
