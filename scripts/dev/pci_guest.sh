@@ -13,10 +13,14 @@ await() { bounded bash -c "until $1; do sleep 0.5; done"; }
 interface_of() { grep -lx "$1" /sys/class/net/*/address | cut -d/ -f5; }
 card_of() { realpath "/sys/class/net/$1/device" | grep -oE '[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-9]' | tail -n 1; }
 
-# configure PORT: sets only the required keys, and the profile wan, because an emulated machine has long pauses.
+# configure PORT [LINE...]: sets only the required keys, and the profile wan, because an emulated machine has long pauses.
 configure() {
     printf '%s\n' '[cluster]' 'name = cards' 'profile = wan' '[node]' 'name = card' '[port]' "spec = $1" 'address = 192.0.2.1/24' \
-        '[join]' 'seeds = 192.0.2.9' >/etc/starling/starlingd.conf
+        '[join]' 'seeds = 192.0.2.9' "${@:2}" >/etc/starling/starlingd.conf
+}
+
+await_cluster() {
+    await "starling members | grep -q '^neighbour .* alive' && starling --socket /run/neighbour.sock members | grep -q '^card .* alive'"
 }
 
 # try MAC: sets `driver`; if it fails, `problem` says where.
@@ -33,13 +37,63 @@ try() {
     bounded systemctl enable --now "$service" || return
     driver=$(basename "$(realpath "/sys/bus/pci/devices/$card/driver")")
     problem="its node and the neighbour do not see each other"
-    configure "pci:$card"
+    configure "pci:$card" '[port]' "address6 = 2001:db8::${1##*:}/64"
     bounded systemctl start starlingd || return
-    await "starling members | grep -q '^neighbour .* alive' && starling --socket /run/neighbour.sock members | grep -q '^card .* alive'" || return
+    await_cluster || return
+    problem="it does not answer neighbor solicitations"
+    await "ip neigh flush dev $neighbour; echo >/dev/udp/2001:db8::${1##*:}/9; sleep 1; ip neigh show nud reachable | grep -q $1" || return
     problem="a second node was not refused"
     [[ $(bounded starlingd --config /etc/starling/starlingd.conf 2>&1) == *'only one process can use'* ]] || return
     problem="the kernel did not get it back"
     bounded systemctl disable --now "$service" && await "grep -qx $1 /sys/class/net/*/address"
+}
+
+# hot_remove MAC [SECOND-MAC]: removes the NIC of a running node from the PCI bus, as the kernel's hotplug drivers do.
+# With a second plane the node must continue; without one it must exit with 1.
+hot_remove() {
+    local card second pid cursor=/run/cursor plane=()
+    card=$(card_of "$(interface_of "$1")")
+    if [[ $# -eq 2 ]]; then
+        second=$(interface_of "$2")
+        ip link set "$second" up
+        await "grep -qx 1 /sys/class/net/$second/carrier"
+        plane=('[port.b]' "spec = af_packet:$second" 'address = 203.0.113.1/24')
+    fi
+    problem="no node started on $card"
+    configure "pci:$card" "${plane[@]}"
+    bounded systemctl start "starling-bind@$card" && bounded systemctl start starlingd && await_cluster || return
+    pid=$(systemctl show -P MainPID starlingd)
+    rm -f "$cursor"
+    journalctl -q -n 1 --cursor-file="$cursor"
+    problem="the node did not release the NIC"
+    echo 1 >"/sys/bus/pci/devices/$card/remove" & # vfio-pci blocks this until the node releases the device
+    await "! kill -0 $!" || return
+    problem="the node did not log the cause"
+    await "journalctl -q -u starlingd --after-cursor='$(<"$cursor")' | grep -q 'the device was removed'" || return
+    if [[ $# -eq 2 ]]; then
+        problem="the node did not continue on its second plane"
+        [[ $(starling --json info) == *'the device was removed'* && $(systemctl show -P MainPID starlingd) == "$pid" ]]
+    else
+        problem="the node did not exit with 1"
+        await "journalctl -q -u starlingd --after-cursor='$(<"$cursor")' | grep -m 1 'Main process exited' | grep -q status=1/"
+    fi
+}
+
+# try_hot_removal NAME MAC [SECOND-MAC]: also brings the NIC back, so the next trial shows that a node works on it again.
+try_hot_removal() {
+    if hot_remove "${@:2}" >/dev/null; then
+        printf '  %-15s works\n' "$1"
+    else
+        report_failure "$1"
+    fi
+    bounded systemctl stop starlingd 'starling-bind@*'
+    echo 1 >/sys/bus/pci/rescan
+    await "grep -qx $2 /sys/class/net/*/address"
+}
+
+report_failure() {
+    printf '  %-15s FAILS: %s\n' "$1" "$problem"
+    { tail -n 3 /run/errors /run/neighbour.log; journalctl -q -o cat -n 15 -u starlingd -u 'starling-bind@*'; } | sed 's/^/      /'
 }
 
 # remove_package MAC: while its card is lent to a running node.
@@ -59,6 +113,7 @@ udevadm settle
 install -d -m 700 /var/lib/starling && starling keygen >/dev/null
 neighbour=$(interface_of 02:00:00:00:00:01)
 ip link set "$neighbour" up
+ip address add 2001:db8::9/64 dev "$neighbour" nodad
 configure "af_packet:$neighbour"
 starlingd --config /etc/starling/starlingd.conf --node.name=neighbour --port.address=192.0.2.9/24 --control.socket=/run/neighbour.sock \
     --eal.huge=no --eal.memory_mb=64 &>/run/neighbour.log &
@@ -69,13 +124,14 @@ for name in "$@"; do
     if try "02:00:00:00:00:$at"; then
         printf '  %-15s works by %s, in %d s\n' "$name" "$driver" $((SECONDS - began))
     else
-        printf '  %-15s FAILS: %s\n' "$name" "$problem"
-        { tail -n 3 /run/errors /run/neighbour.log; journalctl -q -o cat -n 15 -u starlingd -u 'starling-bind@*'; } | sed 's/^/      /'
+        report_failure "$name"
         # The next card must find the machine as this one did.
         bounded systemctl stop starlingd 'starling-bind@*'
     fi
     at=$((at + 1))
 done
+try_hot_removal unplug-only 02:00:00:00:00:10
+try_hot_removal unplug-1-of-2 02:00:00:00:00:10 02:00:00:00:00:11
 if remove_package 02:00:00:00:00:10 >/dev/null; then
     printf '  %-15s works\n' removal
 else
