@@ -34,6 +34,14 @@ class Nic : public LabTest
         return run(net().inside(host, {"bash", "-ec", script}));
     }
 
+    /* Makes the node the only voter and candidate of a group. */
+    static void add_vip(const Node &node, const std::string &options)
+    {
+        std::ofstream(node.config, std::ios::app)
+            << "[owners]\nwitnesses = n1\n[owner vip]\nprefer = any\ncandidates = n1\n"
+            << options;
+    }
+
     const std::string scratch = folder() + "/nic";
 };
 
@@ -154,14 +162,6 @@ class EmulatedNic : public Nic
     void add_trait(const std::string &name)
     {
         std::ofstream(scratch + "/" + name).flush();
-    }
-
-    /* Makes the node the only voter and candidate of a group. */
-    static void add_vip(const Node &node, const std::string &options)
-    {
-        std::ofstream(node.config, std::ios::app)
-            << "[owners]\nwitnesses = n1\n[owner vip]\nprefer = any\ncandidates = n1\n"
-            << options;
     }
 
     static testing::AssertionResult answers_probes(const Node &node)
@@ -318,6 +318,23 @@ TEST_F(Nic, DoctorReportsVlanStrippingUntilDisabled)
     const std::string doctor = SL_CLI_PROGRAM " doctor --config " + node.config + " || true";
     EXPECT_PRED_FORMAT2(IsSubstring, "rxvlan", shell("ethtool -K eth0 rxvlan on; " + doctor));
     EXPECT_PRED_FORMAT2(IsNotSubstring, "rxvlan", shell("ethtool -K eth0 rxvlan off; " + doctor));
+}
+
+TEST_F(Nic, ExitUndoesOnlyItsOwnVipSettings)
+{
+    const std::string sysctl = "sysctl net.ipv4.conf.eth0.promote_secondaries";
+    const std::string settings = sysctl + "; tc qdisc show dev eth0";
+    for (const char *setup : {"=0", "=1; tc qdisc add dev eth0 clsact"}) {
+        shell(sysctl + setup);
+        const std::string before = shell(settings);
+        Node node(net(), 1);
+        add_vip(node, "address = 10.77.0.100/24\ninterface = eth0\n");
+        node.start();
+        ASSERT_TRUE(node.logs("is up"));
+        node.process().signal(SIGTERM);
+        node.expect_clean_end();
+        EXPECT_TRUE(await("the settings are restored", [&] { return shell(settings) == before; }));
+    }
 }
 } // namespace
 } // namespace lab

@@ -43,6 +43,8 @@ static void keep_fence(struct sl_mover_process *p, struct sl_mover_link *l)
     if (state == SL_FILTER_MISSING && l->has_fence)
         hold(p, l, SL_MOVER_FENCE_LOST, 0);
     if (state != SL_FILTER_FIRST) {
+        if (sl_filter_create_qdisc(p->netlink, l->is.index))
+            l->added_qdisc_on = l->is.index;
         int error = sl_filter_attach(p->netlink, l->is.index, &p->fence);
         state = sl_filter_find(p->netlink, l->is.index, &p->fence).state;
         if (error != 0 || state == SL_FILTER_MISSING)
@@ -54,7 +56,7 @@ static void keep_fence(struct sl_mover_process *p, struct sl_mover_link *l)
 }
 
 /* The interface is new, or has another MAC address, as after a bond's change of its active port. */
-static void follow_change(struct sl_mover_process *p, const struct sl_mover_link *l)
+static void follow_change(struct sl_mover_process *p, struct sl_mover_link *l)
 {
     bool gets_v4 = false;
     for (struct sl_mover_group *g = p->groups; g < p->groups + SL_OWNER_GROUPS_MAX; g++) {
@@ -64,8 +66,11 @@ static void follow_change(struct sl_mover_process *p, const struct sl_mover_link
         g->renew_ns = g->announce_ns = 0;
         g->announcements = 0;
     }
-    if (gets_v4 && l->is.is_ethernet)
-        (void)sl_address_spare_others(p->netlink, l->is.index);
+    if (!gets_v4 || !l->is.is_ethernet)
+        return;
+    if (!sl_address_promotes_secondaries(p->netlink, l->is.index))
+        l->enabled_promotion_on = l->is.index;
+    (void)sl_address_spare_others(p->netlink, l->is.index, true);
 }
 
 static void look(struct sl_mover_process *p, struct sl_mover_link *l)
@@ -116,6 +121,16 @@ int sl_mover_links_start(struct sl_mover_process *p)
     }
     int result = sl_mover_has_fence(p->options) ? sl_fence_sweep(fenced, count) : 0;
     return result < 0 ? sl_mover_refuse_fence(result) : 0;
+}
+
+void sl_mover_links_restore(const struct sl_mover_process *p)
+{
+    for (const struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {
+        if (l->added_qdisc_on != 0)
+            sl_filter_remove_empty_qdisc(p->netlink, l->added_qdisc_on);
+        if (l->enabled_promotion_on != 0)
+            (void)sl_address_spare_others(p->netlink, l->enabled_promotion_on, false);
+    }
 }
 
 static void renew_addresses(struct sl_mover_process *p, uint64_t after_ns)

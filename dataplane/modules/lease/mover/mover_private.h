@@ -25,6 +25,8 @@
 struct sl_mover_link {
     struct sl_served_link is;
     bool needs_fence, has_fence;
+    /* Index of the interface on which this process made the change, or 0. */
+    uint32_t added_qdisc_on, enabled_promotion_on;
     enum sl_mover_problem problem;
     int error;
     uint64_t held_ns; /* the problem stands until then, and nothing is tried again */
@@ -110,6 +112,8 @@ struct sl_mover_link *sl_mover_links_add(struct sl_mover_process *p, const char 
 int sl_mover_links_start(struct sl_mover_process *p);
 void sl_mover_links_take_news(struct sl_mover_process *p);
 void sl_mover_links_turn(struct sl_mover_process *p);
+/** Undo the changes that @p p made to interface settings. The VIPs must have been removed. */
+void sl_mover_links_restore(const struct sl_mover_process *p);
 
 /* checks.c. Exactly one of `command` and `gateway` is not NULL. */
 struct sl_mover_check *sl_mover_checks_add(struct sl_mover_process *p,

@@ -136,6 +136,10 @@ static void outlive_node(struct sl_mover_process *p)
         sleep_until_next(p, NULL, 0);
     if (may_remove_fence(p))
         sl_fence_sweep(NULL, 0);
+    /* Without promote_secondaries, a leftover VIP would take the host's addresses with it. */
+    if (__atomic_load_n(&p->node.board->is_ending, __ATOMIC_ACQUIRE) != 0 &&
+        sl_mover_has_fence(p->options) && sl_address_remove_all(p->netlink) == 0)
+        sl_mover_links_restore(p);
 }
 
 void sl_mover_run(const struct sl_mover *node, const struct sl_options *options, int deadlines)

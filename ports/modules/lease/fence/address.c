@@ -67,7 +67,7 @@ int sl_address_remove(int netlink, const struct sl_link_address *a)
     return error == -EADDRNOTAVAIL || error == -ENODEV || error == -ENXIO ? 0 : error;
 }
 
-int sl_address_spare_others(int netlink, uint32_t link)
+int sl_address_spare_others(int netlink, uint32_t link, bool enable)
 {
     struct sl_netlink_request request;
     const struct ifinfomsg fixed = {.ifi_index = (int)link};
@@ -75,11 +75,31 @@ int sl_address_spare_others(int netlink, uint32_t link)
     struct nlattr *families = mnl_attr_nest_start(m, IFLA_AF_SPEC);
     struct nlattr *v4 = mnl_attr_nest_start(m, AF_INET);
     struct nlattr *settings = mnl_attr_nest_start(m, IFLA_INET_CONF);
-    mnl_attr_put_u32(m, IPV4_DEVCONF_PROMOTE_SECONDARIES, 1);
+    mnl_attr_put_u32(m, IPV4_DEVCONF_PROMOTE_SECONDARIES, enable);
     mnl_attr_nest_end(m, settings);
     mnl_attr_nest_end(m, v4);
     mnl_attr_nest_end(m, families);
     return sl_netlink_ask(netlink, &request, NULL, NULL);
+}
+
+static void parse_promote_secondaries(void *value, const struct nlmsghdr *message)
+{
+    const struct nlattr *families =
+        sl_netlink_find(message, sizeof(struct ifinfomsg), IFLA_AF_SPEC);
+    uint32_t settings[IPV4_DEVCONF_PROMOTE_SECONDARIES] = {0}; /* numbered from 1 */
+    sl_netlink_get(sl_netlink_find_in(sl_netlink_find_in(families, AF_INET), IFLA_INET_CONF),
+                   settings, sizeof(settings));
+    *(bool *)value = settings[IPV4_DEVCONF_PROMOTE_SECONDARIES - 1] != 0;
+}
+
+bool sl_address_promotes_secondaries(int netlink, uint32_t link)
+{
+    struct sl_netlink_request request;
+    const struct ifinfomsg fixed = {.ifi_index = (int)link};
+    bool is_enabled = true;
+    sl_netlink_begin(&request, RTM_GETLINK, 0, &fixed, sizeof(fixed));
+    (void)sl_netlink_ask(netlink, &request, parse_promote_secondaries, &is_enabled);
+    return is_enabled;
 }
 
 /* An address as the kernel describes it. */
@@ -163,7 +183,7 @@ bool sl_address_make_way(int netlink, const struct sl_link_address *ours)
     for (; removed < OURS_MAX; removed++) {
         struct search s = {.behind = ours};
         if (search(netlink, &s) != 0 || s.count == 0 ||
-            sl_address_spare_others(netlink, ours->link) != 0 ||
+            sl_address_spare_others(netlink, ours->link, true) != 0 ||
             sl_address_remove(netlink, &s.found[0]) != 0)
             break;
     }

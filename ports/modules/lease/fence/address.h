@@ -29,7 +29,10 @@ int sl_address_remove(int netlink, const struct sl_link_address *address);
 
 /* Sets promote_secondaries on the interface. Without it the kernel removes, together with the first
  * IPv4 address of a network, all later ones: the machine's own, too. 0 or -errno. */
-int sl_address_spare_others(int netlink, uint32_t link);
+int sl_address_spare_others(int netlink, uint32_t link, bool enable);
+
+/** Return whether promote_secondaries is set on @p link; true if the query fails. */
+bool sl_address_promotes_secondaries(int netlink, uint32_t link);
 
 /* Whether `news`, an RTM_NEWADDR, shows somebody else's address in the IPv4 network of `ours`, and
  * not as the first one there. */

@@ -181,6 +181,7 @@ struct survey {
     enum sl_fence_way way;
     uint8_t used[PRIORITIES / 8];
     uint32_t foreign; /* priority of the first filter that is no fence; 0: there is none */
+    bool has_filters; /* of any owner, in any chain */
     bool may_join;    /* that filter is a BPF program for all protocols */
     uint32_t count;
     struct found fences[FENCES_MAX];
@@ -207,6 +208,7 @@ static void note(void *context, const struct nlmsghdr *message)
     const struct tcmsg *t = mnl_nlmsg_get_payload(message);
     const struct nlattr *options = sl_netlink_find(message, sizeof(*t), TCA_OPTIONS);
     uint32_t chain = 0;
+    s->has_filters = true;
     sl_netlink_get(sl_netlink_find(message, sizeof(*t), TCA_CHAIN), &chain, sizeof(chain));
     if (mnl_nlmsg_get_payload_len(message) < sizeof(*t) || chain != 0)
         return;
@@ -271,18 +273,37 @@ static uint32_t priority_behind(const struct survey *s)
     return priority;
 }
 
+static int change_qdisc(int netlink, uint32_t link, uint16_t type, uint16_t flags)
+{
+    struct sl_netlink_request request;
+    const struct tcmsg hook = {.tcm_ifindex = (int)link,
+                               .tcm_handle = TC_H_MAKE(TC_H_CLSACT, 0),
+                               .tcm_parent = TC_H_CLSACT};
+    struct nlmsghdr *m = sl_netlink_begin(&request, type, flags, &hook, sizeof(hook));
+    mnl_attr_put_strz(m, TCA_KIND, "clsact");
+    return sl_netlink_ask(netlink, &request, NULL, NULL);
+}
+
 /* An existing clsact stays as it is. The kernel refuses if the old `ingress` discipline has the
  * place, which has no way out. */
 static int add_hook(const struct survey *s)
 {
-    struct sl_netlink_request request;
-    const struct tcmsg hook = {.tcm_ifindex = (int)s->link,
-                               .tcm_handle = TC_H_MAKE(TC_H_CLSACT, 0),
-                               .tcm_parent = TC_H_CLSACT};
-    struct nlmsghdr *m =
-        sl_netlink_begin(&request, RTM_NEWQDISC, NLM_F_CREATE, &hook, sizeof(hook));
-    mnl_attr_put_strz(m, TCA_KIND, "clsact");
-    return sl_netlink_ask(s->netlink, &request, NULL, NULL);
+    return change_qdisc(s->netlink, s->link, RTM_NEWQDISC, NLM_F_CREATE);
+}
+
+bool sl_filter_create_qdisc(int netlink, uint32_t link)
+{
+    return change_qdisc(netlink, link, RTM_NEWQDISC, NLM_F_CREATE | NLM_F_EXCL) == 0;
+}
+
+void sl_filter_remove_empty_qdisc(int netlink, uint32_t link)
+{
+    struct survey s;
+    for (int way = 0; way < SL_FENCE_WAYS; way++) {
+        if (survey(&s, netlink, link, way) != 0 || s.has_filters)
+            return;
+    }
+    (void)change_qdisc(netlink, link, RTM_DELQDISC, 0);
 }
 
 static int add(const struct survey *s, const struct sl_fence *fence, uint32_t priority)

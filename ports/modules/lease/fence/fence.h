@@ -68,6 +68,12 @@ struct sl_filter_place sl_filter_find(int netlink, uint32_t link, const struct s
  * fences, so that the interface is never without one. 0 or -errno. */
 int sl_filter_attach(int netlink, uint32_t link, const struct sl_fence *fence);
 
+/** Add the clsact qdisc to @p link. Returns true only if this call created it. */
+bool sl_filter_create_qdisc(int netlink, uint32_t link);
+
+/** Remove the clsact qdisc from @p link, unless it has a filter. */
+void sl_filter_remove_empty_qdisc(int netlink, uint32_t link);
+
 /* ---- removing what a node has left; ask sl_address_lock_has_fence() first ---- */
 
 /* Whether an interface has a fence with this mark (struct sl_fence). */
