@@ -3,6 +3,7 @@
 #include "ports/device/address_lock.h"
 
 #include <errno.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
