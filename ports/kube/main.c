@@ -130,11 +130,16 @@ static enum MHD_Result answer(void *context, struct MHD_Connection *connection, 
     return result;
 }
 
+/* No single pod can take the connections that the kubelet's probes need. */
+#define CONNECTIONS_MAX    256u
+#define CONNECTIONS_PER_IP 8u
+
 static bool serve_metrics(unsigned flags)
 {
     return MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD | flags, METRICS_PORT, NULL, NULL, answer,
-                            NULL, MHD_OPTION_CONNECTION_LIMIT, 16u, MHD_OPTION_CONNECTION_TIMEOUT,
-                            5u, MHD_OPTION_END) != NULL;
+                            NULL, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
+                            MHD_OPTION_PER_IP_CONNECTION_LIMIT, CONNECTIONS_PER_IP,
+                            MHD_OPTION_CONNECTION_TIMEOUT, 5u, MHD_OPTION_END) != NULL;
 }
 
 /* ---- the program ---- */
