@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Every test that CASES.md names is in one of the test programs, which are the arguments. REMEDIES.md has a row of each alarm, and
-names tests that exist."""
+names tests that exist, as does SECURITY.md."""
 import fnmatch
 import re
 import subprocess
@@ -51,11 +51,14 @@ class Cases(unittest.TestCase):
         self.assertGreater(len(alarms), 0)
         self.assertEqual(set(alarms) - set(rows), set())
 
-    def test_every_remedys_test_is_there(self):
+    def test_remedies_and_security_guarantees_name_existing_tests(self):
         sources = "".join(path.read_text() for path in TESTS.rglob("*_test.cc"))
         tests = {".".join(name) for name in re.findall(r"^TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)", sources, re.M)}
-        named = {name for _, name in names_on(REMEDIES.read_text())}
-        self.assertEqual(named - tests, set())
+        security = (TESTS.parent / "SECURITY.md").read_text()
+        named = {name for _, name in names_on(REMEDIES.read_text() + security)}
+        self.assertEqual({name for name in named if not fnmatch.filter(tests, name)}, set())
+        scripts = "".join(path.read_text() for path in TESTS.rglob("*_test.py"))
+        self.assertEqual([name for name in re.findall(r"`(test_\w+)`", security) if f"def {name}(" not in scripts], [])
 
 
 if __name__ == "__main__":
