@@ -45,8 +45,6 @@ if get_option('fuzz')
   endif
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
-# With a stack protector, a PING takes 3 % more instructions, and the decoding of records 8 %.
-of_packet_path = '-fno-stack-protector'
 
 # Every include names its top-level folder, so that an arrow between rooms shows in the line that draws it. Only the
 # installed headers include each other as programs do, by <starling/...>.
@@ -89,7 +87,7 @@ starling_trial = configure_file(input: 'scripts/dist/starling-trial', output: 's
 install_man('scripts/dist/starling-trial.1')
 subdir('dataplane/config/completion')
 subdir('bench')
-starling_bench = executable('starling-bench', bench_sources, include_directories: root_inc, c_args: of_packet_path,
+starling_bench = executable('starling-bench', bench_sources, include_directories: root_inc,
   c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_attached, dep_dataplane, dep_cli], install: true)
 starling_sim = executable('starling-sim', sim_main, dependencies: dep_sim, install: true)
 programs = [starlingd, starling_cli, starling_web, starling_kube, starling_bench, starling_sim, bench_memberlist, libraries]

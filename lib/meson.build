@@ -1,4 +1,4 @@
-# The packet path and what it uses: these files are compiled with the flags `of_packet_path`.
+# The packet path and what it uses.
 packet_sources = files(
   'base/assert.c',
   'base/base64.c',
@@ -177,11 +177,9 @@ if dep_ipsec_mb.found()
 endif
 dep_lib = [dep_libm, dep_sodium, dependency('nettle'), dep_ipsec_mb]
 lib_sources = packet_sources + other_sources
-libsl_packet = static_library('sl_packet', packet_sources, include_directories: root_inc,
-  c_args: of_packet_path, dependencies: dep_lib)
 version_source = vcs_tag(command: [files('../scripts/version')], input: 'base/version.c.in', output: 'version.c')
-libsl_protocol = static_library('sl_protocol', other_sources, version_source, include_directories: root_inc,
-  objects: libsl_packet.extract_all_objects(recursive: false), dependencies: dep_lib)
+libsl_protocol = static_library('sl_protocol', lib_sources, version_source, include_directories: root_inc,
+  dependencies: dep_lib)
 dep_starling = declare_dependency(link_with: libsl_protocol, include_directories: root_inc, dependencies: dep_lib)
 
 # The library for other programs.

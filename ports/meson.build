@@ -88,7 +88,7 @@ net_sources = files(
   'modules/bfd/bfd.c',
   'modules/lease/served.c',
 )
-libsl_net = static_library('sl_net', net_sources, include_directories: root_inc, c_args: of_packet_path, c_pch: dpdk_pch,
+libsl_net = static_library('sl_net', net_sources, include_directories: root_inc, c_pch: dpdk_pch,
   dependencies: [dep_ports_plain, dep_dpdk])
 dep_ports = declare_dependency(link_with: [libsl_ports, libsl_net],
   dependencies: [dep_ports_plain, dep_dpdk, dep_net_ring], include_directories: root_inc)
