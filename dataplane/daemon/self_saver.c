@@ -294,15 +294,39 @@ static struct sl_endpoint endpoint_of(const struct sl_self_saver *s, const struc
     return endpoint;
 }
 
-static bool is_live(const struct sl_self_saver *s, uint32_t i)
+/* Return the saved member at this index, or NULL if it is not in the view. */
+static const struct sl_member_info *find_saved(const struct sl_self_saver *s, uint32_t i)
 {
     static struct sl_member_info m; /* larger than a stack should hold */
     if (s->member_ids[i] == 0 ||
         s->node->members(s->node->context, s->member_ids[i] - 1, &m, 1) != 1)
+        return NULL;
+    return m.id == s->member_ids[i] ? &m : NULL;
+}
+
+static bool is_live(const struct sl_self_saver *s, uint32_t i)
+{
+    const struct sl_member_info *m = find_saved(s, i);
+    if (m == NULL || !is_usable(m))
         return false;
-    const struct sl_endpoint endpoint = endpoint_of(s, &m, s->kept.members[i].plane);
-    return m.id == s->member_ids[i] && is_usable(&m) &&
-           sl_endpoint_equal(&endpoint, &s->kept.members[i]);
+    const struct sl_endpoint endpoint = endpoint_of(s, m, s->kept.members[i].plane);
+    return sl_endpoint_equal(&endpoint, &s->kept.members[i]);
+}
+
+/* A member that has left may be running standalone by now, and a restart of this node must not pull
+ * it back into the cluster. Return true if any was removed. */
+static bool remove_departed(struct sl_self_saver *s)
+{
+    const uint32_t count = s->kept.member_count;
+    s->kept.member_count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_member_info *m = find_saved(s, i);
+        if (m != NULL && sl_word_status(m->word) == SL_LEFT)
+            continue;
+        s->member_ids[s->kept.member_count] = s->member_ids[i];
+        s->kept.members[s->kept.member_count++] = s->kept.members[i];
+    }
+    return s->kept.member_count != count;
 }
 
 static bool is_kept(const struct sl_self_saver *s, uint64_t id, uint32_t plane)
@@ -332,7 +356,7 @@ static bool renew_members(struct sl_self_saver *s)
 {
     static struct sl_member_info page[2 * SL_FORMER_MAX]; /* too large for the stack */
     static struct sl_node_info info;
-    bool has_changed = false;
+    bool has_changed = remove_departed(s);
     s->node->info(s->node->context, &info);
     s->has_v4 = sl_endpoint_is_set(&info.self.v4);
     s->has_v6 = sl_endpoint_is_set(&info.self.v6);

@@ -196,9 +196,10 @@ static void look_at_seeds(struct sl_daemon *d)
     uint32_t count = sl_resolver_states(d->joiner.resolver, states);
     d->seeds.key_id = (uint16_t)sl_key_keeper_stats(&d->keys).used;
     const struct sl_view_summary *view = sl_view_summary(sl_engine_view(d->runtime.loop.engine));
+    const struct sl_engine_stats *stats = sl_engine_stats(d->runtime.loop.engine);
+    d->seeds.has_key_mismatch = __atomic_load_n(&stats->key_mismatch, __ATOMIC_RELAXED) != 0;
     d->seeds.is_answered =
-        __atomic_load_n(&sl_engine_stats(d->runtime.loop.engine)->join_members, __ATOMIC_RELAXED) !=
-            0 ||
+        __atomic_load_n(&stats->join_members, __ATOMIC_RELAXED) != 0 ||
         !(__atomic_load_n(&view->unsettled, __ATOMIC_RELAXED) & SL_UNSETTLED_JOINING);
     d->seeds.has_met_nobody = d->reporter.knows_nobody && !d->reporter.alone;
     d->seeds.gets_own_frames = d->reporter.drops.seen[SL_DROP_FROM_SELF] > 0;

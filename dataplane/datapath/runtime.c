@@ -359,8 +359,10 @@ static void runtime_loop(struct sl_runtime *r)
     r->loop.handoff = &r->handoff;
     r->loop.commands = &r->commands;
     r->loop.worker_count = r->worker_count;
-    for (unsigned i = 0; i < r->worker_count; i++)
+    for (unsigned i = 0; i < r->worker_count; i++) {
         r->loop.workers[i] = &r->workers[i]->counters;
+        sl_engine_add_lane(r->loop.engine, &r->workers[i]->counters);
+    }
     r->workers[0]->loop = &r->loop;
 }
 

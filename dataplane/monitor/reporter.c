@@ -188,6 +188,24 @@ static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info,
         sl_alarms_clear(&r->alarms, SL_ALARM_BYTE_CAP, NULL); /* only a consequence */
 }
 
+static void report_reachability(struct sl_reporter *r, const struct sl_node_stats *stats,
+                                const struct sl_member_info *self)
+{
+    if (stats->engine.unreachable == 0) {
+        sl_alarms_clear(&r->alarms, SL_ALARM_UNREACHED, NULL);
+        return;
+    }
+    const struct sl_endpoint *at = sl_endpoint_is_set(&self->v4) ? &self->v4 : &self->v6;
+    sl_alarms_raise(
+        &r->alarms, SL_ALARM_UNREACHED, "", 0,
+        "behind address translation, set port.advertise to the address that others see, and "
+        "forward its UDP port to this node; else open the firewall for incoming UDP: `starling "
+        "doctor` as root names the rule",
+        "members answer this node, but none of their probes reaches it at %s: they "
+        "see another address, or a firewall blocks incoming UDP",
+        sl_endpoint_text(at).text);
+}
+
 static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)
 {
     r->long_gaps = gap_ns >= GAP_LONG_NS ? r->long_gaps + 1 : 0;
@@ -228,7 +246,7 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
         r->drops.is_alone = r->knows_nobody;
         sl_drop_watch_look(&r->drops, &r->alarms, stats.counters.drops, now_ns);
         watch_state_rate(r, stats.engine.state_gap_ns);
-        sl_reach_watch_look(&r->reach, &r->alarms, &stats, &info.self);
+        report_reachability(r, &stats, &info.self);
         sl_swap_watch_look(&r->alarms, r->node, &info.self);
     }
     if (!sl_log_recover() || lost != r->log_lost)

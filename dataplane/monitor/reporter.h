@@ -9,7 +9,6 @@
 
 #include "dataplane/monitor/alarms.h"
 #include "dataplane/monitor/drop_watch.h"
-#include "dataplane/monitor/reach_watch.h"
 #include "lib/api/config.h"
 #include "lib/api/macros.h"
 #include "lib/api/node_access.h"
@@ -29,7 +28,6 @@ struct sl_reporter {
     uint64_t counters_due_ns;
     uint64_t log_lost; /* lost lines, as of the last check */
     struct sl_drop_watch drops;
-    struct sl_reach_watch reach;
     uint32_t long_gaps; /* looks in a row at which members' changes had to wait */
     bool alone;         /* all other members are dead in this node's view */
     bool knows_nobody;  /* its view has no other live member */

@@ -216,7 +216,10 @@ void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_alarms *t, enum sl_ph
                         const struct sl_seed_state *states, uint32_t count, uint64_t now_ns)
 {
     bool waits = has_waited(w, t, phase, count, now_ns);
-    if (waits && phase != SL_PHASE_MEMBER)
+    if (w->has_key_mismatch)
+        sl_alarms_raise(t, SL_ALARM_JOINING, "", 0, "copy the key file from a running member",
+                        "key mismatch: a seed sends packets under a key that this node lacks");
+    else if (waits && phase != SL_PHASE_MEMBER)
         sl_alarms_raise(t, SL_ALARM_JOINING, "", 0, "see each seed's reason in `starling info`",
                         "this node has not joined: no seed answers");
     else

@@ -20,9 +20,10 @@ struct sl_seed_watch {
     /* The caller sets this if the node knows no other member, live or dead. A seed then has begun
      * a cluster by itself, but should have found the other seeds. */
     bool has_met_nobody;
-    bool is_answered;     /* the caller sets it while the node fetches members, tags or state */
-    bool gets_own_frames; /* the caller sets it; such a frame does not show where it was sent */
-    uint16_t key_id;      /* the caller sets it to that of the key that seals; 0: there is none */
+    bool is_answered;      /* the caller sets it while the node fetches members, tags or state */
+    bool has_key_mismatch; /* the caller copies the engine's key_mismatch gauge */
+    bool gets_own_frames;  /* the caller sets it; such a frame does not show where it was sent */
+    uint16_t key_id;       /* the caller sets it to that of the key that seals; 0: there is none */
 };
 
 /* Call it once a second. states: the present state of each seed. */

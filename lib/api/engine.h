@@ -156,6 +156,11 @@ void sl_engine_note_others_down(struct sl_engine *engine, uint64_t now_ns);
 void sl_engine_note_traffic(struct sl_engine *engine, uint64_t now_ns, uint64_t charged_bytes,
                             uint64_t served_bytes);
 
+/* Register a lane's counters, which must start at zero and outlive the engine. The engine polls
+ * them to learn about packets that the fast path handles alone. Call it once for each lane, before
+ * the first step. */
+void sl_engine_add_lane(struct sl_engine *engine, const struct sl_counters *counters);
+
 const struct sl_fast *sl_engine_fast(const struct sl_engine *engine);
 const struct sl_view *sl_engine_view(const struct sl_engine *engine);
 const struct sl_engine_stats *sl_engine_stats(const struct sl_engine *engine);
@@ -174,6 +179,7 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
  * if all of these hold:
  * - the member is alive, or only suspected: it may just be slow, and suspicions end soon;
  * - it announces that it serves, not that it drains or is in maintenance;
+ * - it does not report that probes fail to reach it;
  * - the authority has not revoked it;
  * - the tags that it had when it came or returned have arrived at this node;
  * - this node is not still joining, or is the member itself;
@@ -183,6 +189,9 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
  * view.
  */
 bool sl_engine_member_is_up(const struct sl_engine *engine, uint64_t id);
+/* Return true if the member reports that probes do not reach it. Any thread that may read the view.
+ */
+bool sl_engine_reports_unreachable(const struct sl_engine *engine, uint64_t id);
 /* Is the member with this id revoked now? Any thread that may read the view. */
 bool sl_is_denied(const struct sl_engine *engine, uint64_t id);
 /* Rises whenever a member may have come, gone, moved, gone up or down, or got another tag; at the

@@ -17,6 +17,9 @@
     X(phase, "phase", GAUGE, "", "node's phase: 0 alone, 1 joining, 2 member, 3 leaving, 4 left")  \
     X(health, "health", GAUGE, "", "this node's health: 0 best, 7 worst")                          \
     X(cut_off, "cut_off", GAUGE, "", "1 if no other member answers this node")                     \
+    X(unreachable, "unreachable", GAUGE, "", "1 if other members' probes do not reach this node")  \
+    X(key_mismatch, "key_mismatch", GAUGE, "",                                                     \
+      "1 if this node cannot join because its seeds use another key")                              \
     X(stalls, "stalls", COUNTER, "", "times that this node stood still or lost frames")            \
     X(probes, "probes.started", COUNTER, "", "probes that this node started")                      \
     X(probes_failed, "probes.failed", COUNTER, "",                                                 \
@@ -110,6 +113,8 @@
       "PINGs of other nodes that were answered")                                               \
     X(pings_fastpath, "records.pings_fastpath", COUNTER, "",                                   \
       "PINGs without news, answered from a template")                                          \
+    X(seed_key_unknown, "keys.unknown_from_seeds", COUNTER, "",                                \
+      "packets from a seed's address under an unknown key, before any peer was seen")          \
     X(relays, "records.relays", COUNTER, "", "probes relayed for other members")               \
     X(syncs_answered, "records.syncs_answered", COUNTER, "", "sync requests answered")         \
     X(settled_frames, "view.settled_frames", COUNTER, "",                                      \

@@ -251,6 +251,7 @@ static int begin(struct sl_node *node, struct sl_arena *arena, const struct sl_c
     node->engine = sl_engine_create(arena, c, NULL, &host, sl_node_draw_secret(&node->options),
                                     unix_ns / SL_SECOND_NS, now_ns);
     SL_ASSERT(node->engine != NULL);
+    sl_engine_add_lane(node->engine, &own->counters);
     if (own->trust != NULL)
         sl_node_trust_begin(own->trust, sl_engine_view(node->engine),
                             node->sealing != NULL ? node->sealing->node.pairs : NULL);

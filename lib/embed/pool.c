@@ -406,7 +406,8 @@ static bool is_wanted(const struct sl_pool *pool, const struct sl_member *member
 static bool is_silent(const struct sl_engine *engine, const struct sl_member *member)
 {
     return !member->is_up && !member->is_denied && sl_word_status(member->word) != SL_LEFT &&
-           sl_service_of(engine, member->id) == SL_SERVICE_SERVING;
+           sl_service_of(engine, member->id) == SL_SERVICE_SERVING &&
+           !sl_engine_reports_unreachable(engine, member->id);
 }
 
 static void add(struct sl_pool *pool, struct sl_pool_member member)

@@ -92,6 +92,18 @@ static inline bool is_over_share(const struct sl_fast *fast, struct sl_lane *lan
                             __atomic_load_n(&fast->byte_cap, __ATOMIC_RELAXED));
 }
 
+__attribute__((noinline)) void sl_sealed_count_unknown_key(const struct sl_fast *fast,
+                                                           struct sl_lane *lane,
+                                                           const struct sl_frame *frame)
+{
+    const uint32_t count = __atomic_load_n(&fast->seed_count, __ATOMIC_RELAXED);
+    const uint32_t hash = sl_seed_hash(&frame->io->from);
+    bool is_seed = false;
+    for (uint32_t i = 0; i < count; i++)
+        is_seed |= __atomic_load_n(&fast->seed_hashes[i], __ATOMIC_RELAXED) == hash;
+    sl_count(&lane->counters->seed_key_unknown, is_seed);
+}
+
 static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                        struct sl_frame *frames, uint32_t count)
 {
@@ -115,6 +127,8 @@ static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_
         const enum sl_drop refused = sealed[i].refused;
         if (__builtin_expect(refused != SL_DROP_COUNT, 0)) {
             sl_frame_refuse(lane, whose[i], refused);
+            if (refused == SL_DROP_KEY_UNKNOWN)
+                sl_sealed_count_unknown_key(fast, lane, whose[i]);
             if (refused == SL_DROP_OLD_BOOT || refused == SL_DROP_REPLAYED)
                 answer_old_counter(fast, lane, now_ns, whose[i], sealed[i].newest);
         } else if (__builtin_expect(whose[i]->header.type == SL_FRAME_OLD_COUNTER, 0)) {

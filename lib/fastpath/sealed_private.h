@@ -20,6 +20,10 @@ static inline bool sl_frame_leaves(const struct sl_frame *frame)
     return frame->verdict == SL_VERDICT_ANSWER || frame->verdict == SL_VERDICT_RELAY;
 }
 
+/* Count a frame under an unknown key if it came from a seed's address. */
+void sl_sealed_count_unknown_key(const struct sl_fast *fast, struct sl_lane *lane,
+                                 const struct sl_frame *frame);
+
 void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                     struct sl_frame *frames, uint32_t count);
 void sl_sealed_close(struct sl_lane *lane, struct sl_frame *frames, uint32_t count);

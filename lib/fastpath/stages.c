@@ -50,10 +50,13 @@ void sl_fast_admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_f
         admit(fast, lane, &frames[i]);
 }
 
-static inline void open_plain(struct sl_lane *lane, struct sl_frame *frame)
+static inline void open_plain(const struct sl_fast *fast, struct sl_lane *lane,
+                              struct sl_frame *frame)
 {
-    if (__builtin_expect(frame->header.suite != 0, 0))
+    if (__builtin_expect(frame->header.suite != 0, 0)) {
         sl_frame_refuse(lane, frame, SL_DROP_KEY_UNKNOWN);
+        sl_sealed_count_unknown_key(fast, lane, frame);
+    }
 }
 
 void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
@@ -64,7 +67,7 @@ void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now
         return;
     }
     for (uint32_t i = 0; i < count; i++)
-        open_plain(lane, &frames[i]);
+        open_plain(fast, lane, &frames[i]);
 }
 
 void sl_fast_seal(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
@@ -88,7 +91,7 @@ enum sl_verdict sl_fast_frame(const struct sl_fast *fast, struct sl_lane *lane, 
     if (lane->seal != NULL)
         sl_sealed_open(fast, lane, now_ns, &frame, 1);
     else
-        open_plain(lane, &frame);
+        open_plain(fast, lane, &frame);
     sl_fast_act(fast, lane, now_ns, &frame, input);
     sl_fast_seal(lane, &frame, 1);
     return frame.verdict;

@@ -38,8 +38,8 @@ struct sl_agent_options {
      * Port 0: the local one. NULL: at the local address. */
     const char *advertise;
     /* Addresses or DNS names of members, each with or without :PORT, and NULL after the last. A
-     * node begins a cluster if it has none, or if it is one of them and no other answers for 1 s.
-     */
+     * node bootstraps a cluster if it has none, or if it is one of them and has tried all others
+     * for at least 1 s. */
     const char *const *seeds;
     /* Path of the file that `starling keygen` makes. Changes are in force within about a second.
      * Set exactly one of key_file, node->keys and is_insecure. */

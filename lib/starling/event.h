@@ -13,10 +13,11 @@
     X(MEMBER_SUSPECT, "suspect")                                                                   \
     X(MEMBER_DEAD, "dead")                                                                         \
     X(MEMBER_LEFT, "left")                                                                         \
-    X(MEMBER_UPDATED, "updated")     /* alive before and after, in a new incarnation */            \
+    X(MEMBER_UPDATED, "updated")     /* a live member has a new address or incarnation */          \
     X(MEMBER_FORGOTTEN, "forgotten") /* dead or left for longer than the retention */              \
     X(SELF_ACCUSED, "accused") /* this node was called suspect or dead; it refutes at once */      \
-    X(SELF_JOINED, "joined")   /* the view is complete; follows the members' `up` events */        \
+    X(SELF_JOINED, "joined")   /* the view is complete; follows the members' `up` events. `detail` \
+                                  is "bootstrapped" if this node started a cluster alone */        \
     X(SELF_LEFT, "self-left")  /* this node's leave was spread */                                  \
     X(CONFLICT, "conflict")    /* another node, at `endpoint`, has this node's name */             \
     X(CONFLICT_YIELD, "conflict-yield")     /* this node waits: the other had the name first */    \

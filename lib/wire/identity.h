@@ -46,6 +46,8 @@ struct sl_signed {
 #define SL_FIELD_TAGS        5
 /* A field with a struct sl_setup_note. */
 #define SL_FIELD_SETUP       6
+/* An empty field: other members' probes do not reach the member. */
+#define SL_FIELD_UNREACHABLE 7
 
 /* The tags without which a member is not up. */
 struct sl_tag_note {

@@ -35,6 +35,7 @@ struct sl_agent {
     char file_why[SL_KEY_FILE_WHY];
     int file_error;                   /* the one that was logged last */
     uint64_t accepted, accepted_ns;   /* frames so far, and when that number last rose */
+    bool is_unreachable;              /* as last logged */
     uint64_t drops[SL_DROP_COUNT];    /* as last logged */
     uint64_t quiet_ns[SL_DROP_COUNT]; /* no further line about such drops until then */
 

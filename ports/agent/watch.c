@@ -108,7 +108,7 @@ static int explain_silence(struct sl_agent *a, uint64_t now_ns)
         return sl_refuse(EHOSTUNREACH, a->join_why, SL_WHY_BYTES,
                          "DNS has given no address for any seed, such as '%.80s'; correct the name",
                          a->seeds[0]);
-    if (now_ns < a->quiet_ns[SL_DROP_KEY_UNKNOWN])
+    if (a->node->engine->stats.key_mismatch != 0 || now_ns < a->quiet_ns[SL_DROP_KEY_UNKNOWN])
         return sl_refuse(ENOKEY, a->join_why, SL_WHY_BYTES,
                          "no seed answers, and frames come in under a key that this node lacks (it "
                          "has %s); give it a member's key file",
@@ -120,8 +120,9 @@ static int explain_silence(struct sl_agent *a, uint64_t now_ns)
         key, a->node->engine->config.cluster_name);
 }
 
-/* A node that is one of several seeds begins a cluster if its key is wrong. It logs the silence,
- * too. A node whose name is taken asks seldom, so that reason stays until it has joined. */
+/* A node that is one of several seeds logs their silence even after it has
+ * bootstrapped. A node whose name is taken asks seldom, so that reason stays until it has joined.
+ */
 static void watch_join(struct sl_agent *a, uint64_t now_ns)
 {
     uint64_t accepted = 0;
@@ -148,8 +149,34 @@ static bool has_refused_all(const struct sl_engine *e)
            e->counters.drops[SL_DROP_CLAIM_UNSIGNED] > 0;
 }
 
+static void log_join(const struct sl_agent *a, const struct sl_node_event *event)
+{
+    const char *cluster = a->node->engine->config.cluster_name;
+    if (sl_endpoint_is_set(&event->endpoint))
+        SL_LOG(SL_LOG_NOTICE, "joined cluster '%s' through %s", cluster,
+               sl_endpoint_text(&event->endpoint).text);
+    else
+        SL_LOG(SL_LOG_NOTICE, "bootstrapped cluster '%s' as its first member", cluster);
+}
+
+static void log_reachability(struct sl_agent *a)
+{
+    const struct sl_config *c = &a->node->engine->config;
+    const bool is_unreachable = a->node->engine->stats.unreachable != 0;
+    if (is_unreachable && !a->is_unreachable)
+        SL_LOG(SL_LOG_ERROR,
+               "other members cannot reach this node at %s, so it gets no traffic; correct the "
+               "advertised address, or allow inbound UDP in the firewall",
+               sl_endpoint_text(sl_endpoint_is_set(&c->v4) ? &c->v4 : &c->v6).text);
+    else if (!is_unreachable && a->is_unreachable)
+        SL_LOG(SL_LOG_NOTICE, "this node no longer reports itself as unreachable");
+    a->is_unreachable = is_unreachable;
+}
+
 void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
 {
+    if (event->type == SL_EVENT_SELF_JOINED)
+        log_join(a, event);
     if (event->type == SL_EVENT_SELF_JOINED && sl_endpoint_is_set(&event->endpoint) &&
         has_refused_all(a->node->engine)) {
         a->join_error =
@@ -179,5 +206,6 @@ void sl_agent_watch(struct sl_agent *a, uint64_t now_ns)
     for (enum sl_drop reason = 0; reason < SL_DROP_COUNT; reason++)
         log_drops(a, reason, now_ns);
     watch_join(a, now_ns);
+    log_reachability(a);
     sl_joiner_note_alone(&a->joiner, sl_view_summary(a->node->engine->view)->live_count <= 1);
 }

@@ -13,6 +13,8 @@ type EventType string
 const (
 	Up      EventType = "up"      // Member may get traffic now
 	Down    EventType = "down"    // Member has died, has left, drains, or is out of reach
+	Updated EventType = "updated" // Member may have a new address; call Member
+	Joined  EventType = "joined"  // this node has joined; Detail is "bootstrapped" if it is the first
 	Value   EventType = "value"   // Member has set the key Detail, or it is gone; call Get
 	Message EventType = "message" // Member has sent Payload to this node; see Messages
 	User    EventType = "user"    // Member has announced Detail with Payload to all

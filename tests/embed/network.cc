@@ -112,6 +112,8 @@ void Network::Turn()
     while (!frames_.empty() && frames_.front().at_ns <= now_ns) {
         const Frame frame = frames_.front();
         frames_.pop_front();
+        if (filter && !filter(frame.to, frame.bytes))
+            continue;
         for (Host *host : hosts_) {
             const sl_endpoint &at = frame.to.plane == 0 ? host->endpoint : host->options.second;
             if (host->node == nullptr || !sl_endpoint_equal(&at, &frame.to) ||

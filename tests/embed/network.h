@@ -70,6 +70,8 @@ class Network
     bool is_plane_cut[SL_PLANES] = {};
     /* Hosts that receive nothing in one plane, while their own frames get out. */
     std::set<std::pair<const Host *, unsigned>> deaf;
+    /* Sees every frame on arrival, and drops it by returning false. */
+    std::function<bool(const sl_endpoint &to, const std::vector<uint8_t> &frame)> filter;
 
   private:
     friend class Host;

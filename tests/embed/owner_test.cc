@@ -132,6 +132,16 @@ TEST_F(Owner, AnObstacleMaintenanceAndALeaveEachHandTheGroupOverAtOnce)
     EXPECT_TRUE(e.Serves());
 }
 
+TEST_F(Owner, UnreachableOwnerHandsOverToReachableCandidate)
+{
+    Form();
+    network.filter = [&](const sl_endpoint &to, const std::vector<uint8_t> &frame) {
+        return !sl_endpoint_equal(&to, &d.endpoint) || frame[SL_HEADER_TYPE_AT] != SL_FRAME_PING;
+    };
+    Until([&] { return e.Serves(); });
+    Until([&] { return d.Why() == "unreachable"; });
+}
+
 TEST_F(Owner, ALeavingOwnerStaysToRepeatAHandoverThatWasLost)
 {
     Form();

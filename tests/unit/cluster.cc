@@ -195,6 +195,7 @@ ClusterNode::ClusterNode(Cluster &owner, int number_, const sl_config &config_, 
     engine = version_.create(&arena, &config, nullptr, &host, {seed, 0}, wall_s, cluster.now());
     EXPECT_NE(engine, nullptr);
     sl_lane_init(&lane_, 0, 1, &counters_);
+    sl_engine_add_lane(engine, &counters_);
     if (keys == nullptr && config.authority == nullptr)
         return;
     check_ = std::make_unique<sl_sign_check>();

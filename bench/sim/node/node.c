@@ -194,6 +194,7 @@ static int create(struct sim_node *node, const struct sl_config *base, uint64_t 
         return -ENOMEM;
     SL_ASSERT(arena.used_bytes <= arena.size_bytes && arrays.used_bytes <= arrays.size_bytes);
     sl_lane_init(node->lane, 0, 1, node->counters);
+    sl_engine_add_lane(node->engine, node->counters);
     if (sim_sealing_start(node, wall_s) != 0)
         return -ENOMEM;
     node->state = SIM_NODE_UP;

@@ -13,6 +13,7 @@
 #include "lib/gossip/detect/name_conflict.h"
 #include "lib/gossip/detect/path_tests.h"
 #include "lib/gossip/detect/probe.h"
+#include "lib/gossip/detect/reachability.h"
 #include "lib/gossip/detect/refute.h"
 #include "lib/gossip/detect/stall.h"
 #include "lib/gossip/detect/suspicion.h"
@@ -39,6 +40,7 @@ struct sl_detect_state {
     struct sl_signatures *signatures; /* the accusers' signatures, per suspicion */
     struct sl_accusers *accusers;     /* indexed by slot % SL_ACCUSER_LISTS_MAX */
     struct sl_answers answers;
+    struct sl_reachability reachability;
 
     uint64_t step_deadline_ns; /* deadline that the last step returned */
     uint64_t heard_ns;         /* when the last frame of another node arrived */

@@ -542,6 +542,17 @@ static void accuse(struct sl_engine *e, const struct sl_probe *p)
         sl_suspicion_raise_own(e, p->slot, p->word);
 }
 
+/* A member that has restarted cannot open a PING under the pair key until it has this node's claim
+ * again. Waiting for its death would not help if it is exempt from failure detection. */
+static void reintroduce(struct sl_engine *e, const struct sl_probe *p)
+{
+    if (!e->evidence.keeps_signatures || p->is_bare || !still_accuses(e, p))
+        return;
+    sl_self_introduce(e, &p->endpoint);
+    if (sl_view_is_validated_in(e->view, p->slot, p->other.at.plane))
+        sl_self_introduce(e, &p->other.at);
+}
+
 static void failed(struct sl_engine *e, struct sl_probe *p)
 {
     struct sl_probe silent = *p;
@@ -550,6 +561,7 @@ static void failed(struct sl_engine *e, struct sl_probe *p)
         sl_name_conflict_silence(e, &silent.endpoint, silent.word);
         return;
     }
+    reintroduce(e, &silent);
     if (silent.purpose == SL_PROBE_CANARY) {
         sl_zone_rule_probe_ended(e, silent.zone);
         return;
@@ -694,10 +706,11 @@ static void pull_news(struct sl_engine *e, const struct sl_probe *p, const struc
 /* The ACK shows a newer word than the one held, but it is no claim: request the claim. */
 static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t its_word)
 {
-    bool is_newer =
-        sl_word_status(its_word) == SL_ALIVE && its_word > sl_view_slot_word(e->view, p->slot);
-    /* Few nodes try to reconnect at once. */
+    const uint64_t held = sl_view_slot_word(e->view, p->slot);
+    bool is_newer = sl_word_status(its_word) == SL_ALIVE && its_word > held;
+    /* Few nodes try to reconnect at once. A member that restarted may know nobody to gossip to. */
     bool is_my_turn = p->purpose == SL_PROBE_RECONNECT ||
+                      sl_word_generation(its_word) != sl_word_generation(held) ||
                       sl_random_below(&e->random, e->peers.count + 1) < FETCHERS;
     if (is_newer && is_my_turn && sl_view_is_validated_in(e->view, p->slot, p->endpoint.plane) &&
         sl_endpoint_is_set(&p->endpoint))
@@ -778,6 +791,9 @@ static void conclude(struct sl_engine *e, const struct sl_probe *p, const struct
     if (!same_member)
         return;
     fetch_claim(e, p, input->body.probe.target_word);
+    /* A dead member that replies without the pair key has forgotten this node. */
+    if (direct && input->is_by_group && sl_word_status(p->word) == SL_DEAD)
+        sl_self_introduce(e, &p->endpoint);
     if (p->purpose != SL_PROBE_FINAL)
         return;
     if (e->evidence.is_signed && (input->is_by_group || !direct))

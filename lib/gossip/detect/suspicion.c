@@ -239,7 +239,7 @@ void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t asked)
     uint64_t word = sl_word_with_status(sl_view_slot_word(e->view, slot), SL_SUSPECT);
     /* The greatest incarnation leaves no room for a refutation, and receivers would refuse it. */
     if (!sl_word_is_acceptable(word) || is_left_to_accusers(e, slot) ||
-        sl_engine_is_excused(e, slot))
+        sl_engine_is_excused(e, slot) || sl_reachability_is_exempt(e, slot))
         return;
     struct sl_suspicion *s = accuse(e, slot, word, (struct sl_accuser){e->self_id, NULL, true});
     if (s == NULL)

@@ -88,6 +88,8 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     e->detect->accusers =
         sl_arena_take(arrays, e->evidence.keeps_signatures ? SL_ACCUSER_LISTS_MAX : 0,
                       sizeof(e->detect->accusers[0]));
+    e->detect->reachability.unreachable =
+        sl_arena_take(arrays, (c->max_members + 63) / 64, sizeof(uint64_t));
     sl_answers_create(e, arrays);
     sl_rumours_create(&e->spread->rumours, arrays, c->max_rumours);
     e->detect->probe_rtt = sl_histogram_create(arrays, &latency_histogram);

@@ -91,6 +91,7 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *e)
 static inline bool is_up(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
 {
     return sl_word_is_live(word) && is_serving(e, slot) && knows_enough(e, slot) &&
+           !sl_reachability_is_lost(&e->detect->reachability, slot) &&
            !sl_engine_is_pending(e, slot) && !sl_engine_denies(e, id) &&
            (is_all_well(e) || is_well(e, id, slot));
 }
@@ -131,11 +132,13 @@ void sl_up_events_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
 
 static void report_joined(struct sl_engine *e)
 {
+    const char *detail = sl_endpoint_is_set(&e->up.joined_by) ? "" : "bootstrapped";
     const struct sl_event joined = {
         .type = SL_EVENT_SELF_JOINED,
         .id = e->self_id,
         .word = e->self_word,
         .endpoint = e->up.joined_by,
+        .user = {.name = detail, .name_bytes = (uint8_t)strlen(detail)},
     };
     e->up.is_join_unreported = false;
     if (e->phase == SL_PHASE_MEMBER) /* it may have left, or lost its name, in between */

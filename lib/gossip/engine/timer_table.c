@@ -14,13 +14,20 @@ static void gossip(struct sl_engine *e)
     sl_gossip_fire(e);
 }
 
+static void run_probe_period(struct sl_engine *e)
+{
+    sl_key_mismatch_poll(e);
+    sl_reachability_poll(e);
+    sl_probe_period_fire(e);
+}
+
 #define AT(timer) offsetof(struct sl_whole_engine, timer)
 
 static const struct {
     size_t at;
     void (*fire)(struct sl_engine *e);
 } single[] = {
-    {AT(detect.probe_timer), sl_probe_period_fire},
+    {AT(detect.probe_timer), run_probe_period},
     {AT(spread.gossip_timer), gossip},
     {AT(member.settle.timer), sl_settle_fire},
     {AT(head.join_timer), sl_join_fire},

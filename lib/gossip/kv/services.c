@@ -7,6 +7,7 @@
 #include "lib/gossip/items/owned_state.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/soft.h"
+#include "lib/gossip/member/merge.h"
 
 bool sl_service_is_key(const char *key, uint32_t key_bytes)
 {
@@ -35,15 +36,6 @@ bool sl_service_keeps_limits(const struct sl_state_record *r)
                     r->left_ms * 1000000ull);
 }
 
-static bool claims_not_serving(const struct sl_engine *e, uint32_t slot)
-{
-    const struct sl_cold *cold = sl_view_cold(e->view, slot);
-    if (cold == NULL || cold->fields_bytes == 0)
-        return false;
-    const struct sl_identity identity = sl_cold_identity(cold);
-    return sl_identity_has_field(&identity, SL_FIELD_NOT_SERVING);
-}
-
 static void report(struct sl_engine *e, uint32_t slot, enum sl_service service)
 {
     const struct sl_event event = {
@@ -62,7 +54,8 @@ static void update(struct sl_engine *e, uint32_t slot, enum sl_service by_key)
 {
     const uint8_t held = e->services[slot];
     uint8_t entry = (uint8_t)by_key;
-    if (by_key == SL_SERVICE_SERVING && slot != e->self_slot && claims_not_serving(e, slot))
+    if (by_key == SL_SERVICE_SERVING && slot != e->self_slot &&
+        sl_member_has_field(e, slot, SL_FIELD_NOT_SERVING))
         entry = SL_SERVICE_BY_CLAIM | (held == SL_SERVICE_SERVING ? SL_SERVICE_DRAINING : held);
     if (entry == held)
         return;

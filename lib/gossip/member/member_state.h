@@ -17,6 +17,7 @@ struct sl_member_state {
     char fields[SL_FIELDS_BYTES_MAX]; /* its fields; the last one, SL_FIELD_NOT_SERVING, may be left
                                          out */
     bool is_not_serving;
+    bool is_unreachable;
     struct sl_tag_note tags;
     uint64_t wall_s; /* the clock's time at the start, or the epoch */
     struct sl_settle settle;

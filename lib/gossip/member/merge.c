@@ -45,6 +45,15 @@ void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slo
     e->host.event(e->host.context, &event);
 }
 
+bool sl_member_has_field(const struct sl_engine *e, uint32_t slot, uint8_t type)
+{
+    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    if (cold == NULL || cold->fields_bytes == 0)
+        return false;
+    const struct sl_identity identity = sl_cold_identity(cold);
+    return sl_identity_has_field(&identity, type);
+}
+
 static bool is_gone(uint64_t word)
 {
     return word != 0 && !sl_word_is_live(word);
@@ -77,6 +86,13 @@ static bool is_false_death(const struct sl_engine *e, uint32_t slot, uint64_t wo
            (e->now_ns - e->started_ns) / SL_SECOND_NS - died_s < FALSE_DEATH_S;
 }
 
+/* Return true for a join, restart, or refutation, and false if only the claim has changed. */
+static bool is_arrival(uint64_t word, uint64_t previous)
+{
+    return sl_word_generation(previous) != sl_word_generation(word) ||
+           sl_word_status(previous) != SL_ALIVE;
+}
+
 static void became_alive(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous,
                          enum sl_merge_rumour rumour)
 {
@@ -87,9 +103,9 @@ static void became_alive(struct sl_engine *e, uint32_t slot, uint64_t word, uint
     sl_engine_member_lives(e, slot);
     spread(e, slot, SL_RECORD_ALIVE,
            was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumour);
-    bool news = !same_life || was_accused;
-    sl_member_notify(e, news ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED, slot, word,
-                     previous, 0);
+    sl_member_notify(e,
+                     is_arrival(word, previous) ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED,
+                     slot, word, previous, 0);
 }
 
 static enum sl_event_type event_of_end(uint64_t word, bool removed)
@@ -254,11 +270,18 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
     bool is_completed = r->word == held && r->signature != NULL && sl_signing_is_missing(e, slot);
     if ((r->word <= held && !is_completed) || !sl_signing_admits(e, slot, r))
         return;
+    const bool has_moved = sl_view_has_moved(e->view, slot, &r->identity);
     int error = sl_merge_describe(e, slot, &r->identity);
-    if (error)
+    if (error) {
         sl_admission_refused(e, error);
-    else if (!is_completed)
+        return;
+    }
+    if (!is_completed)
         sl_merge_word(e, slot, r->word, 0, sl_merge_rumour_of(source));
+    /* A member that restarts before it is declared dead stays up, so no `up` event carries its new
+     * address. */
+    if (has_moved && sl_word_is_live(held) && is_arrival(r->word, held))
+        sl_member_notify(e, SL_EVENT_MEMBER_UPDATED, slot, r->word, r->word, 0);
 }
 
 void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)

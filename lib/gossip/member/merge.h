@@ -69,4 +69,7 @@ void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slo
  * node's request can have sent it. */
 void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from);
 
+/* Return true if the member's claim has a field of this type. */
+bool sl_member_has_field(const struct sl_engine *e, uint32_t slot, uint8_t type);
+
 __END_DECLS

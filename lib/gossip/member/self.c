@@ -33,6 +33,10 @@ static uint8_t write_fields(struct sl_engine *e, bool is_not_serving)
         memcpy(fields + bytes, abilities, sizeof(abilities));
         bytes += sizeof(abilities);
     }
+    if (e->member->is_unreachable) {
+        fields[bytes++] = SL_FIELD_UNREACHABLE;
+        fields[bytes++] = 0;
+    }
     fields[bytes] = SL_FIELD_NOT_SERVING;
     fields[bytes + 1] = 0;
     return (uint8_t)(bytes + (is_not_serving ? 2 : 0));
@@ -211,6 +215,17 @@ bool sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
     return claim_fields(e, is_not_serving);
 }
 
+bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable)
+{
+    const bool before = e->member->is_unreachable;
+    e->member->is_unreachable = is_unreachable;
+    if (claim_fields(e, e->member->is_not_serving))
+        return true;
+    e->member->is_unreachable = before;
+    (void)write_fields(e, e->member->is_not_serving);
+    return false;
+}
+
 bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note)
 {
     const struct sl_key_note before = e->config.keys;
@@ -287,7 +302,8 @@ uint32_t sl_request_begin(struct sl_engine *e, struct sl_buffer *buffer, uint32_
 {
     uint32_t length;
     bool is_state = body->kind != SL_STORE_MEMBERS;
-    bool is_mute = sl_engine_is_mute(e) && body->kind != SL_STORE_FACTS;
+    bool is_mute =
+        sl_engine_is_mute(e) && (is_state ? body->kind != SL_STORE_FACTS : body->salt != 0);
     if (is_mute || !sl_engine_begin(e, is_state ? SL_FRAME_STATE_REQUEST : SL_FRAME_SYNC_REQUEST,
                                     number, buffer, &length))
         return 0;
@@ -310,4 +326,11 @@ bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_
         return false;
     (void)sl_request_send(e, &buffer, length, pad_to_bytes, to);
     return true;
+}
+
+void sl_self_introduce(struct sl_engine *e, const struct sl_endpoint *to)
+{
+    if (sl_endpoint_is_set(to) && sl_engine_has_room(e, SL_CLAIM_QUESTION_BYTES) &&
+        sl_silent_addresses_ping(&e->silent, to, e->now_ns, false))
+        (void)sl_request_range(e, to, e->self_id, e->self_id, 0, true, SL_CLAIM_QUESTION_BYTES);
 }

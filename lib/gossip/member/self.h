@@ -32,6 +32,9 @@ void sl_self_publish_word(struct sl_engine *e, uint64_t word);
 /* Adds SL_FIELD_NOT_SERVING to this node's claim or takes it out, in a new incarnation. false:
  * there is no room for the new record now. */
 bool sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving);
+/* Publish a new incarnation with or without SL_FIELD_UNREACHABLE. Return false if there is no space
+ * for the record. */
+bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable);
 /* Claims another key note, in a new incarnation. false: there is no room for the claim now. */
 bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note);
 /* Claims another tag note, like sl_self_claim_keys(). */
@@ -56,5 +59,9 @@ uint32_t sl_request_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t
 /* Requests the records of a range of ids. false: no buffer. */
 bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_t first_id,
                       uint64_t last_id, uint32_t number, bool with_claim, uint32_t pad_to_bytes);
+
+/* Send this node's claim under the cluster key to a node that may have forgotten it, and request
+ * that node's record of it. This counts against the address's limit of one packet per second. */
+void sl_self_introduce(struct sl_engine *e, const struct sl_endpoint *to);
 
 __END_DECLS

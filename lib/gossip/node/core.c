@@ -5,11 +5,12 @@
 #include <string.h>
 
 /* A revoked node may have missed the fact that allows it again. It gets that fact by comparing
- * facts with a peer, and must first validate the peer's address by a PING. Nodes that still deny it
- * drop these frames. */
+ * facts with a peer, and must first validate the peer's address by a PING, and introduce itself
+ * if the peer has forgotten it. Nodes that still deny it drop these frames. */
 static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
 {
-    return !sl_engine_is_mute(e) || type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_PING;
+    return !sl_engine_is_mute(e) || type == SL_FRAME_STATE_REQUEST ||
+           type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_PING;
 }
 
 bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
@@ -87,6 +88,22 @@ void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct 
 void sl_engine_drop(struct sl_engine *e, enum sl_drop reason)
 {
     sl_count(&e->counters.drops[reason], 1);
+}
+
+void sl_engine_add_lane(struct sl_engine *e, const struct sl_counters *counters)
+{
+    SL_ASSERT(e->lane_count < SL_WORKERS_MAX);
+    e->lanes[e->lane_count++] = counters;
+}
+
+uint64_t sl_engine_lane_total(const struct sl_engine *e, size_t offset)
+{
+    uint64_t total = 0;
+    for (uint32_t i = 0; i < e->lane_count; i++) {
+        const uint64_t *counter = (const void *)((const char *)e->lanes[i] + offset);
+        total += __atomic_load_n(counter, __ATOMIC_RELAXED);
+    }
+    return total;
 }
 
 void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes)

@@ -114,6 +114,9 @@ struct sl_engine {
     struct sl_meter unvalidated_meter; /* part of `meter`: answers to all others */
     uint32_t answered_bytes;           /* sent in answer to the step's input */
 
+    const struct sl_counters *lanes[SL_WORKERS_MAX]; /* written by the workers; load relaxed */
+    uint32_t lane_count;
+
     struct sl_counters counters;
     struct sl_engine_stats stats;
 };
@@ -133,6 +136,11 @@ static inline uint32_t sl_next_number(struct sl_random *random, uint32_t entries
 
 /* Adds one to a statistic, which other threads may load. */
 #define SL_STAT(engine, name) sl_count(&(engine)->stats.name, 1)
+
+/* Return the sum of one counter over all lanes. */
+#define SL_LANE_TOTAL(engine, field) \
+    sl_engine_lane_total(engine, offsetof(struct sl_counters, field))
+uint64_t sl_engine_lane_total(const struct sl_engine *e, size_t offset);
 
 /* Marks the slice of the member `id` as changed. id 0: all slices. */
 void sl_engine_mark_slice(struct sl_engine *e, uint64_t id);

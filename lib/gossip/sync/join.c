@@ -68,8 +68,10 @@ static struct sl_endpoint seed_beside(const struct sl_endpoint *list, uint32_t c
 
 /* Thousands of nodes may start at once, and a seed can answer some 2,000 a second. So each asks one
  * seed after another, and several at once only after ONE_BY_ONE_TRIES tries have failed. */
-#define ASKED_AT_ONCE    3
-#define ONE_BY_ONE_TRIES 3
+#define ASKED_AT_ONCE     3
+#define ONE_BY_ONE_TRIES  3
+/* Long lists are queried in this many batches, so that a sweep takes about a second. */
+#define BATCHES_PER_SWEEP 4
 
 /* May this node be the first one of a cluster? Else it waits for one of its seeds. */
 static bool may_begin(const struct sl_engine *e)
@@ -95,18 +97,22 @@ bool sl_join_may_end(const struct sl_engine *e)
     uint64_t tries = is_new(e) ? PATIENCE_NEW : PATIENCE;
     bool are_all_here =
         join->former_count > 0 && join->former_seen == (1u << join->former_count) - 1;
+    if (e->now_ns < join->swept_ns || sl_endpoint_is_set(&join->established))
+        return false;
     return are_all_here || e->now_ns - join->began_ns >= tries * e->config.join_retry_min_ns;
 }
 
 static uint64_t alone_from_ns(const struct sl_engine *e)
 {
     uint64_t tries = is_new(e) ? PATIENCE_NEW : PATIENCE_SILENT;
-    return e->sync->join.began_ns + tries * e->config.join_retry_min_ns;
+    const uint64_t timeout_ns = e->sync->join.began_ns + tries * e->config.join_retry_min_ns;
+    return timeout_ns > e->sync->join.swept_ns ? timeout_ns : e->sync->join.swept_ns;
 }
 
 static void join_done(struct sl_engine *e)
 {
     sl_timer_cancel(&e->timers, &e->join_timer);
+    const bool is_bootstrap = !e->has_view;
     e->name_is_free = true;
     e->has_view = false;
     if (e->phase >= SL_PHASE_MEMBER)
@@ -116,8 +122,9 @@ static void join_done(struct sl_engine *e)
     sl_budget_publish(e);
     sl_self_spread(e);
     const struct sl_sync *members = sl_sync_row(e, SL_STORE_MEMBERS);
-    e->up.joined_by = members->joining ? members->peer : (struct sl_endpoint){0};
+    e->up.joined_by = is_bootstrap ? (struct sl_endpoint){0} : members->peer;
     e->up.is_join_unreported = true;
+    sl_reconnect_expedite(e);
 }
 
 /* Most clusters have little state, which takes a few round trips. */
@@ -163,6 +170,12 @@ static uint64_t seed_id(const struct sl_join *join, const struct sl_endpoint *en
     return 0;
 }
 
+bool sl_join_seed_is_live(const struct sl_engine *e, uint32_t index)
+{
+    const uint64_t id = e->sync->join.seed_ids[index];
+    return id != 0 && sl_word_is_live(sl_view_word(e->view, id));
+}
+
 /* Replaces the seeds, also after each new lookup of their names. Keeps the ids that answered at the
  * same addresses. */
 static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uint32_t seed_count)
@@ -180,6 +193,8 @@ static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uin
         join->seed_ids[join->seed_count] = seed_id(&before, &seeds[i]);
         join->seed_count++;
     }
+    join->seeds_left = join->seed_count;
+    sl_key_mismatch_publish_seeds(e);
     sl_budget_publish(e);
 }
 
@@ -217,12 +232,31 @@ int sl_engine_recall(struct sl_engine *e, uint64_t now_ns, const void *endpoints
     if (count > SL_FORMER_MAX)
         return -EINVAL;
     join->former_count = 0;
-    join->former_seen = 0;
+    join->former_seen = join->former_left = join->next_former = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (!sl_self_has_endpoint(e, &members[i]))
             join->former[join->former_count++] = sl_seed_in_its_plane(e, &members[i]);
     }
     return 0;
+}
+
+static void reset_backoff(struct sl_engine *e)
+{
+    struct sl_join *join = &e->sync->join;
+    join->asked = join->seeds_left = join->former_left = 0;
+    join->wait_ns = e->config.join_retry_min_ns;
+    join->ask_number = sl_next_number(&e->random, SL_PULLS_MIN, 0);
+}
+
+void sl_join_restart(struct sl_engine *e)
+{
+    if (e->phase != SL_PHASE_JOINING)
+        e->sync->join.began_ns = e->now_ns;
+    e->sync->join.swept_ns = UINT64_MAX;
+    sl_engine_set_phase(e, SL_PHASE_JOINING);
+    sl_budget_publish(e);
+    reset_backoff(e);
+    sl_timer_set(&e->timers, &e->join_timer, e->now_ns);
 }
 
 int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoint *seeds,
@@ -239,18 +273,11 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     /* Joiners start at different seeds. */
     join->next_seed = join->seed_count ? sl_random_below(&e->random, join->seed_count) : 0;
     if (e->phase == SL_PHASE_MEMBER || e->has_view)
-        return 0;
-    if (join->seed_count + join->former_count == 0) {
+        sl_reconnect_expedite(e);
+    else if (join->seed_count + join->former_count == 0)
         join_done(e);
-        return 0;
-    }
-    if (e->phase == SL_PHASE_ALONE)
-        join->began_ns = now_ns;
-    sl_engine_set_phase(e, SL_PHASE_JOINING);
-    sl_budget_publish(e);
-    join->asked = 0;
-    join->wait_ns = e->config.join_retry_min_ns;
-    sl_timer_set(&e->timers, &e->join_timer, now_ns);
+    else
+        sl_join_restart(e);
     return 0;
 }
 
@@ -261,20 +288,25 @@ static void ask_one(struct sl_engine *e, const struct sl_endpoint *at)
                          SL_CLAIM_QUESTION_BYTES);
 }
 
-/* Asks the next addresses of a list, at most `most`. Returns how many. */
-static uint32_t ask(struct sl_engine *e, const struct sl_endpoint *list, uint32_t list_count,
-                    uint32_t *next, uint32_t most)
+static void query_contact(struct sl_engine *e, const struct sl_endpoint *list, uint32_t count,
+                          uint32_t index)
 {
-    uint32_t count = list_count < most ? list_count : most;
-    for (uint32_t i = 0; i < count; i++) {
-        ask_one(e, &list[*next]);
-        if (e->planes != NULL) {
-            const struct sl_endpoint beside = seed_beside(list, list_count, *next, most > 1);
-            ask_one(e, &beside);
-        }
-        *next = (*next + 1) % list_count;
+    ask_one(e, &list[index]);
+    if (e->planes != NULL) {
+        const bool is_late = e->sync->join.asked >= ONE_BY_ONE_TRIES;
+        const struct sl_endpoint beside = seed_beside(list, count, index, is_late);
+        ask_one(e, &beside);
     }
-    return count;
+}
+
+static uint32_t batch_size(const struct sl_join *join, uint32_t count, uint32_t left)
+{
+    uint32_t size = count / BATCHES_PER_SWEEP;
+    if (join->asked < ONE_BY_ONE_TRIES)
+        size = 1;
+    else if (size < ASKED_AT_ONCE)
+        size = ASKED_AT_ONCE;
+    return size < left ? size : left;
 }
 
 /* Members that knew this node's last life contact it, and so it may know members although all of
@@ -288,15 +320,32 @@ static void ask_a_member(struct sl_engine *e)
     ask_one(e, &endpoint);
 }
 
-static void ask_seeds(struct sl_engine *e)
+/* Query the next batch of contacts. Return true if that completes the sweep. */
+static bool continue_sweep(struct sl_engine *e, bool in_session)
 {
     struct sl_join *join = &e->sync->join;
-    uint32_t most = join->asked < ONE_BY_ONE_TRIES ? 1 : ASKED_AT_ONCE;
-    join->ask_number = sl_next_number(&e->random, SL_PULLS_MIN, 0);
-    if (join->asked >= join->seed_count + join->former_count)
+    if (join->seeds_left + join->former_left == 0) {
+        join->seeds_left = join->seed_count;
+        join->former_left = join->former_count;
+    }
+    if (!in_session && join->asked >= join->seed_count + join->former_count)
         ask_a_member(e);
-    join->asked += ask(e, join->seeds, join->seed_count, &join->next_seed, most);
-    join->asked += ask(e, join->former, join->former_count, &join->next_former, most);
+    const uint32_t seeds = batch_size(join, join->seed_count, join->seeds_left);
+    const uint32_t saved = batch_size(join, join->former_count, join->former_left);
+    for (uint32_t i = 0; i < seeds; i++) {
+        /* The sessions already prefer the seeds that are in the view. */
+        if (!in_session || !sl_join_seed_is_live(e, join->next_seed))
+            query_contact(e, join->seeds, join->seed_count, join->next_seed);
+        join->next_seed = (join->next_seed + 1) % join->seed_count;
+    }
+    for (uint32_t i = 0; i < saved; i++) {
+        query_contact(e, join->former, join->former_count, join->next_former);
+        join->next_former = (join->next_former + 1) % join->former_count;
+    }
+    join->asked += seeds + saved;
+    join->seeds_left -= seeds;
+    join->former_left -= saved;
+    return join->seeds_left + join->former_left == 0;
 }
 
 static bool conflict_is_open(const struct sl_engine *e)
@@ -314,13 +363,14 @@ static bool is_first(const struct sl_engine *e)
 {
     const struct sl_join *join = &e->sync->join;
     bool has_others = join->seed_count + join->former_count > 0;
-    return may_begin(e) && (!has_others || e->now_ns >= alone_from_ns(e)) && !conflict_is_open(e);
+    return may_begin(e) && (!has_others || e->now_ns >= alone_from_ns(e)) && !conflict_is_open(e) &&
+           e->stats.key_mismatch == 0;
 }
 
 /* Sets the timer to the next try, or to the time when the node begins alone if that is earlier. */
-static void set_next(struct sl_engine *e)
+static void set_next(struct sl_engine *e, uint64_t wait_ns)
 {
-    uint64_t next_ns = e->now_ns + sl_engine_jitter(e, e->sync->join.wait_ns);
+    uint64_t next_ns = e->now_ns + sl_engine_jitter(e, wait_ns);
     uint64_t alone_ns = alone_from_ns(e);
     if (e->now_ns < alone_ns && alone_ns < next_ns)
         next_ns = alone_ns;
@@ -339,66 +389,90 @@ void sl_join_fire(struct sl_engine *e)
     e->has_view = false;
     /* A node that began without seeds has never waited. It gets here by giving up its name. */
     if (join->wait_ns == 0)
-        join->wait_ns = e->config.join_retry_min_ns;
-    set_next(e);
-    /* A session follows an answer, so no further seed is asked while it lasts. */
-    if (sl_sync_row(e, SL_STORE_MEMBERS)->active)
-        return;
-    if (is_first(e)) {
+        reset_backoff(e);
+    const bool in_session = sl_sync_row(e, SL_STORE_MEMBERS)->active;
+    if (!in_session && is_first(e)) {
         join_done(e);
         return;
     }
-    ask_seeds(e);
-    /* Most seeds may be dead, so the wait grows only after all of them have been asked. */
-    if (join->asked >= join->seed_count + join->former_count)
-        join->wait_ns *= 2;
+    /* A session with another joiner does not end the search: the cluster may be elsewhere. */
+    if ((in_session && sl_endpoint_is_set(&join->established)) || !continue_sweep(e, in_session)) {
+        set_next(e, e->config.join_retry_min_ns);
+        return;
+    }
+    if (join->swept_ns == UINT64_MAX)
+        join->swept_ns = e->now_ns + e->config.probe_helper_wait_ns;
+    set_next(e, join->wait_ns);
+    join->wait_ns *= 2;
     if (join->wait_ns > e->config.join_retry_max_ns)
         join->wait_ns = e->config.join_retry_max_ns;
+}
+
+bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync)
+{
+    struct sl_join *join = &e->sync->join;
+    if (!sync->joining || sync->has_settled)
+        return false;
+    if (sl_ip_and_port_equal(&sync->peer, &join->established) || sync->failed)
+        join->established.port = 0; /* It has failed or restarted, so resume the search. */
+    /* While the view is still changing, other joiners will do, which spares the seeds. */
+    if (!sync->is_quiet || !sl_endpoint_is_set(&join->established))
+        return false;
+    sync->peer = join->established;
+    sync->peer_zone = sl_pmtu_zone(e, SL_SLOT_NONE);
+    return true;
 }
 
 void sl_join_session_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done)
 {
     struct sl_join *join = &e->sync->join;
+    join->established.port = 0;
     if (is_done && sync->joining && e->phase == SL_PHASE_JOINING)
         ask_for_state(e);
     if (is_done || e->phase != SL_PHASE_JOINING)
         return;
-    join->asked = 0;
-    join->wait_ns = e->config.join_retry_min_ns;
+    reset_backoff(e);
     sl_timer_set(&e->timers, &e->join_timer, e->now_ns + sl_engine_jitter(e, join->wait_ns));
 }
 
-/* true: the answer comes from a seed */
-static bool note_seed(struct sl_engine *e, const struct sl_input *input)
+/* Record who replies at a contact's address. Return false if the address is not a contact's. */
+static bool record_contact(struct sl_engine *e, const struct sl_input *input)
 {
-    bool is_seed = false;
-    for (uint32_t i = 0; i < e->sync->join.seed_count; i++) {
-        if (!sl_ip_and_port_equal(&e->sync->join.seeds[i], &input->from))
+    struct sl_join *join = &e->sync->join;
+    const bool is_known = sl_view_find(e->view, input->header.sender_id, NULL) != SL_SLOT_NONE;
+    bool is_contact = false;
+    for (uint32_t i = 0; i < join->seed_count; i++) {
+        if (!sl_ip_and_port_equal(&join->seeds[i], &input->from))
             continue;
-        e->sync->join.seed_ids[i] = input->header.sender_id;
-        is_seed = true;
+        join->seed_ids[i] = input->header.sender_id;
+        is_contact = true;
     }
-    return is_seed;
+    /* Once a saved member is in the view, its status decides whether it is contacted again. */
+    for (uint32_t i = 0; i < join->former_count; i++) {
+        if (!sl_ip_and_port_equal(&join->former[i], &input->from))
+            continue;
+        join->former_seen |= (uint32_t)is_known << i;
+        is_contact |= !is_known;
+    }
+    return is_contact;
 }
 
 /* Does the answer concern the join or a reconnect, and not an open session? */
 static bool is_of_join(struct sl_engine *e, const struct sl_input *input)
 {
-    bool is_seed = note_seed(e, input);
-    /* A seed answered a reconnect but is not in this view, so these are two clusters that never
-     * met. */
-    if (is_seed && e->phase == SL_PHASE_MEMBER && !sl_sync_row(e, SL_STORE_MEMBERS)->active &&
-        sl_view_find(e->view, input->header.sender_id, NULL) == SL_SLOT_NONE) {
-        sl_sync_start(e, &input->from, SL_SLOT_NONE, false);
+    if (record_contact(e, input) && sl_reconnect_handle_reply(e, input))
         return true;
-    }
     if (input->header.probe == 0 || input->header.probe != e->sync->join.ask_number)
         return false;
     sl_budget_answered(e, input);
-    if (e->phase != SL_PHASE_JOINING || e->has_view || sl_sync_row(e, SL_STORE_MEMBERS)->active)
+    if (e->phase != SL_PHASE_JOINING || e->has_view)
         return true;
     /* Another node may have this node's name: wait for the probe of its address. */
     if (conflict_is_open(e))
+        return true;
+    if ((input->header.unsettled & SL_UNSETTLED_JOINING) == 0)
+        e->sync->join.established = input->from;
+    if (sl_sync_row(e, SL_STORE_MEMBERS)->active)
         return true;
     e->name_is_free = true;
     sl_sync_start(e, &input->from, sl_view_find(e->view, input->header.sender_id, NULL), true);

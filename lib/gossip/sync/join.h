@@ -18,7 +18,10 @@ struct sl_sync;
 /* A node has joined (SL_EVENT_SELF_JOINED) when it has the view of a member that has joined itself,
  * has the members' tags, and knows who drains and who is revoked: programs send traffic as soon as
  * it has joined. If it finds no such member for some time, it is the first one, or all others start
- * at the same time. */
+ * at the same time.
+ *
+ * The seeds and the saved members (`former`) are the node's contacts. A joiner queries them in
+ * sweeps, and never bootstraps a cluster before it has completed one. */
 struct sl_join {
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t seed_ids[SL_SEEDS_MAX]; /* id of the node that answered there last; 0 = none yet */
@@ -31,6 +34,10 @@ struct sl_join {
     uint32_t former_count;
     uint32_t former_seen; /* a bit for each that was live since this node's start */
     uint32_t next_former;
+    uint32_t seeds_left, former_left; /* contacts that the current sweep has yet to query */
+    uint64_t swept_ns; /* when the last reply to the first sweep is due, or UINT64_MAX */
+    /* A contact that replied and already has its view. Unset if only joiners have replied. */
+    struct sl_endpoint established;
     uint64_t began_ns;       /* when the join began */
     uint64_t state_until_ns; /* with the view, the join waits for other state until then */
 };
@@ -39,6 +46,16 @@ struct sl_join {
  * members long enough, or if all members of its last life are there: then the whole cluster starts
  * at once. */
 bool sl_join_may_end(const struct sl_engine *e);
+
+/* Return true if the node that last replied at this seed's address is a live member. */
+bool sl_join_seed_is_live(const struct sl_engine *e, uint32_t index);
+
+/* Direct a joiner's next session to an established member, if its last one only met joiners.
+ * Return false to leave the choice to the caller. */
+bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync);
+
+/* Enter the joining phase, if necessary, and query all contacts again without backoff. */
+void sl_join_restart(struct sl_engine *e);
 
 void sl_join_fire(struct sl_engine *e);
 /* Handles a SYNC. One that is not about the join is passed to the sync session. */

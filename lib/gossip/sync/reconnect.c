@@ -55,8 +55,8 @@ static void ask_how_it_ended(struct sl_engine *e, uint64_t dead_id)
         (void)sl_request_range(e, &endpoint, dead_id, dead_id, 0, false, pad_bytes);
 }
 
-/* Searches some of the slots that are left of this turn. true: a dead member was tried. */
-static bool try_dead_member(struct sl_engine *e)
+/* Searches some of the slots that are left of this turn. */
+static void try_dead_member(struct sl_engine *e)
 {
     struct sl_reconnect *r = &e->sync->reconnect;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && r->slots_left > 0; i++) {
@@ -69,68 +69,117 @@ static bool try_dead_member(struct sl_engine *e)
         if (sl_probe_start(e, slot, SL_PROBE_RECONNECT, word)) {
             ask_how_it_ended(e, sl_view_slot_id(e->view, slot));
             r->slots_left = 0;
-            return true;
         }
     }
-    return false;
 }
 
-static bool seed_is_live(const struct sl_engine *e, uint32_t index)
+/* ---- seeds and saved members that are missing from the view ---- */
+
+/* Contacts that are queried in one step. */
+#define CONTACTS_PER_STEP 8
+
+/* A hello requests an ID that no member has. It needs no padding and changes no view, so a long
+ * list of dead contacts costs little, and the reply only shows who is there. */
+#define HELLO_ID    UINT64_MAX
+#define HELLO_BYTES (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES)
+
+/* Return the contact at this index, or NULL if it needs no hello. Saved members follow the seeds,
+ * and are retried for as long as a dead member would be. */
+static const struct sl_endpoint *missing_contact(const struct sl_engine *e, uint32_t index)
 {
-    return e->sync->join.seed_ids[index] != 0 &&
-           sl_word_is_live(sl_view_word(e->view, e->sync->join.seed_ids[index]));
+    const struct sl_join *join = &e->sync->join;
+    if (index < join->seed_count)
+        return sl_join_seed_is_live(e, index) && !e->is_revoked ? NULL : &join->seeds[index];
+    index -= join->seed_count;
+    if (index >= join->former_count || (join->former_seen >> index & 1) != 0)
+        return NULL;
+    const bool has_expired = e->now_ns - join->began_ns >= e->config.dead_retention_ns;
+    return has_expired && e->peers.count > 0 ? NULL : &join->former[index];
 }
 
-/* Only a few of all nodes try a seed in one interval, as with dead members. */
-static bool try_seed(struct sl_engine *e)
+static void send_hellos(struct sl_engine *e)
 {
-    struct sl_join *join = &e->sync->join;
-    if (sl_random_next(&e->random) % lap_ns(e) >= e->config.reconnect_interval_ns)
-        return false;
-    for (uint32_t i = 0; i < join->seed_count; i++) {
-        uint32_t index = join->next_seed;
-        join->next_seed = (join->next_seed + 1) % join->seed_count;
-        if (!seed_is_live(e, index))
-            return sl_request_range(e, &join->seeds[index], e->self_id, e->self_id, 0, true,
-                                    SL_CLAIM_QUESTION_BYTES);
+    struct sl_reconnect *r = &e->sync->reconnect;
+    for (uint32_t sent = 0; sent < CONTACTS_PER_STEP && r->contacts_left > 0;) {
+        const struct sl_endpoint *contact = missing_contact(e, --r->contacts_left);
+        if (contact == NULL || !sl_engine_has_room(e, HELLO_BYTES))
+            continue;
+        (void)sl_request_range(e, contact, HELLO_ID, HELLO_ID, 0, false, 0);
+        sent++;
     }
-    return false;
 }
+
+bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint64_t word = sl_view_word(e->view, input->header.sender_id);
+    if (e->phase != SL_PHASE_MEMBER || input->header.probe != 0 ||
+        input->body.sync.first_id != HELLO_ID)
+        return false;
+    if (word == 0 && !e->is_revoked && !sl_sync_row(e, SL_STORE_MEMBERS)->active)
+        sl_sync_start(e, &input->from, SL_SLOT_NONE, false);
+    else if (!sl_word_is_live(word) || e->is_revoked)
+        sl_self_introduce(e, &input->from);
+    return true;
+}
+
+/* A revoked node sends no probes or gossip, and members that have forgotten it cannot notify it
+ * when it is allowed again. Members that still enforce the revocation drop this request. */
+static void request_readmission(struct sl_engine *e)
+{
+    uint32_t slot;
+    if (sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0)
+        return;
+    const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
+    sl_self_introduce(e, &endpoint);
+}
+
+/* ---- the timer ---- */
 
 static void begin_turn(struct sl_engine *e)
 {
     struct sl_reconnect *r = &e->sync->reconnect;
-    r->next_turn_ns = e->now_ns + sl_engine_jitter(e, e->config.reconnect_interval_ns);
-    r->seed_first = !r->seed_first;
-    r->slots_left = 0;
-    if (r->seed_first && try_seed(e))
+    const uint64_t interval_ns = e->config.reconnect_interval_ns;
+    r->wait_ns = r->wait_ns < interval_ns ? r->wait_ns : interval_ns;
+    r->next_turn_ns = e->now_ns + sl_engine_jitter(e, r->wait_ns);
+    r->wait_ns *= 2;
+    if (e->phase != SL_PHASE_MEMBER)
         return;
+    /* In a large cluster, only a few nodes try the contacts in each interval. Seeds always do: they
+     * are few, and a seed with the wrong key can only detect that from their packets. */
+    if (e->is_seed || e->is_revoked || sl_random_next(&e->random) % lap_ns(e) < interval_ns)
+        r->contacts_left = e->sync->join.seed_count + e->sync->join.former_count;
     if (e->member->gone_count > 0)
         r->slots_left = slots_per_turn(e);
+    if (e->is_revoked)
+        request_readmission(e);
 }
 
 void sl_reconnect_start(struct sl_engine *e)
 {
     struct sl_reconnect *r = &e->sync->reconnect;
     r->cursor = sl_random_below(&e->random, e->config.max_members);
-    sl_timer_set(&e->timers, &r->timer,
-                 e->now_ns + sl_random_next(&e->random) % e->config.reconnect_interval_ns);
+    r->wait_ns = e->config.reconnect_interval_ns;
+    sl_timer_set(&e->timers, &r->timer, e->now_ns + sl_random_next(&e->random) % r->wait_ns);
+}
+
+void sl_reconnect_expedite(struct sl_engine *e)
+{
+    struct sl_reconnect *r = &e->sync->reconnect;
+    r->wait_ns = SL_SECOND_NS;
+    r->slots_left = r->contacts_left = 0;
+    sl_timer_set(&e->timers, &r->timer, e->now_ns);
 }
 
 void sl_reconnect_fire(struct sl_engine *e)
 {
     struct sl_reconnect *r = &e->sync->reconnect;
-    if (e->phase == SL_PHASE_MEMBER) {
-        if (r->slots_left == 0)
-            begin_turn(e);
-        bool tried = try_dead_member(e);
-        if (!tried && r->slots_left == 0 && !r->seed_first)
-            (void)try_seed(e);
-    } else {
-        r->next_turn_ns = e->now_ns + sl_engine_jitter(e, e->config.reconnect_interval_ns);
-        r->slots_left = 0;
-    }
-    uint64_t next_ns = r->slots_left > 0 ? e->now_ns + STEP_NS : r->next_turn_ns;
+    if (e->phase != SL_PHASE_MEMBER)
+        r->slots_left = r->contacts_left = 0;
+    if (r->slots_left + r->contacts_left == 0)
+        begin_turn(e);
+    try_dead_member(e);
+    send_hellos(e);
+    uint64_t next_ns = r->slots_left + r->contacts_left > 0 ? e->now_ns + STEP_NS : r->next_turn_ns;
     sl_timer_set(&e->timers, &r->timer, next_ns > e->now_ns ? next_ns : e->now_ns + STEP_NS);
 }
 
@@ -144,11 +193,9 @@ int sl_engine_note_keys(struct sl_engine *e, uint64_t now_ns, const void *argume
         return 0;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    if (e->phase == SL_PHASE_JOINING && !e->has_view) {
-        e->sync->join.wait_ns = e->config.join_retry_min_ns;
-        sl_timer_set(&e->timers, &e->join_timer, now_ns);
-    } else if (e->peers.count == 0) {
-        sl_timer_set(&e->timers, &e->sync->reconnect.timer, now_ns);
-    }
+    if (e->phase == SL_PHASE_JOINING && !e->has_view)
+        sl_join_restart(e);
+    else if (e->peers.count == 0)
+        sl_reconnect_expedite(e);
     return sl_self_claim_keys(e, note) ? 0 : -EAGAIN;
 }

@@ -553,7 +553,8 @@ void sl_sync_session_fire(struct sl_engine *e, uint32_t kind)
         return;
     if (busy_pulls(sync) > 0)
         time_out(e, sync);
-    else if (sl_sync_pick_peer(e, sync, 0, &sync->peer, &sync->peer_zone))
+    else if (sl_join_select_peer(e, sync) ||
+             sl_sync_pick_peer(e, sync, 0, &sync->peer, &sync->peer_zone))
         open_session(e, sync);
     else
         end(e, sync, false);

@@ -5,6 +5,7 @@
 
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/gossip/sync/join.h"
+#include "lib/gossip/sync/key_mismatch.h"
 #include "lib/gossip/sync/reconnect.h"
 #include "lib/gossip/sync/repair.h"
 #include "lib/gossip/sync/spans.h"
@@ -15,6 +16,7 @@ struct sl_sync_state {
     struct sl_join join;
     struct sl_sync rows[SL_STORE_KINDS];
     struct sl_reconnect reconnect;
+    struct sl_key_mismatch key_mismatch;
 };
 
 /* The sessions about one kind of state. */

@@ -447,8 +447,14 @@ static bool take_frame(struct sl_engine *e, const struct sl_input *input)
 /* This node may no longer be eligible. */
 static void traffic_changed(struct sl_engine *e)
 {
-    if (e->lease != NULL)
-        sl_lease_turn(e);
+    if (e->lease == NULL)
+        return;
+    const uint32_t bit = 1u << SL_OWNER_UNREACHABLE;
+    for (uint32_t i = 0; i < e->lease->config->group_count; i++) {
+        struct sl_group *g = &e->lease->groups[i];
+        g->obstacles = e->stats.unreachable != 0 ? g->obstacles | bit : g->obstacles & ~bit;
+    }
+    sl_lease_turn(e);
 }
 
 static bool delays_leave(const struct sl_engine *e)

@@ -226,7 +226,8 @@ static inline uint64_t sl_lease_asked_ns(const struct sl_lease *l)
 }
 
 /* These obstacles may hit all candidates alike, and an owner that has them is better than none. */
-#define SL_LEASE_IMPAIRMENTS (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NO_PLANE)
+#define SL_LEASE_IMPAIRMENTS \
+    (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NO_PLANE | 1u << SL_OWNER_UNREACHABLE)
 
 static inline bool sl_group_is_impaired(const struct sl_group *g)
 {

@@ -5,6 +5,8 @@
 #include <stdint.h>
 
 #include "lib/api/limits.h"
+#include "lib/base/bytes.h"
+#include "lib/base/mix.h"
 #include "lib/starling/endpoint.h"
 #include "lib/store/view/denied.h"
 #include "lib/store/view/view.h"
@@ -22,7 +24,7 @@ struct sl_paths; /* paths.h */
 
 /* The fast path's knowledge of its node. Written by the engine; everything except `block`,
  * `denied`, `birth_word`, `pmtu_bytes`, `pmtu_bytes_least`, `byte_cap`, `word_most`,
- * `soft_sixteenths` and `unreachable_*` is fixed after creation. */
+ * `soft_sixteenths`, `seed_*` and `unreachable_*` is fixed after creation. */
 struct sl_fast {
     const struct sl_view *view;
     const struct sl_store
@@ -52,4 +54,13 @@ struct sl_fast {
     const uint16_t *zone_of_slot; /* load relaxed */
     const struct sl_paths *paths; /* NULL: this node has one plane */
     struct sl_endpoint self_second, bound_second;
+    /* The seeds to monitor for a key mismatch, by sl_seed_hash(). Load relaxed. */
+    uint32_t seed_count;
+    uint32_t seed_hashes[SL_SEEDS_MAX];
 };
+
+/* Hash the IP address only, because a node sends from several UDP ports. */
+static inline uint32_t sl_seed_hash(const struct sl_endpoint *address)
+{
+    return (uint32_t)sl_mix(sl_be64_load(address->ip), sl_be64_load(address->ip + 8));
+}

@@ -389,6 +389,13 @@ static bool has_moved(const struct sl_cold *held, const struct sl_identity *iden
            !sl_endpoint_equal(&before.v6, &identity->v6);
 }
 
+bool sl_view_has_moved(const struct sl_view *view, uint32_t slot,
+                       const struct sl_identity *identity)
+{
+    const struct sl_cold *held = sl_view_cold(view, slot);
+    return has_moved(held, identity, 0) || has_moved(held, identity, 1);
+}
+
 int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identity *identity)
 {
     if (view->shared_cold != NULL)

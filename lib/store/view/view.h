@@ -238,4 +238,8 @@ struct sl_maintenance sl_view_maintenance(const struct sl_view *view);
    __atomic relaxed. */
 struct sl_view_summary *sl_view_summary_mutable(struct sl_view *view);
 
+/* Return true if the identity has other addresses than the member in this slot. */
+bool sl_view_has_moved(const struct sl_view *view, uint32_t slot,
+                       const struct sl_identity *identity);
+
 __END_DECLS

@@ -19,7 +19,7 @@ void poll_and_write(sl_self_saver *saver)
         sl_self_saver_finish(saver);
 }
 
-TEST(SelfSaver, ReplacesTheAddressOfAMemberThatDiedWithThatOfALiveOne)
+TEST(SelfSaver, ReplacesDeadMembersAndRemovesThoseThatLeft)
 {
     TempDir dir;
     FakeNode node;
@@ -40,6 +40,12 @@ TEST(SelfSaver, ReplacesTheAddressOfAMemberThatDiedWithThatOfALiveOne)
     saver.due_ns = 0;
     poll_and_write(&saver);
     EXPECT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members.back().v4));
+
+    for (sl_member_info &member : node.members)
+        member.word = sl_word_with_status(member.word, SL_LEFT);
+    saver.due_ns = 0;
+    poll_and_write(&saver);
+    EXPECT_EQ(saver.saved.member_count, 0u);
     sl_self_saver_close(&saver);
 }
 } // namespace

@@ -13,8 +13,7 @@ class UnreachedReporter : public Reporter
     {
         fake_.add_member("me", SL_ALIVE);
         turn(11 * S);
-        stats_.times[SL_HISTOGRAM_PROBE_RTT].count = SL_REACH_WATCH_ANSWERS;
-        stats_.engine.refutations = SL_REACH_WATCH_ACCUSATIONS;
+        stats_.engine.unreachable = 1;
     }
     bool unreached()
     {
@@ -36,31 +35,8 @@ TEST_F(UnreachedReporter, IsToldOnceWithItsAddressUntilAProbeArrives)
     EXPECT_NE(said[1].find("port.advertise"), std::string::npos);
     event(SL_EVENT_SELF_ACCUSED, "me");
     EXPECT_TRUE(turn(15 * S).empty());
-    stats_.counters.pings_answered = 1;
+    stats_.engine.unreachable = 0;
     EXPECT_EQ(turn(18 * S).size(), 1u);
-    EXPECT_FALSE(unreached());
-}
-
-TEST_F(UnreachedReporter, IsNotMeantWhenOwnProbesAreNotAnswered)
-{
-    stats_.times[SL_HISTOGRAM_PROBE_RTT].count--;
-    turn(12 * S);
-    EXPECT_FALSE(unreached());
-}
-
-TEST_F(UnreachedReporter, IsNotMeantWhileNobodyAccusesIt)
-{
-    stats_.engine.refutations--;
-    turn(12 * S);
-    EXPECT_FALSE(unreached());
-}
-
-TEST_F(UnreachedReporter, IsNotMeantWhenAProbeArrivedMeanwhile)
-{
-    stats_.counters.pings_answered = 1;
-    turn(12 * S);
-    stats_.times[SL_HISTOGRAM_PROBE_RTT].count++;
-    turn(13 * S);
     EXPECT_FALSE(unreached());
 }
 

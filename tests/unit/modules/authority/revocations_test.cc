@@ -36,7 +36,7 @@ TEST_F(Revocations, AllMembersRefuseTheMemberAndItIsTold)
     EXPECT_EQ(events(4, SL_EVENT_REVOKED), 1u);
 }
 
-TEST_F(Revocations, NobodySendsToTheMemberAndItAsksOnlyForFacts)
+TEST_F(Revocations, NobodySendsToTheMemberAndItRequestsOnlyFactsAndReadmission)
 {
     form(cluster, 10);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
@@ -51,7 +51,9 @@ TEST_F(Revocations, NobodySendsToTheMemberAndItAsksOnlyForFacts)
             return;
         bool is_request = p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_STATE_REQUEST;
         sl_sync_body_read(p.bytes.data(), &body);
-        (is_request && body.kind == SL_STORE_FACTS ? asked : others)++;
+        bool is_for_one_id =
+            p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST && body.first_id == body.last_id;
+        (is_for_one_id || (is_request && body.kind == SL_STORE_FACTS) ? asked : others)++;
     };
     cluster.run(60 * kS);
     EXPECT_EQ(sent, 0);

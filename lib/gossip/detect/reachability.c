@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/detect/reachability.h"
+
+#include "lib/api/macros.h"
+#include "lib/gossip/detect/detect_state.h"
+
+/* A node receives one probe per period on average, whatever the cluster's size, so this many
+ * periods without one have a probability of e^-10. More would delay the detection. */
+#define SILENT_PERIODS 10
+/* ACKs to its own probes that show that the node was not partitioned during that time. */
+#define ACKS_NEEDED    4
+
+/* How long one claim exempts a member, in maximum suspicion timeouts (32 s for `lan`). A longer
+ * time saves renewals, but delays the death of an unreachable member that crashes. */
+#define EXEMPT_TIMEOUTS        20
+#define RENEWALS_PER_EXEMPTION 3
+
+/* Flap damping for a node that only a few members reach: each relapse doubles the number of PINGs
+ * that it waits for, up to this limit. */
+#define PINGS_NEEDED_MAX 32
+
+static uint64_t exemption_ns(const struct sl_engine *e)
+{
+    return EXEMPT_TIMEOUTS * e->config.suspicion_max_ns;
+}
+
+static void set_unreachable(struct sl_engine *e, uint32_t slot, bool is_unreachable)
+{
+    struct sl_reachability *r = &e->detect->reachability;
+    uint64_t *bits = &r->unreachable[slot / 64];
+    if (sl_reachability_is_lost(r, slot) == is_unreachable)
+        return;
+    __atomic_store_n(bits, *bits ^ 1ull << slot % 64, __ATOMIC_RELAXED);
+    sl_engine_note_member(e, slot);
+}
+
+void sl_reachability_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    (void)previous;
+    set_unreachable(e, slot, word != 0 && sl_member_has_field(e, slot, SL_FIELD_UNREACHABLE));
+}
+
+bool sl_engine_reports_unreachable(const struct sl_engine *e, uint64_t id)
+{
+    const uint32_t slot = sl_view_find(e->view, id, NULL);
+    return slot != SL_SLOT_NONE && sl_reachability_is_lost(&e->detect->reachability, slot);
+}
+
+bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
+{
+    const uint64_t claimed_ns = e->started_ns + e->member->ages.since_s[slot] * SL_SECOND_NS;
+    return sl_reachability_is_lost(&e->detect->reachability, slot) &&
+           sl_word_status(sl_view_slot_word(e->view, slot)) == SL_ALIVE &&
+           e->now_ns - claimed_ns < exemption_ns(e);
+}
+
+static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
+{
+    const uint64_t pings = SL_LANE_TOTAL(e, pings_answered);
+    const uint64_t acks = e->detect->counts.answered;
+    const uint32_t pings_needed = e->member->is_unreachable ? r->pings_needed : 1;
+    const bool expects_probes = e->peers.count > 0 && !e->is_revoked;
+    if (pings - r->pings >= pings_needed || !expects_probes) {
+        r->pings = pings;
+        r->acks = acks;
+        r->refutations = e->stats.refutations;
+    }
+    if (acks == r->acks)
+        r->silent_since_ns = e->now_ns;
+    /* Peers with slower timers would be silent too, but would not accuse this node. A node that has
+     * never been probed, although a peer shares its view, does not wait for an accusation. */
+    const bool is_confirmed =
+        e->stats.refutations > r->refutations || (pings == 0 && e->member->settle.agreed_ns != 0);
+    return is_confirmed && acks - r->acks >= ACKS_NEEDED &&
+           e->now_ns - r->silent_since_ns >= SILENT_PERIODS * e->config.probe_period_ns;
+}
+
+static void update_damping(const struct sl_engine *e, struct sl_reachability *r)
+{
+    if (r->pings_needed == 0 || e->now_ns - r->claimed_ns >= exemption_ns(e))
+        r->pings_needed = 1;
+    else if (r->pings_needed < PINGS_NEEDED_MAX)
+        r->pings_needed *= 2;
+}
+
+void sl_reachability_poll(struct sl_engine *e)
+{
+    struct sl_reachability *r = &e->detect->reachability;
+    if (e->lane_count == 0 || e->phase >= SL_PHASE_LEAVING)
+        return;
+    const bool is_unreachable = is_self_unreachable(e, r);
+    const bool has_changed = is_unreachable != e->member->is_unreachable;
+    const bool needs_renewal =
+        is_unreachable && e->now_ns - r->claimed_ns >= exemption_ns(e) / RENEWALS_PER_EXEMPTION;
+    if ((!has_changed && !needs_renewal) || !sl_self_claim_unreachable(e, is_unreachable))
+        return;
+    if (has_changed && is_unreachable)
+        update_damping(e, r);
+    r->claimed_ns = e->now_ns;
+    set_unreachable(e, e->self_slot, is_unreachable);
+    __atomic_store_n(&e->stats.unreachable, is_unreachable, __ATOMIC_RELAXED);
+}

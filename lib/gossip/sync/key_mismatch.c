@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/sync/key_mismatch.h"
+
+#include "lib/gossip/sync/sync_state.h"
+
+/* The evidence lasts this many of the seeds' retry intervals, so that one lost packet does not end
+ * it. */
+#define EXPIRY_INTERVALS 3
+
+void sl_key_mismatch_publish_seeds(struct sl_engine *e)
+{
+    const struct sl_join *join = &e->sync->join;
+    const uint32_t count = e->sync->key_mismatch.is_ruled_out ? 0 : join->seed_count;
+    for (uint32_t i = 0; i < count; i++)
+        __atomic_store_n(&e->fast.seed_hashes[i], sl_seed_hash(&join->seeds[i]), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.seed_count, count, __ATOMIC_RELAXED);
+}
+
+/* A seed address behind a load balancer can return this node's own packets, which prove nothing. */
+static bool has_authenticated_peer(const struct sl_engine *e)
+{
+    uint64_t frames = 0;
+    for (int traffic = 0; traffic < SL_CLASS_COUNT; traffic++)
+        frames += SL_LANE_TOTAL(e, rx_frames[traffic]);
+    return frames > SL_LANE_TOTAL(e, drops[SL_DROP_FROM_SELF]);
+}
+
+static uint64_t lifetime_ns(const struct sl_config *c)
+{
+    const uint64_t member_ns = c->reconnect_interval_ns, joiner_ns = c->join_retry_max_ns;
+    return EXPIRY_INTERVALS * (member_ns > joiner_ns ? member_ns : joiner_ns);
+}
+
+void sl_key_mismatch_poll(struct sl_engine *e)
+{
+    struct sl_key_mismatch *m = &e->sync->key_mismatch;
+    if (m->is_ruled_out || e->phase >= SL_PHASE_LEAVING)
+        return;
+    const uint64_t packets = SL_LANE_TOTAL(e, seed_key_unknown);
+    if (packets != m->packets)
+        m->expires_ns = e->now_ns + lifetime_ns(&e->config);
+    m->packets = packets;
+    m->is_ruled_out = e->sync->join.former_count > 0 || has_authenticated_peer(e);
+    if (m->is_ruled_out)
+        sl_key_mismatch_publish_seeds(e);
+
+    const bool is_mismatch =
+        !m->is_ruled_out && e->sync->join.seed_count > 0 && e->now_ns < m->expires_ns;
+    if (is_mismatch == (e->stats.key_mismatch != 0))
+        return;
+    __atomic_store_n(&e->stats.key_mismatch, is_mismatch, __ATOMIC_RELAXED);
+    if (is_mismatch || e->phase == SL_PHASE_JOINING)
+        sl_join_restart(e);
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Detects that a new node has a different key than its seeds. Runs on the engine thread.
+ *
+ * Members do not reply to packets that they cannot authenticate, so a seed with the wrong key would
+ * bootstrap its own cluster and assign all work to itself. The other seeds keep retrying it,
+ * though. While their packets arrive, it stays in the joining phase, or returns to it.
+ *
+ * Anyone can forge such packets. The evidence therefore expires, and is ignored by a node that has
+ * saved members or has ever authenticated a peer.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/cdefs.h>
+
+__BEGIN_DECLS
+
+struct sl_engine;
+
+struct sl_key_mismatch {
+    uint64_t packets; /* the lanes' seed_key_unknown at the last poll */
+    uint64_t expires_ns;
+    bool is_ruled_out;
+};
+
+/* Publish the current seeds to the fast path. */
+void sl_key_mismatch_publish_seeds(struct sl_engine *e);
+
+/* Update the key_mismatch gauge and the phase. Call it once per probe period. */
+void sl_key_mismatch_poll(struct sl_engine *e);
+
+__END_DECLS

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Nodes that can reach each other form one cluster, as long as one of them knows the other. */
+#include <numeric>
+
+#include "lib/api/service.h"
+#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/hard_facts.h"
+#include "tests/embed/lan_fixture.h"
+
+namespace
+{
+
+class Merge : public LanCluster
+{
+  protected:
+    void EnterMaintenance(int number)
+    {
+        const sl_service_command command = {600 * kSecondNs, SL_SERVICE_MAINTENANCE, 0};
+        ASSERT_EQ(0, sl_service_announce(At(number).node->engine, network.now_ns, &command,
+                                         sizeof(command)));
+        network.Run(2000);
+    }
+
+    /* Waits for the node's `joined` event, and returns its detail. */
+    std::string JoinOutcome(int number)
+    {
+        network.Until([&] { return At(number).Count(SL_EVENT_SELF_JOINED, "") > 0; }, 40000);
+        for (const Seen &event : At(number).events) {
+            if (event.type == SL_EVENT_SELF_JOINED)
+                return event.detail;
+        }
+        return "still joining";
+    }
+
+    static std::vector<int> FirstNodes(int count)
+    {
+        std::vector<int> numbers(count);
+        std::iota(numbers.begin(), numbers.end(), 1);
+        return numbers;
+    }
+
+    const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
+};
+
+INSTANTIATE_TEST_SUITE_P(Signing, Merge, testing::Bool());
+
+TEST_P(Merge, SeedsThatRestartTogetherJoinThroughTheirLastSavedMember)
+{
+    Form(3, {1, 2});
+    Start(1, {1, 2}, {2, 3});
+    Start(2, {1, 2}, {1, 3});
+    EXPECT_TRUE(MergesWithin(2000));
+    EXPECT_EQ(At(3).Count(SL_EVENT_MEMBER_DEAD, "n1"), 0u);
+}
+
+TEST_P(Merge, SeedsInMaintenanceThatRestartWithoutSavedMembersAreFound)
+{
+    Form(5, {1, 2});
+    EnterMaintenance(1);
+    EnterMaintenance(2);
+    Start(1, {1, 2});
+    Start(2, {1, 2});
+    EXPECT_TRUE(MergesWithin(5000));
+}
+
+TEST_P(Merge, MemberInMaintenanceThatRestartsWithoutContactsIsFound)
+{
+    Form(4, {1});
+    EnterMaintenance(4);
+    Start(4, {});
+    EXPECT_TRUE(MergesWithin(5000));
+}
+
+TEST_P(Merge, MemberThatLeftAndRestartsWithoutSeedsStaysOut)
+{
+    Form(3, {1});
+    Start(2, {1}, {1, 3});
+    ASSERT_TRUE(MergesWithin(5000));
+    ASSERT_EQ(0, sl_node_leave(At(3).node, network.now_ns));
+    network.Run(2000);
+    Start(3, {});
+    network.Run(30000);
+    EXPECT_EQ(PoolSize(2), 2u);
+    EXPECT_EQ(PoolSize(3), 1u);
+}
+
+TEST_P(Merge, SeedQueriesEverySeedBeforeItBootstraps)
+{
+    for (int attempt = 0; attempt < 8; attempt++) {
+        At(2).Kill();
+        network.Run(1000);
+        Start(1, {});
+        Start(2, FirstNodes(SL_SEEDS_MAX));
+        EXPECT_EQ(JoinOutcome(2), "");
+        EXPECT_EQ(PoolSize(2), 2u);
+    }
+}
+
+TEST_P(Merge, BootstrappedNodeRetriesEverySeedInEachInterval)
+{
+    Start(1, FirstNodes(SL_SEEDS_MAX));
+    EXPECT_EQ(JoinOutcome(1), "bootstrapped");
+    network.Run(20000);
+    Start(17, {});
+    Start(51, {});
+    EXPECT_TRUE(MergesWithin(9000));
+}
+
+TEST_P(Merge, BootstrappedNodeRetriesSavedMembersAtMostOncePerSecond)
+{
+    Start(1, {}, {2});
+    EXPECT_EQ(JoinOutcome(1), "bootstrapped");
+    unsigned packets = 0;
+    network.filter = [&](const auto &, const auto &) { return ++packets > 0; };
+    network.Run(20000);
+    EXPECT_LE(packets, 20u);
+    Start(2, {});
+    EXPECT_TRUE(MergesWithin(7000));
+}
+
+TEST_P(Merge, NewSeedWithWrongKeyHasEmptyPoolsUntilItsKeyIsReplaced)
+{
+    Form(2, {1, 2, 3});
+    At(3).options.keys = other_key.c_str();
+    Start(3, {1, 2, 3});
+    network.Run(7000);
+    for (int i = 0; i < 60; i++) {
+        ASSERT_EQ(PoolSize(3), 0u);
+        ASSERT_EQ(PoolSize(1), 2u);
+        network.Run(1000);
+    }
+    ASSERT_EQ(0, sl_node_set_keys(At(3).node, key.c_str(), nullptr));
+    EXPECT_TRUE(MergesWithin(2000));
+}
+
+TEST_P(Merge, KeyMismatchExpires)
+{
+    At(2).options.keys = other_key.c_str();
+    Start(1, {1, 2});
+    Start(2, {1});
+    network.Run(5000);
+    EXPECT_EQ(PoolSize(1), 0u);
+    At(2).Kill();
+    network.Run(32000);
+    EXPECT_EQ(PoolSize(1), 1u);
+}
+
+TEST_P(Merge, UnknownKeyIsIgnoredWithSavedMembersOrFromOtherAddresses)
+{
+    At(3).options.keys = other_key.c_str();
+    Start(1, {1, 3}, {4});
+    Start(2, {2, 4});
+    Start(3, {1, 2});
+    network.Run(35000);
+    EXPECT_EQ(PoolSize(1), 1u);
+    EXPECT_EQ(PoolSize(2), 1u);
+}
+
+class Readmission : public LanCluster
+{
+  protected:
+    /* Delivers the authority's decision about n3 to n1. */
+    void Decide(uint8_t operation, uint64_t revision)
+    {
+        const sl_cluster cluster = sl_cluster_from_name("test");
+        uint8_t record[SL_STATE_BYTES_MAX];
+        sl_fact fact = {};
+        fact.revision = revision;
+        fact.operation = operation;
+        ASSERT_TRUE(sl_fact_name_member(&fact, &cluster, "n3", 2));
+        ASSERT_TRUE(sl_fact_sign(&fact, &cluster, &At(1).credentials.authority_key));
+        const uint32_t bytes = sl_fact_write(record, sizeof(record), &cluster, &fact);
+        ASSERT_EQ(0, sl_facts_put(At(1).node->engine, network.now_ns, record, bytes));
+    }
+};
+
+INSTANTIATE_TEST_SUITE_P(Signing, Readmission, testing::Values(true));
+
+TEST_P(Readmission, ForgottenMemberStaysOutWhileRevokedAndReturnsWhenAllowed)
+{
+    Form(3, {1, 2});
+    Decide(SL_FACT_REVOKE, 1);
+    network.Run(5000);
+    Start(1, {1, 2});
+    Decide(SL_FACT_REVOKE, 1);
+    Start(2, {1, 2});
+    EXPECT_FALSE(network.Until([&] { return At(1).Sees(At(3)) || At(2).Sees(At(3)); }, 20000));
+    Decide(SL_FACT_ALLOW, 2);
+    EXPECT_TRUE(MergesWithin(12000));
+}
+
+} // namespace
