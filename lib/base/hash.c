@@ -97,10 +97,30 @@ struct sl_cluster sl_cluster_from_name(const char *name)
     return cluster;
 }
 
+/* The domain is part of the key rather than a message prefix, which would cost an extra block. */
+static inline struct sl_hash_key domain_key(const struct sl_cluster *cluster,
+                                            enum sl_hash_domain domain)
+{
+    return (struct sl_hash_key){cluster->key.k0, cluster->key.k1 ^ (uint64_t)domain};
+}
+
+uint64_t sl_cluster_hash(const struct sl_cluster *cluster, enum sl_hash_domain domain,
+                         const void *bytes, size_t length_bytes)
+{
+    const struct sl_hash_key key = domain_key(cluster, domain);
+    return sl_hash(&key, bytes, length_bytes);
+}
+
+uint64_t sl_derive_id(const struct sl_cluster *cluster, enum sl_hash_domain domain,
+                      const void *bytes, size_t length_bytes)
+{
+    const uint64_t id = sl_cluster_hash(cluster, domain, bytes, length_bytes);
+    return id == 0 ? 1 : id;
+}
+
 uint64_t sl_member_id(const struct sl_cluster *cluster, const char *name, size_t name_bytes)
 {
-    uint64_t id = sl_hash(&cluster->key, name, name_bytes);
-    return id == 0 ? 1 : id;
+    return sl_derive_id(cluster, SL_HASH_MEMBER_ID, name, name_bytes);
 }
 
 /* An item is 16 bytes, id and incarnation in network byte order: two blocks, then the last one,
@@ -109,7 +129,8 @@ uint64_t sl_member_id(const struct sl_cluster *cluster, const char *name, size_t
 
 static inline struct sip_state item_begin(const struct sl_cluster *cluster, uint64_t id)
 {
-    struct sip_state s = sip_begin(&cluster->key);
+    const struct sl_hash_key key = domain_key(cluster, SL_HASH_VERSION);
+    struct sip_state s = sip_begin(&key);
     sip_absorb(&s, __builtin_bswap64(id));
     return s;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* SipHash-2-4 (Aumasson, Bernstein 2012) and the two hashes that the cluster agrees on. */
+/* SipHash-2-4 (Aumasson, Bernstein 2012) and the hashes that the cluster agrees on. */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -12,7 +12,7 @@ struct sl_hash_key {
 
 /* Derived from the cluster's name. Clusters on one network ignore each other's frames by the id. */
 struct sl_cluster {
-    struct sl_hash_key key; /* keys member ids and item hashes */
+    struct sl_hash_key key; /* hash with it only through sl_cluster_hash() */
     uint32_t id;            /* on every frame; never 0 */
 };
 
@@ -20,11 +20,40 @@ uint64_t sl_hash(const struct sl_hash_key *key, const void *bytes, size_t length
 
 struct sl_cluster sl_cluster_from_name(const char *name);
 
+/** What a cluster-wide hash is used for. The values are part of the wire format. */
+enum sl_hash_domain {
+    SL_HASH_MEMBER_ID = 0,
+    SL_HASH_ZONE_ID = 1,
+    SL_HASH_AUTHORITY_ID = 2,
+    SL_HASH_ITEM_ID = 3,
+    SL_HASH_FLOOR_ID = 4,
+    SL_HASH_VERSION = 5,
+    SL_HASH_CLAIM_CONTENT = 6,
+    SL_HASH_ITEM_CONTENT = 7,
+    SL_HASH_TAG = 8,
+    SL_HASH_SAMPLE_KEY = 9,
+    SL_HASH_GROUP_NAME = 10,
+    SL_HASH_GROUP_PREFIX = 11,
+};
+
+/**
+ * Compute a hash that all members of a cluster agree on.
+ *
+ * Each domain has its own key, so an input crafted for one domain cannot reproduce a hash from
+ * another.
+ */
+uint64_t sl_cluster_hash(const struct sl_cluster *cluster, enum sl_hash_domain domain,
+                         const void *bytes, size_t length_bytes);
+
+/** Derive an ID: sl_cluster_hash(), with the reserved value 0 mapped to 1. */
+uint64_t sl_derive_id(const struct sl_cluster *cluster, enum sl_hash_domain domain,
+                      const void *bytes, size_t length_bytes);
+
 /* A member's id: keyed hash of its name; never 0. */
 uint64_t sl_member_id(const struct sl_cluster *cluster, const char *name, size_t name_bytes);
 
-/* A live member's share of the view hash. The view hash is the sum over live members, so a change
- * updates it in O(1). */
+/* The version's part of an item hash; the content hash is added to it. The view hash is the sum
+ * over live members, so a change updates it in O(1). */
 uint64_t sl_item_hash(const struct sl_cluster *cluster, uint64_t id, uint64_t incarnation);
 
 /* The difference between two such hashes of one member, computed faster because both begin

@@ -86,12 +86,35 @@ static __attribute__((noinline)) void take_state(struct sl_pass *pass, const uin
     pass->has_parcels = true;
 }
 
+/* Only anti-entropy frames are checked for conflicting contents. Most records in other frames are
+ * duplicates, which must cost no more than a lookup. */
+static bool is_anti_entropy(const struct sl_pass *pass)
+{
+    const uint8_t type = pass->frame->header.type;
+    return type >= SL_FRAME_SYNC_REQUEST && type != SL_FRAME_PULL;
+}
+
+/* Checks whether a live item differs from the stored item with the same word. */
+static __attribute__((noinline)) bool is_conflicting_item(const struct sl_store *store,
+                                                          const uint8_t *at, uint32_t length)
+{
+    struct sl_state_record r;
+    if (!sl_state_record_read(at, length, &r) || r.word & SL_ITEM_DELETED)
+        return false;
+    uint64_t held;
+    const uint32_t slot = sl_store_find(store, r.id, &held);
+    return r.word == (held & ~(uint64_t)SL_ITEM_HIDDEN) &&
+           sl_store_compare_content(store, slot,
+                                    sl_state_content_hash(&store->config.cluster, &r)) != 0;
+}
+
 /* Takes records of this type up to the first other one. Returns where that begins. */
 static const uint8_t *filter_state(struct sl_pass *pass, const uint8_t *at, const uint8_t *end,
                                    enum sl_store_kind kind)
 {
     const struct sl_store *store = pass->fast->stores[kind];
     const uint8_t type = *at;
+    const bool checks_content = is_anti_entropy(pass);
     uint32_t length, stale_count = 0;
     for (; end - at >= SL_STATE_HEAD_BYTES && *at == type; at += length) {
         length = sl_be16_load(at + 2);
@@ -99,7 +122,8 @@ static const uint8_t *filter_state(struct sl_pass *pass, const uint8_t *at, cons
             break;
         uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID);
         uint64_t word = sl_be64_load(at + SL_RECORD_AT_WORD);
-        if (store == NULL || word <= sl_table_word(&store->table, id))
+        if (store == NULL || (word <= sl_table_word(&store->table, id) &&
+                              !(checks_content && is_conflicting_item(store, at, length))))
             stale_count++;
         else
             take_state(pass, at, length);
@@ -140,6 +164,17 @@ static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_
            (sl_endpoint_is_set(&claimed->v6) && !sl_endpoint_equal(&claimed->v6, &fast->self_v6));
 }
 
+/* Checks whether a record is a claim that differs from the stored one. The words must be equal. */
+static bool is_conflicting_claim(const struct sl_pass *pass, const struct sl_record_prefix *record)
+{
+    const struct sl_store *store = sl_view_store(pass->fast->view);
+    if (record->type != SL_RECORD_ALIVE || !is_anti_entropy(pass))
+        return false;
+    const struct sl_cold *cold = sl_store_cold(store, sl_store_find(store, record->id, NULL));
+    const struct sl_identity identity = sl_record_body_identity(record);
+    return cold != NULL && !sl_cold_equal(cold, &identity);
+}
+
 static bool is_news_of_self(struct sl_pass *pass, const struct sl_record_prefix *record)
 {
     /* The answer to a joiner may show the last life of its name: its death, or a claim with this
@@ -149,7 +184,8 @@ static bool is_news_of_self(struct sl_pass *pass, const struct sl_record_prefix 
         (is_gone || record->word == pass->self_word) && pass->frame->header.type == SL_FRAME_SYNC;
     bool is_above = record->word > pass->self_word || is_foreign_claim(pass->fast, record);
     pass->urgent |= is_above;
-    return is_above || is_predecessor;
+    return is_above || is_predecessor ||
+           (record->word == pass->self_word && is_conflicting_claim(pass, record));
 }
 
 /* Is the key new to this lane? Remembers it as handed to the engine. */
@@ -179,9 +215,12 @@ static bool is_removed(const struct sl_view *view, uint64_t id)
 }
 
 /* Is a claim with this word known, but not its signature? */
-static bool lacks_signature(const struct sl_view *view, uint64_t id)
+static bool adds_signature(const struct sl_fast *fast, const struct sl_record_prefix *claim)
 {
-    uint32_t slot = sl_view_find(view, id, NULL);
+    const struct sl_view *view = fast->view;
+    if (!sl_record_is_signed(claim->at) || !(fast->signed_news_if_equal & 1u << SL_RECORD_ALIVE))
+        return false;
+    uint32_t slot = sl_view_find(view, claim->id, NULL);
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(view, slot);
     return cold != NULL && cold->tail_bytes == 0;
 }
@@ -195,7 +234,7 @@ static bool is_news(struct sl_pass *pass, const struct sl_record_prefix *record,
     if (record->word > held)
         return true;
     if (record->type == SL_RECORD_ALIVE)
-        return lacks_signature(pass->fast->view, record->id);
+        return adds_signature(pass->fast, record) || is_conflicting_claim(pass, record);
     if (record->type == SL_RECORD_REMOVED)
         return !is_removed(pass->fast->view, record->id);
     return is_new_confirmation(pass, record);
@@ -308,9 +347,10 @@ static inline bool is_stale_but(uint32_t news_if_equal, uint8_t type, uint64_t w
     return word < held + (~(news_if_equal >> type) & 1);
 }
 
-static inline bool is_stale(uint8_t type, uint64_t word, uint64_t held)
+/* Returns a bit for each record type that can be an update even if its word is already known. */
+static inline uint32_t types_new_if_equal(const struct sl_pass *pass)
 {
-    return is_stale_but(SL_RECORDS_NEWS_IF_EQUAL, type, word, held);
+    return SL_RECORDS_NEWS_IF_EQUAL | (is_anti_entropy(pass) ? 1u << SL_RECORD_ALIVE : 0);
 }
 
 /* late: records whose look-ups have waited for memory. */
@@ -318,7 +358,8 @@ static bool filter_late(struct sl_pass *pass, const struct sl_record_prefix *lat
 {
     for (uint32_t i = 0; i < count; i++) {
         uint64_t held = sl_view_word(pass->fast->view, late[i].id);
-        if (is_stale(late[i].type, late[i].word, held) && late[i].id != pass->fast->self_id)
+        if (is_stale_but(types_new_if_equal(pass), late[i].type, late[i].word, held) &&
+            late[i].id != pass->fast->self_id)
             pass->stale_count++;
         else if (!filter_record(pass, &late[i], held))
             return false;
@@ -332,6 +373,7 @@ static inline __attribute__((always_inline)) bool
 filter(struct sl_pass *pass, struct sl_record_cursor *cursor, bool is_far)
 {
     const struct sl_view *view = pass->fast->view;
+    const uint32_t news_if_equal = types_new_if_equal(pass);
     uint64_t self_id = pass->fast->self_id;
     const uint8_t *at = cursor->at, *end = cursor->end, *next;
     uint8_t type;
@@ -349,7 +391,7 @@ filter(struct sl_pass *pass, struct sl_record_cursor *cursor, bool is_far)
             late[late_count++] = (struct sl_record_prefix){at, id, word, length, type};
             continue;
         }
-        if (__builtin_expect(is_stale(type, word, held) && id != self_id, 1)) {
+        if (__builtin_expect(is_stale_but(news_if_equal, type, word, held) && id != self_id, 1)) {
             stale_count++;
             continue;
         }
@@ -373,7 +415,7 @@ filter(struct sl_pass *pass, struct sl_record_cursor *cursor, bool is_far)
 static __attribute__((noinline)) bool filter_signed(struct sl_pass *pass,
                                                     struct sl_record_cursor *cursor)
 {
-    const uint32_t news_if_equal = pass->fast->signed_news_if_equal;
+    const uint32_t news_if_equal = pass->fast->signed_news_if_equal | types_new_if_equal(pass);
     struct sl_record_prefix r;
     while ((r.length_bytes = sl_record_signed_read(cursor->at, (size_t)(cursor->end - cursor->at),
                                                    &r.type, &r.id, &r.word)) != 0) {

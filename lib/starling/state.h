@@ -77,7 +77,7 @@ int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
  * 0: it was sent; -EAGAIN: try again in some milliseconds, because the budget is used up, this node
  * is joining, or the member's address has not answered yet and is now asked; -ENXIO: there is no
  * such member; -EHOSTUNREACH: it is gone or revoked, or has no address of this node's family;
- * -EMSGSIZE: longer than the limit, or than a frame; -ESHUTDOWN: leaving. */
+ * -EMSGSIZE: longer than the limit; -ESHUTDOWN: leaving. */
 int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, const void *payload,
                  size_t payload_bytes);
 

@@ -19,11 +19,11 @@ __BEGIN_DECLS
 #define SL_BUCKET_COUNT_MAX   63 /* items or marks in one bucket */
 #define SL_BUCKETS_DEPTH_MAX  32
 #define SL_BUCKET_BITS_MAX    8
-#define SL_BUCKET_ITEM_BYTES  10
+#define SL_BUCKET_ITEM_BYTES  12
 
 enum sl_bucket_form {
     SL_BUCKET_SUMS,   /* a mark of 2 bytes for each of 2^count parts */
-    SL_BUCKET_ITEMS,  /* mark and word (8 bytes) of all items */
+    SL_BUCKET_ITEMS,  /* ID mark, word (8 bytes), and content mark of all items */
     SL_BUCKET_WANTED, /* marks of the items whose records are asked for */
     SL_BUCKET_FORMS,
 };

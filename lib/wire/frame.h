@@ -19,6 +19,10 @@ __BEGIN_DECLS
 #define SL_PING_REQ_PADDED_BYTES  (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define SL_PROBE_BODY_BYTES       24
 #define SL_SYNC_BODY_BYTES        32
+/** Space that the longest record leaves in a frame, so a future suite can have a longer tag. */
+#define SL_FRAME_RESERVE_BYTES    16
+/** The longest record is this much shorter than the longest frame. */
+#define SL_FRAME_OVERHEAD_BYTES   (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + SL_FRAME_RESERVE_BYTES)
 #define SL_OLD_COUNTER_BODY_BYTES 16
 
 /* The one list of frame types: number, name, body, class of its traffic, what the engine does with

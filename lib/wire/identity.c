@@ -77,6 +77,17 @@ static bool v6_is_unicast(const uint8_t *ip)
            memcmp(ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX)) != 0;
 }
 
+/* Maximum size of the defined fields: second endpoint, abilities, not serving, key note, tag note,
+ * setup note, and unreachable. Add every new field to this sum. */
+#define FIELD_BYTES(value_bytes) (2 + (value_bytes))
+#define DEFINED_FIELDS_BYTES                                                                     \
+    (FIELD_BYTES(2 + 16) + FIELD_BYTES(4) + FIELD_BYTES(0) + FIELD_BYTES(4 * SL_RING_KEYS_MAX) + \
+     FIELD_BYTES(8 + 4 * SL_TAGS_NAMED_MAX) + FIELD_BYTES(sizeof(struct sl_setup_note)) +        \
+     FIELD_BYTES(0))
+
+_Static_assert(DEFINED_FIELDS_BYTES + 2 * FIELD_BYTES(SL_PUBLIC_KEY_BYTES) <= SL_FIELDS_BYTES_MAX,
+               "WIRE.md reserves space in every claim for two key exchange keys");
+
 static bool lengths_fit(uint32_t name_bytes, uint32_t zone_bytes, uint32_t fields_bytes)
 {
     return name_bytes >= 1 && name_bytes <= SL_NAME_BYTES_MAX && zone_bytes <= SL_ZONE_BYTES_MAX &&

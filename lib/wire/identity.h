@@ -28,9 +28,9 @@ struct sl_signed {
 };
 
 /* Fields that later versions may add to a claim: a type (1 byte), a length (1 byte) and `length`
- * bytes. A node keeps and passes on fields that it does not know. The limit is what the
- * smallest frame has room for, with the longest signed claim. */
-#define SL_FIELDS_BYTES_MAX 120
+ * bytes. A node keeps and passes on fields that it does not know. The limit is the range of
+ * the length byte in the claim. */
+#define SL_FIELDS_BYTES_MAX 255
 /* A field with the endpoint in a second plane: port (2 bytes), and address (4 or 16). */
 #define SL_FIELD_SECOND     1
 /* A field with a bit for each ability that version 1.0 lacks. Without any, it is left out. */

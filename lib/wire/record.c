@@ -10,7 +10,7 @@
 _Static_assert(SL_RECORD_ALIVE_BYTES_MAX == SL_RECORD_AT_VARIABLE + 4 + 16 + SL_NAME_BYTES_MAX +
                                                 SL_ZONE_BYTES_MAX + SL_FIELDS_BYTES_MAX,
                "the longest claim");
-_Static_assert(SL_CLAIM_QUESTION_BYTES <= SL_FRAME_BYTES_MIN,
+_Static_assert(SL_CLAIM_QUESTION_BYTES + SL_FRAME_RESERVE_BYTES <= SL_FRAME_BYTES_MIN,
                "a sync answer of the smallest frame limit moves on by one record at least");
 
 bool sl_record_next_prefix(struct sl_record_cursor *cursor, uint8_t *type, uint64_t *id,
@@ -219,4 +219,14 @@ static __attribute__((unused)) void check_numbers(uint8_t type)
         break;
     }
 #undef CASE
+}
+
+uint64_t sl_claim_content_hash(const struct sl_cluster *cluster, const struct sl_identity *identity)
+{
+    uint8_t record[SL_RECORD_ALIVE_BYTES_MAX];
+    /* The prefix is not hashed, so any valid ID and word will do. */
+    const uint32_t length =
+        sl_record_write_alive(record, sizeof(record), 1, sl_word(1, 0, SL_ALIVE), identity);
+    return sl_cluster_hash(cluster, SL_HASH_CLAIM_CONTENT, record + SL_RECORD_PREFIX_BYTES,
+                           length - SL_RECORD_PREFIX_BYTES);
 }

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "lib/api/counters.h"
+#include "lib/base/hash.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/identity.h"
 #include "lib/wire/record_types.h"
@@ -102,7 +103,7 @@ static inline enum sl_class sl_record_class(uint8_t type)
 /* Reads the next zone report; they stand before all other records of a frame. false:
    there is none, or it is malformed (later readers skip it). */
 bool sl_record_next_zone_report(struct sl_record_cursor *cursor, uint64_t *zone_id);
-/* zone_id: computed from the zone's name like a member's id. Returns SL_RECORD_ZONE_REPORT_BYTES.
+/* zone_id: derived from the zone's name in SL_HASH_ZONE_ID. Returns SL_RECORD_ZONE_REPORT_BYTES.
  */
 uint32_t sl_record_write_zone_report(uint8_t *out, uint64_t zone_id);
 
@@ -113,5 +114,13 @@ uint32_t sl_record_alive_bytes(const struct sl_identity *identity);
  * of `word`, with which it is also read. It has the signature of the LEFT or of the last claim. */
 uint32_t sl_record_write_leaver(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
                                 const struct sl_identity *identity);
+
+/**
+ * Hash the contents of a claim for anti-entropy.
+ *
+ * The key, certificate, and signature are excluded, because nodes that do not sign strip them.
+ */
+uint64_t sl_claim_content_hash(const struct sl_cluster *cluster,
+                               const struct sl_identity *identity);
 
 __END_DECLS

@@ -19,17 +19,17 @@ uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t owner_id, const c
     uint8_t bytes[8 + SL_KEY_BYTES_MAX];
     sl_be64_store(bytes, owner_id);
     sl_copy_short(bytes + 8, key, key_bytes);
-    uint64_t id = sl_hash(&cluster->key, bytes, 8 + key_bytes);
-    return id == 0 ? 1 : id;
+    return sl_derive_id(cluster, SL_HASH_ITEM_ID, bytes, 8 + key_bytes);
 }
 
 /* ---- floors ---- */
 
-/* No key begins with a zero byte, and the keys of events are longer. */
 uint64_t sl_floor_part_id(const struct sl_cluster *cluster, uint64_t owner_id, uint32_t index)
 {
-    const char key[] = {0, (char)(index >> 8), (char)index};
-    return index == 0 ? owner_id : sl_item_id(cluster, owner_id, key, sizeof(key));
+    uint8_t bytes[8 + 2];
+    sl_be64_store(bytes, owner_id);
+    sl_be16_store(bytes + 8, (uint16_t)index);
+    return index == 0 ? owner_id : sl_derive_id(cluster, SL_HASH_FLOOR_ID, bytes, sizeof(bytes));
 }
 
 uint16_t sl_floor_part_begin(uint8_t *value, uint32_t bits, uint32_t index)
@@ -105,6 +105,21 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_stat
     return is_consistent(out);
 }
 
+static uint8_t encode_head(const struct sl_state_record *r)
+{
+    return (uint8_t)(r->key_bytes | (r->has_ttl ? HAS_TTL : 0) | (r->is_number ? IS_NUMBER : 0));
+}
+
+uint64_t sl_state_content_hash(const struct sl_cluster *cluster, const struct sl_state_record *r)
+{
+    uint8_t bytes[8 + 1 + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
+    const size_t text_bytes = (size_t)r->key_bytes + r->value_bytes;
+    sl_be64_store(bytes, r->owner_id);
+    bytes[8] = encode_head(r);
+    sl_copy_short(bytes + 9, r->text, text_bytes);
+    return sl_cluster_hash(cluster, SL_HASH_ITEM_CONTENT, bytes, 9 + text_bytes);
+}
+
 uint32_t sl_state_record_write(uint8_t *out, uint32_t room_bytes, uint8_t type,
                                const struct sl_state_record *r)
 {
@@ -118,8 +133,7 @@ uint32_t sl_state_record_write(uint8_t *out, uint32_t room_bytes, uint8_t type,
     sl_be64_store(out + SL_RECORD_AT_WORD, r->word);
     sl_be64_store(out + AT_OWNER, r->owner_id);
     out[SL_STATE_AT_HOPS] = r->hops;
-    out[AT_HEAD] =
-        (uint8_t)(r->key_bytes | (r->has_ttl ? HAS_TTL : 0) | (r->is_number ? IS_NUMBER : 0));
+    out[AT_HEAD] = encode_head(r);
     if (r->has_ttl)
         sl_be32_store(out + AT_LEFT, r->left_ms);
     sl_copy_short(out + text_at, r->text, length - text_at);
@@ -208,6 +222,5 @@ int64_t sl_number_read(const uint8_t *bytes, uint32_t length_bytes)
 
 uint64_t sl_authority_id(const struct sl_cluster *cluster)
 {
-    static const char name[] = "authority"; /* with its zero, which no member's name has */
-    return sl_member_id(cluster, name, sizeof(name));
+    return sl_derive_id(cluster, SL_HASH_AUTHORITY_ID, "", 0);
 }

@@ -76,6 +76,14 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length_bytes,
 uint32_t sl_state_record_write(uint8_t *out, uint32_t room_bytes, uint8_t type,
                                const struct sl_state_record *record);
 
+/**
+ * Hash the contents of an item for anti-entropy.
+ *
+ * The hop count, remaining TTL, and signature are excluded, because they can change in transit.
+ */
+uint64_t sl_state_content_hash(const struct sl_cluster *cluster,
+                               const struct sl_state_record *record);
+
 /* Zeroes the fields that nodes change as they pass a record on, because these are not signed. */
 void sl_state_record_blank(uint8_t *record);
 /* Limits the time to live of a signed record that was read to what its owner and this wall clock

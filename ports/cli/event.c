@@ -103,7 +103,7 @@ static const char *send_refusal(int error)
     if (error == EAGAIN || error == EHOSTUNREACH)
         return "the member does not answer, or the byte cap leaves no room; see `starling "
                "members`, and try again";
-    return error == EMSGSIZE ? "the payload does not fit a frame; send a shorter one" : NULL;
+    return NULL;
 }
 
 static int run_send(struct sl_cli *cli, int argc, char **argv)

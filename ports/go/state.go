@@ -19,6 +19,7 @@ const MaxMessage = C.SL_MESSAGE_BYTES_MAX
 func bytes(b []byte) unsafe.Pointer { return unsafe.Pointer(&append(b[:len(b):len(b)], 0)[0]) }
 
 // Set sets a key of this node to up to 1,024 bytes, which all members can read.
+// The key and the value must also fit in one packet.
 func (n *Node) Set(key string, value []byte) error {
 	defer n.lock().Unlock()
 	return check("set "+key, C.sl_node_set(n.node, 0, text(key), bytes(value), C.size_t(len(value)), 0))

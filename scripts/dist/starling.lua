@@ -117,6 +117,10 @@ field("event.name_bytes", "uint8", "Length of the name")
 field("event.name", "string", "Event")
 field("event.payload", "bytes", "Payload")
 field("message.receiver", "uint64", "Receiver", base.HEX)
+field("message.generation", "uint64", "Receiver's generation")
+field("message.flags", "uint16", "Message flags", base.HEX)
+field("message.topic_bytes", "uint8", "Topic length")
+field("message.topic", "string", "Topic")
 field("message.payload", "bytes", "Payload")
 field("fact.revision", "uint64", "Revision")
 field("fact.signer", "uint16", "Signer", base.HEX)
@@ -153,6 +157,7 @@ field("bucket.form", "uint8", "Form", base.DEC, FORMS, 0xc0)
 field("bucket.count", "uint8", "Count", base.DEC, nil, 0x3f)
 field("bucket.mark", "uint16", "Mark", base.HEX)
 field("bucket.word", "uint64", "Word", base.HEX)
+field("bucket.content", "uint16", "Content mark", base.HEX)
 field("samples.key", "uint32", "Key (upper half)", base.HEX)
 field("samples.extreme", "uint8", "Extreme samples")
 field("samples.asked", "uint8", "Asked for (s)")
@@ -387,6 +392,7 @@ local function buckets(r)
         for _ = 1, form == 0 and 2 ^ count or count do
             r:add("bucket.mark", 2)
             r:add("bucket.word", form == 1 and 8 or 0)
+            r:add("bucket.content", form == 1 and 2 or 0)
         end
     end
 end
@@ -433,6 +439,9 @@ end
 
 local function message(r)
     r:id("message.receiver")
+    r:add("message.generation", 5)
+    r:add("message.flags", 2)
+    r:add("message.topic", r:uint("message.topic_bytes", 1))
     r:add("message.payload", r:left())
 end
 

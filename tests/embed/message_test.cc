@@ -22,13 +22,16 @@ int Send(Host &from, uint64_t to_id, size_t bytes)
 }
 
 /* Sends a record of this length past the sender's checks, under the group key. */
-void Forge(Host &from, const Host &to, uint64_t named_id, uint32_t length)
+void Forge(Host &from, const Host &to, uint64_t named_id, uint32_t length, uint16_t flags = 0,
+           uint8_t topic_bytes = 0, uint64_t generations_ago = 0)
 {
     sl_buffer buffer;
     uint32_t at;
     ASSERT_TRUE(sl_engine_begin(from.node->engine, SL_FRAME_GOSSIP, 0, &buffer, &at));
     sl_be32_store(buffer.bytes + at, 142u << 24 | length);
     sl_be64_store(buffer.bytes + at + 4, named_id);
+    const uint64_t generation = sl_word_generation(to.node->engine->self_word) - generations_ago;
+    sl_be64_store(buffer.bytes + at + 12, generation << 24 | uint64_t{flags} << 8 | topic_bytes);
     sl_engine_send(from.node->engine, &buffer, at + length, SL_CLASS_BULK, &to.endpoint, 1);
 }
 
@@ -60,7 +63,7 @@ TEST(Message, ItsReceiverChecksLengthSenderAndReceiver)
     auto hosts = Cluster(network, 2);
     Host &a = *hosts[0], &b = *hosts[1], stranger(network, "x", 9);
     stranger.Start();
-    for (uint32_t length : {11u, 12u, 12u + 512, 12u + 513, 1100u})
+    for (uint32_t length : {19u, 20u, 20u + 512, 20u + 513, 1100u})
         Forge(a, b, IdOf(b), length);
     Forge(a, b, IdOf(a), 20);
     Forge(stranger, b, IdOf(b), 20);
@@ -68,6 +71,33 @@ TEST(Message, ItsReceiverChecksLengthSenderAndReceiver)
     EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 2u);
     EXPECT_EQ(Drops(b, SL_DROP_RECORD_MALFORMED), 3u);
     EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REFUSED), 2u);
+}
+
+TEST(Message, ForEarlierGenerationIsRefused)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    Host &a = *hosts[0], &b = *hosts[1];
+    Forge(a, b, IdOf(b), 30, 0, 0, 1);
+    network.Run(10);
+    EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 0u);
+    EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REFUSED), 1u);
+}
+
+TEST(Message, WithUnknownTopicOrCriticalFlagIsRefused)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    Host &a = *hosts[0], &b = *hosts[1];
+    Forge(a, b, IdOf(b), 30, 0x00ff); /* optional flags */
+    Forge(a, b, IdOf(b), 30, 0x0100);
+    Forge(a, b, IdOf(b), 30, 0, 10);
+    Forge(a, b, IdOf(b), 30, 0, 11);
+    Forge(a, b, IdOf(b), 100, 0, 64);
+    network.Run(10);
+    EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 1u);
+    EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REFUSED), 2u);
+    EXPECT_EQ(Drops(b, SL_DROP_RECORD_MALFORMED), 2u);
 }
 
 TEST(Message, GoesOnlyToAnAddressThatHasAnswered)
@@ -107,7 +137,7 @@ TEST(Message, NeedsThePairsKeyWhereMembersSign)
     sl_pair_keys_forget(&b.node->sealing->seal.pair_keys);
     ASSERT_EQ(Send(b, IdOf(a), 8), 0);
     ASSERT_TRUE(network.Until([&] { return Drops(a, SL_DROP_MESSAGE_REFUSED) == 2; }));
-    EXPECT_EQ(memmem(a.node->own->input->records, 20, "pppppppp", 8), nullptr);
+    EXPECT_EQ(memmem(a.node->own->input->records, 28, "pppppppp", 8), nullptr);
     ASSERT_EQ(Send(b, IdOf(a), 8), 0);
     network.Run(10);
     EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent + 1);
@@ -123,13 +153,13 @@ TEST(Message, AFloodByAllStaysInTheBudgetsAndAMemberStillJoins)
     for (uint64_t ms = 0; ms < 1000 * seconds; ms += 10, network.Run(10)) {
         for (size_t i = 1; i < hosts.size(); i++) {
             for (int k = 0; k < 10 && Send(*hosts[i], IdOf(a), 500) == 0; k++)
-                sent_bytes += 584;
+                sent_bytes += 592;
         }
         if (ms == 1500)
             late.Start({&a});
     }
     for (const auto &host : hosts) {
-        taken_bytes += 584 * a.Count(SL_EVENT_MESSAGE, host->name);
+        taken_bytes += 592 * a.Count(SL_EVENT_MESSAGE, host->name);
         EXPECT_EQ(host->Count(SL_EVENT_MEMBER_SUSPECT, "a"), 0u);
         EXPECT_TRUE(late.Sees(*host));
     }

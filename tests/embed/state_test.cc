@@ -65,7 +65,10 @@ TEST(EmbeddedState, TakesTheLongestValuesAndEmptyOnes)
     Network network;
     auto hosts = Cluster(network, 2);
     struct sl_node *node = hosts[0]->node;
-    const std::string key(SL_KEY_BYTES_MAX, 'k'), value(SL_VALUE_BYTES_MAX, 'v');
+    /* The default frame size leaves 1,082 bytes for the key and the value. */
+    const std::string key(SL_KEY_BYTES_MAX, 'k'), value(1082 - SL_KEY_BYTES_MAX, 'v');
+    EXPECT_EQ(-EMSGSIZE,
+              sl_node_set(node, network.now_ns, key.c_str(), value.c_str(), value.size() + 1, 0));
     EXPECT_EQ(0, sl_node_set(node, network.now_ns, key.c_str(), value.data(), value.size(), 0));
     EXPECT_EQ(0, sl_node_set(node, network.now_ns, "empty", nullptr, 0, 0));
     EXPECT_TRUE(network.Until([&] { return Get(*hosts[1], *hosts[0], key.c_str()) == value; }));

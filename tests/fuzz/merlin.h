@@ -13,7 +13,7 @@
 extern "C" {
 #endif
 
-#define SL_MERLIN_FRAME_BYTES 576
+#define SL_MERLIN_FRAME_BYTES SL_FRAME_BYTES_MIN
 
 /* Numbers of members, which are the last bytes of their addresses. */
 enum { MERLIN, KESTREL /* the sender of the corpus frames */, MERLINS_STRANGER = 77 };

@@ -81,7 +81,7 @@ class Limits(unittest.TestCase):
         self.assertNotIn('"refused', self.output("events"))
 
     def test_keys(self):
-        longest = wire.FRAME_BYTES - 104 - len(self.item(b"refused", b""))
+        longest = wire.FRAME_BYTES - 120 - len(self.item(b"refused", b""))
         for key, length in (b"refused", longest + 1), (b"r", 1025), (b"r", 1061), (b"refused\xff", 0), (b"refused\n", 0):
             self.is_refused(self.item(key, b"v" * length))
         for ttl_ms in 24 * DAY_MS + 1, 2**32 - 1:
@@ -91,9 +91,15 @@ class Limits(unittest.TestCase):
             number[29] |= 0x80
             self.is_refused(self.peer.signed(bytes(number)))
         self.passes(self.item(b"longest", b"l" * longest), "watch", "l" * longest)
-        self.passes(self.item(b"tag/v", b"v" * 1024), "watch", "v" * 1024)
+        self.passes(self.item(b"tag/v", b"v" * longest), "watch", "v" * longest)
         self.passes(self.item(b"k" * 63, -2**63, 24 * DAY_MS), "watch", "k" * 63)
         self.assertNotIn('"refused', self.output("watch"))
+
+    def test_messages(self):
+        def message(payload, topic=b""):
+            return wire.user_message(self.n1, self.peer.words[self.n1] >> 24, payload, topic)
+        self.is_refused(message(b"m" * 513))
+        self.is_refused(message(b"", b"t" * 64))
 
     def test_an_item_keeps_its_key(self):
         first = self.item(b"first", b"")
@@ -109,7 +115,7 @@ class Limits(unittest.TestCase):
 
     def test_floors(self):
         def part(bits, index, marks):
-            part_id = self.peer.cluster.item_id(self.peer.id, struct.pack(">BH", 0, index))
+            part_id = self.peer.cluster.floor_id(self.peer.id, index)
             head = struct.pack(">QQQBBBH", part_id, 4, self.peer.id, 0, 0, bits, index)
             return self.peer.signed(record(Record.STATE, head + b"\xff" * 4 * marks))
         for fields in (16, 1, 89), (16, 1, 255), (17, 1, 0), (255, 1, 0), (1, 2, 1):
@@ -123,10 +129,10 @@ class Limits(unittest.TestCase):
                                len(fields), 10, 77, 0, 100)
             certificate = wire.certify(cluster, self.nodes.authority(), key.public, name, zone, now_s - 60, now_s + 3600)
             return wire.sign(cluster, key, record(Record.ALIVE, head + name.encode() + zone.encode() + fields), certificate)
-        for name, zone, field in (0, 1, 0), (64, 1, 0), (255, 1, 0), (1, 64, 0), (1, 255, 0), (1, 1, 119), (1, 1, 253):
-            self.is_refused(claim("r" * name, "z" * zone, wire.field(100, bytes(field))))
+        for name, zone in (0, 1), (64, 1), (255, 1), (1, 64), (1, 255):
+            self.is_refused(claim("r" * name, "z" * zone, wire.field(100)))
         for kind in range(1, 8):
-            self.passes(claim(str(kind) * 63, "z" * 63, wire.field(kind, b"\xfd" * 118)), "events", str(kind) * 63)
+            self.passes(claim(str(kind) * 63, "z" * 63, wire.field(kind, b"\xfd" * 253)), "events", str(kind) * 63)
 
     def test_records_that_store_nothing(self):
         """Zone reports, parcels, notes, samples, comparisons and leases: tearDown() shows that they did no harm."""
@@ -137,7 +143,8 @@ class Limits(unittest.TestCase):
         for kind, store, count in itertools.product((135, 136), (1, 2, 3, 255), (32, 33, 190)):
             self.send(record(kind, struct.pack("B3x", store) + os.urandom(6 * count)))
         for name, value in itertools.product((49, 50, 255), (8, 9, 254)):
-            head = struct.pack(">IBBBB", self.peer.cluster.hash(b"w" * name) >> 32, 0, 255, name, 0) + b"w" * name
+            key_hash = self.peer.cluster.hash(wire.Domain.SAMPLE_KEY, b"w" * name)
+            head = struct.pack(">IBBBB", key_hash >> 32, 0, 255, name, 0) + b"w" * name
             sample = struct.pack(">IBB", self.peer.id >> 32, 0, value) + bytes(value)
             self.send(record(134, struct.pack(">IQ", 1 << 24, 0)) + record(137, head + sample))
         for kind, depth, bits, count in itertools.product(range(130, 134), (24, 25, 255), (0, 8, 9), (256, 257)):

@@ -69,7 +69,9 @@ class Peer:
             return {member: word for member, word in self.words.items() if word & 3 <= Status.SUSPECT} | {self.id: self.word}
 
     def view_hash(self):
-        return sum(self.cluster.item_hash(member, word) for member, word in self.live().items()) & wire.ALL_BITS
+        own = wire.alive(self.cluster, self.name, self.word, self.address, fields=self.fields)
+        return sum(self.cluster.item_hash(own if member == self.id else self.claims[member].record, word)
+                   for member, word in self.live().items()) & wire.ALL_BITS
 
     def pair_secret(self, member):
         claim = self.claims.get(member)
@@ -80,7 +82,7 @@ class Peer:
         member, word = struct.unpack_from(">QQ", record, 4)
         if member == self.id:
             self.refute(word)
-        elif word > self.words.get(member, 0) and record[0] == Record.ALIVE:
+        elif record[0] == Record.ALIVE and self.supersedes(record, member, word):
             self.merge_claim(wire.Claim.read(record))
         elif member in self.words and word > self.words[member]:
             author = self.claims.get(member if record[0] == Record.LEFT else int.from_bytes(record[20:28], "big"))
@@ -89,6 +91,12 @@ class Peer:
             if self.node_key:
                 wire.verify_record(self.cluster, author.public, record)
             self.words[member] = word
+
+    def supersedes(self, claim, member, word):
+        """The greater word wins, and the greater content hash breaks a tie."""
+        if word != self.words.get(member):
+            return word > self.words.get(member, 0)
+        return self.cluster.content_hash(claim) > self.cluster.content_hash(self.claims[member].record)
 
     def merge_claim(self, claim):
         if claim.id != self.cluster.id_of(claim.name):

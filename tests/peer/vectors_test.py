@@ -10,7 +10,7 @@ import sys
 import unittest
 
 import wire
-from wire import Record, Status, Type
+from wire import Domain, Record, Status, Type
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "lib/wire/WIRE.md"
 BLOCK = re.compile(r"^```([\w-]+)\n(.*?)```$", re.M | re.S)
@@ -21,13 +21,21 @@ def counting(first):
     return bytes(range(first, first + 32))
 
 
+def dual_stack_claim(name, word):
+    both = bytes([192, 0, 2, 1]) + bytes.fromhex("20010db8" + 23 * "0" + "1")
+    head = struct.pack(">QQHH4B", CLUSTER.id_of(name), word, 7947, 7948, len(name), 5, 0, 0)
+    return wire.record(Record.ALIVE, head + both + name.encode() + b"north")
+
+
 CLUSTER = wire.Cluster("murmuration")
-KESTREL, MERLIN, HOBBY, SOUTH = map(CLUSTER.id_of, ("kestrel", "merlin", "hobby", "south"))
+KESTREL, MERLIN, HOBBY = map(CLUSTER.id_of, ("kestrel", "merlin", "hobby"))
+SOUTH = CLUSTER.id_of("south", Domain.ZONE_ID)
 START_S = 1735689600
 VERSION = START_S * 10**6
 SALT = 0x1122334455667788
 KESTREL_WORD, MERLIN_SUSPECT, MERLIN_ALIVE = wire.word(START_S), wire.word(START_S + 60, 1, Status.SUSPECT), wire.word(START_S + 60, 2)
-HASHES = CLUSTER.item_hash(KESTREL, KESTREL_WORD), CLUSTER.item_hash(MERLIN, MERLIN_ALIVE)
+HASHES = [CLUSTER.item_hash(dual_stack_claim(name, word), word)
+          for name, word in (("kestrel", KESTREL_WORD), ("merlin", MERLIN_ALIVE))]
 VIEW_HASH = sum(HASHES) & wire.ALL_BITS
 KEYS = [wire.GroupKey(suite, counting(0x00)) for suite in wire.SUITES]
 KESTREL_KEY, MERLIN_KEY, AUTHORITY = (wire.SigningKey(counting(first)) for first in (0x40, 0x60, 0x80))
@@ -40,10 +48,9 @@ def plain_frames():
     def digests(kind, bits, live, hashes):
         return wire.record(kind, struct.pack(">BBHI2I", 0, bits, live, 0, *(wire.digest(one, SALT) for one in hashes)))
 
-    both = bytes([192, 0, 2, 1]) + bytes.fromhex("20010db8" + 23 * "0" + "1")
     hobby_left = wire.word(START_S + 120, 0, Status.LEFT)
     records = (wire.record(129, struct.pack(">Q", SOUTH)),
-               wire.record(Record.ALIVE, struct.pack(">QQHH4B", KESTREL, KESTREL_WORD, 7947, 7948, 7, 5, 0, 0) + both + b"kestrelnorth"),
+               dual_stack_claim("kestrel", KESTREL_WORD),
                wire.left(HOBBY, hobby_left),
                wire.accusation(Record.SUSPECT, MERLIN, MERLIN_SUSPECT, KESTREL),
                wire.accusation(Record.DEAD, MERLIN, wire.word(START_S + 30, 0, Status.DEAD), HOBBY),
@@ -97,7 +104,7 @@ def rows():
         "item hash of kestrel at incarnation 0019dd2160000000": HASHES[0],
         "item hash of merlin at incarnation 0019dd216f000002": HASHES[1],
         "view hash of the two": VIEW_HASH, "id of the authority": CLUSTER.authority_id,
-        "id of the item": load, "item hash of the item": CLUSTER.item_hash(load, VERSION << 2),
+        "id of the item": load, "item hash of the item": CLUSTER.item_hash(signed_records()["signed-state"], VERSION << 2),
     }
     values = {
         "public key of kestrel": KESTREL_KEY.public, "public key of merlin": MERLIN_KEY.public,
@@ -105,7 +112,8 @@ def rows():
         "secret of kestrel and merlin": KESTREL_KEY.pair_secret(KESTREL, MERLIN, MERLIN_KEY.public),
     }
     texts = {"k0, k1": f"{CLUSTER.k0:016x}` `{CLUSTER.k1:016x}", "cluster id": f"{CLUSTER.id:08x}",
-             "mark of the item": f"{wire.digest(load, SALT, 16):04x}", "its key in SAMPLES": f"{CLUSTER.hash(b'load') >> 32:08x}"}
+             "mark of the item": f"{wire.digest(load, SALT, 16):04x}",
+             "its key in SAMPLES": f"{CLUSTER.hash(Domain.SAMPLE_KEY, b'load') >> 32:08x}"}
     for key in KEYS:
         texts[f"c0, c1, fingerprint with suite {key.suite}"] = f"{key.c0:016x}` `{key.c1:016x}` `{key.fingerprint:08x}"
         values[f"frame key with suite {key.suite}"] = key.frame_key(FIRST_PING.write(key))

@@ -28,7 +28,13 @@ class Type:
 class Record:
     """Types of records."""
     ALIVE, LEFT, SUSPECT, DEAD, REMOVED = range(1, 6)
-    PAD, SUMMARY, ASK, GRANT, HANDOVER, FACT, STATE, EVENT = 128, 134, 139, 140, 141, 192, 224, 225
+    PAD, SUMMARY, ASK, GRANT, HANDOVER, MESSAGE, FACT, STATE, EVENT = 128, 134, 139, 140, 141, 142, 192, 224, 225
+
+
+class Domain:
+    """Hash domains."""
+    MEMBER_ID, ZONE_ID, AUTHORITY_ID, ITEM_ID, FLOOR_ID, VERSION = range(6)
+    CLAIM_CONTENT, ITEM_CONTENT, TAG, SAMPLE_KEY, GROUP_NAME, GROUP_PREFIX = range(6, 12)
 
 
 class Status:
@@ -75,20 +81,33 @@ class Cluster:
     def __init__(self, name):
         self.k0, self.k1 = (siphash(label, name.encode()) for label in (b"starling wire k0", b"starling wire k1"))
         self.id = siphash(b"starling wire id", name.encode()) & 0xffffffff or 1
-        self.authority_id = self.id_of("authority\0")
+        self.authority_id = self.hash(Domain.AUTHORITY_ID, b"") or 1
 
-    def hash(self, data):
-        return siphash(struct.pack("<QQ", self.k0, self.k1), data)
+    def hash(self, domain, data):
+        return siphash(struct.pack("<QQ", self.k0, self.k1 ^ domain), data)
 
-    def id_of(self, name):
-        return self.hash(name.encode()) or 1
+    def id_of(self, name, domain=Domain.MEMBER_ID):
+        return self.hash(domain, name.encode()) or 1
 
     def item_id(self, owner, key):
-        return self.hash(struct.pack(">Q", owner) + key) or 1
+        return self.hash(Domain.ITEM_ID, struct.pack(">Q", owner) + key) or 1
 
-    def item_hash(self, item, its_word):
-        """The item may be a member, too."""
-        return self.hash(struct.pack(">QQ", item, its_word >> 2))
+    def floor_id(self, owner, index):
+        return (self.hash(Domain.FLOOR_ID, struct.pack(">QH", owner, index)) or 1) if index else owner
+
+    def content_hash(self, data):
+        """Hashes an ALIVE, STATE, EVENT, or FACT record, signed or not."""
+        if data[0] == Record.ALIVE:
+            v4_port, v6_port, *lengths = struct.unpack_from(">HHBBB", data, 20)
+            end = 28 + (4 if v4_port else 0) + (16 if v6_port else 0) + sum(lengths)
+            return self.hash(Domain.CLAIM_CONTENT, data[20:end])
+        start, end = 34 if data[29] & 0x40 else 30, -4 - SIGNATURE_BYTES if data[1] else None
+        return self.hash(Domain.ITEM_CONTENT, data[20:28] + data[29:30] + data[start:end])
+
+    def item_hash(self, data, its_word):
+        """Hashes a member or an item, given its record and its current word."""
+        version_hash = self.hash(Domain.VERSION, data[4:12] + struct.pack(">Q", its_word >> 2))
+        return version_hash + self.content_hash(data) & ALL_BITS
 
     def message(self, purpose, text):
         """What is signed."""
@@ -296,11 +315,17 @@ def event(cluster, owner, lamport_time, version, name, payload, ttl_ms):
     return item(cluster, Record.EVENT, owner, key, version, bytes([len(name)]) + name + payload, ttl_ms)
 
 
+def user_message(receiver, generation, payload, topic=b"", flags=0):
+    head = struct.pack(">Q5sHB", receiver, generation.to_bytes(5, "big"), flags, len(topic))
+    return record(Record.MESSAGE, head + topic + payload)
+
+
 def group_id(cluster, name, v4=None, v6=None):
     """The id of a group of a lease; its addresses are text."""
     v6 = v6 and ipaddress.ip_address(v6).packed
-    of_v6 = ((cluster.hash(v6[:12]) or 1) + int.from_bytes(v6[12:], "big") & 0xffffffff or 1) if v6 else 0
-    return struct.pack(">III", cluster.id_of(name) & 0xffffffff or 1, int(ipaddress.ip_address(v4 or 0)), of_v6)
+    of_v6 = (cluster.hash(Domain.GROUP_PREFIX, v6[:12]) + int.from_bytes(v6[12:], "big") & 0xffffffff or 1) if v6 else 0
+    of_name = cluster.hash(Domain.GROUP_NAME, name.encode()) & 0xffffffff or 1
+    return struct.pack(">III", of_name, int(ipaddress.ip_address(v4 or 0)), of_v6)
 
 
 def group_bits(places):
@@ -400,9 +425,9 @@ class Claim:
             return
         if len(self.certificate) != CERTIFICATE_BYTES:
             raise Refused("no certificate")
-        algorithm, signer, from_s, until_s = struct.unpack_from(">B2sII", self.certificate)
+        algorithm, signer, from_s, until_s, roles = struct.unpack_from(">B2sIIH", self.certificate)
         authority = next((public for public in authorities if public[:2] == signer), None)
-        if algorithm != ED25519 or not authority or not from_s <= now_s <= until_s:
+        if algorithm != ED25519 or roles or not authority or not from_s <= now_s <= until_s:
             raise Refused("no valid certificate")
         head, signature = self.certificate[:-SIGNATURE_BYTES], self.certificate[-SIGNATURE_BYTES:]
         verify(authority, certified(cluster, head, self.public, self.name, self.zone), signature)

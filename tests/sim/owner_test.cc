@@ -115,7 +115,7 @@ TEST(SimOwner, WrongLinesAreRefused)
     const auto scenario = std::make_unique<sim_scenario>();
     char why[SIM_WHY_BYTES];
     for (const char *line : {"group vip*91 n1", "group vip* n1", "group vip n1,n1", "hand n1",
-                             "witnesses n1-n4 promise 5s", "group v*90 n1\nset frame_bytes 576"}) {
+                             "witnesses n1-n4 promise 5s", "group v*90 n1\nset frame_bytes 722"}) {
         const std::string text = kNodes + line;
         EXPECT_NE(sim_scenario_parse(scenario.get(), "s", text.c_str(), why, sizeof(why)), 0)
             << line;

@@ -315,7 +315,7 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
 TEST_F(Scenario, AKnobOutOfBoundsIsRefusedInItsOwnLine)
 {
     EXPECT_EQ(refusal("nodes 3\nset frame_bytes 100\nstart formed\n\n"),
-              "f:2: set frame_bytes 100: frame_bytes is 100, must be within 576 and 8952");
+              "f:2: set frame_bytes 100: frame_bytes is 100, must be within 722 and 8952");
     EXPECT_EQ(refusal("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
                       "set spread 1s\n"),
               "f:4: set dead_retention 10000ms: dead_retention is 10s, must be within 307s and "

@@ -58,6 +58,7 @@ unit_sources = files(
   'gossip/node/health_test.cc',
   'gossip/engine/hostile_input_test.cc',
   'base/histogram_test.cc',
+  'gossip/sync/content_conflict_test.cc',
   'gossip/sync/join_test.cc',
   'gossip/sync/lying_peer_test.cc',
   'crypto/key_note_test.cc',

@@ -228,7 +228,8 @@ static uint32_t write_zone_report(struct sim_lie *l)
 {
     const struct sim_scenario *s = l->world->scenario;
     const char *zone = s->zones[sim_lie_below(l, s->zone_count)].name;
-    const uint64_t id = sl_member_id(&l->world->directory.cluster, zone, strlen(zone));
+    const uint64_t id =
+        sl_derive_id(&l->world->directory.cluster, SL_HASH_ZONE_ID, zone, strlen(zone));
     if (sim_lie_room(l) < SL_RECORD_ZONE_REPORT_BYTES)
         return 0;
     return sl_record_write_zone_report(sim_lie_end(l), id);
@@ -316,8 +317,9 @@ static uint32_t write_samples(struct sim_lie *l)
     for (uint32_t i = 0; i < SL_WIRE_OUTLINE_PARTS; i++)
         outline.parts[i] = (int64_t)sim_lie_number(l, 100 * i, INT64_MAX);
     const struct sl_samples_head head = {
-        .key_hash =
-            (uint32_t)(sl_hash(&l->world->directory.cluster.key, key, sizeof(key) - 1) >> 32),
+        .key_hash = (uint32_t)(sl_cluster_hash(&l->world->directory.cluster, SL_HASH_SAMPLE_KEY,
+                                               key, sizeof(key) - 1) >>
+                               32),
         .extreme_count = (uint8_t)sim_lie_number(l, 1, UINT8_MAX),
         .left_s = (uint8_t)sim_lie_number(l, 30, UINT8_MAX),
         .key_bytes = sizeof(key) - 1,
@@ -349,8 +351,11 @@ static uint32_t write_filler(struct sim_lie *l)
         SL_RECORD_HEAD_BYTES + sim_lie_below(l, sim_lie_room(l) - SL_RECORD_HEAD_BYTES);
     lie_fill(l, sim_lie_end(l), length);
     sl_be32_store(sim_lie_end(l), (SL_RECORD_PAD + sim_lie_below(l, 16)) << 24 | length);
-    if (*sim_lie_end(l) == SL_RECORD_MESSAGE && length >= SL_RECORD_AT_ID + 8)
+    if (*sim_lie_end(l) == SL_RECORD_MESSAGE && length >= SL_RECORD_PREFIX_BYTES) {
+        const uint64_t generation = sl_word_generation(l->world->nodes[l->to].word);
         sl_be64_store(sim_lie_end(l) + SL_RECORD_AT_ID, l->world->directory.entries[l->to].id);
+        sl_be64_store(sim_lie_end(l) + SL_RECORD_AT_ID + 8, generation << 24);
+    }
     return length;
 }
 

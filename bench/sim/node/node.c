@@ -120,12 +120,11 @@ static void set_word(struct sim_node *node, uint64_t word)
 {
     struct sim_world *w = node->world;
     uint64_t id = w->directory.entries[node->number].id;
-    const struct sl_cluster *cluster = &w->directory.cluster;
-    if (node->counted)
-        w->true_hash -= sl_item_hash(cluster, id, sl_word_incarnation(node->word));
-    node->counted = sl_word_is_live(word);
-    if (node->counted)
-        w->true_hash += sl_item_hash(cluster, id, sl_word_incarnation(word));
+    w->true_hash -= node->item_hash;
+    node->item_hash = 0;
+    if (sl_word_is_live(word))
+        node->item_hash = sl_store_item_hash(sl_view_store(sl_engine_view(node->engine)), id, word);
+    w->true_hash += node->item_hash;
     node->word = word;
     sim_lives_begin(&w->lives, node->number, sl_word_generation(word), w->now_ns);
     node->issued = sl_word_merge(node->issued, word);

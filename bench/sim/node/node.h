@@ -58,7 +58,7 @@ struct sim_node {
     uint32_t spare_bytes; /* sent from spare ports in this step */
     uint8_t unplugged, reported_unplugged; /* a bit for each plane without a link */
 
-    bool counted; /* its word is part of the true hash */
+    uint64_t item_hash; /* its part of the true hash */
     enum sim_chore chore;
     struct sim_link chore_link;
     struct sl_counters *counters;

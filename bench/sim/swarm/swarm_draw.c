@@ -613,7 +613,7 @@ static void draw_knobs(struct sim_drawing *d)
         {"gossip_fanout", 2, 5, true},         {"probe_tries", 2, 5, true},
         {"probe_helpers", 1, 6, true},         {"suspicion_confirmations", 0, 4, true},
         {"transmit_multiplier", 2, 6, true},   {"max_rumours", 32, 512, true},
-        {"max_suspicions", 8, 128, true},      {"frame_bytes", 576, 1400, false},
+        {"max_suspicions", 8, 128, true},      {"frame_bytes", SL_FRAME_BYTES_MIN, 1400, false},
         {"table_load_percent", 10, 90, false},
     };
     for (size_t i = 0; i < SL_COUNT_OF(knobs); i++) {

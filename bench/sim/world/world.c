@@ -32,7 +32,7 @@ static void load(const void *from, size_t bytes)
 static void load_node(const struct sim_world *w, const struct sim_due *due)
 {
     const struct sim_node *node = &w->nodes[due->owner];
-    load(node, offsetof(struct sim_node, counted));
+    load(node, offsetof(struct sim_node, item_hash));
     sl_engine_prefetch(sim_node_engine_at(w, due->owner));
     if (due->kind != SIM_LINK_PACKET)
         return;

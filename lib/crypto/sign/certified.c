@@ -63,6 +63,11 @@ static int take_certificate(const struct sl_credential_set *set, const struct sl
                          "%s: the certificate is for another key than that of %s; sign one with "
                          "`starling cert sign`",
                          names->certificate, names->node_key);
+    if (certificate->certificate.roles != 0)
+        return sl_refuse(EKEYREJECTED, why, why_bytes,
+                         "%s: unsupported certificate roles 0x%04x; upgrade Starling, or issue a "
+                         "certificate without roles with `starling cert sign`",
+                         names->certificate, certificate->certificate.roles);
     out->has_authority = true;
     out->certificate = certificate->certificate;
     return check(names->certificate, certificate, config, wall_s, why, why_bytes);

@@ -64,7 +64,8 @@ bool sl_certificate_read(const uint8_t *at, struct sl_certificate *out)
     out->until_s = sl_be32_load(at + AT_UNTIL);
     out->roles = sl_be16_load(at + AT_ROLES);
     memcpy(out->signature, at + SL_CERTIFICATE_HEAD_BYTES, SL_SIGNATURE_BYTES);
-    return at[AT_ALGORITHM] == SL_RECORD_SIGNED;
+    /* No role is defined yet. A future role may restrict its holder, so it must not be ignored. */
+    return at[AT_ALGORITHM] == SL_RECORD_SIGNED && out->roles == 0;
 }
 
 void sl_message_of_certificate(struct sl_message *out, const struct sl_cluster *cluster,

@@ -45,7 +45,7 @@ void sl_message_of_certificate(struct sl_message *out, const struct sl_cluster *
 
 /* A certificate as a claim carries it, in SL_CERTIFICATE_BYTES (lib/wire/identity.h). */
 void sl_certificate_write(uint8_t *out, const struct sl_certificate *certificate);
-/* false: its signature is of an unknown algorithm. */
+/* Returns false if the certificate has an unknown signature algorithm or an unknown role. */
 bool sl_certificate_read(const uint8_t *at, struct sl_certificate *out);
 
 __END_DECLS

@@ -119,7 +119,7 @@ static uint32_t checkers(const struct sl_engine *e, const struct sl_member_sourc
 }
 
 /* Bytes for checking a death: PING, ACK with piggyback, request for the claim, claim. */
-#define CHECK_BYTES (SL_RUMOUR_BLOCK_BYTES + 2 * SL_FRAME_BYTES_MIN)
+#define CHECK_BYTES (SL_RUMOUR_BLOCK_BYTES + 2 * SL_SMALL_FRAME_BYTES)
 
 /* Is this a check whose answer may still come? After that the member is probably dead, and only
  * helpers cost bytes. */

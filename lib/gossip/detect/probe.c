@@ -692,11 +692,11 @@ static void pull_news(struct sl_engine *e, const struct sl_probe *p, const struc
     if (!p->is_bare || p->purpose != SL_PROBE_ROUND || e->phase != SL_PHASE_MEMBER ||
         ack->view_hash == sl_view_summary(e->view)->view_hash)
         return;
-    if (!sl_engine_has_room(e, 2 * SL_FRAME_BYTES_MIN) ||
+    if (!sl_engine_has_room(e, 2 * SL_SMALL_FRAME_BYTES) ||
         !sl_engine_begin(e, SL_FRAME_PULL, 0, &buffer, &length))
         return;
-    sl_record_write_pad(buffer.bytes + length, SL_FRAME_BYTES_MIN - length);
-    sl_engine_send(e, &buffer, SL_FRAME_BYTES_MIN, SL_CLASS_MEMBERSHIP, &p->endpoint, 1);
+    sl_record_write_pad(buffer.bytes + length, SL_SMALL_FRAME_BYTES - length);
+    sl_engine_send(e, &buffer, SL_SMALL_FRAME_BYTES, SL_CLASS_MEMBERSHIP, &p->endpoint, 1);
 }
 
 /* A member that is back after a long pause answers all probers at once. On average, this many of

@@ -426,7 +426,7 @@ void sl_zone_rule_put_off_all(struct sl_engine *e, uint64_t by_ns)
 
 bool sl_engine_zone_is_unreachable(const struct sl_engine *e, const char *zone, size_t zone_bytes)
 {
-    uint64_t id = sl_member_id(&e->cluster, zone, zone_bytes);
+    uint64_t id = sl_derive_id(&e->cluster, SL_HASH_ZONE_ID, zone, zone_bytes);
     const uint32_t index = sl_zones_find(&e->zones, id);
     return __atomic_load_n(&e->fast.unreachable_zones[index], __ATOMIC_RELAXED) == id;
 }

@@ -6,8 +6,42 @@
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/wire/record_prefix.h"
 
-/* The record's head, and the receiver's id. */
-#define HEAD_BYTES (SL_RECORD_HEAD_BYTES + 8u)
+/* Layout after the receiver's ID (WIRE.md, "Messages"). The topic and the payload follow. */
+enum { AT_GENERATION = 12, AT_FLAGS = 17, AT_TOPIC_BYTES = 19, HEAD_BYTES = 20 };
+
+/* The generation is the upper five bytes of the 64-bit value at AT_GENERATION. */
+#define GENERATION_SHIFT 24
+/* A receiver must understand these flags, and may ignore the others. None is defined yet. */
+#define CRITICAL_FLAGS   0xff00u
+#define TOPIC_BYTES_MAX  63
+
+_Static_assert(SL_HEADER_BYTES + HEAD_BYTES + TOPIC_BYTES_MAX + SL_MESSAGE_BYTES_MAX +
+                       SL_FRAME_RESERVE_BYTES <=
+                   SL_FRAME_BYTES_MIN,
+               "every supported path carries the longest message");
+
+static bool is_well_formed(const uint8_t *record, uint32_t length)
+{
+    if (length < HEAD_BYTES || record[AT_TOPIC_BYTES] > TOPIC_BYTES_MAX)
+        return false;
+    const uint32_t payload_at = (uint32_t)HEAD_BYTES + record[AT_TOPIC_BYTES];
+    return length >= payload_at && length - payload_at <= SL_MESSAGE_BYTES_MAX;
+}
+
+/* Applications can subscribe only to the default topic, which has an empty name. */
+static bool is_supported(const uint8_t *record)
+{
+    return record[1] == 0 && (sl_be16_load(record + AT_FLAGS) & CRITICAL_FLAGS) == 0 &&
+           record[AT_TOPIC_BYTES] == 0;
+}
+
+/* A restart clears the replay windows, so the generation is what rejects a recorded message. */
+static bool is_addressed_to_self(const struct sl_engine *e, const uint8_t *record)
+{
+    return sl_be64_load(record + SL_RECORD_AT_ID) == e->self_id &&
+           sl_be64_load(record + AT_GENERATION) >> GENERATION_SHIFT ==
+               sl_word_generation(e->self_word);
+}
 
 static void report(struct sl_engine *e, uint32_t sender_slot, const void *payload, uint32_t bytes)
 {
@@ -27,11 +61,11 @@ void sl_message_take(struct sl_engine *e, const struct sl_input *input)
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     /* Any holder of the group key can seal a frame in another member's name. */
     const bool may_be_forged = input->is_by_group && e->evidence.is_signed;
-    if (length < HEAD_BYTES || length > HEAD_BYTES + SL_MESSAGE_BYTES_MAX)
+    if (!is_well_formed(input->records, length))
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
     else if (may_be_forged || slot == SL_SLOT_NONE || slot == e->self_slot ||
-             !sl_engine_is_at(e, slot, &input->from) ||
-             sl_be64_load(input->records + SL_RECORD_AT_ID) != e->self_id)
+             !sl_engine_is_at(e, slot, &input->from) || !is_addressed_to_self(e, input->records) ||
+             !is_supported(input->records))
         sl_engine_drop(e, SL_DROP_MESSAGE_REFUSED);
     else
         report(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
@@ -42,21 +76,20 @@ static int ask_for_answer(struct sl_engine *e, uint32_t slot)
 {
     if (__builtin_popcountll(e->detect->probes_used) < SL_PROBES_MAX / 4 &&
         sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot)))
-        sl_meter_add(&e->message_meter, e->now_ns, SL_FRAME_BYTES_MIN);
+        sl_meter_add(&e->message_meter, e->now_ns, SL_SMALL_FRAME_BYTES);
     return -EAGAIN;
 }
 
 static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_message *m)
 {
     const struct sl_endpoint to = sl_engine_endpoint(e, slot);
+    const uint64_t generation = sl_word_generation(sl_view_slot_word(e->view, slot));
     const uint32_t record_bytes = HEAD_BYTES + m->payload_bytes;
     const uint32_t frame_bytes = SL_HEADER_BYTES + record_bytes;
     struct sl_buffer buffer;
     uint32_t at;
     if (!sl_endpoint_is_set(&to))
         return -EHOSTUNREACH;
-    if (frame_bytes > sl_pmtu_bytes(e, sl_pmtu_zone(e, slot)))
-        return -EMSGSIZE;
     if (e->phase != SL_PHASE_MEMBER || !sl_budget_message(e, frame_bytes))
         return -EAGAIN;
     if (!sl_engine_is_validated_at(e, slot, &to) || sl_answers_lack_pair(e, slot))
@@ -67,6 +100,7 @@ static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_m
         buffer.bytes[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
     sl_be32_store(buffer.bytes + at, (uint32_t)SL_RECORD_MESSAGE << 24 | record_bytes);
     sl_be64_store(buffer.bytes + at + SL_RECORD_AT_ID, m->to_id);
+    sl_be64_store(buffer.bytes + at + AT_GENERATION, generation << GENERATION_SHIFT);
     memcpy(buffer.bytes + at + HEAD_BYTES, m->payload, m->payload_bytes);
     sl_meter_add(&e->message_meter, e->now_ns, frame_bytes);
     sl_engine_send_for(e, &buffer, frame_bytes, SL_CLASS_BULK, &to, m->to_id);

@@ -96,7 +96,8 @@ static enum sl_owned_result replace(struct sl_engine *e, struct sl_owned *o,
         sl_owned_fill(sl_cold_at(&o->store.pool, cold), r, e->now_ns);
         sl_store_cold_put(&o->store, at->slot, cold);
     }
-    sl_store_raise(&o->store, at->slot, word_here(o, at->owner_slot, r->word));
+    if (r->word > at->held) /* a tie-break replaces only the contents */
+        sl_store_raise(&o->store, at->slot, word_here(o, at->owner_slot, r->word));
     return SL_OWNED_TAKEN;
 }
 
@@ -232,7 +233,7 @@ bool sl_owned_fits_frame(const struct sl_engine *e, const struct sl_state_record
 {
     const size_t bytes = sl_state_record_bytes(r->key_bytes, r->value_bytes, is_signed) +
                          (r->has_ttl ? sizeof(r->left_ms) : 0);
-    return SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + bytes <= e->config.frame_bytes;
+    return SL_FRAME_OVERHEAD_BYTES + bytes <= e->config.frame_bytes;
 }
 
 /* The writer changes record and word one after the other, so both are read again until they belong

@@ -73,7 +73,7 @@ static bool store_has_room(const struct sl_owned *o, const struct sl_state_recor
 enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
                                   struct sl_owned_place *at, const struct sl_state_record *r)
 {
-    SL_ASSERT(r->word > at->held);
+    SL_ASSERT((r->word | SL_ITEM_HIDDEN) >= at->held);
     const struct sl_owned_cold *before =
         at->slot == SL_SLOT_NONE ? NULL : sl_owned_cold(o, at->slot, r->id, at->held);
     if (before != NULL && before->owner_id != r->owner_id)
@@ -224,7 +224,8 @@ static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *
     note_delay(e, o, r);
     if (sl_state_record_is_floor(r))
         sl_owners_note(e, o, place->owner_slot);
-    spread(e, o, place, r, way);
+    if (r->word > place->held) /* receivers drop a rumor whose word they already have */
+        spread(e, o, place, r, way);
 }
 
 /* A record on its way into a store. */
@@ -233,6 +234,19 @@ struct incoming {
     struct sl_state_record record;
     uint32_t owner_slot, slot; /* SL_SLOT_NONE: not known */
 };
+
+/* Of two live records with the same version, the greater content hash wins. The originator also
+ * acts on a conflicting record that loses, because a new version spreads faster than a repair. */
+static bool is_update(const struct sl_engine *e, const struct sl_owned *o,
+                      const struct sl_owned_place *place, const struct sl_state_record *r)
+{
+    if (r->word != (place->held & ~(uint64_t)SL_ITEM_HIDDEN) || r->word & SL_ITEM_DELETED)
+        return r->word > place->held;
+    const int order =
+        sl_store_compare_content(&o->store, place->slot, sl_state_content_hash(&e->cluster, r));
+    const bool can_overwrite = r->owner_id == e->self_id && o->config.kept_ms == 0;
+    return can_overwrite ? order != 0 : order > 0;
+}
 
 static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
 {
@@ -249,7 +263,7 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
         return;
     /* A held item is not void, unless the sweep after a new floor is still due. */
     const bool may_be_void = is_new || sl_owners_is_due(in->o, in->owner_slot);
-    if (r->word <= place.held || (may_be_void && sl_floor_voids(in->o, r)))
+    if (!is_update(e, in->o, &place, r) || (may_be_void && sl_floor_voids(in->o, r)))
         return;
     /* An expired record does not show whose id it has, so it cannot add an item: a member could
      * take the id of another one's key that way. Events expire by each node's own clock. */

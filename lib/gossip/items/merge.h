@@ -21,7 +21,7 @@ struct sl_merge_source {
 void sl_owned_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
                     struct sl_merge_source source);
 
-/* Writes an item, whose word must be greater than the one held. A new one gets its slot. Does not
+/* Writes an item, whose word must be at least the one held. A new one gets its slot. Does not
  * spread it. If the store is full, it begins to make room (owners.h). */
 enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
                                   struct sl_owned_place *place,

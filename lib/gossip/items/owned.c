@@ -13,6 +13,12 @@ static size_t cold_bytes(const void *cold)
     return sl_owned_cold_record_bytes(cold);
 }
 
+static uint64_t hash_item(const struct sl_cluster *cluster, const void *cold)
+{
+    const struct sl_state_record record = sl_owned_record(cold, 0, 0);
+    return sl_state_content_hash(cluster, &record);
+}
+
 static const struct sl_kind owned_items = {
     .gone_bits = SL_ITEM_STATUS,
     .status_bits = SL_ITEM_STATUS_BITS,
@@ -57,6 +63,7 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
         .load_percent = load_percent(&e->config, config),
         .cold_bytes_mean = is_shared(config) ? 0 : config->bytes / config->max_items + tail_bytes,
         .cold_bytes_most = SL_OWNED_COLD_BYTES_MAX + tail_bytes,
+        .hash_content = hash_item,
         .cold_bytes_spare = config->spare_bytes,
         .recycling = true,
         .retire = e->host.retire,

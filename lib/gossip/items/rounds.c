@@ -296,7 +296,7 @@ static void send_round(struct sl_engine *e, struct sl_owned *o, bool is_news)
         fanout = BUSY_PEERS;
     sl_gossip_pick(e, fanout, &peers);
     sl_ring_add_next(e, &o->ring, fanout, &peers);
-    o->pace.lacked_room |= is_news && budget < SL_FRAME_BYTES_MIN;
+    o->pace.lacked_room |= is_news && budget < SL_SMALL_FRAME_BYTES;
     if (peers.count > 0 && (budget > 0 || (!rides_alone && has_piggyback(e, o))))
         send(e, o, &peers, budget, !rides_alone);
     if (is_busy)

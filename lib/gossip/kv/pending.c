@@ -27,7 +27,9 @@ static bool is_named(const struct sl_owned_cold *cold)
 uint32_t sl_pending_digest(const struct sl_engine *e, const struct sl_owned_cold *cold)
 {
     const size_t bytes = (size_t)cold->key_bytes + cold->value_bytes;
-    return is_named(cold) ? (uint32_t)(sl_hash(&e->cluster.key, cold->text, bytes) ^ cold->id) : 0;
+    return is_named(cold)
+               ? (uint32_t)(sl_cluster_hash(&e->cluster, SL_HASH_TAG, cold->text, bytes) ^ cold->id)
+               : 0;
 }
 
 /* The note of the member's tags that this node holds. The list ends with the oldest items, which

@@ -253,6 +253,27 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
     return true;
 }
 
+/* Decides between a claim and the stored claim with the same word. A signed claim wins over an
+ * unsigned one, because members that do not sign strip signatures. Otherwise, the greater content
+ * hash wins. */
+static bool wins_tie(const struct sl_engine *e, uint32_t slot, const struct sl_record *r)
+{
+    const bool is_signed = r->signature != NULL;
+    if (e->evidence.keeps_signatures && is_signed == sl_signing_is_missing(e, slot))
+        return is_signed;
+    return sl_store_compare_content(sl_view_store(e->view), slot,
+                                    sl_claim_content_hash(&e->cluster, &r->identity)) > 0;
+}
+
+/* Reports that a member's claim changed while its word did not. */
+static void report_replaced_claim(struct sl_engine *e, uint32_t slot, uint64_t word)
+{
+    sl_settle_note(e);
+    sl_member_observe(e, slot, word, word);
+    sl_engine_member_lives(e, slot);
+    sl_member_notify(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
+}
+
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r)
 {
@@ -266,17 +287,19 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         add_claimed(e, source, r);
         return;
     }
-    /* Members that do not sign have passed this claim on without its signature. */
-    bool is_completed = r->word == held && r->signature != NULL && sl_signing_is_missing(e, slot);
-    if ((r->word <= held && !is_completed) || !sl_signing_admits(e, slot, r))
+    const bool is_tie = r->word == held;
+    if (r->word < held || (is_tie && !wins_tie(e, slot, r)) || !sl_signing_admits(e, slot, r))
         return;
+    const bool is_conflict = is_tie && !sl_cold_equal(sl_view_cold(e->view, slot), &r->identity);
     const bool has_moved = sl_view_has_moved(e->view, slot, &r->identity);
     int error = sl_merge_describe(e, slot, &r->identity);
     if (error) {
         sl_admission_refused(e, error);
         return;
     }
-    if (!is_completed)
+    if (is_conflict)
+        report_replaced_claim(e, slot, held);
+    else if (!is_tie)
         sl_merge_word(e, slot, r->word, 0, sl_merge_rumour_of(source));
     /* A member that restarts before it is declared dead stays up, so no `up` event carries its new
      * address. */

@@ -274,7 +274,7 @@ bool sl_budget_message(struct sl_engine *e, uint64_t bytes)
 bool sl_budget_ping(struct sl_engine *e)
 {
     uint64_t cap = sl_budget_cap(e);
-    uint64_t asked = sl_meter_sum(&e->ping_meter, e->now_ns) + SL_FRAME_BYTES_MIN;
+    uint64_t asked = sl_meter_sum(&e->ping_meter, e->now_ns) + SL_SMALL_FRAME_BYTES;
     return asked <= sixteenths(cap, rules[PINGS].always) ||
            (asked <= sixteenths(cap, rules[PINGS].share) && room_for(e, PINGS) > 0);
 }

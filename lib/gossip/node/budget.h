@@ -56,4 +56,7 @@ uint32_t sl_budget_unvalidated(struct sl_engine *e, uint32_t wanted_bytes);
 /* Number of the wanted helpers that may be asked now, at least one. */
 uint32_t sl_budget_helpers(struct sl_engine *e, uint32_t wanted);
 
+/** Size that budgets assume for a frame with a typical claim or a few rumors. */
+#define SL_SMALL_FRAME_BYTES 576
+
 __END_DECLS

@@ -185,7 +185,7 @@ uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t z
     static const char unnamed[] = "default";
     bool is_default = zone_bytes == 0 || (zone_bytes == sizeof(unnamed) - 1 &&
                                           memcmp(zone, unnamed, sizeof(unnamed) - 1) == 0);
-    return is_default ? 0 : sl_member_id(&e->cluster, zone, zone_bytes);
+    return is_default ? 0 : sl_derive_id(&e->cluster, SL_HASH_ZONE_ID, zone, zone_bytes);
 }
 
 uint32_t sl_engine_zone(struct sl_engine *e, const char *zone, uint8_t zone_bytes)

@@ -278,7 +278,8 @@ static void add_interest(struct sl_engine *e, const char *key, uint32_t key_byte
     if (one == NULL || until_ns <= one->until_ns)
         return;
     one->until_ns = until_ns;
-    one->key_hash = (uint32_t)(sl_hash(&e->cluster.key, key, key_bytes) >> 32);
+    one->key_hash =
+        (uint32_t)(sl_cluster_hash(&e->cluster, SL_HASH_SAMPLE_KEY, key, key_bytes) >> 32);
     one->key_bytes = (uint8_t)key_bytes;
     memcpy(one->key, key, key_bytes);
 }

@@ -149,7 +149,7 @@ bool sl_facts_status(const struct sl_engine *e, uint64_t now_ns, struct sl_autho
         .freshness = sl_freshness_of(e, age_ns),
         .facts = (uint32_t)__atomic_load_n(&e->stats.facts, __ATOMIC_RELAXED),
         .revoked = (uint32_t)__atomic_load_n(&e->stats.facts_revoked, __ATOMIC_RELAXED),
-        .bytes_max = e->config.frame_bytes - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES,
+        .bytes_max = e->config.frame_bytes - SL_FRAME_OVERHEAD_BYTES,
         .is_relay = sl_facts_is_relay(e),
         .is_closed = sl_freshness_is_closed(e, now_ns),
     };

@@ -103,8 +103,9 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
 int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes, char *why,
                        size_t why_bytes)
 {
-    const uint64_t ask_bytes =
-        SL_HEADER_BYTES + SL_ASK_BYTES + (uint64_t)SL_GROUP_ID_BYTES * c->group_count;
+    const uint64_t ask_bytes = SL_HEADER_BYTES + SL_ASK_BYTES +
+                               (uint64_t)SL_GROUP_ID_BYTES * c->group_count +
+                               SL_FRAME_RESERVE_BYTES;
     if (!is_zero(c->reserved))
         return sl_refuse(EINVAL, why, why_bytes, "the reserved fields must be zero");
     if (c->promise_ns != 0 &&

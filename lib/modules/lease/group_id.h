@@ -27,8 +27,9 @@ static inline bool sl_group_has_v6(const struct sl_owner_group *g)
 static inline struct sl_group_id sl_group_id_of(const struct sl_cluster *cluster,
                                                 const struct sl_owner_group *g)
 {
-    const uint32_t name = (uint32_t)sl_member_id(cluster, g->name, strlen(g->name));
-    const uint32_t v6 = (uint32_t)sl_member_id(cluster, (const char *)g->address6, 12) +
+    const uint32_t name =
+        (uint32_t)sl_cluster_hash(cluster, SL_HASH_GROUP_NAME, g->name, strlen(g->name));
+    const uint32_t v6 = (uint32_t)sl_cluster_hash(cluster, SL_HASH_GROUP_PREFIX, g->address6, 12) +
                         sl_be32_load(g->address6 + 12);
     const struct sl_group_id id = {name + (name == 0), sl_be32_load(g->address4),
                                    sl_group_has_v6(g) ? v6 + (v6 == 0) : 0};

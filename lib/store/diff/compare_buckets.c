@@ -46,6 +46,15 @@ static uint64_t word_of(const struct turn *t, const struct sl_item *item)
     return item->word & ~t->c->store->config.kind->local_bits;
 }
 
+/* Deleted items have no contents to compare: one node may keep a key that another has dropped. */
+static uint16_t content_mark(const struct turn *t, const struct sl_item *item)
+{
+    const struct sl_store *store = t->c->store;
+    if (!sl_kind_is_live(store->config.kind, word_of(t, item)))
+        return 0;
+    return sl_bucket_mark(sl_store_content_hash(store, item->slot), t->c->salt);
+}
+
 /* ---- describing a bucket ---- */
 
 /* Lists a bucket's items. false: they are too many. */
@@ -61,6 +70,7 @@ static bool list(struct turn *t, uint32_t depth, uint32_t number, uint8_t *items
         uint8_t *at = items + SL_BUCKET_ITEM_BYTES * (size_t)(*count)++;
         sl_be16_store(at, sl_bucket_mark(item.id, t->c->salt));
         sl_be64_store(at + 2, word_of(t, &item));
+        sl_be16_store(at + 10, content_mark(t, &item));
     }
     return true;
 }
@@ -190,11 +200,16 @@ static bool answer_items(struct turn *t, const struct sl_bucket *b)
         int at = find_mark(b->bytes, b->count, SL_BUCKET_ITEM_BYTES,
                            sl_bucket_mark(item.id, t->c->salt));
         uint64_t mine = word_of(t, &item), theirs = 0;
+        bool is_conflict = false;
         if (at >= 0) {
-            theirs = sl_be64_load(b->bytes + SL_BUCKET_ITEM_BYTES * (size_t)at + 2);
-            is_wanted[at] = theirs > mine;
+            const uint8_t *entry = b->bytes + SL_BUCKET_ITEM_BYTES * (size_t)at;
+            theirs = sl_be64_load(entry + 2);
+            /* The marks do not show which contents win, so the two sides exchange records. */
+            is_conflict = theirs == mine && sl_be16_load(entry + 10) != content_mark(t, &item);
+            is_wanted[at] = theirs > mine || is_conflict;
         }
-        bool is_news = mine > theirs && (at >= 0 || sl_kind_is_live(kind, item.word));
+        bool is_news =
+            is_conflict || (mine > theirs && (at >= 0 || sl_kind_is_live(kind, item.word)));
         if (!sl_compare_spend(t->c, 1) || (is_news && !write_record(t, &item, kept)))
             stop(t, item.id);
     }

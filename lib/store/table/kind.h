@@ -5,7 +5,7 @@
  * comparison know none of them.
  *
  * A word is a version above a few bits of status, and the greater word wins. Some bits of the
- * status say that the item is gone. Sums count the versions of the items that are not: so
+ * status say that the item is gone. Sums cover the versions and contents of the others, so
  * forgetting a gone item changes no sum, and neither does a suspicion.
  */
 #include <stdbool.h>

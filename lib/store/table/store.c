@@ -24,7 +24,12 @@ static bool create_cold(struct sl_store *store, struct sl_arena *arena)
     spare = spare != 0 ? spare : SL_STEP_RECORDS_MAX * most;
     uint64_t bytes = (uint64_t)config->max_items * config->cold_bytes_mean + spare;
     store->cold = sl_arena_take(arena, config->max_items, sizeof(*store->cold));
-    return sl_cold_pool_create(&store->pool, arena, bytes, most) && store->cold != NULL;
+    bool whole = store->cold != NULL;
+    if (config->hash_content != NULL) {
+        store->content_hashes = sl_arena_take(arena, config->max_items, sizeof(uint64_t));
+        whole &= store->content_hashes != NULL;
+    }
+    return sl_cold_pool_create(&store->pool, arena, bytes, most) && whole;
 }
 
 bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
@@ -87,20 +92,23 @@ static void account(struct sl_store *store, uint64_t id, uint64_t hash_change, u
 }
 
 /* Word 0: not known. */
-static void account_change(struct sl_store *store, uint64_t id, uint64_t before, uint64_t after)
+static void account_change(struct sl_store *store, uint32_t slot, uint64_t id, uint64_t before,
+                           uint64_t after)
 {
     const struct sl_kind *kind = store->config.kind;
     bool was_live = sl_kind_is_live(kind, before), is_live = sl_kind_is_live(kind, after);
+    const uint64_t content = sl_store_content_hash(store, slot);
     if (was_live && is_live) {
         uint64_t from = sl_kind_version(kind, before), to = sl_kind_version(kind, after);
         if (from != to)
             account(store, id, sl_item_hash_change(&store->config.cluster, id, from, to), 0);
     } else if (is_live) {
         uint64_t to = sl_kind_version(kind, after);
-        account(store, id, sl_item_hash(&store->config.cluster, id, to), 1);
+        account(store, id, sl_item_hash(&store->config.cluster, id, to) + content, 1);
     } else if (was_live) {
         uint64_t from = sl_kind_version(kind, before);
-        account(store, id, 0 - sl_item_hash(&store->config.cluster, id, from), UINT32_MAX);
+        account(store, id, 0 - sl_item_hash(&store->config.cluster, id, from) - content,
+                UINT32_MAX);
     }
 }
 
@@ -120,11 +128,27 @@ uint32_t sl_store_cold_take(struct sl_store *store, size_t bytes)
     return reference;
 }
 
+/* Caches the hash of the slot's cold record, so that the cost of a comparison does not depend on
+ * the size of the values. Returns the difference from the previous hash. */
+static uint64_t update_content_hash(struct sl_store *store, uint32_t slot)
+{
+    const void *cold = sl_store_cold(store, slot);
+    if (store->content_hashes == NULL || cold == NULL)
+        return 0;
+    const uint64_t before = store->content_hashes[slot];
+    const uint64_t after = store->config.hash_content(&store->config.cluster, cold);
+    __atomic_store_n(&store->content_hashes[slot], after, __ATOMIC_RELAXED);
+    return after - before;
+}
+
 void sl_store_cold_put(struct sl_store *store, uint32_t slot, uint32_t reference)
 {
     uint32_t before = store->cold[slot];
     __atomic_store_n(&store->cold[slot], reference, __ATOMIC_RELEASE);
     sl_retired_cold(&store->retired, before);
+    const uint64_t change = update_content_hash(store, slot);
+    if (change != 0 && sl_kind_is_live(store->config.kind, sl_store_slot_word(store, slot)))
+        account(store, sl_store_slot_id(store, slot), change, 0);
 }
 
 /* ---- items ---- */
@@ -167,8 +191,9 @@ void sl_store_add(struct sl_store *store, const struct sl_store_place *place, ui
     SL_ASSERT(word != 0);
     if (store->cold != NULL)
         __atomic_store_n(&store->cold[place->slot], place->cold, __ATOMIC_RELEASE);
+    (void)update_content_hash(store, place->slot);
     sl_table_put(&store->table, place->cell, id, word, place->slot);
-    account_change(store, id, 0, word);
+    account_change(store, place->slot, id, 0, word);
     store->totals.item_count++;
 }
 
@@ -177,7 +202,7 @@ static void set_word(struct sl_store *store, uint32_t slot, const struct sl_cell
 {
     uint64_t id = cell->id, held = cell->word;
     sl_table_set(&store->table, slot, word);
-    account_change(store, id, held, word);
+    account_change(store, slot, id, held, word);
 }
 
 void sl_store_raise(struct sl_store *store, uint32_t slot, uint64_t word)
@@ -200,7 +225,7 @@ void sl_store_forget(struct sl_store *store, uint32_t slot)
 {
     const struct sl_cell *cell = sl_table_cell(&store->table, slot);
     SL_ASSERT(cell != NULL);
-    account_change(store, cell->id, cell->word, 0);
+    account_change(store, slot, cell->id, cell->word, 0);
     sl_table_erase(&store->table, slot);
     sl_retired_slot(&store->retired, slot);
     if (store->cold != NULL)
@@ -253,7 +278,11 @@ bool sl_store_range_read(struct sl_store_range *range)
 
 uint64_t sl_store_item_hash(const struct sl_store *store, uint64_t id, uint64_t word)
 {
-    return sl_item_hash(&store->config.cluster, id, sl_kind_version(store->config.kind, word));
+    uint64_t hash =
+        sl_item_hash(&store->config.cluster, id, sl_kind_version(store->config.kind, word));
+    if (store->content_hashes != NULL)
+        hash += sl_store_content_hash(store, sl_store_find(store, id, NULL));
+    return hash;
 }
 
 struct range_sum {

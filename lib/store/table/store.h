@@ -14,7 +14,7 @@
  * batch per grace period.
  *
  * Memory per item: (16 + 4) bytes * 100 / load_percent for the cells, twice that if compacting,
- * and 4 for the slot; cold records add 4 and the record. Recycling adds a byte per line, and
+ * and 4 for the slot; cold records add 12 and the record. Recycling adds a byte per line, and
  * searches for unknown ids get longer until they settle: at 60 % load they read 1.7 lines instead
  * of 1.2, at 80 % 4.2 instead of 1.8.
  *
@@ -38,7 +38,7 @@ __BEGIN_DECLS
 
 #define SL_SLOT_NONE UINT32_MAX
 
-#define SL_STORE_COLD_BYTES_MOST 288 /* the default of cold_bytes_most */
+#define SL_STORE_COLD_BYTES_MOST 424 /* the default of cold_bytes_most */
 
 struct sl_store_config {
     const struct sl_kind *kind;
@@ -54,6 +54,8 @@ struct sl_store_config {
                        neither, tombstones stay for good */
     sl_retire_fn retire;
     void *retire_host;
+    /** Hash the fields of a cold record that are the same on every node. May be NULL. */
+    uint64_t (*hash_content)(const struct sl_cluster *cluster, const void *cold);
 };
 
 /* Written by the store's writer; other threads may load live_count, relaxed. */
@@ -69,6 +71,7 @@ struct sl_store {
     /* Read by all, written by the engine as items come and change. cold: of each slot the reference
        to its record, 0 = none; NULL: the store keeps none. */
     uint32_t *cold __attribute__((aligned(SL_CACHE_LINE)));
+    uint64_t *content_hashes; /* by slot; NULL without cold records or hash_content */
     struct sl_cold_pool pool;
     struct sl_hash_tree tree;
     struct sl_store_config config; /* constant */
@@ -108,6 +111,8 @@ static inline void sl_store_prefetch_slot(const struct sl_store *store, uint32_t
     __builtin_prefetch(&store->table.place[slot]);
     if (store->cold != NULL)
         __builtin_prefetch(&store->cold[slot]);
+    if (store->content_hashes != NULL)
+        __builtin_prefetch(&store->content_hashes[slot]);
 }
 
 /* The cold record of a slot; NULL if it has none. */
@@ -117,6 +122,34 @@ static inline const void *sl_store_cold(const struct sl_store *store, uint32_t s
         return NULL;
     uint32_t reference = __atomic_load_n(&store->cold[slot], __ATOMIC_ACQUIRE);
     return reference == 0 ? NULL : sl_cold_at(&store->pool, reference);
+}
+
+/**
+ * Get the content hash of the item in a slot.
+ *
+ * Returns 0 if the store has no cold records of its own. Simulated nodes that share their records
+ * cannot disagree about contents.
+ */
+static inline uint64_t sl_store_content_hash(const struct sl_store *store, uint32_t slot)
+{
+    if (store->content_hashes == NULL || slot >= store->config.max_items)
+        return 0;
+    return __atomic_load_n(&store->content_hashes[slot], __ATOMIC_RELAXED);
+}
+
+/**
+ * Break the tie between a received record and the stored record of the same version.
+ *
+ * @return
+ *   Positive if the received content wins, negative if it loses, or 0 if there is no conflict.
+ */
+static inline int sl_store_compare_content(const struct sl_store *store, uint32_t slot,
+                                           uint64_t received_hash)
+{
+    const uint64_t stored_hash = sl_store_content_hash(store, slot);
+    if (store->content_hashes == NULL || received_hash == stored_hash)
+        return 0;
+    return received_hash > stored_hash ? 1 : -1;
 }
 
 /* Usual records are shorter than a cache line, but begin anywhere in one. */
@@ -183,7 +216,7 @@ static inline bool sl_store_keeps_sums(const struct sl_store *store, uint32_t de
     return depth <= store->tree.depth;
 }
 
-/* What a live item with this id and word adds to the sums. */
+/* What a live item with this id and word, and with its stored contents, adds to the sums. */
 uint64_t sl_store_item_hash(const struct sl_store *store, uint64_t id, uint64_t word);
 
 /* Sum of item hashes of live items in first_id..last_id; reads every cell of the range. */

@@ -177,6 +177,12 @@ static size_t cold_bytes(const void *cold)
     return sl_cold_record_bytes(cold);
 }
 
+static uint64_t hash_claim(const struct sl_cluster *cluster, const void *cold)
+{
+    const struct sl_identity identity = sl_cold_identity(cold);
+    return sl_claim_content_hash(cluster, &identity);
+}
+
 /* DEAD and LEFT are the two statuses with this bit. */
 static const struct sl_kind members = {
     .gone_bits = SL_DEAD,
@@ -200,6 +206,7 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
         .compacting = config->compacting,
         .retire = config->retire,
         .retire_host = config->retire_host,
+        .hash_content = hash_claim,
     };
     struct sl_view dry, *view = sl_arena_take(arena, 1, sizeof(*view));
     struct sl_view *v = view != NULL ? view : &dry;
@@ -414,6 +421,7 @@ int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identi
     }
     note_families(view, identity);
     sl_store_cold_put(&view->store, slot, reference);
+    publish(view);
     return 0;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "lib/base/hash.h"
 #include "lib/wire/input.h"
+#include "lib/wire/state_record.h"
 
 #include <cstring>
 #include <gtest/gtest.h>
@@ -73,7 +74,7 @@ TEST(Hash, ItemHashCoversIdAndIncarnationInNetworkByteOrder)
     struct sl_cluster c = sl_cluster_from_name("north");
     const uint8_t item[16] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
     EXPECT_EQ(sl_item_hash(&c, 0x0102030405060708, 0x090a0b0c0d0e0f10),
-              sl_hash(&c.key, item, sizeof(item)));
+              sl_cluster_hash(&c, SL_HASH_VERSION, item, sizeof(item)));
 }
 
 TEST(Hash, ItemHashTellsIdAndIncarnationApart)
@@ -82,4 +83,12 @@ TEST(Hash, ItemHashTellsIdAndIncarnationApart)
     EXPECT_NE(sl_item_hash(&c, 1, 2), sl_item_hash(&c, 2, 1));
     EXPECT_NE(sl_item_hash(&c, 1, 2), sl_item_hash(&c, 1, 3));
     EXPECT_EQ(sl_item_hash_change(&c, 1, 2, 3), sl_item_hash(&c, 1, 3) - sl_item_hash(&c, 1, 2));
+}
+
+TEST(Hash, CraftedMemberNameDoesNotCollideWithItemId)
+{
+    const struct sl_cluster c = sl_cluster_from_name("test");
+    const char name[] = "ABCDEFGHkey";
+    const uint64_t originator = sl_be64_load((const uint8_t *)name);
+    EXPECT_NE(sl_member_id(&c, name, sizeof(name) - 1), sl_item_id(&c, originator, "key", 3));
 }

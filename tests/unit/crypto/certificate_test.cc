@@ -60,6 +60,13 @@ TEST_F(Certificates, ThatNameTheOtherKeyAdmitNobody)
     EXPECT_FALSE(is_admitted(keys_of(5)));
 }
 
+TEST_F(Certificates, WithUnknownRoleAreRejected)
+{
+    keys_of(5).credentials.certificate.roles = 0x0100;
+    certify(keys_of(5), "n5", "", kAuthority);
+    EXPECT_FALSE(is_admitted(keys_of(5)));
+}
+
 TEST(Certificate, OfAnUnknownAlgorithmIsNotRead)
 {
     uint8_t bytes[SL_CERTIFICATE_BYTES];

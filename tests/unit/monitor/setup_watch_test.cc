@@ -64,7 +64,7 @@ TEST(SetupNote, TellsUsualPausesAndFrameSizesApart)
     std::set<uint8_t> pauses, frames;
     for (uint64_t ms : {20, 50, 100, 200, 250, 300, 500, 750, 1000, 1500, 2000, 3000, 5000, 10000})
         EXPECT_TRUE(pauses.insert(note_of("lan", ms * kMs).digests[SL_SETUP_MAX_PAUSE]).second);
-    for (uint32_t bytes : {576, 900, 1000, 1024, 1200, 1232, 1280, 1400, 1452, 1472})
+    for (uint32_t bytes : {722, 900, 1000, 1024, 1200, 1232, 1280, 1400, 1452, 1472})
         EXPECT_TRUE(frames.insert(note_of("lan", 0, bytes).digests[SL_SETUP_FRAME_BYTES]).second);
 }
 

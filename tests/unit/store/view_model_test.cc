@@ -3,6 +3,7 @@
 #include <cerrno>
 
 #include "bench/prng.h"
+#include "lib/wire/record.h"
 #include "tests/unit/store/view_fixture.h"
 
 namespace
@@ -91,9 +92,12 @@ struct Model {
     {
         uint64_t sum = 0;
         for (auto at = members.lower_bound(first); at != members.end() && at->first <= last; at++)
-            if (sl_word_is_live(at->second.word))
+            if (sl_word_is_live(at->second.word)) {
+                const Identity identity(at->second.name);
                 sum += sl_item_hash(&view.config.cluster, at->first,
-                                    sl_word_incarnation(at->second.word));
+                                    sl_word_incarnation(at->second.word)) +
+                       sl_claim_content_hash(&view.config.cluster, &identity.c);
+            }
         return sum;
     }
 

@@ -98,7 +98,8 @@ TEST(View, SummaryCountsLiveMembersAndSumsTheirHashes)
     uint32_t a, b;
     view.add(10, alive(5), &a);
     view.add(20, sl_word(6, 0, SL_DEAD), &b);
-    uint64_t a_hash = sl_item_hash(cluster, 10, sl_word_incarnation(alive(5)));
+    const uint64_t content = sl_store_content_hash(sl_view_store(view.v), a); // same for b
+    uint64_t a_hash = content + sl_item_hash(cluster, 10, sl_word_incarnation(alive(5)));
     EXPECT_EQ(s->view_hash, a_hash);
     EXPECT_EQ(s->live_count, 1u);
     EXPECT_EQ(s->member_count, 2u);
@@ -106,10 +107,10 @@ TEST(View, SummaryCountsLiveMembersAndSumsTheirHashes)
     sl_view_raise(view.v, a, sl_word(5, 0, SL_SUSPECT));
     EXPECT_EQ(s->view_hash, a_hash);
     sl_view_raise(view.v, a, sl_word(5, 1, SL_ALIVE));
-    a_hash = sl_item_hash(cluster, 10, sl_word_incarnation(sl_word(5, 1, SL_ALIVE)));
+    a_hash = content + sl_item_hash(cluster, 10, sl_word_incarnation(sl_word(5, 1, SL_ALIVE)));
     EXPECT_EQ(s->view_hash, a_hash);
     sl_view_raise(view.v, b, alive(7));
-    uint64_t b_hash = sl_item_hash(cluster, 20, sl_word_incarnation(alive(7)));
+    uint64_t b_hash = content + sl_item_hash(cluster, 20, sl_word_incarnation(alive(7)));
     EXPECT_EQ(s->view_hash, a_hash + b_hash);
     EXPECT_EQ(s->live_count, 2u);
     sl_view_raise(view.v, a, sl_word(5, 1, SL_LEFT));
@@ -247,13 +248,13 @@ TEST(View, OldTableIsNotWipedBeforeItsGracePeriod)
     EXPECT_EQ(sl_view_slot_id(view.v, slot), 1ull << 63);
 }
 
-TEST(View, MillionMembersWithOwnColdRecordsFitIn104BytesEach)
+TEST(View, MillionMembersWithOwnColdRecordsFitIn112BytesEach)
 {
     Host host;
     sl_view_config config = config_of(&host, 1000000, 75);
     config.member_record_bytes = 40; /* IPv4, a name of 12 bytes */
     View view(config);
-    EXPECT_LE(view.bytes_per_member(), 104.0);
+    EXPECT_LE(view.bytes_per_member(), 112.0);
     RecordProperty("bytes_per_member", std::to_string(view.bytes_per_member()));
     sl_prng prng = {1};
     for (uint32_t i = 0; i < 1000000; i++)

@@ -47,7 +47,7 @@ TEST(Record, TheLongestClaimFillsItsStatedBound)
     i.zone = zone.data();
     i.zone_bytes = SL_ZONE_BYTES_MAX;
     const std::string fields =
-        std::string({9, SL_FIELDS_BYTES_MAX - 2}) + std::string(SL_FIELDS_BYTES_MAX - 2, 'f');
+        std::string({9, char(SL_FIELDS_BYTES_MAX - 2)}) + std::string(SL_FIELDS_BYTES_MAX - 2, 'f');
     i.fields = fields.data();
     i.fields_bytes = SL_FIELDS_BYTES_MAX;
     EXPECT_EQ(alive(i).size(), size_t(SL_RECORD_ALIVE_BYTES_MAX));
@@ -89,8 +89,8 @@ TEST(Record, LengthsPastTheLimitsAreBadEvenIfTheyAddUpAndSoIsAReservedOne)
     struct Lengths {
         size_t name, zone, fields, reserved;
     };
-    for (Lengths l : {Lengths{64, 0, 0, 0}, Lengths{1, 64, 0, 0}, Lengths{1, 0, 0, 1},
-                      Lengths{1, 0, SL_FIELDS_BYTES_MAX + 2, 0}, Lengths{0, 1, 0, 0}}) {
+    for (Lengths l :
+         {Lengths{64, 0, 0, 0}, Lengths{1, 64, 0, 0}, Lengths{1, 0, 0, 1}, Lengths{0, 1, 0, 0}}) {
         Bytes record = alive_named("n");
         record.resize(28 + 4 + 16);
         record.resize(record.size() + l.name + l.zone, 'x');

@@ -225,7 +225,7 @@ bool start_is_good(const Bytes &record)
         !sl_word_is_acceptable(word))
         return false;
     if (record[1] == SL_RECORD_SIGNED && record[0] == SL_RECORD_ALIVE)
-        return length >= 129 && length <= 467 && (word & 3) == SL_ALIVE;
+        return length >= 129 && length <= 602 && (word & 3) == SL_ALIVE;
     if (record[1] == SL_RECORD_SIGNED && record[0] == SL_RECORD_LEFT)
         return length == 84 && (word & 3) == SL_LEFT;
     if (record[1] == SL_RECORD_SIGNED)
@@ -254,7 +254,7 @@ TEST(Record, AStartIsGoodExactlyIfEveryRuleSaysSo)
     const uint64_t incarnations[] = {0,        1,    least - 1, least,           least + 1,
                                      most - 1, most, most + 1,  UINT64_MAX >> 2, 1ull << 61};
     const uint16_t lengths[] = {0,  3,  4,  19,  20,  21,  27,  28,  29,  32,   33,
-                                34, 84, 92, 128, 129, 294, 295, 467, 468, 65535};
+                                34, 84, 92, 128, 129, 429, 430, 602, 603, 65535};
     std::mt19937_64 random(5);
     uint64_t good = 0;
     for (int i = 0; i < 400000; i++) {

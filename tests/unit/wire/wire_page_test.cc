@@ -225,9 +225,15 @@ TEST_F(WirePage, ShowsSignedStateAndWhatIsDerivedFromAnItem)
 {
     const uint64_t id = sl_item_id(&cluster, kestrel, "load", 4);
     EXPECT_EQ(bytes_of(id), row("id of the item"));
-    EXPECT_EQ(bytes_of(sl_item_hash(&cluster, id, VERSION)), row("item hash of the item"));
+    const Bytes shown = vector_on_page("signed-state");
+    sl_state_record item;
+    ASSERT_TRUE(sl_state_record_read(shown.data(), (uint32_t)shown.size(), &item));
+    EXPECT_EQ(
+        bytes_of(sl_item_hash(&cluster, id, VERSION) + sl_state_content_hash(&cluster, &item)),
+        row("item hash of the item"));
     EXPECT_EQ(bytes_of(sl_bucket_mark(id, 0x1122334455667788), 2), row("mark of the item"));
-    EXPECT_EQ(bytes_of(sl_hash(&cluster.key, "load", 4) >> 32, 4), row("its key in SAMPLES"));
+    EXPECT_EQ(bytes_of(sl_cluster_hash(&cluster, SL_HASH_SAMPLE_KEY, "load", 4) >> 32, 4),
+              row("its key in SAMPLES"));
 
     Bytes number(8), key(12);
     number.resize(sl_number_write(number.data(), -300));

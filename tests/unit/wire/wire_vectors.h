@@ -18,7 +18,7 @@ struct Vectors {
     uint64_t kestrel = sl_member_id(&cluster, "kestrel", 7);
     uint64_t merlin = sl_member_id(&cluster, "merlin", 6);
     uint64_t hobby = sl_member_id(&cluster, "hobby", 5);
-    uint64_t south = sl_member_id(&cluster, "south", 5); // a zone
+    uint64_t south = sl_derive_id(&cluster, SL_HASH_ZONE_ID, "south", 5); // a zone
     uint64_t kestrel_word = sl_word(1735689600, 0, SL_ALIVE);
     uint64_t merlin_suspect = sl_word(1735689660, 1, SL_SUSPECT);
     uint64_t merlin_alive = sl_word(1735689660, 2, SL_ALIVE);
@@ -27,7 +27,11 @@ struct Vectors {
 
     uint64_t item_hash(uint64_t id, uint64_t word) const
     {
-        return sl_item_hash(&cluster, id, sl_word_incarnation(word));
+        struct sl_identity claim = identity();
+        claim.name = id == kestrel ? "kestrel" : "merlin";
+        claim.name_bytes = (uint8_t)strlen(claim.name);
+        return sl_item_hash(&cluster, id, sl_word_incarnation(word)) +
+               sl_claim_content_hash(&cluster, &claim);
     }
 
     struct sl_header header(uint8_t type) const

@@ -188,6 +188,15 @@ static void note_news(struct sim_world *w, uint32_t member)
     w->nodes[member].revocation = sim_watch_news(&w->watch, SIM_NEWS_REVOCATION, &news);
 }
 
+/* Nodes hash contents only if they keep their own records; see sim_items_shared(). */
+static uint64_t hash_fact(const struct sim_world *w, const struct sim_fact *f)
+{
+    const struct sl_cluster *cluster = &w->directory.cluster;
+    const struct sl_state_record record = sl_owned_record(f->cold, f->word, 0);
+    return sl_item_hash(cluster, f->id, sl_item_version(f->word)) +
+           (w->scenario->has_liar ? sl_state_content_hash(cluster, &record) : 0);
+}
+
 void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)
 {
     struct sim_authority *a = &w->authority;
@@ -201,13 +210,13 @@ void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)
     char name[SL_NAME_BYTES_MAX + 1];
     sl_fact_name_member(&fact, cluster, name, sim_node_name(&w->nodes[member], name));
     if (before != NULL)
-        a->hash -= sl_item_hash(cluster, before->id, sl_item_version(before->word));
+        a->hash -= hash_fact(w, before);
     a->facts = sim_grow(a->facts, a->count, &a->capacity, sizeof(*a->facts));
     struct sim_fact *f = &a->facts[a->count++];
     *f = (struct sim_fact){
         .at_ns = sim_world_ns(w), .member = member, .is_revocation = is_revoked, .is_stored = true};
     write(w, f, &fact);
-    a->hash += sl_item_hash(cluster, f->id, sl_item_version(f->word));
+    a->hash += hash_fact(w, f);
     a->refused_until_ns[member] = is_revoked ? SIM_ENDLESS : w->now_ns + sim_world_echo_ns(w);
     sim_world_count(w, SIM_METRIC_facts_committed, 1);
     if (is_revoked)

@@ -136,7 +136,7 @@ class ZoneRule : public ::testing::Test
         sl_cluster hash = sl_cluster_from_name("test");
         std::vector<uint8_t> zone_report(SL_RECORD_ZONE_REPORT_BYTES);
         sl_record_write_zone_report(zone_report.data(),
-                                    sl_member_id(&hash, zone.data(), zone.size()));
+                                    sl_derive_id(&hash, SL_HASH_ZONE_ID, zone.data(), zone.size()));
         return zone_report;
     }
 

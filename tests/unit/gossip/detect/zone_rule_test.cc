@@ -73,7 +73,7 @@ TEST_F(ZoneRule, EventsNameTheZone)
             continue;
         seen++;
         EXPECT_EQ(e.zone, "b");
-        EXPECT_EQ(e.id, sl_member_id(&hash, "b", 1));
+        EXPECT_EQ(e.id, sl_derive_id(&hash, SL_HASH_ZONE_ID, "b", 1));
         EXPECT_EQ(e.word, 0u);
     }
     EXPECT_EQ(seen, 1u);

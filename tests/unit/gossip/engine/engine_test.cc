@@ -406,7 +406,7 @@ TEST(Engine, MembersPastTheCapacityAreRefusedAndCounted)
 }
 
 /* In total: cells of both tables, records, and the engine's own state of a member. */
-TEST(Engine, AMillionMembersWithShortNamesTake130BytesEach)
+TEST(Engine, AMillionMembersWithShortNamesTake138BytesEach)
 {
     sl_config config;
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
@@ -414,7 +414,7 @@ TEST(Engine, AMillionMembersWithShortNamesTake130BytesEach)
     config.member_record_bytes = 40;         /* they do not touch the rest of the default room */
     config.max_keys = config.max_events = 0; /* state has room of its own */
     double bytes = (double)sl_engine_arena_bytes(&config, nullptr) / config.max_members;
-    EXPECT_LE(bytes, 130.0);
+    EXPECT_LE(bytes, 138.0);
     RecordProperty("bytes_per_member", std::to_string(bytes));
 }
 

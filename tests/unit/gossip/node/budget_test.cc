@@ -142,7 +142,7 @@ TEST_F(Speaker, NearTheCapAnEighthOfItIsLeftForQuestions)
     run(2 * kS);
     auto asked_until = [&](uint64_t bytes) {
         sl_meter_add(&e->ping_meter, now,
-                     bytes - SL_FRAME_BYTES_MIN - sl_meter_sum(&e->ping_meter, now));
+                     bytes - SL_SMALL_FRAME_BYTES - sl_meter_sum(&e->ping_meter, now));
         return sl_budget_ping(e);
     };
     const uint64_t eighth = config.byte_cap / 8;

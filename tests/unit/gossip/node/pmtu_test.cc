@@ -138,7 +138,7 @@ TEST_F(Pmtu, APathThatStaysShortIsSearchedSeldomer)
         cluster.run(5 * kS);
         uint32_t bytes = sl_pmtu_test_bytes(&engine(), 0);
         tests += bytes != 0;
-        sl_pmtu_tested(&engine(), 0, bytes, bytes != 0 && bytes <= 700);
+        sl_pmtu_tested(&engine(), 0, bytes, bytes != 0 && bytes <= 850);
     }
     EXPECT_GT(tests, 10);
     EXPECT_LT(tests, 70) << "an hour";
