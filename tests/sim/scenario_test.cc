@@ -265,7 +265,7 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
         "move, clock, drift, clog, starve, ring, lie, set, delete, event, ask, read, revoke, "
         "allow, outage, restore, forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, "
         "reorder, replay, corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, "
-        "unplug, plug, flows, edit, drain, maintain, expect or a topology line");
+        "unplug, plug, flows, edit, drain, maintain, misadvertise, expect or a topology line");
     EXPECT_EQ(refusal("nodes 3\ncut mars"),
               "f:2: 'mars', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, "
               "crashed, leavers, owners, all, all but n7, or a pick's name");

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/sim/base/invariants.h"
 #include "tests/sim/test_paths.h"
 
 namespace
@@ -29,6 +30,13 @@ std::string text_of(uint64_t seed)
 {
     sim_draft draft;
     sim_draft_draw(&draft, seed);
+    return text_of(draft);
+}
+
+std::string operations_text_of(uint64_t seed)
+{
+    sim_draft draft;
+    sim_draft_draw_operations(&draft, seed);
     return text_of(draft);
 }
 
@@ -83,11 +91,12 @@ TEST(SimSwarm, EverySeedIsAScenarioAndSomeSeedHasEachVerb)
     char why[SIM_WHY_BYTES] = "";
     uint64_t seen = 0;
     for (uint64_t seed = 1; seed <= 300; seed++) {
-        ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text_of(seed).c_str(), why, sizeof(why)),
-                  0)
-            << why;
-        for (uint32_t i = 0; i < scenario->action_count; i++)
-            seen |= 1ull << scenario->actions[i].verb;
+        for (const std::string &text : {text_of(seed), operations_text_of(seed)}) {
+            ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), why, sizeof(why)), 0)
+                << why;
+            for (uint32_t i = 0; i < scenario->action_count; i++)
+                seen |= 1ull << scenario->actions[i].verb;
+        }
     }
     // Differing files are safe only without cuts, so `edit` has the scenarios owner_files*.
     for (uint32_t verb = 0; sim_verb_name(verb) != nullptr; verb++)
@@ -111,6 +120,31 @@ TEST_P(SimSwarmDrawn, KeepsAllPromises)
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmDrawn, testing::Range<uint64_t>(1, kDrawn + 1),
                          [](const auto &seed) { return std::to_string(seed.param); });
+
+TEST(SimSwarm, ClustersRecoverFromOperationsInTime)
+{
+    for (uint64_t seed = 1; seed <= kDrawn; seed++) {
+        const std::string text = operations_text_of(seed);
+        const sim_verdict verdict = play(text);
+        EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
+    }
+}
+
+TEST(SimSwarm, VerySlowNetworkViolatesTheMergeInvariants)
+{
+    const std::string text = "nodes 2\nrtt 30s\nstart formed n1\nrun 12s\nat 1s join n2\n";
+    EXPECT_STREQ(play(text + "merge within 8s\n").what, sim_rule_text(SIM_RULE_ONE_CLUSTER));
+    EXPECT_STREQ(play(text + "merge within 1m\n").what, sim_rule_text(SIM_RULE_BOOTSTRAP));
+}
+
+TEST(SimSwarm, FastClockOrLongDelayViolatesTheTtlInvariants)
+{
+    const std::string text = "nodes 3\nprivate records\nstart formed\nrun 60s\n";
+    EXPECT_STREQ(play(text + "drift n2 by 10% faster\nat 2s set n1 k for 50s\n").what,
+                 sim_rule_text(SIM_RULE_EXPIRES_EARLY));
+    EXPECT_STREQ(play(text + "at 58s delay 1500ms\nat 58s set n1 k for 300ms\n").what,
+                 sim_rule_text(SIM_RULE_EXPIRED_RETURNS));
+}
 
 class SimSwarmLiar : public testing::TestWithParam<std::tuple<sim_draft_liar, uint64_t>>
 {

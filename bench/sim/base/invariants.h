@@ -26,6 +26,11 @@ __BEGIN_DECLS
     X(STATE_WRITTEN, "nobody holds a version that its owner never wrote")                  \
     X(STATE_RETURNS, "a deleted key never returns")                                        \
     X(STATE_STAYS, "a key that has not ended never vanishes")                              \
+    X(EXPIRES_EARLY, "no key expires before its TTL has elapsed")                          \
+    X(EXPIRED_RETURNS, "an expired key does not spread")                                   \
+    X(ONE_CLUSTER, "nodes that can reach each other merge in time")                        \
+    X(BOOTSTRAP, "no node bootstraps alone while one of its seeds is reachable")           \
+    X(UNREACHABLE_DOWN, "a member that cannot be reached gets no traffic")                 \
     X(UP_IS_WHOLE, "a member is up only with its tags")                                    \
     X(UP_AGAIN, "a member that is held alive is up soon after the last fault")             \
     X(UP_BY_EVENTS, "the events `up` and `down` give the list of the members that are up") \

@@ -272,6 +272,12 @@ static void change_claim(struct sim_node *node, const struct sim_action *a, stru
         node_update(node);
 }
 
+static void misadvertise(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)a, (void)rank;
+    node->misadvertises_next = true;
+}
+
 static void stop_serving(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
@@ -357,21 +363,37 @@ static void change_groups(struct sim_node *node, const struct sim_action *a, str
 static void act_on_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     static void (*const acts[])(struct sim_node *, const struct sim_action *, struct sim_rank) = {
-        [SIM_CRASH] = crash,          [SIM_RESTART] = start,
-        [SIM_PAUSE] = pause_for,      [SIM_LEAVE] = leave,
-        [SIM_JOIN] = start,           [SIM_CLOCK] = change_clock,
-        [SIM_DRIFT] = drift,          [SIM_UPDATE] = change_claim,
-        [SIM_MOVE] = change_claim,    [SIM_CLOG] = clog_links,
-        [SIM_STARVE] = starve,        [SIM_RING] = change_ring,
-        [SIM_KEY] = change_key,       [SIM_LIE] = lie,
-        [SIM_SET] = change_state,     [SIM_DELETE] = change_state,
-        [SIM_EVENT] = send_event,     [SIM_ASK] = ask,
-        [SIM_REVOKE] = decide,        [SIM_ALLOW] = decide,
-        [SIM_OUTAGE] = lose_store,    [SIM_REWIND] = rewind_counter,
-        [SIM_FREEZE] = pause_for,     [SIM_UNFIT] = change_groups,
-        [SIM_FIT] = change_groups,    [SIM_HAND] = change_groups,
-        [SIM_RELIST] = change_groups, [SIM_EDIT] = change_groups,
-        [SIM_DRAIN] = stop_serving,   [SIM_MAINTAIN] = stop_serving,
+        [SIM_CRASH] = crash,
+        [SIM_RESTART] = start,
+        [SIM_PAUSE] = pause_for,
+        [SIM_LEAVE] = leave,
+        [SIM_JOIN] = start,
+        [SIM_CLOCK] = change_clock,
+        [SIM_DRIFT] = drift,
+        [SIM_UPDATE] = change_claim,
+        [SIM_MOVE] = change_claim,
+        [SIM_CLOG] = clog_links,
+        [SIM_STARVE] = starve,
+        [SIM_RING] = change_ring,
+        [SIM_KEY] = change_key,
+        [SIM_LIE] = lie,
+        [SIM_SET] = change_state,
+        [SIM_DELETE] = change_state,
+        [SIM_EVENT] = send_event,
+        [SIM_ASK] = ask,
+        [SIM_REVOKE] = decide,
+        [SIM_ALLOW] = decide,
+        [SIM_OUTAGE] = lose_store,
+        [SIM_REWIND] = rewind_counter,
+        [SIM_FREEZE] = pause_for,
+        [SIM_UNFIT] = change_groups,
+        [SIM_FIT] = change_groups,
+        [SIM_HAND] = change_groups,
+        [SIM_RELIST] = change_groups,
+        [SIM_EDIT] = change_groups,
+        [SIM_DRAIN] = stop_serving,
+        [SIM_MAINTAIN] = stop_serving,
+        [SIM_MISADVERTISE] = misadvertise,
     };
     acts[a->verb](node, a, rank);
 }

@@ -199,6 +199,23 @@ static bool authority_line(struct sim_words *w, struct sim_scenario *s)
     return true;
 }
 
+static bool saved_line(struct sim_words *w, struct sim_scenario *s)
+{
+    s->has_saved_state = true;
+    return sim_take_keyword(w, "state");
+}
+
+static bool private_line(struct sim_words *w, struct sim_scenario *s)
+{
+    s->has_private_records = s->changes_identities = true;
+    return sim_take_keyword(w, "records");
+}
+
+static bool merge_line(struct sim_words *w, struct sim_scenario *s)
+{
+    return sim_take_keyword(w, "within") && sim_take_duration(w, &s->merge_timeout_ns);
+}
+
 static const struct statement {
     const char *word;
     bool (*parse)(struct sim_words *w, struct sim_scenario *s);
@@ -223,6 +240,9 @@ static const struct statement {
     {"planes", parse_planes, true, true},
     {"spare", parse_spare, false, true},
     {"tags", tags_line, false, true},
+    {"saved", saved_line, false, true},
+    {"private", private_line, false, true},
+    {"merge", merge_line, false, true},
 };
 #define STATEMENTS SL_COUNT_OF(statements)
 

@@ -46,6 +46,7 @@ enum sim_verb {
     SIM_DRIFT,
     SIM_UPDATE,
     SIM_MOVE,
+    SIM_MISADVERTISE,
     SIM_DRAIN,
     SIM_MAINTAIN,
     SIM_CLOG,
@@ -257,6 +258,10 @@ struct sim_scenario {
     bool decides_facts;      /* an authority decides hard facts */
     bool has_liar;           /* a line `lie ... about`: nodes may hold what nobody wrote */
     struct sim_pick seeds;   /* RANGES */
+
+    bool has_saved_state;      /* members and maintenance survive a restart */
+    bool has_private_records;  /* each node stores its own copy of a key, with its own expiry */
+    uint64_t merge_timeout_ns; /* deadline for connected nodes to merge, or 0 for no check */
     uint64_t run_ns;
     uint64_t seed;
     uint32_t action_count, expect_count;

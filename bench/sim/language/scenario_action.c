@@ -133,7 +133,7 @@ static bool take_topic(struct sim_words *w, struct sim_scenario *s, struct sim_a
     static const char *const topics[] = {"members", "notes", "state", "counters", "answers"};
     const char *expected = "'members', 'notes', 'state', 'counters' or 'answers'";
     const char *word = sim_take(w, expected);
-    s->has_liar = s->changes_identities = true;
+    s->has_liar = s->has_private_records = s->changes_identities = true;
     for (uint32_t i = 0; word != NULL && i < SL_COUNT_OF(topics); i++) {
         a->lying = (enum sim_lying)(SIM_ABOUT_MEMBERS + i);
         if (strcmp(word, topics[i]) == 0)
@@ -307,6 +307,12 @@ static bool parse_move(struct sim_words *w, struct sim_scenario *s, struct sim_a
     return !sim_accept(w, "to") || (sim_take_keyword(w, "zone") && sim_take_zone(w, s, &a->number));
 }
 
+static bool parse_misadvertise(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    s->changes_identities = true;
+    return sim_take_who(w, s, &a->who);
+}
+
 static bool parse_of_owners(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->from = SIM_FROM_STRANGER;
@@ -351,7 +357,7 @@ static bool parse_restore(struct sim_words *w, struct sim_scenario *s, struct si
     "starve, ring, lie, set, delete, event, ask, read, revoke, allow, outage, restore, "     \
     "forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, reorder, replay, "     \
     "corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, unplug, plug, " \
-    "flows, edit, drain, maintain, expect or a topology line"
+    "flows, edit, drain, maintain, misadvertise, expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 
@@ -510,6 +516,7 @@ static const struct {
     {"leave", SIM_LEAVE, turns},
     {"join", SIM_JOIN, turns},
     {"move", SIM_MOVE, parse_move},
+    {"misadvertise", SIM_MISADVERTISE, parse_misadvertise},
     {"clock", SIM_CLOCK, clock_step},
     {"drift", SIM_DRIFT, drift},
     {"update", SIM_UPDATE, who_only},

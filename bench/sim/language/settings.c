@@ -187,7 +187,7 @@ static bool sends_events(const struct sim_scenario *s)
 
 /* Each node has its own values then. The stores are small, but one member may take the same part
  * of them as in the profiles. */
-static void make_room_for_lies(struct sl_config *c)
+static void size_private_stores(struct sl_config *c)
 {
     c->max_member_keys = c->max_keys + 256;
     c->max_keys = 2 * c->max_member_keys;
@@ -217,8 +217,8 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t bu
         c->max_events = 0; /* takes no memory then */
     c->authority = s->decides_facts ? &sim_authority_keys : NULL;
     c->max_facts = FACTS;
-    if (s->has_liar)
-        make_room_for_lies(c);
+    if (s->has_private_records)
+        size_private_stores(c);
     apply(s, node, but, false, options);
 }
 

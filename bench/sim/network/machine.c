@@ -67,6 +67,11 @@ void sim_node_describe(const struct sim_node *node, struct sl_config *config)
     sim_node_name(node, config->name);
     strcpy(config->zone, w->scenario->zones[w->directory.entries[node->number].zone].name);
     config->v4 = sim_node_endpoint(node);
+    if (node->is_misadvertised) {
+        /* Replies still arrive, because they go to the source address of a request. */
+        config->bound_v4 = config->v4;
+        config->v4.port++;
+    }
     if (sim_pick_has(&w->scenario->planes, node->number))
         config->second = sim_second_endpoint_of(node->number, node->moves);
     if (w->signer.credentials != NULL)
@@ -83,6 +88,8 @@ void sim_node_move(struct sim_node *node, uint32_t zone)
 /* After 256 moves it has its first address again. */
 void sim_node_settle(struct sim_node *node)
 {
+    node->is_misadvertised = node->misadvertises_next;
+    node->misadvertises_next = false;
     if (!node->moves_next)
         return;
     node->moves_next = false;

@@ -262,6 +262,8 @@ int sim_node_start(struct sim_node *node)
     if (error)
         return error;
     give_tags(node);
+    if (w->scenario->has_saved_state)
+        sim_saved_state_load(node);
     uint32_t count = list_seeds(node, seeds, ids);
     error = sl_engine_join(node->engine, sim_node_now_ns(node), seeds, count);
     SL_ASSERT(error == 0);
@@ -364,6 +366,9 @@ void sim_node_stop(struct sim_node *node)
     set_word(node, sl_word_with_status(node->word, SL_LEFT));
     node->issued = sl_word_merge(node->issued, sl_engine_self_word(node->engine));
     sim_node_absorb(node);
+    if (w->scenario->has_saved_state)
+        sim_saved_state_store(node);
+    node->is_misadvertised = false;
     sim_items_stop(node);
     sim_fences_crash(node);
     node->frozen_at_ns = 0;

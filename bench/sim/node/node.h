@@ -6,6 +6,7 @@
 #include "bench/sim/modules/lease/leases.h"
 #include "bench/sim/network/packet.h"
 #include "bench/sim/network/sealing.h"
+#include "bench/sim/node/saved_state.h"
 #include "lib/api/engine.h"
 #include "lib/api/fast.h"
 #include "lib/api/service.h"
@@ -103,6 +104,9 @@ struct sim_node {
     uint64_t up_sum;        /* the sum of the ids of the members whose last event here was `up` */
     struct sim_leases leases;
     struct sim_sealing sealing;
+    struct sim_saved_state saved;
+    bool is_misadvertised;   /* it runs, but receives nothing at its advertised address */
+    bool misadvertises_next; /* the value of is_misadvertised after its next start */
 } __attribute__((aligned(SL_CACHE_LINE)));
 
 /* The bytes that a node's lane and counters take, before its engine. */

@@ -171,7 +171,7 @@ static bool fewer_nodes(struct shrinking *s, uint32_t of, uint32_t in)
         draft.zone_nodes[i] = nodes == 0 ? 1 : nodes;
     }
     uint32_t nodes = sim_draft_nodes(&draft);
-    if (draft.liar != SIM_LIAR_NONE || nodes == before || nodes < SIM_DRAFT_NODES_MIN)
+    if (draft.unused != 0 || nodes == before || nodes < SIM_DRAFT_NODES_MIN)
         return false;
     draft.joiners = draft.joiners * of / in;
     if (draft.joiners > nodes - SIM_DRAFT_NODES_MIN)
@@ -437,8 +437,8 @@ static void report_json(struct sim_swarm *s, FILE *out)
 /* ---- the command ---- */
 
 static const char usage[] =
-    "usage: starling-sim swarm --seconds S | --seeds N [--seed N] [--liar KIND] [--out DIR] "
-    "[--json]\n"
+    "usage: starling-sim swarm --seconds S | --seeds N [--seed N] [--liar KIND | --operations]\n"
+    "                          [--out DIR] [--json]\n"
     "\n"
     "  Draws a scenario from each seed: a cluster, its faults, and an end at which everything "
     "heals\n"
@@ -454,6 +454,8 @@ static const char usage[] =
     "sign,\n"
     "               with an authority; key: they have the cluster's key alone; silent: the\n"
     "               scenarios of signed without the lies, to compare times\n"
+    "  --operations run only each seed's second scenario: restarts, stalls and operator mistakes\n"
+    "               in a small cluster, with a deadline for each recovery\n"
     "  --json       one JSON object at the end\n";
 
 /* A small case is worth some waiting, but this is enough: a large one is still useful. */
@@ -464,6 +466,7 @@ struct request {
     const char *folder;
     enum sim_draft_liar liar;
     bool json;
+    bool only_operations;
 };
 
 static volatile sig_atomic_t stopped;
@@ -494,6 +497,10 @@ static void parse(int argc, char **argv, struct request *r)
             r->json = true;
             continue;
         }
+        if (strcmp(argv[i], "--operations") == 0) {
+            r->only_operations = true;
+            continue;
+        }
         if (strcmp(argv[i], "--seconds") == 0)
             r->seconds = sim_argument_number(argv[i], value);
         else if (strcmp(argv[i], "--seeds") == 0)
@@ -505,12 +512,14 @@ static void parse(int argc, char **argv, struct request *r)
         else if (strcmp(argv[i], "--out") == 0 && value != NULL)
             r->folder = value;
         else
-            sim_argument_refuse(
-                "swarm",
-                "'%s', expected --seconds S, --seeds N, --seed N, --liar KIND, --out DIR or --json",
-                argv[i]);
+            sim_argument_refuse("swarm",
+                                "'%s', expected --seconds S, --seeds N, --seed N, --liar KIND, "
+                                "--operations, --out DIR or --json",
+                                argv[i]);
         i++;
     }
+    if (r->only_operations && r->liar != SIM_LIAR_NONE)
+        sim_argument_refuse("swarm", "--operations and --liar cannot be combined");
     if ((r->seconds == 0) == (r->seeds == 0))
         sim_argument_refuse("swarm", "expected an end, --seconds S or --seeds N");
 }
@@ -588,18 +597,35 @@ static void note(struct sim_swarm *swarm, const struct sim_verdict *v)
     keep_time(&swarm->detected_ns, &swarm->detected_count, v->detected_ns);
 }
 
+static struct sim_verdict play_draft(const struct sim_draft *draft)
+{
+    struct sim_verdict verdict;
+    char text[SIM_DRAFT_TEXT_BYTES];
+    if (!sim_draft_write(draft, text))
+        errx(1, "seed %" PRIu64 " makes no scenario: please report it", draft->seed);
+    sim_swarm_play(text, &verdict);
+    return verdict;
+}
+
+/* Runs the seed's scenarios until one fails. */
 static void try_seed(struct sim_swarm *swarm, const struct request *r, uint64_t seed)
 {
     static struct sim_draft draft;
-    struct sim_verdict verdict;
-    char text[SIM_DRAFT_TEXT_BYTES];
-    if (r->liar == SIM_LIAR_NONE)
-        sim_draft_draw(&draft, seed);
-    else
+    struct sim_verdict verdict = {.settled_ns = SIM_NEVER};
+    if (r->liar != SIM_LIAR_NONE)
         sim_draft_draw_liar(&draft, seed, r->liar);
-    if (!sim_draft_write(&draft, text))
-        errx(1, "seed %" PRIu64 " makes no scenario: please report it", seed);
-    sim_swarm_play(text, &verdict);
+    else
+        sim_draft_draw(&draft, seed);
+    if (!r->only_operations)
+        verdict = play_draft(&draft);
+    if (r->liar == SIM_LIAR_NONE && verdict.what[0] == '\0') {
+        const struct sim_verdict first = verdict;
+        sim_draft_draw_operations(&draft, seed);
+        verdict = play_draft(&draft);
+        verdict.events += first.events;
+        verdict.verbs |= first.verbs;
+        verdict.settled_ns = first.settled_ns;
+    }
     if (verdict.interrupted)
         return;
     note(swarm, &verdict);

@@ -48,6 +48,9 @@ struct sim_draft {
     uint32_t zone_count, zone_nodes[SIM_DRAFT_ZONES_MAX];
     uint32_t joiners; /* number of the last nodes, which join later */
     uint32_t unused;  /* number of nodes behind the joiners, which never run */
+    /* If not 0, the seeds are this many of the first nodes, and all unused nodes. */
+    uint32_t live_seeds;
+    uint32_t merge_timeout_ms; /* argument of `merge within`, or 0 to omit the statement */
     uint64_t join_at_ms, join_over_ms;
     uint64_t rtt_us, jitter_us;
     uint64_t far_rtt_us[SIM_DRAFT_ZONES_MAX][SIM_DRAFT_ZONES_MAX]; /* i < j; 0: as within a zone */
@@ -63,6 +66,7 @@ struct sim_draft {
 /* Each draws a draft; equal seeds give equal drafts. */
 void sim_draft_draw(struct sim_draft *draft, uint64_t seed);
 void sim_draft_draw_liar(struct sim_draft *draft, uint64_t seed, enum sim_draft_liar liar);
+void sim_draft_draw_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event);
 
 uint32_t sim_draft_nodes(const struct sim_draft *draft);

@@ -52,6 +52,15 @@ static void write_paths(struct page *p, const struct sim_draft *draft, const cha
     }
 }
 
+static void write_seeds(struct page *p, const struct sim_draft *draft)
+{
+    const uint32_t nodes = sim_draft_nodes(draft);
+    line(p, "seeds n1-n%u", draft->live_seeds);
+    if (draft->unused != 0)
+        line(p, ",n%u-n%u", nodes - draft->unused + 1, nodes);
+    line(p, "\n");
+}
+
 static void write_topology(struct page *p, const struct sim_draft *draft)
 {
     uint32_t nodes = sim_draft_nodes(draft) - draft->unused;
@@ -59,6 +68,10 @@ static void write_topology(struct page *p, const struct sim_draft *draft)
         line(p, "zone z%u %u\n", i + 1, draft->zone_nodes[i]);
     write_paths(p, draft, "");
     line(p, "profile %s\n", draft->profile);
+    if (draft->live_seeds != 0)
+        write_seeds(p, draft);
+    if (draft->merge_timeout_ms != 0)
+        line(p, "merge within %ums\n", draft->merge_timeout_ms);
     if (draft->is_sealed)
         line(p, "sealed\n");
     if (draft->liar == SIM_LIAR_SIGNED || draft->liar == SIM_LIAR_SILENT)
@@ -129,7 +142,8 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         {"cut", "heal"},
         {"crash", "restart n1-n3"}, /* joiners must find their seeds */
         /* The store may have lost its last decision before any node read it. */
-        {"revoke", "allow n2"},
+        {"revoke n2", "allow n2"},
+        {"revoke n4", "allow n4"},
         {"unfit", "fit n1-n4"},
         {"block a", "unblock a"},
         {"block b", "unblock b"},

@@ -12,6 +12,12 @@
 
 #define INDEX_CELLS_MIN 64u
 
+/* A TTL is relative on the wire, so rounding shortens it and network delay extends it. */
+#define TTL_EARLY_TOLERANCE_MS 100
+#define TTL_LATE_TOLERANCE_MS  1000
+/* A node cannot know how long a record waited in its queue, which it drains within this time. */
+#define QUEUE_DRAIN_NS         SL_SECOND_NS
+
 static int compare(const void *a, const void *b)
 {
     uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
@@ -289,6 +295,25 @@ static const struct sl_store *store_of(const struct sim_node *node, enum sl_stor
     return sl_engine_fast(node->engine)->stores[kind];
 }
 
+/* Compares a node's own expiry time for a key with the originator's. */
+static void check_ttl(const struct sim_node *node, const struct sim_item *item, uint64_t before,
+                      uint64_t word)
+{
+    struct sim_world *w = node->world;
+    const struct sim_version *version = version_find(&w->items, item, word);
+    if (version == NULL || !version->cold->has_ttl || item->is_event)
+        return;
+    const uint64_t owner_ns = sim_node_now_ns(&w->nodes[item->owner]);
+    const int32_t remaining_ms = (int32_t)(version->cold->expires_ms - sl_owned_ms(owner_ns));
+    if (is_live(version->word) && !is_live(word) && remaining_ms > TTL_EARLY_TOLERANCE_MS)
+        sim_check_fails(&w->invariants, SIM_RULE_EXPIRES_EARLY, sim_world_ns(w), node->number,
+                        item->owner);
+    if (is_live(word) && !is_live(before) && remaining_ms < -TTL_LATE_TOLERANCE_MS &&
+        w->now_ns - node->resumed_ns > QUEUE_DRAIN_NS)
+        sim_check_fails(&w->invariants, SIM_RULE_EXPIRED_RETURNS, sim_world_ns(w), node->number,
+                        item->owner);
+}
+
 static void check(const struct sim_node *node, const struct sim_item *item, uint64_t before,
                   uint64_t word)
 {
@@ -304,6 +329,8 @@ static void check(const struct sim_node *node, const struct sim_item *item, uint
     };
     if (is_live(word) && !is_live(before) && !item->is_event)
         holding.gone_ns = gone_ns(w, item);
+    if (w->scenario->has_private_records && !w->scenario->has_liar)
+        check_ttl(node, item, before, word);
     sim_check_holding(&w->invariants, &holding);
 }
 
@@ -403,7 +430,7 @@ static const struct sl_owned_cold *find(void *host, uint64_t id, uint64_t word)
 
 struct sl_owned_shared sim_items_shared(const struct sim_scenario *s, struct sim_node *node)
 {
-    return (struct sl_owned_shared){node, items_keep, s->has_liar ? NULL : find, held};
+    return (struct sl_owned_shared){node, items_keep, s->has_private_records ? NULL : find, held};
 }
 
 static void drop_all(struct sim_node *node, const struct sl_store *store)

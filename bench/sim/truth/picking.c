@@ -17,6 +17,7 @@ bool sim_node_fits(const struct sim_node *node, enum sim_verb verb)
         return node->state != SIM_NODE_DOWN;
     case SIM_CLOCK:
     case SIM_MOVE:
+    case SIM_MISADVERTISE:
     case SIM_DRIFT:
     case SIM_KEY: /* the file of a node that is down is changed as well */
     case SIM_REVOKE:

@@ -3,6 +3,7 @@
 
 #include "bench/sim/base/trace.h"
 #include "bench/sim/network/machine.h"
+#include "bench/sim/truth/connectivity.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/planes.h"
 #include "lib/modules/authority/hard_facts.h"
@@ -396,6 +397,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
         return;
     case SL_EVENT_SELF_JOINED:
         sim_node_has_joined(viewer);
+        sim_connectivity_check_join(viewer);
         w->watch.starts[viewer->start].took_ns =
             sim_world_ns(w) - w->watch.starts[viewer->start].at_ns;
         return;

@@ -10,6 +10,7 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/language/settings.h"
 #include "bench/sim/network/machine.h"
+#include "bench/sim/truth/connectivity.h"
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"
 
@@ -19,15 +20,6 @@
 #define PATH_TESTS_NS 20000000000ull
 
 #define FEW_CRASHES 3
-
-static bool is_network_good(const struct sim_world *w)
-{
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (w->nodes[i].unplugged != 0 || w->nodes[i].state == SIM_NODE_PAUSED)
-            return false;
-    }
-    return sim_network_is_all_good(&w->network);
-}
 
 /* Has the cluster been undisturbed, and the node a member, for `for_ns`? */
 static bool is_calm(const struct sim_world *w, const struct sim_node *node, uint64_t for_ns)
@@ -139,7 +131,7 @@ static void moments_check(struct sim_world *w, bool is_second)
 {
     if (w->scenario->has_liar || (!is_second && w->scenario->tag_count == 0))
         return;
-    if (w->disturbed_ns < w->now_ns && !is_network_good(w))
+    if (w->disturbed_ns < w->now_ns && !sim_connectivity_is_full(w))
         w->disturbed_ns = w->now_ns;
     if (is_second)
         check_last_crash(w);
@@ -278,6 +270,7 @@ void sim_sampler_run(struct sim_world *w)
     sim_tallies_sample(w);
     sim_repairs_run(w);
     sim_sessions_check(w);
+    sim_connectivity_sample(w);
     moments_check(w, number % CHECK_EVERY == 0);
     if (number % CHECK_EVERY != 0)
         return;

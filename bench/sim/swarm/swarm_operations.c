@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Generates drafts in which a small cluster goes through restarts, stalls and operator mistakes.
+ * The network is lossless and episodes do not overlap, so each recovery has a tight deadline. The
+ * drafts of swarm_draw.c overlap their faults, and can only require convergence at the end.
+ */
+#include <stdarg.h>
+
+#include "bench/sim/swarm/swarm.h"
+#include "lib/api/macros.h"
+
+/* One reconnect interval of the lan profile, with its jitter and the time to exchange views. */
+#define MERGE_TIMEOUT_MS 8000
+/* Quiet time after an episode, which must exceed every deadline. */
+#define RECOVERY_MS      15000
+
+struct generator {
+    struct sl_prng prng;
+    struct sim_draft *draft;
+    uint64_t now_ms; /* time of the latest event */
+};
+
+static uint32_t random_between(struct generator *g, uint32_t min, uint32_t max)
+{
+    return min + sl_prng_below(&g->prng, max - min + 1);
+}
+
+static bool random_chance(struct generator *g, uint32_t percent)
+{
+    return sl_prng_below(&g->prng, 100) < percent;
+}
+
+static void __attribute__((format(printf, 3, 4)))
+add_after(struct generator *g, uint32_t delay_ms, const char *format, ...)
+{
+    g->now_ms += delay_ms;
+    struct sim_draft_event event = {.at_ms = g->now_ms};
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(event.what, sizeof(event.what), format, arguments);
+    va_end(arguments);
+    sim_draft_add(g->draft, &event);
+}
+
+static void add_statement(struct sim_draft *draft, const char *text)
+{
+    snprintf(draft->lines[draft->line_count++], sizeof(draft->lines[0]), "%s", text);
+}
+
+static void crash_and_restart(struct generator *g, const char *who)
+{
+    add_after(g, 1000, "crash %s", who);
+    add_after(g, random_between(g, 100, 2000), "restart crashed");
+}
+
+/* Nobody suspects a member in maintenance, so recovery cannot rely on failure detection. */
+static void restart_all_seeds(struct generator *g)
+{
+    static const char *const seeds[] = {"n1", "n1-n2", "n1-n3"};
+    const char *who = seeds[g->draft->live_seeds - 1];
+    if (random_chance(g, 50))
+        add_after(g, 0, "maintain %s for %ums", who, RECOVERY_MS);
+    crash_and_restart(g, who);
+}
+
+static void restart_some_nodes(struct generator *g)
+{
+    static const char *const who[] = {"n1", "2 nodes", "all but n4", "all"};
+    crash_and_restart(g, who[random_between(g, 0, SL_COUNT_OF(who) - 1)]);
+}
+
+/* The others have no reason to contact a seed that left, so it must find them itself. */
+static void restart_seed_gracefully(struct generator *g)
+{
+    add_after(g, 0, "leave n1");
+    add_after(g, random_between(g, 2000, 4000), "restart n1");
+}
+
+/* Like an embedded node, n4 cannot read the store, so only its peers can inform it. */
+static void revoke_and_allow(struct generator *g)
+{
+    g->draft->decides_facts = true;
+    add_after(g, 0, "revoke n4");
+    add_after(g, 4000, "outage n4 for %ums", RECOVERY_MS + 8000);
+    if (random_chance(g, 70))
+        crash_and_restart(g, "all but n4");
+    add_after(g, 8000, "allow n4");
+}
+
+static void advertise_wrong_address(struct generator *g)
+{
+    add_after(g, 0, "misadvertise n4");
+    crash_and_restart(g, "n4");
+    g->now_ms += RECOVERY_MS;
+    crash_and_restart(g, "n4");
+}
+
+/* One key expires during the stall, one waits in the receive queue, and one is written after it. */
+static void stall_during_writes(struct generator *g)
+{
+    const uint32_t stall_ms = random_between(g, 1000, 10000);
+    const uint32_t ttl_ms = stall_ms + random_between(g, 1000, 4000);
+    add_after(g, 0, "pause n3 for %ums", stall_ms);
+    add_after(g, 100, "set n1-n2 expired for %ums", stall_ms / 3);
+    add_after(g, 500, "set n1-n2 queued for %ums", ttl_ms);
+    add_after(g, stall_ms - random_between(g, 0, 600), "set n1-n2 fresh for %ums", ttl_ms);
+    if (random_chance(g, 50))
+        add_after(g, 0, "maintain n2 for %ums", ttl_ms);
+}
+
+static void generate_cluster(struct generator *g)
+{
+    struct sim_draft *draft = g->draft;
+    draft->live_seeds = random_between(g, 1, 3);
+    draft->unused = random_chance(g, 30) ? random_between(g, 1, 40) : 0;
+    draft->zone_nodes[0] = draft->unused + random_between(g, SIM_DRAFT_NODES_MIN, 10);
+    draft->rtt_us = random_between(g, 100, 2000);
+    draft->jitter_us = draft->rtt_us / 4;
+    add_statement(draft, "private records");
+    if (random_chance(g, 60))
+        add_statement(draft, "claims signed certified");
+    if (random_chance(g, 60))
+        add_statement(draft, "saved state");
+    if (random_chance(g, 40))
+        add_statement(draft, "tags 2");
+}
+
+void sim_draft_draw_operations(struct sim_draft *draft, uint64_t seed)
+{
+    static void (*const episodes[])(struct generator *) = {
+        restart_all_seeds, restart_some_nodes,      restart_seed_gracefully,
+        revoke_and_allow,  advertise_wrong_address, stall_during_writes,
+    };
+    struct generator g = {.prng = {seed}, .draft = draft, .now_ms = 5000};
+    *draft = (struct sim_draft){
+        .seed = seed,
+        .run_seed = seed,
+        .profile = "lan",
+        .zone_count = 1,
+        .is_sealed = true,
+        .settles = true,
+        .merge_timeout_ms = MERGE_TIMEOUT_MS,
+    };
+    generate_cluster(&g);
+    for (uint32_t left = random_between(&g, 1, 3); left > 0; left--) {
+        episodes[random_between(&g, 0, SL_COUNT_OF(episodes) - 1)](&g);
+        g.now_ms += RECOVERY_MS;
+    }
+    draft->faults_ms = g.now_ms;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Invariants that compare the nodes' views with which nodes can actually reach each other. */
+#include <stdbool.h>
+#include <sys/cdefs.h>
+
+__BEGIN_DECLS
+
+struct sim_node;
+struct sim_world;
+
+/** Return whether all running nodes can reach each other, with at most 1% loss. */
+bool sim_connectivity_is_full(const struct sim_world *world);
+
+/** Check that connected nodes have merged, and that unreachable members are down. */
+void sim_connectivity_sample(struct sim_world *world);
+
+/** Check that @p node, which has just completed its join, did not overlook a running seed. */
+void sim_connectivity_check_join(const struct sim_node *node);
+
+__END_DECLS
