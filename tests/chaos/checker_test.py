@@ -1,0 +1,143 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Shows that every rule of the chaos test can fail, by appending one defect at a time to a healthy history."""
+import io
+import itertools
+import unittest
+
+from checker import Checker
+from faults import FAULTS, links_between
+from plan import format_round, parse_plan, random_plan
+from rules import RULES
+from topology import NODES, VIPS, VOTER_SETS
+
+NEXT_SEQUENCE = len(NODES) + 2
+
+
+def record(kind, t=100, **fields):
+    return {"t": t, "kind": kind, "node": "n3", **fields}
+
+
+def event(event_type, sequence=NEXT_SEQUENCE, name="n2", **fields):
+    return record("event", type=event_type, sequence=sequence, name=name, **fields)
+
+
+def operation(request, **fields):
+    return record("operation", request=request, ok=True, began=100, **fields)
+
+
+def watch(change, **fields):
+    return record("watch", change=change, member="n3", key="k", **fields)
+
+
+def fault(name, nodes=(), links=()):
+    return record("fault", id=1, name=name, nodes=nodes, links=links)
+
+
+def snapshot(node="n3", **defects):
+    healthy = {"up": NODES, "hook_up": NODES, "incarnations": {}, "paths_down": [], "keys": {}, "alarms": {}, "policy": {},
+               "freshness": "fresh", "owners": dict.fromkeys(VIPS, "n3"), "bfd": ["up"]}
+    return record("snapshot", 120, final=False, nodes={**dict.fromkeys(NODES, healthy), node: {**healthy, **defects}})
+
+
+def failed_rules(records, strict=True):
+    history = [record("setup", 0, strict=strict, voters=VOTER_SETS[0])]
+    for node in NODES:
+        history += [event("up", index + 1, member, node=node, t=0) for index, member in enumerate(NODES)]
+        history.append(event("joined", NEXT_SEQUENCE - 1, node=node, t=0))
+    history += [record("vip", 0, vip=name, owners=["n3"]) for name in VIPS]
+    history += records
+    if history[-1]["kind"] == "snapshot":
+        history.append(record("verdict", 120))
+    checker = Checker(io.StringIO())
+    for entry in history:
+        checker.feed(entry)
+    return checker.failed_rules()
+
+
+LATER = record("tick", 120)
+VIP_LOST = record("vip", vip="vipa", owners=[])
+TTL_WRITE = operation("set", key="k", value="1:", ttl_ns=6 * 10**9)
+DEFECTS = {
+    "no_crash": [record("exit", status=-6, expected=0)],
+    "no_hang": [record("timeout", action="start")],
+    "one_owner": [record("vip", vip="vipa", owners=["n1", "n3"])],
+    "events_consecutive": [event("alive", NEXT_SEQUENCE + 1)],
+    "up_down_alternate": [event("up")],
+    "delivered_once": [event("user", NEXT_SEQUENCE + index, payload="1:n2:all:") for index in range(2)],
+    "delivered_as_addressed": [event("message", payload="1:n2:n4:")],
+    "values_monotonic": [watch("set", value="2:"), watch("set", value="1:")],
+    "no_leak": [record("usage", rss_kb=1000, fds=10), record("usage", rss_kb=1000, fds=30)],
+    "healthy_stays_up": [event("down")],
+    "healthy_comes_up": [record("start"), LATER],
+    "excluded_is_down": [record("exclude", reason="unreachable"), LATER],
+    "ttl_honored": [TTL_WRITE, watch("set", value="1:"), watch("expired", t=103)],
+    "vip_stays_up": [VIP_LOST, record("vip", 102, vip="vipa", owners=["n1"])],
+    "drain_keeps_vip": [fault("draining", VIPS["vipa"].candidates), VIP_LOST, LATER],
+    "vip_fails_over": [fault("kill", ["n3"]), VIP_LOST, LATER],
+    "bfd_stays_up": [event("bfd-down")],
+    "no_false_alarm": [record("alarms", alarms={"forged": "text"})],
+    "no_storm": [record("traffic", bytes_per_s={"n1": 10**6})],
+    "doctor_clean": [record("doctor", output="warning: loss: text")],
+    "all_up": [snapshot(up=["n3"])],
+    "events_match_members": [event("down"), snapshot()],
+    "hook_matches_members": [snapshot(hook_up=[])],
+    "views_agree": [snapshot(incarnations={"n2": "7"})],
+    "paths_up": [snapshot(paths_down=["n2"])],
+    "keys_agree": [snapshot(keys={"n2 data/1": "1:"})],
+    "keys_as_written": [operation("set", key="data/1", value="1:"), snapshot()],
+    "keys_expire": [TTL_WRITE, snapshot(keys={"n3 k": "1:"})],
+    "watch_matches_keys": [watch("set", value="1:"), snapshot()],
+    "user_events_arrive": [operation("event", payload="1:n3:all:"), snapshot()],
+    "policy_agrees": [snapshot(policy={"setting": ["1"]})],
+    "policy_as_written": [record("policy", key="setting", value="1", ok=True), snapshot()],
+    "policy_fresh": [snapshot(freshness="stale")],
+    "vips_served": [VIP_LOST, snapshot()],
+    "owners_known": [snapshot(owners={"vipa": "n1"})],
+    "bfd_up": [snapshot("n6", bfd=["down"])],
+    "alarms_clear": [snapshot(alarms={"alone": "text"})],
+}
+
+
+class CheckerTest(unittest.TestCase):
+    def test_healthy_history_passes(self):
+        self.assertFalse(failed_rules([LATER, snapshot()]))
+
+    def test_every_rule_detects_its_defect(self):
+        for name in RULES:
+            with self.subTest(name):
+                self.assertNotIn(name, failed_rules(DEFECTS[name][:-1]))
+                self.assertIn(name, failed_rules(DEFECTS[name]))
+
+    def test_fixed_plan_ignores_only_timing_rules(self):
+        for name, rule in RULES.items():
+            with self.subTest(name):
+                self.assertEqual(name in failed_rules(DEFECTS[name], strict=False), not rule.timing)
+
+    def test_fault_excuses_only_its_nodes_and_only_briefly(self):
+        self.assertFalse(failed_rules([fault("kill", ["n2"]), event("down")]))
+        self.assertTrue(failed_rules([fault("kill", ["n4"]), event("down")]))
+        self.assertTrue(failed_rules([fault("kill", ["n2"]), record("heal", id=1), event("down", t=110)]))
+
+    def test_member_must_stay_up_while_one_plane_works(self):
+        self.assertTrue(failed_rules([fault("block", links=links_between(["n2"], ["n3"], ["a"])), event("down")]))
+        self.assertFalse(failed_rules([fault("block", links=links_between(["n2"], ["n3"])), event("down")]))
+
+    def test_stall_excuses_only_nearby_timing_violations(self):
+        stall = record("stall", seconds=1)
+        self.assertEqual(failed_rules([event("down"), stall, *DEFECTS["one_owner"]]), {"one_owner"})
+        self.assertTrue(failed_rules([stall, event("down", t=120)]))
+
+    def test_late_convergence_passes(self):
+        self.assertFalse(failed_rules([snapshot(up=[]), snapshot()]))
+
+
+class PlanTest(unittest.TestCase):
+    def test_seed_gives_replayable_rounds_with_every_fault(self):
+        rounds, again = (list(itertools.islice(random_plan(1, 4), 200)) for _ in range(2))
+        self.assertEqual(parse_plan(" / ".join(map(format_round, rounds))), again)
+        self.assertEqual({step.fault for steps in rounds for step in steps}, set(FAULTS))
+
+
+if __name__ == "__main__":
+    unittest.main()

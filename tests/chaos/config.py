@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The daemons' configuration files and hook scripts."""
+from lab import RUN, STORE, serial_numbers
+from topology import BFD_ADDRESS, BFD_NODE, CLUSTER, PLANES, ROUTER, SEEDS, VIPS, address
+
+# The two styles of docs/hooks.md. Both maintain a file in which the last line about a member has its state.
+HOOKS = {
+    "traffic": "list_members",
+    "members": """case $STARLING_EVENT in
+up | down) echo "$STARLING_NAME $STARLING_EVENT" >>hook.out ;;
+compare) list_members ;;
+esac""",
+}
+
+
+def hook_script(node):
+    return f"""#!/bin/sh
+cd {node.directory}
+list_members() {{
+    '{node.lab.build}/starling' --socket sock members --up --names >hook.new &&
+        sed -i 's/$/ up/' hook.new && mv hook.new hook.out
+}}
+{HOOKS[node.hook_style]}
+"""
+
+
+def failover_sections(node):
+    sections = {"owners": {"witnesses": ", ".join(node.voters), "promise": "2s"}}
+    for name, vip in VIPS.items():
+        sections[f"owner {name}"] = {"candidates": ", ".join(vip.candidates), "address": f"{vip.address}/24",
+                                     "interface": f"eth{vip.plane}"}
+    sections["owner vipb"].update(take_back="10s", gateway=address(ROUTER, "b"),
+                                  check=f"test ! -e {node.directory}/unhealthy")
+    return sections
+
+
+def daemon_config(node):
+    """Return the text of a configuration file. One tag differs each time, so that a reload has an effect."""
+    directory = node.directory
+    sections = {
+        "cluster": {"name": CLUSTER},
+        "node": {"name": node.name, "zone": node.zone, "tags": f"role={node.name},revision={next(serial_numbers)}"},
+        "port": {"spec": "udp:etha"},
+        "port.b": {"spec": "udp:ethb"},
+        "join": {"seeds": ", ".join(address(seed, plane) for plane in PLANES for seed in SEEDS)},
+        "security": {"keys": directory / "keys", "signed_claims": "yes", "node_key": directory / "node.key",
+                     "authority": RUN / "ca.key.pub", "certificate": directory / "node.cert"},
+        "authority": {"store": STORE, "saved": directory / "state/facts.saved"},
+        "control": {"socket": directory / "sock"},
+        "hook": {"program": directory / "hook", "events": node.hook_style},
+        "log": {"level": "info"},
+    }
+    if node.name == BFD_NODE:
+        sections["port"] = {"spec": "af_packet:etha", "address": f"{BFD_ADDRESS}/24"}
+        sections["bfd"] = {"peers": address(ROUTER, "a")}
+    else:
+        sections.update(failover_sections(node))
+    lines = []
+    for name, options in sections.items():
+        lines.append(f"[{name}]\n")
+        lines.extend(f"{option} = {value}\n" for option, value in options.items())
+    return "".join(lines)

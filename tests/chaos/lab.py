@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The environment of the nodes: namespaces, the switch, credentials, etcd and FRR."""
+import itertools
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+from topology import BFD_ADDRESS, CLUSTER, NODES, PLANES, ROUTER, SWITCH, address, host_number
+
+RUN = Path("/run/chaos")
+STORE = ",".join(f"http://{address(ROUTER, plane)}:2379" for plane in PLANES)
+TIMEOUT_S = 120  # detects hangs only, so it must outlast any load and any overlapping fault
+PROGRAMS = ["ip", "nft", "nsenter", "unshare", "etcd", "/usr/lib/frr/zebra", "/usr/lib/frr/bfdd"]
+UNSHARE = ["unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"]
+
+serial_numbers = itertools.count(1)
+
+
+def missing_prerequisite():
+    """Return what this machine lacks to run the lab, or None."""
+    for program in PROGRAMS:
+        if not shutil.which(program):
+            return program
+    if subprocess.run([*UNSHARE, "true"], capture_output=True).returncode != 0:
+        return "root, with permission to create namespaces"
+    return None
+
+
+def enter_namespaces():
+    """Execute this program again in private namespaces, which the kernel cleans up however it exits."""
+    if "STARLING_CHAOS_ISOLATED" not in os.environ:
+        os.environ["STARLING_CHAOS_ISOLATED"] = "1"
+        # The shell remains as PID 1 to reap orphans.
+        os.execvp("unshare", [*UNSHARE, "bash", "-c", '"$@"; exit', "-", sys.executable, "-B", *sys.argv])
+
+
+def start_thread(function, *args):
+    thread = threading.Thread(target=function, args=args, daemon=True)
+    thread.start()
+    return thread
+
+
+def run_parallel(function, items):
+    for thread in [start_thread(function, item) for item in items]:
+        thread.join()
+
+
+def wait_until(condition, timeout_s=TIMEOUT_S, interval_s=0.5):
+    """Return whether the condition became true in time."""
+    deadline = time.monotonic() + timeout_s
+    while not condition():
+        if time.monotonic() >= deadline:
+            return False
+        time.sleep(interval_s)
+    return True
+
+
+def on_host(host):
+    return ["nsenter", f"--net=/run/netns/{host}"] if host else []
+
+
+def shell(script, host=None, check=True):
+    result = subprocess.run([*on_host(host), "sh", "-ec", script], text=True, capture_output=True)
+    if check and result.returncode != 0:
+        raise RuntimeError(f"'{script}' exited with {result.returncode}: {result.stderr}")
+    return result
+
+
+def create_network():
+    """Connect each host's etha and ethb to one bridge per plane. The switch port of n1 on plane a is an1."""
+    shell(f"ip netns add {SWITCH}")
+    for plane in PLANES:
+        shell(f"ip link add name br{plane} up type bridge", SWITCH)
+    for host in NODES + [ROUTER]:
+        shell(f"ip netns add {host}; ip -n {host} link set lo up")
+        for plane in PLANES:
+            shell(f"ip link add name {plane}{host} up master br{plane} type veth peer name eth{plane} "
+                  f"address 02:00:00:00:0{plane}:{host_number(host):02x} netns {host}", SWITCH)
+            shell(f"ip address add {address(host, plane)}/24 dev eth{plane}; ip link set eth{plane} up", host)
+
+
+class Lab:
+    def __init__(self, build, log_directory):
+        self.build = build
+        self.log_directory = log_directory
+        shell(f"mount -t tmpfs -o mode=755 none /run; mkdir {RUN}")
+        create_network()
+        self.cli(f"keygen {RUN}/keys")
+        self.cli(f"cert authority {RUN}/ca.key")
+        self.start_etcd()
+        self.start_frr()
+
+    def spawn(self, host, log_name, command, **options):
+        with open(self.log_directory / f"{log_name}.log", "a") as log:
+            options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, **options}
+            return subprocess.Popen([*on_host(host), *command], **options)
+
+    def cli(self, arguments, host=None, check=True):
+        return shell(f"{shlex.quote(str(self.build / 'starling'))} {arguments}", host, check)
+
+    def commit_policy(self, arguments):
+        """Run a command as the authority, and return whether etcd confirmed it."""
+        options = f"--authority {RUN}/ca.key --store {STORE} --cluster {CLUSTER}"
+        return self.cli(f"{arguments} {options}", ROUTER, check=False).returncode == 0
+
+    def start_etcd(self):
+        self.etcd = self.spawn(ROUTER, "etcd", ["etcd", "--data-dir", RUN / "etcd",
+                                                "--listen-client-urls", STORE, "--advertise-client-urls", STORE])
+
+    def start_frr(self):
+        # FRR names its temporary files by PID, which is not unique across concurrent runs.
+        shell("install -d -o frr -g frr /run/frr /var/tmp/frr; mount -t tmpfs none /var/tmp/frr")
+        (RUN / "bfdd.conf").write_text(f"bfd\n peer {BFD_ADDRESS}\n")
+        self.spawn(ROUTER, "frr", ["/usr/lib/frr/zebra", "-f", "/dev/null", "-P", "0"])
+        if not wait_until(Path("/run/frr/zserv.api").exists):
+            raise RuntimeError("zebra did not start: see frr.log")
+        self.bfdd = self.spawn(ROUTER, "frr", ["/usr/lib/frr/bfdd", "-f", RUN / "bfdd.conf", "-P", "0", "--log", "stdout"])

@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The state that follows from a history: what was done to the cluster, and what each process has reported."""
+import math
+import re
+from dataclasses import dataclass, field
+
+from topology import AGENT, NODES, PLANES
+
+GRACE_S = 5  # how long the effects of a fault may outlast it
+ISOLATION_HOLD_S = 15  # an isolated node postpones declaring its peers dead (docs/operate.md)
+
+
+def serial_of(value):
+    """Return the serial number of a value that the workload wrote, or None for any other value."""
+    match = re.match(r"(\d+):", str(value))
+    return int(match[1]) if match else None
+
+
+def key_of(record):
+    return f"{record.get('member')} {record.get('key')}"
+
+
+@dataclass
+class Process:
+    """One run of a node."""
+    started: float = 0
+    joined: float = math.inf
+    isolated_until: float = 0
+    sequence: int = 0
+    up_since: dict = field(default_factory=dict)  # by member, according to the events
+    received: set = field(default_factory=set)  # payloads
+    sent_events: dict = field(default_factory=dict)  # payload -> time, for the current round
+    written: dict = field(default_factory=dict)  # key -> possible values, with None for a deleted key
+    watched: dict = field(default_factory=dict)
+    newest_serial: dict = field(default_factory=dict)
+    first_usage: dict = None
+
+
+class Model:
+    def __init__(self):
+        self.now = 0
+        self.voters = []
+        self.processes = {node: Process() for node in NODES}
+        self.faults = {}
+        self.excluded = {}  # (node, reason) -> since when it must not get traffic
+        self.vips = {}  # name -> the latest record
+        self.policy = {}
+        self.expiry = {}  # value -> earliest time at which it may expire
+
+    def recent_faults(self, window_s):
+        return [fault for fault in self.faults.values() if fault["end"] >= self.now - window_s]
+
+    def recent_fault_names(self, window_s):
+        return {fault["name"] for fault in self.recent_faults(window_s)}
+
+    def connected(self, host, peer, window_s=GRACE_S, planes=PLANES):
+        """Return whether both hosts were healthy, with a lossless plane between them, throughout the window."""
+        usable = {"a"} if AGENT in (host, peer) else set(planes)
+        for fault in self.recent_faults(window_s):
+            if host in fault["nodes"] or peer in fault["nodes"]:
+                return False
+            usable -= {plane for plane, *ends in fault["links"] if set(ends) == {host, peer}}
+        return bool(usable)
+
+    def apply(self, record):
+        if handler := getattr(self, "on_" + record["kind"], None):
+            handler(record)
+
+    def on_setup(self, record):
+        self.voters = record["voters"]
+
+    def on_round(self, _record):
+        for process in self.processes.values():
+            process.sent_events.clear()
+
+    def on_fault(self, record):
+        self.faults[record["id"]] = {**record, "end": math.inf}
+
+    def on_heal(self, record):
+        self.faults[record["id"]]["end"] = self.now
+
+    def on_start(self, record):
+        node = record["node"]
+        self.processes[node] = Process(started=self.now)
+        self.excluded.pop((node, "stopped"), None)
+        self.excluded.pop((node, "unreachable"), None)
+        if node == AGENT:  # only the daemon saves its service state
+            self.excluded.pop((node, "drained"), None)
+
+    def on_stop(self, record):
+        self.excluded[record["node"], "stopped"] = self.now
+
+    def on_exclude(self, record):
+        self.excluded[record["node"], record["reason"]] = self.now
+
+    def on_include(self, record):
+        self.excluded.pop((record["node"], record["reason"]), None)
+
+    def on_vip(self, record):
+        self.vips[record["vip"]] = record
+
+    def on_policy(self, record):
+        if record["ok"]:
+            self.policy[record["key"]] = record["value"]
+        else:  # etcd may or may not have committed it
+            self.policy.pop(record["key"], None)
+
+    def on_usage(self, record):
+        process = self.processes[record["node"]]
+        process.first_usage = process.first_usage or record
+
+    def on_operation(self, record):
+        node, request = record["node"], record["request"]
+        process = self.processes[node]
+        if not record["ok"]:
+            if record["ok"] is None and request in ("set", "del"):  # no reply, so the outcome is unknown
+                process.written.setdefault(record["key"], [None]).append(record.get("value"))
+        elif "ttl_ns" in record:
+            self.expiry[record["value"]] = record["began"] + record["ttl_ns"] / 1e9
+        elif request in ("set", "del"):
+            process.written[record["key"]] = [record.get("value")]
+        elif request == "event":
+            process.sent_events[record["payload"]] = record["began"]
+        elif request == "health" and record["service"] == "serving":
+            self.excluded.pop((node, "drained"), None)
+        elif request == "health":
+            self.excluded.setdefault((node, "drained"), self.now)
+
+    def on_watch(self, record):
+        process, key = self.processes[record["node"]], key_of(record)
+        if record["change"] == "lost":
+            process.watched.clear()
+        elif record["change"] in ("set", "present"):
+            process.watched[key] = record.get("value")
+            # Changes made while a watch lists its keys follow the listing, and can be older than the listed value.
+            if record["change"] == "set":
+                process.newest_serial[key] = serial_of(record.get("value")) or 0
+        else:
+            process.watched.pop(key, None)
+
+    def on_event(self, record):
+        process = self.processes[record["node"]]
+        process.sequence = record["sequence"]
+        match record["type"]:
+            case "up":
+                process.up_since[subject_of(record)] = self.now
+            case "down":
+                process.up_since.pop(subject_of(record), None)
+            case "user" | "message":
+                process.received.add(record["payload"])
+            case "joined":
+                process.joined = self.now
+            case "cut-off":
+                process.isolated_until = self.now + ISOLATION_HOLD_S
+            case "in-reach":
+                process.isolated_until = self.now
+
+
+def subject_of(event):
+    """Return the member that an event is about. A node omits its own name."""
+    return event.get("name") or event["node"]

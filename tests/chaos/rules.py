@@ -1,0 +1,316 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The properties that a history must have. Each rule yields a description of each violation."""
+from typing import Callable, NamedTuple
+
+from model import GRACE_S, key_of, serial_of, subject_of
+from topology import BFD_NODE, DAEMONS, NODES, ROUTER, VIPS
+
+DETECT_S = 7  # deadline for failure detection and for VIP failover
+JOIN_S = 12  # deadline for a member to come up; join_retry_max is 10 s
+HANDOVER_S = 0.5
+TTL_TOLERANCE_S = 0.25
+MAX_BYTES_PER_S = 150_000
+MAX_RSS_GROWTH_KB = 8192
+MAX_FD_GROWTH = 10
+
+HARMLESS_TO_VIPS = {"rotate_key", "kill_etcd", "fill_disk", "move_vips"}
+# No fault gives a reason for these alarms.
+FALSE_ALARMS = set("""name-conflict table-full address-conflict planes-swapped other-cluster settings-differ state-full
+    not-sealed not-signed forged key-file certificate bad-fact facts-lost stores-differ facts-refused address-shared
+    owners-differ fence pmtu-short state-rate kernel-address""".split())
+SLOW_ALARMS = {"key-unknown"}  # these last for a minute, so only the final check waits for them
+HOST_FINDINGS = {"overload", "clock-sync", "clock-source", "kernel-drops", "arp-table", "company", "governor"}
+
+
+class Rule(NamedTuple):
+    check: Callable
+    kind: str  # of the records that it checks
+    timing: bool  # whether a starved machine can violate it
+
+
+RULES = {}
+
+
+def rule(kind, timing=False):
+    """Register check(model, record). The model does not include the record yet."""
+    def register(check):
+        RULES[check.__name__] = Rule(check, kind, timing)
+        return check
+    return register
+
+
+def convergence_rule(nodes, timing=False):
+    """Register check(model, node, state, snapshot), which returns what is still wrong on a node after a round."""
+    def register(check):
+        def check_all(model, snapshot):
+            for node in nodes:
+                if problem := check(model, node, snapshot["nodes"][node], snapshot):
+                    yield f"{node}: {problem}"
+        RULES[check.__name__] = Rule(check_all, "snapshot", timing)
+        return check
+    return register
+
+
+# Safety: these hold at all times, under any load.
+
+@rule("exit")
+def no_crash(_model, record):
+    if record["status"] != record["expected"]:
+        yield f"{record['node']} exited with status {record['status']}, expected {record['expected']}"
+
+
+@rule("timeout")
+def no_hang(_model, record):
+    yield f"{record['node']}: '{record['action']}' did not complete"
+
+
+@rule("vip")
+def one_owner(_model, record):
+    if len(record["owners"]) > 1:
+        yield f"{record['owners']} all replied for {record['vip']}"
+
+
+@rule("event")
+def events_consecutive(model, event):
+    previous = model.processes[event["node"]].sequence
+    if event["sequence"] != previous + 1:
+        yield f"{event['node']} reported event {event['sequence']} after {previous}"
+
+
+@rule("event")
+def up_down_alternate(model, event):
+    is_up = subject_of(event) in model.processes[event["node"]].up_since
+    if event["type"] == ("up" if is_up else "down"):
+        yield f"{event['node']} reported {subject_of(event)} {event['type']} twice"
+
+
+@rule("event")
+def delivered_once(model, event):
+    if event["type"] in ("user", "message") and event["payload"] in model.processes[event["node"]].received:
+        yield f"{event['node']} received {event['payload']} twice"
+
+
+@rule("event")
+def delivered_as_addressed(_model, event):
+    if event["type"] in ("user", "message"):
+        recipient = "all" if event["type"] == "user" else event["node"]
+        if event["payload"].split(":")[1:3] != [subject_of(event), recipient]:
+            yield f"{event['node']} received {event['payload']} from {subject_of(event)}"
+
+
+@rule("watch")
+def values_monotonic(model, record):
+    serial = serial_of(record.get("value"))
+    newest = model.processes[record["node"]].newest_serial.get(key_of(record), 0)
+    if record["change"] in ("set", "present") and serial is not None and serial < newest:
+        yield f"'{key_of(record)}' went from {newest} back to {serial} on {record['node']}"
+
+
+@rule("usage")
+def no_leak(model, usage):
+    first = model.processes[usage["node"]].first_usage or usage
+    for resource, limit in ("rss_kb", MAX_RSS_GROWTH_KB), ("fds", MAX_FD_GROWTH):
+        if usage[resource] > first[resource] + limit:
+            yield f"{resource} of {usage['node']} grew from {first[resource]} to {usage[resource]}"
+
+
+# Timing: these hold at all times, provided that every process gets the CPU when it needs it.
+
+@rule("event", timing=True)
+def healthy_stays_up(model, event):
+    if event["type"] == "down" and model.connected(event["node"], subject_of(event)):
+        yield f"{event['node']} reported {subject_of(event)} down, with status {event.get('status')}"
+
+
+@rule("tick", timing=True)
+def healthy_comes_up(model, _tick):
+    for node, process in model.processes.items():
+        for member in NODES:
+            if member not in process.up_since and model.connected(node, member, JOIN_S):
+                yield f"{member} is not up on {node}"
+
+
+@rule("tick", timing=True)
+def excluded_is_down(model, _tick):
+    if any(fault["links"] or fault["name"] in ("pause", "kill_etcd") for fault in model.recent_faults(DETECT_S)):
+        return
+    for (member, reason), since in model.excluded.items():
+        for node, process in model.processes.items():
+            if member not in process.up_since or not model.connected(node, node):
+                continue
+            if reason == "drained" and model.now - process.up_since[member] < 1:
+                continue  # the event can precede the record of the request that ended the drain
+            if model.now - max(since, process.isolated_until) > DETECT_S:
+                yield f"{member} is {reason}, but up on {node}"
+
+
+@rule("watch", timing=True)
+def ttl_honored(model, record):
+    value = model.processes[record["node"]].watched.get(key_of(record))
+    remaining_s = model.expiry.get(value, 0) - model.now
+    if record["change"] == "expired" and remaining_s > TTL_TOLERANCE_S:
+        yield f"'{key_of(record)}' expired {remaining_s:.1f} s early on {record['node']}"
+
+
+def unserved_vips(model, longer_than_s):
+    for name, record in model.vips.items():
+        if not record["owners"] and model.now - record["t"] > longer_than_s:
+            yield name, model.now - record["t"]
+
+
+@rule("vip", timing=True)
+def vip_stays_up(model, record):
+    for name, outage_s in unserved_vips(model, HANDOVER_S):
+        if name == record["vip"] and model.recent_fault_names(outage_s + GRACE_S) <= HARMLESS_TO_VIPS:
+            yield f"{name} was down for {outage_s:.1f} s without a cause"
+
+
+@rule("tick", timing=True)
+def drain_keeps_vip(model, _tick):
+    for name, outage_s in unserved_vips(model, DETECT_S):
+        causes = model.recent_fault_names(outage_s + GRACE_S) - HARMLESS_TO_VIPS
+        if causes and causes <= {"draining", "maintenance"}:
+            yield f"{name} has no owner after a drain"
+
+
+@rule("tick", timing=True)
+def vip_fails_over(model, _tick):
+    if "fail_check" in model.recent_fault_names(DETECT_S):
+        return
+    for name, _ in unserved_vips(model, DETECT_S):
+        for node in VIPS[name].candidates:
+            votes = sum(model.connected(node, voter, DETECT_S) for voter in model.voters)
+            if 2 * votes > len(model.voters) and model.connected(node, ROUTER, DETECT_S, [VIPS[name].plane]):
+                yield f"{name} has no owner, although {node} can reach the client and a quorum"
+
+
+@rule("event", timing=True)
+def bfd_stays_up(model, event):
+    if event["type"] == "bfd-down" and model.connected(event["node"], ROUTER, planes=["a"]):
+        yield f"the BFD session of {event['node']} went down"
+
+
+@rule("alarms", timing=True)
+def no_false_alarm(_model, record):
+    for alarm in sorted(FALSE_ALARMS & record["alarms"].keys()):
+        yield f"{record['node']} raised {alarm}: {record['alarms'][alarm]}"
+
+
+@rule("traffic", timing=True)
+def no_storm(model, record):
+    is_joining = any(model.now - process.started < JOIN_S for process in model.processes.values())
+    for node, rate in record["bytes_per_s"].items():
+        if rate > MAX_BYTES_PER_S and not is_joining:
+            yield f"{node} sent {rate} bytes/s"
+
+
+@rule("doctor", timing=True)
+def doctor_clean(_model, record):
+    for line in record["output"].splitlines():
+        if line.startswith(("error: ", "warning: ", "notice: ")) and line.split(": ")[1] not in HOST_FINDINGS:
+            yield f"{record['node']}: {line}"
+
+
+# Convergence: these hold eventually, once all faults have healed and the workload has stopped.
+
+def differences(actual, expected):
+    """Compare two mappings, except for Starling's internal keys, which change continuously."""
+    return {key: (actual.get(key), expected.get(key)) for key in sorted({*actual, *expected})
+            if actual.get(key) != expected.get(key) and "starling/" not in key}
+
+
+@convergence_rule(NODES)
+def all_up(_model, _node, state, _snapshot):
+    return set(NODES) - set(state["up"])
+
+
+@convergence_rule(NODES)
+def events_match_members(model, node, state, _snapshot):
+    return set(state["up"]) ^ set(model.processes[node].up_since)
+
+
+@convergence_rule(DAEMONS)
+def hook_matches_members(_model, _node, state, _snapshot):
+    return set(state["up"]) ^ set(state["hook_up"])
+
+
+@convergence_rule(DAEMONS)
+def views_agree(_model, _node, state, snapshot):
+    return differences(state["incarnations"], snapshot["nodes"]["n1"]["incarnations"])
+
+
+@convergence_rule(DAEMONS)
+def paths_up(_model, _node, state, _snapshot):
+    return state["paths_down"]
+
+
+@convergence_rule(NODES)
+def keys_agree(_model, _node, state, snapshot):
+    originals = {key: value for member in NODES for key, value in snapshot["nodes"][member]["keys"].items()
+                 if key.startswith(member)}
+    return differences(state["keys"], originals)
+
+
+@convergence_rule(NODES)
+def keys_as_written(model, node, state, _snapshot):
+    written = model.processes[node].written
+    own = {key.split()[1]: value for key, value in state["keys"].items() if key.startswith(node)}
+    return {key: own.get(key) for key in sorted({*own, *written})
+            if key.startswith(("data/", "tag/load")) and own.get(key) not in written.get(key, [])}
+
+
+@convergence_rule(NODES)
+def keys_expire(model, _node, state, _snapshot):
+    return [key for key, value in state["keys"].items() if model.expiry.get(value, model.now) < model.now - GRACE_S]
+
+
+@convergence_rule(DAEMONS)
+def watch_matches_keys(model, node, state, _snapshot):
+    return differences(model.processes[node].watched, state["keys"])
+
+
+@convergence_rule(NODES, timing=True)  # events are retained for a limited time
+def user_events_arrive(model, node, _state, _snapshot):
+    receiver = model.processes[node]
+    return [payload for sender in model.processes.values() for payload, sent in sender.sent_events.items()
+            if sent > receiver.joined and payload not in receiver.received]
+
+
+@convergence_rule(DAEMONS)
+def policy_agrees(_model, _node, state, snapshot):
+    return differences(state["policy"], snapshot["nodes"]["n1"]["policy"])
+
+
+@convergence_rule(DAEMONS)
+def policy_as_written(model, _node, state, _snapshot):
+    return set(model.policy.values()) - {value for value, *_ in state["policy"].values()}
+
+
+@convergence_rule(DAEMONS)
+def policy_fresh(_model, _node, state, _snapshot):
+    return {state["freshness"]} - {"fresh"}
+
+
+@rule("snapshot")
+def vips_served(model, _snapshot):
+    for name in VIPS:
+        if not model.vips.get(name, {}).get("owners"):
+            yield f"{name} has no owner"
+
+
+@convergence_rule(DAEMONS)
+def owners_known(model, node, state, _snapshot):
+    """Voters know the owner. Other nodes need not, but must not name a wrong one."""
+    return {name: owner for name, owner in state["owners"].items()
+            if [owner] != model.vips.get(name, {}).get("owners") and (owner or node in model.voters)}
+
+
+@convergence_rule([BFD_NODE])
+def bfd_up(_model, _node, state, _snapshot):
+    return None if state["bfd"] == ["up"] else f"session states are {state['bfd']}"
+
+
+@convergence_rule(DAEMONS, timing=True)
+def alarms_clear(_model, _node, state, snapshot):
+    ignored = HOST_FINDINGS if snapshot["final"] else HOST_FINDINGS | SLOW_ALARMS
+    return {alarm: text for alarm, text in state["alarms"].items() if alarm not in ignored}
