@@ -65,6 +65,7 @@
     X(CHECKS_FULL, "claims not checked: the queue of checks is full")                 \
     X(DENIED, "frame of a member that is denied")                                     \
     X(SENDER_OVER, "frame of a member that sends far more than its share")            \
+    X(CPU_BUDGET, "expensive work refused: the sender's CPU budget is used up")       \
     X(NEWCOMERS, "member refused: too many new ones in this second")                  \
     X(PERHAPS_RECORDED, "member refused: its frame may be a replay")                  \
     X(BFD_VERSION, "BFD: unknown version")                                            \

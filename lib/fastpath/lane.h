@@ -6,6 +6,7 @@
 
 #include "lib/api/counters.h"
 #include "lib/api/fast.h"
+#include "lib/base/cpu_budget.h"
 #include "lib/base/meter.h"
 #include "lib/base/mix.h"
 #include "lib/crypto/seal/seal.h"
@@ -64,6 +65,7 @@ struct sl_lane {
     struct sl_shares shares;      /* bytes per member, once a quarter of the cap is used up */
     struct sl_shares ping_shares; /* counts each sender's PINGs by the key of a pair */
     struct sl_refused refused[SL_DROP_COUNT]; /* senders, by reason of refusal */
+    struct sl_cpu_budget comparisons, unvalidated_comparisons;
 };
 
 /* Makes a written frame of the engine ready to leave by this lane. to_id: as in struct sl_host. */

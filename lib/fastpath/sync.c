@@ -71,6 +71,19 @@ static uint32_t compare_work(const struct sl_sync_body *body, bool validated)
     return validated ? SL_COMPARE_WORK : SL_COMPARE_WORK_UNVALIDATED;
 }
 
+/* Modeled CPU times for one unit of sl_compare.work and of sl_compare.searched. */
+#define COST_COMPARE_ITEM_NS 25ull
+#define COST_SEARCH_NS       1ull
+
+static struct sl_cpu_account comparison_account(struct sl_pass *pass, bool validated)
+{
+    if (validated)
+        return (struct sl_cpu_account){&pass->lane->comparisons, SL_CPU_PERCENT_MEMBERS,
+                                       pass->frame->header.sender_id};
+    return (struct sl_cpu_account){&pass->lane->unvalidated_comparisons, SL_CPU_PERCENT_UNVALIDATED,
+                                   sl_cpu_sender_of_address(&pass->io->from)};
+}
+
 /* Copies the request's records first, because the answer overwrites them. */
 static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *store,
                                  uint32_t room_bytes, bool validated, struct sl_sync_body *body)
@@ -94,6 +107,9 @@ static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *st
         sl_compare_turn(&compare, records, kept);
     else
         sl_compare_buckets_turn(&compare, records, kept);
+    sl_cpu_charge(comparison_account(pass, validated), pass->now_ns,
+                  (compare_work(body, validated) - compare.work) * COST_COMPARE_ITEM_NS +
+                      compare.searched * COST_SEARCH_NS);
     body->last_id = compare.covered_id;
     /* The records that this answer requests come in frames that cannot be refused, so an
      * unvalidated sender is charged for them now. On average, records take twice the bytes of the
@@ -139,6 +155,8 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
     struct sl_sync_body body = pass->body.sync;
     uint32_t bytes;
 
+    if (body.salt != 0 && !sl_cpu_has_credit(comparison_account(pass, validated), pass->now_ns))
+        return sl_pass_drop(pass, SL_DROP_CPU_BUDGET);
     body.live_count = __atomic_load_n(&store->totals.live_count, __ATOMIC_RELAXED);
     if (body.salt != 0)
         bytes = write_comparison(pass, store, room, validated, &body);

@@ -32,6 +32,7 @@ struct sl_input {
     bool is_by_group; /* sealed by the group key alone, though members share keys in pairs: any
                          holder of the group key could have sent it in its sender's name */
     uint16_t refused_count; /* claims that the check took out */
+    uint16_t skipped_count; /* signatures that the check did not have to verify */
     uint16_t record_count;  /* at most SL_STEP_RECORDS_MAX */
     uint16_t records_bytes; /* at most the frame limit */
     uint8_t records[];      /* in wire format: novel records, then a SYNC's comparison records */

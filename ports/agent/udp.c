@@ -9,7 +9,9 @@
 #include "lib/starling/socket.h"
 #include "ports/agent/agent_private.h"
 
+/* Timers and the program's calls wait for a burst, so it is limited in time as well. */
 #define BURST_FRAMES 64
+#define BURST_NS     500000
 
 /* IPv4 has sockets of its own family, because a kernel may lack IPv6. */
 union address {
@@ -130,6 +132,7 @@ void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struc
 void sl_agent_udp_receive(struct sl_agent *a)
 {
     uint64_t frame[SL_FRAME_BYTES_MAX / 8];
+    const uint64_t end_ns = sl_loop_now_ns() + BURST_NS;
     for (int i = 0; i < BURST_FRAMES; i++) {
         union address address;
         socklen_t room = sizeof(address);
@@ -138,5 +141,7 @@ void sl_agent_udp_receive(struct sl_agent *a)
             return;
         const struct sl_endpoint from = endpoint_of(&address);
         sl_node_receive(a->node, sl_loop_now_ns(), frame, (size_t)bytes, sizeof(frame), &from);
+        if (sl_loop_now_ns() >= end_ns)
+            return;
     }
 }

@@ -31,15 +31,17 @@ static uint32_t next(struct sl_record_cursor *cursor)
     return length;
 }
 
-bool sl_sign_has_signed(const struct sl_input *input, bool members_sign)
+uint32_t sl_sign_count(const struct sl_input *input, const struct sl_credentials *credentials)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
-    uint32_t length;
+    const bool has_certificates = credentials != NULL && credentials->has_authority;
+    uint32_t length, count = 0;
     while ((length = next(&cursor)) != 0) {
-        if (sl_sign_must_check(cursor.at - length, members_sign))
-            return true;
+        const uint8_t *record = cursor.at - length;
+        if (sl_sign_must_check(record, credentials != NULL))
+            count += has_certificates && *record == SL_RECORD_ALIVE ? 2 : 1;
     }
-    return false;
+    return count;
 }
 
 static bool verify(struct sl_sign_check *c, const uint8_t *key, const struct sl_message *message,
@@ -192,6 +194,7 @@ void sl_sign_check_input(struct sl_sign_check *c, uint64_t wall_us, struct sl_in
     bool keeps_others = sl_sign_holds_frame(input->header.type);
     uint8_t *out = input->records;
     uint32_t length;
+    const uint64_t max_verified = c->verified_count + sl_sign_count(input, c->credentials);
     input->refused_count = 0;
     while ((length = next(&cursor)) != 0) {
         uint8_t *record = input->records + (cursor.at - length - input->records);
@@ -204,5 +207,6 @@ void sl_sign_check_input(struct sl_sign_check *c, uint64_t wall_us, struct sl_in
         out += kept;
     }
     input->records_bytes = (uint16_t)(out - input->records);
+    input->skipped_count = (uint16_t)(max_verified - c->verified_count);
     input->is_checked = true;
 }

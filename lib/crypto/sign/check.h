@@ -42,7 +42,7 @@ bool sl_sign_holds_frame(uint8_t frame_type);
 /* Does the record count only once its signature has been found good? members_sign: members'
  * signatures are checked, not only those of hard facts. */
 bool sl_sign_must_check(const uint8_t *record, bool members_sign);
-/* Does the input have such a record? */
-bool sl_sign_has_signed(const struct sl_input *input, bool members_sign);
+/** Count the signatures to verify in an input. @p credentials is NULL if members do not sign. */
+uint32_t sl_sign_count(const struct sl_input *input, const struct sl_credentials *credentials);
 
 __END_DECLS

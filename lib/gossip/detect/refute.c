@@ -129,7 +129,7 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
     /* The word in a PING is not signed. */
     if (e->evidence.is_signed && accused > sl_self_word_answered(e))
         return;
-    if (!sl_refute_heeds(e, accused))
+    if (!sl_work_admit_refutation(e, input, accused) || !sl_refute_heeds(e, accused))
         return;
     if (am_accused || accused > e->self_word)
         sl_refute(e, accused);

@@ -41,18 +41,34 @@ static bool has_signed_records(const struct sl_engine *e)
     return e->evidence.keeps_signatures || e->stores[SL_STORE_FACTS] != NULL;
 }
 
+/* A cached or skipped signature still has to be parsed and hashed. */
+#define COST_SKIPPED_NS 2000
+
+/* Charge the worst case in advance, so that the host's queue cannot hold more than the budget. A
+ * joining node serves nobody yet and paces its own requests, so the replies are not limited. */
+static void submit_check(struct sl_engine *e, const struct sl_input *input, uint32_t signatures)
+{
+    const bool is_reply = sl_sync_is_reply(e, input);
+    if ((is_reply && e->phase == SL_PHASE_JOINING) ||
+        sl_work_admit(e, sl_work_account(e, input, is_reply), signatures * SL_COST_VERIFY_NS))
+        e->host.check(e->host.context, input);
+}
+
 /* The host checks signatures. Meanwhile the rest of most frames is handled. true: nothing more is
  * to be done with this input. */
 static bool is_checked_apart(struct sl_engine *e, const struct sl_input *input)
 {
-    bool is_held = sl_sign_holds_frame(input->header.type);
-    if (!input->is_checked && sl_sign_has_signed(input, e->evidence.keeps_signatures)) {
-        e->host.check(e->host.context, input);
-        return is_held;
+    const bool is_held = sl_sign_holds_frame(input->header.type);
+    if (!input->is_checked) {
+        const uint32_t signatures = sl_sign_count(input, e->config.credentials);
+        if (signatures > 0)
+            submit_check(e, input, signatures);
+        return signatures > 0 && is_held;
     }
-    sl_count(&e->counters.drops[SL_DROP_CLAIM_UNSIGNED],
-             input->is_checked ? input->refused_count : 0);
-    if (!input->is_checked || is_held)
+    sl_cpu_refund(sl_work_account(e, input, sl_sync_is_reply(e, input)),
+                  input->skipped_count * (SL_COST_VERIFY_NS - COST_SKIPPED_NS));
+    sl_count(&e->counters.drops[SL_DROP_CLAIM_UNSIGNED], input->refused_count);
+    if (is_held)
         return false;
     sl_records_merge(e, input);
     if (input->has_parcels)

@@ -20,8 +20,11 @@ static bool is_at_my_address(const struct sl_engine *e, const struct sl_identity
     return sl_self_has_endpoint(e, &second);
 }
 
-static void merge_about_self(struct sl_engine *e, const struct sl_record *r)
+static void merge_about_self(struct sl_engine *e, const struct sl_input *input,
+                             const struct sl_record *r)
 {
+    if (!sl_work_admit_refutation(e, input, r->word))
+        return;
     if (sl_record_is_accusation(r->type) && !sl_refute_heeds(e, r->word))
         return;
     bool mine = r->type != SL_RECORD_ALIVE || is_at_my_address(e, &r->identity);
@@ -114,7 +117,7 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
     if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
         sl_merge_leaver(e, source, &record);
     else if (record.id == e->self_id)
-        merge_about_self(e, &record);
+        merge_about_self(e, source->input, &record);
     else
         merge_by_type[record.type](e, source, &record);
     if (e->member->admission.wants_room)

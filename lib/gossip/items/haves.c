@@ -43,6 +43,9 @@ void sl_haves_heard(struct sl_engine *e, const struct sl_input *input)
         struct sl_owned *o = is_kind ? sl_owned_of(e, (enum sl_store_kind)haves.kind) : NULL;
         if (o == NULL)
             continue;
+        /* Each of a frame's many records can cause a frame in reply. */
+        if (!sl_work_admit(e, sl_work_account(e, input, false), SL_COST_REPLY_NS))
+            return;
         if (haves.type == SL_RECORD_HAVE)
             sl_wants_ask(e, o, slot, input, &haves);
         else if (!sl_engine_is_from_validated(e, input))

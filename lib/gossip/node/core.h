@@ -27,6 +27,7 @@
 #include "lib/gossip/node/pmtu.h"
 #include "lib/gossip/node/silent_addresses.h"
 #include "lib/gossip/node/up_events.h"
+#include "lib/gossip/node/work.h"
 #include "lib/gossip/node/zones.h"
 #include "lib/starling/word.h"
 #include "lib/store/view/published.h"
@@ -119,6 +120,7 @@ struct sl_engine {
 
     struct sl_counters counters;
     struct sl_engine_stats stats;
+    struct sl_cpu_budget work[SL_WORK_CLASSES];
 };
 
 /* A number on the wire for entry `index` of a table of `entries` (a power of two). Its low bits are

@@ -752,6 +752,18 @@ bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input)
            is_answer(sl_sync_row(e, SL_STORE_MEMBERS), input);
 }
 
+bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input)
+{
+    const struct sl_header *header = &input->header;
+    if (header->type != SL_FRAME_SYNC && header->type != SL_FRAME_STATE)
+        return false;
+    if (e->phase == SL_PHASE_JOINING && header->probe != 0 &&
+        header->probe == e->sync->join.ask_number)
+        return true;
+    const uint8_t kind = input->body.sync.kind;
+    return kind < SL_STORE_KINDS && is_answer(sl_sync_row(e, (enum sl_store_kind)kind), input);
+}
+
 bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input)
 {
     const struct sl_sync *sync = sl_sync_row(e, SL_STORE_MEMBERS);

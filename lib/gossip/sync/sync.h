@@ -123,6 +123,9 @@ struct sl_sync {
 /* The most exchanges at once for a store of this many items. */
 uint32_t sl_sync_pulls_for(uint32_t items);
 
+/** Return whether a frame of any type is the reply that a join or a sync session is waiting for. */
+bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input);
+
 /* Does this SYNC (of members) answer an open request of this node? */
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input);
 /* Does it come from the very member that was asked? No other node can forge it, because only that

@@ -70,8 +70,35 @@ static void answer(struct sl_engine *e, const struct sl_input *input, const stru
         answer_unvalidated(e, input, &grant);
 }
 
+/* Modeled CPU times; see the table in SECURITY.md. */
+#define COST_FRAME_NS      3000ull
+#define COST_COMPARISON_NS 2ull /* of two group IDs */
+
+/* Percent of a core. A witness that does not configure a group counts its candidates as
+ * bystanders, so their budget has to carry SL_OWNER_ASKERS_MAX honest ones. */
+#define PEER_PERCENT      40
+#define BYSTANDER_PERCENT 10
+
+static struct sl_cpu_account account_of(struct sl_lease *l, uint64_t id)
+{
+    bool is_peer = sl_voters_find(l, id) != NULL;
+    for (uint32_t i = 0; !is_peer && i < l->config->group_count; i++)
+        is_peer = sl_group_candidate(&l->groups[i], id) != SL_LEASE_NOBODY;
+    if (is_peer)
+        return (struct sl_cpu_account){&l->peer_budget, PEER_PERCENT, id};
+    return (struct sl_cpu_account){&l->bystander_budget, BYSTANDER_PERCENT, id};
+}
+
+/* A frame can cause a turn, in which each configured group may scan all promises. */
+static uint64_t frame_cost_ns(const struct sl_lease *l)
+{
+    return COST_FRAME_NS +
+           COST_COMPARISON_NS * l->config->group_count * (l->promises.count + SL_OWNER_GROUPS_MAX);
+}
+
 /* Returns why the record is dropped, or SL_DROP_COUNT. A GRANT names its receiver by its life. */
-static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *input)
+static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *input,
+                                struct sl_cpu_account account)
 {
     const uint64_t id = input->header.sender_id;
     union {
@@ -82,6 +109,8 @@ static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *inpu
     if (sl_ask_read(input->records, input->records_bytes, &record.ask)) {
         if (record.ask.witness_id != e->self_id)
             return SL_DROP_TARGET_OTHER;
+        sl_cpu_charge(account, e->now_ns,
+                      COST_COMPARISON_NS * sl_witness_max_comparisons(e->lease, id, &record.ask));
         sl_rivals_note_ask(e->lease, id, &record.ask);
         answer(e, input, &record.ask);
     } else if (sl_grant_read(input->records, input->records_bytes, &record.grant)) {
@@ -104,9 +133,12 @@ bool sl_lease_take(struct sl_engine *e, const struct sl_input *input)
         sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
         return false;
     }
+    const struct sl_cpu_account account = account_of(e->lease, input->header.sender_id);
+    if (!sl_work_admit(e, account, frame_cost_ns(e->lease)))
+        return false;
     sl_count(&e->stats.owners_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
     sl_lease_read_clock(e->lease);
-    const enum sl_drop refused = take_record(e, input);
+    const enum sl_drop refused = take_record(e, input, account);
     if (refused != SL_DROP_COUNT) {
         sl_engine_drop(e, refused);
         return false;

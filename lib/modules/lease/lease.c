@@ -2,6 +2,7 @@
 /* A node's leases: their reports, groups, beginning and turn, and the host's commands. */
 #include <errno.h>
 
+#include "lib/base/refuse.h"
 #include "lib/gossip/detect/probe.h"
 #include "lib/modules/lease/lease_private.h"
 
@@ -405,10 +406,31 @@ int sl_ownership_note_snapshot(struct sl_engine *e, uint64_t now_ns, const void 
 
 /* ---- the module ---- */
 
+/* Witnesses refuse an ASK whose groups overlap, even if only their hashes do. */
+static int check_hash_collisions(const struct sl_config *c, char *why, size_t why_bytes)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(c->cluster_name);
+    const struct sl_owner_group *groups = c->ownership->groups;
+    struct sl_group_id ids[SL_OWNER_GROUPS_MAX];
+    for (uint32_t i = 0; i < c->ownership->group_count; i++) {
+        ids[i] = sl_group_id_of(&cluster, &groups[i]);
+        for (uint32_t k = 0; k < i; k++) {
+            if (sl_group_ids_overlap(&ids[i], &ids[k]))
+                return sl_refuse(EINVAL, why, why_bytes,
+                                 "the names or IPv6 addresses of groups '%s' and '%s' have the "
+                                 "same hash: change one of them",
+                                 groups[k].name, groups[i].name);
+        }
+    }
+    return 0;
+}
+
 static int check(const struct sl_config *c, char *why, size_t why_bytes)
 {
-    return c->ownership == NULL ? 0
-                                : sl_ownership_check(c->ownership, c->frame_bytes, why, why_bytes);
+    if (c->ownership == NULL)
+        return 0;
+    const int rc = sl_ownership_check(c->ownership, c->frame_bytes, why, why_bytes);
+    return rc != 0 ? rc : check_hash_collisions(c, why, why_bytes);
 }
 
 static uint32_t count_timers(const struct sl_config *c)

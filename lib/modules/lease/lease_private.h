@@ -173,6 +173,8 @@ struct sl_lease {
 
     struct sl_drain drain;
     struct sl_promises promises;
+    struct sl_cpu_budget peer_budget;      /* for configured witnesses and candidates */
+    struct sl_cpu_budget bystander_budget; /* for all other members */
     uint32_t rival_count;
     struct sl_rival rivals[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
 };
@@ -295,6 +297,8 @@ void sl_witness_start(struct sl_lease *l);
 /* The GRANT may name up to SL_HOLDERS_MAX holders. false: the ASK gets no answer. */
 bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                        struct sl_grant *grant);
+/** Return an upper bound on the group IDs that sl_witness_answer() compares for this ASK. */
+uint32_t sl_witness_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
 /* Shortens a GRANT to one holder: several become the holder 0, until the first promise ends. */
 void sl_witness_sum_up(struct sl_grant *grant);
 /* The asker to which a group, or one that overlaps with it, is promised now; NULL: none but

@@ -129,14 +129,41 @@ static struct sl_asker *add_asker(struct sl_promises *p, uint64_t id, const stru
     return asker;
 }
 
+static bool has_overlapping_groups(const struct sl_group_ids *groups)
+{
+    for (uint32_t i = 0; i < groups->count; i++) {
+        for (uint32_t k = 0; k < i; k++) {
+            if (sl_group_ids_overlap(&groups->all[i], &groups->all[k]))
+                return true;
+        }
+    }
+    return false;
+}
+
 static struct sl_asker *admit(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
+    /* No valid configuration has such a list, and each overlap costs a scan of all promises. */
+    if (has_overlapping_groups(&ask->groups))
+        return NULL;
     forget_ended(l, id);
     struct sl_asker *asker = add_asker(&l->promises, id, ask);
     if (asker != NULL)
         return asker;
     forget_ended(l, 0);
     return add_asker(&l->promises, id, ask);
+}
+
+/* Each group of a new asker scans the promises twice in each of the two attempts of admit(), and
+ * once for the answer. */
+#define ADMISSION_SCANS 5
+
+uint32_t sl_witness_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+{
+    const struct sl_asker *asker = find_asker(&l->promises, id, ask->life);
+    const uint32_t entries = l->promises.count + l->config->group_count;
+    if (asker != NULL)
+        return asker->count * entries;
+    return ADMISSION_SCANS * ask->groups.count * (entries + ask->groups.count);
 }
 
 /* ---- a witness's answer ---- */

@@ -207,6 +207,7 @@ static void answer_want(struct sl_compare *c, const struct sl_digest *d)
     struct sl_item item;
     sl_compare_range(c, d->depth, d->bucket, &range);
     while (sl_store_range_next(&range, &item) && sl_compare_spend(c, 1)) {
+        c->searched += d->count;
         if (find_hash(&l, hash_of(c, &item)) != d->count &&
             !sl_compare_write_record(c, &item, c->room_bytes))
             return;

@@ -47,6 +47,7 @@ struct sl_compare {
     uint32_t written;      /* items' records written */
     bool left_out;         /* something found no room */
     uint64_t covered_id;   /* ITEMS were compared up to here: last_id, or less if out of room */
+    uint32_t searched;     /* entries of wanted lists that items were compared with */
 };
 
 /* Answers all comparison records among these. Other records are skipped. */

@@ -242,6 +242,7 @@ static bool answer_wanted(struct turn *t, const struct sl_bucket *b)
     while (sl_store_range_next(&range, &item)) {
         if (!sl_compare_spend(t->c, 1))
             return write_coming(t, &coming) && stop(t, item.id);
+        t->c->searched += b->count;
         if (find_mark(b->bytes, b->count, 2, sl_bucket_mark(item.id, t->c->salt)) < 0)
             continue;
         sl_store_prefetch_cold(t->c->store, item.slot);

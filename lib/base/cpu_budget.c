@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/base/cpu_budget.h"
+
+/* An idle budget saves up this long. A longer time absorbs larger bursts of honest updates, but
+ * lets the start of a flood delay the frames that are queued behind it for longer. */
+#define BURST_NS 200000000ull
+
+/* Three compromised members leave a quarter of a budget to the others. */
+#define SENDER_PARTS    4
+#define SENDER_BURST_NS (BURST_NS * SENDER_PARTS / 2)
+
+/* Return the sender's entry or, if it has none, the entry with the least debt. */
+static uint32_t find_entry(const struct sl_cpu_budget *budget, uint64_t sender)
+{
+    uint32_t min = 0;
+    for (uint32_t i = 0; i < SL_CPU_BUDGET_SENDERS; i++) {
+        if (budget->senders[i] == sender)
+            return i;
+        if (budget->sender_repaid_ns[i] < budget->sender_repaid_ns[min])
+            min = i;
+    }
+    return min;
+}
+
+static void add_debt(uint64_t *repaid_ns, uint64_t now_ns, uint64_t debt_ns)
+{
+    *repaid_ns = (*repaid_ns > now_ns ? *repaid_ns : now_ns) + debt_ns;
+}
+
+static void remove_debt(uint64_t *repaid_ns, uint64_t debt_ns)
+{
+    *repaid_ns = *repaid_ns > debt_ns ? *repaid_ns - debt_ns : 0;
+}
+
+bool sl_cpu_has_credit(struct sl_cpu_account account, uint64_t now_ns)
+{
+    const struct sl_cpu_budget *budget = account.budget;
+    if (budget->repaid_ns >= now_ns + BURST_NS)
+        return false;
+    const uint32_t i = find_entry(budget, account.sender);
+    return budget->senders[i] != account.sender ||
+           budget->sender_repaid_ns[i] < now_ns + SENDER_BURST_NS;
+}
+
+void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost_ns)
+{
+    struct sl_cpu_budget *budget = account.budget;
+    const uint64_t debt_ns = cost_ns * 100 / account.percent;
+    const uint32_t i = find_entry(budget, account.sender);
+    if (budget->senders[i] != account.sender) {
+        budget->senders[i] = account.sender;
+        budget->sender_repaid_ns[i] = 0;
+    }
+    add_debt(&budget->repaid_ns, now_ns, debt_ns);
+    add_debt(&budget->sender_repaid_ns[i], now_ns, debt_ns * SENDER_PARTS);
+}
+
+void sl_cpu_refund(struct sl_cpu_account account, uint64_t cost_ns)
+{
+    struct sl_cpu_budget *budget = account.budget;
+    const uint64_t debt_ns = cost_ns * 100 / account.percent;
+    const uint32_t i = find_entry(budget, account.sender);
+    remove_debt(&budget->repaid_ns, debt_ns);
+    if (budget->senders[i] == account.sender)
+        remove_debt(&budget->sender_repaid_ns[i], debt_ns * SENDER_PARTS);
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * A rate limit on CPU time, in total and per sender (generic cell rate algorithm, ITU-T I.371).
+ * Callers charge the modeled cost of their work rather than a measured time, so the protocol stays
+ * deterministic and preemption is not blamed on a sender. SECURITY.md lists the budgets and costs.
+ *
+ * One sender gets a quarter of the rate and half of the burst. A zeroed budget is full. Not
+ * thread-safe.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/base/bytes.h"
+#include "lib/base/mix.h"
+#include "lib/starling/endpoint.h"
+
+__BEGIN_DECLS
+
+/* Only the senders with the most debt are tracked. At most four can stay at their limit. */
+#define SL_CPU_BUDGET_SENDERS 8
+
+/* Percent of a core for all unvalidated senders together, and for each class of members. */
+#define SL_CPU_PERCENT_UNVALIDATED 5
+#define SL_CPU_PERCENT_MEMBERS     20
+
+struct sl_cpu_budget {
+    uint64_t repaid_ns; /* when all work so far will have been paid for */
+    uint64_t senders[SL_CPU_BUDGET_SENDERS];
+    uint64_t sender_repaid_ns[SL_CPU_BUDGET_SENDERS];
+};
+
+/** One sender's access to a budget. */
+struct sl_cpu_account {
+    struct sl_cpu_budget *budget;
+    uint32_t percent; /**< The whole budget's share of a core. */
+    uint64_t sender;  /**< A member ID, or sl_cpu_sender_of_address(). */
+};
+
+/** Identify an unvalidated sender by its IP address, because it can choose any member ID. */
+static inline uint64_t sl_cpu_sender_of_address(const struct sl_endpoint *from)
+{
+    return sl_mix(sl_be64_load(from->ip), sl_be64_load(from->ip + 8));
+}
+
+/** Return whether the sender may start more work. That work may overdraw the account. */
+bool sl_cpu_has_credit(struct sl_cpu_account account, uint64_t now_ns);
+
+/** Charge @p cost_ns of CPU time to the sender and to the whole budget. */
+void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost_ns);
+
+/** Return the unused part of an earlier charge. */
+void sl_cpu_refund(struct sl_cpu_account account, uint64_t cost_ns);
+
+__END_DECLS

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * CPU budgets for the expensive work that a frame can cause in the engine or the signature checker.
+ * Probes, their replies, and timers are never charged. Engine thread only.
+ */
+#include "lib/base/cpu_budget.h"
+
+__BEGIN_DECLS
+
+struct sl_engine;
+struct sl_input;
+
+/* Modeled CPU times; see the table in SECURITY.md. */
+#define SL_COST_VERIFY_NS 60000ull
+#define SL_COST_SIGN_NS   25000ull
+#define SL_COST_REPLY_NS  5000ull /* build, seal, and send one frame */
+
+/* Each class has its own budget, so spoofed senders cannot starve authenticated ones. */
+enum sl_work_class {
+    SL_WORK_UNVALIDATED,   /* not a member, or not at that member's address */
+    SL_WORK_MEMBER,        /* a member's ID and address, which any key holder can spoof */
+    SL_WORK_AUTHENTICATED, /* sealed with a pair key, or a reply to an open request */
+    SL_WORK_CLASSES
+};
+
+/** Return the account that pays for @p input. @p is_reply: it answers an open request. */
+struct sl_cpu_account sl_work_account(struct sl_engine *e, const struct sl_input *input,
+                                      bool is_reply);
+
+/** Charge @p cost_ns and return true, or count a drop and return false if there is no credit. */
+bool sl_work_admit(struct sl_engine *e, struct sl_cpu_account account, uint64_t cost_ns);
+
+/** Like sl_work_admit(), for the signature that refuting the state word @p word would need. */
+bool sl_work_admit_refutation(struct sl_engine *e, const struct sl_input *input, uint64_t word);
+
+__END_DECLS

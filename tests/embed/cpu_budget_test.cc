@@ -1,0 +1,457 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Floods of expensive records, without a byte cap. Time is virtual, so work is counted, not timed.
+ */
+#include <algorithm>
+#include <ctime>
+
+#include "lib/wire/digest.h"
+#include "lib/wire/have_record.h"
+#include "lib/wire/record_prefix.h"
+#include "lib/wire/state_record.h"
+#include "tests/embed/owner_fixture.h"
+
+namespace owner_test
+{
+using Bytes = std::vector<uint8_t>;
+
+class CpuBudget : public Owner
+{
+  protected:
+    static constexpr uint64_t LATER_S = 1800000100;
+
+    /* Frames stay unencrypted, so that the test can spoof them as a key holder could. */
+    void FormWithoutByteCap(bool is_signed)
+    {
+        for (Member *member : all) {
+            if (is_signed)
+                member->credentials.Give(member->options);
+        }
+        Form();
+        engine = a.node->engine;
+        engine->config.byte_cap = SL_BYTE_CAP_NONE;
+        sl_budget_publish(engine);
+    }
+
+    uint64_t IdOf(const std::string &name) const
+    {
+        return sl_node_member_id(a.node, name.c_str());
+    }
+
+    static sl_endpoint Address(uint32_t n)
+    {
+        const uint8_t ip[] = {10, (uint8_t)(n >> 16), (uint8_t)(n >> 8), (uint8_t)n};
+        return sl_endpoint_v4(ip, SL_UDP_PORT);
+    }
+
+    void Inject(uint64_t sender_id, const sl_endpoint &from, const Bytes &records,
+                uint8_t type = SL_FRAME_GOSSIP)
+    {
+        alignas(8) uint8_t frame[SL_FRAME_BYTES];
+        sl_header header = {};
+        header.type = type;
+        header.cluster_id = engine->cluster.id;
+        header.sender_id = sender_id;
+        header.unsettled = 1;
+        sl_header_write(frame, &header);
+        sl_header_stamp(frame, 0, 1);
+        const uint8_t kind = type == SL_FRAME_STATE_REQUEST ? SL_STORE_SOFT : SL_STORE_MEMBERS;
+        const sl_sync_body body = {0, UINT64_MAX, 7, 1, 0, kind};
+        sl_sync_body_write(frame, &body);
+        const uint32_t at = sl_frame_records_at(type);
+        ASSERT_LE(at + records.size(), sizeof(frame));
+        std::copy(records.begin(), records.end(), frame + at);
+        sl_node_receive(a.node, network.now_ns, frame, at + records.size(), sizeof(frame), &from);
+    }
+
+    static Bytes Record(uint8_t type, uint16_t bytes, std::vector<uint64_t> fields = {})
+    {
+        Bytes record(bytes);
+        record[0] = type;
+        sl_be16_store(&record[2], bytes);
+        for (size_t i = 0; i < fields.size(); i++)
+            sl_be64_store(&record[4 + 8 * i], fields[i]);
+        return record;
+    }
+
+    /* Append a signature that is well formed, so that only a full verification rejects it. */
+    Bytes Forge(Bytes record) const
+    {
+        const uint8_t *signature = engine->config.credentials->certificate.signature;
+        record.insert(record.end(), signature, signature + SL_SIGNATURE_BYTES);
+        record[1] = SL_RECORD_SIGNED;
+        sl_be16_store(&record[2], (uint16_t)record.size());
+        return record;
+    }
+
+    Bytes ForgedLeft() const
+    {
+        return Forge(Record(SL_RECORD_LEFT, 20, {IdOf("b"), sl_word(LATER_S, 0, SL_LEFT)}));
+    }
+
+    Bytes AskRecord(uint64_t life, uint32_t groups, bool overlap = false) const
+    {
+        sl_ask ask = {IdOf("a"), life, 1, 1, 4000, engine->lease->witnesses_hash, {}, {groups, {}}};
+        for (uint32_t i = 0; i < groups; i++)
+            ask.groups.all[i] = {(uint32_t)life * 100 + i, overlap ? 1000 : 1000 + i, 0};
+        Bytes record(SL_FRAME_BYTES);
+        record.resize(sl_ask_write(record.data(), &ask));
+        return record;
+    }
+
+    /* Call `send` 20,000 times in one second. The VIP must keep its owner, and all stay up. */
+    void Flood(const std::function<void(uint32_t)> &send)
+    {
+        for (uint32_t n = 1; n <= 20000; n++) {
+            send(n);
+            if (n % 20 == 0) {
+                ASSERT_EQ(Run(1), 0u);
+            }
+        }
+        for (Member *member : all)
+            EXPECT_TRUE(a.Sees(*member) && member->Sees(a));
+    }
+
+    /* The modeled share of a core that a flood of bad signatures takes, with its first burst. */
+    uint64_t VerifyPercent(const std::function<void(uint32_t)> &send)
+    {
+        const uint64_t &count = a.node->own->trust->check.verified_count, before = count;
+        Flood(send);
+        EXPECT_GT(engine->counters.drops[SL_DROP_CPU_BUDGET], 0u);
+        return (count - before) * SL_COST_VERIFY_NS / (10 * MS);
+    }
+
+    sl_engine *engine = nullptr;
+    Member joiner{network, 'j'};
+};
+
+TEST_F(CpuBudget, ChangingAndSpoofedIdsShareOneAccountAndANodeStillJoins)
+{
+    FormWithoutByteCap(true);
+    joiner.credentials.Give(joiner.options);
+    for (Member *other : {&b, &c, &d, &e})
+        network.cut.insert({&joiner, other});
+    EXPECT_LE(VerifyPercent([&](uint32_t n) {
+                  Inject(n % 2 ? n : IdOf(n % 4 ? "b" : "j"), Address(1), ForgedLeft());
+                  if (n == 5000)
+                      joiner.Start({&a});
+              }),
+              2u);
+    EXPECT_EQ(a.Count(SL_EVENT_MEMBER_UP, "j"), 1u);
+}
+
+TEST_F(CpuBudget, SpoofedAddressesShareOneBudgetAndANodeStillJoins)
+{
+    FormWithoutByteCap(true);
+    joiner.credentials.Give(joiner.options);
+    EXPECT_LE(VerifyPercent([&](uint32_t n) {
+                  Inject(n, Address(n), ForgedLeft());
+                  if (n == 2000)
+                      joiner.Start({&a});
+              }),
+              6u);
+    EXPECT_TRUE(a.Sees(joiner) && joiner.Sees(a));
+}
+
+TEST_F(CpuBudget, OneMemberGetsAQuarterOfItsClass)
+{
+    FormWithoutByteCap(true);
+    EXPECT_LE(VerifyPercent([&](uint32_t) { Inject(IdOf("c"), c.endpoint, ForgedLeft()); }), 7u);
+}
+
+TEST_F(CpuBudget, LimitsSignedRefutations)
+{
+    FormWithoutByteCap(true);
+    for (uint32_t n = 1; n <= 1000; n++) {
+        const uint64_t word = sl_word_with_status(engine->self_word, SL_SUSPECT);
+        Inject(n, Address(1), Record(SL_RECORD_SUSPECT, 28, {IdOf("a"), word, n}));
+    }
+    EXPECT_EQ(engine->stats.refutations, 5 * MS / SL_COST_SIGN_NS);
+}
+
+TEST_F(CpuBudget, LimitsComparisonsAndItemRequests)
+{
+    FormWithoutByteCap(false);
+    Bytes want = Record(SL_RECORD_WANT_ITEMS, SL_HAVES_HEAD + SL_HAVE_BYTES);
+    want[4] = SL_STORE_SOFT;
+    for (uint32_t n = 0; n < 5000; n++)
+        Inject(IdOf("c"), c.endpoint, want);
+    EXPECT_GT(engine->counters.drops[SL_DROP_CPU_BUDGET], 0u);
+    const uint64_t &drops = a.node->own->counters.drops[SL_DROP_CPU_BUDGET];
+    for (uint32_t n = 1; n < 60000 && drops == 0; n++)
+        Inject(n, Address(1), Record(SL_RECORD_ITEMS, 12 + 4 * 128), SL_FRAME_SYNC_REQUEST);
+    EXPECT_GT(drops, 0u);
+}
+
+TEST_F(CpuBudget, AsksOfABystanderDoNotDisplaceRenewals)
+{
+    all.push_back(&joiner);
+    FormWithoutByteCap(false);
+    Until([&] { return a.Sees(joiner); });
+    network.cut.insert({&d, &c}); /* the owner now needs every vote of the flooded witness */
+    const unsigned before = a.grants;
+    for (uint32_t n = 0; n < 10000; n++) {
+        Inject(IdOf("j"), joiner.endpoint, AskRecord(1 + n % 4, SL_OWNER_GROUPS_MAX));
+        ASSERT_EQ(Run(n % 10 == 0), 0u);
+    }
+    EXPECT_LT(a.grants - before, 700u);
+    EXPECT_GT(engine->counters.drops[SL_DROP_CPU_BUDGET], 0u);
+    EXPECT_TRUE(d.Serves());
+}
+
+TEST_F(CpuBudget, AskWithOverlappingGroupsIsRefused)
+{
+    FormWithoutByteCap(false);
+    const unsigned before = a.grants;
+    Inject(IdOf("c"), c.endpoint, AskRecord(1, 2, true));
+    EXPECT_EQ(a.grants, before);
+    Inject(IdOf("c"), c.endpoint, AskRecord(1, 2));
+    EXPECT_EQ(a.grants, before + 1);
+}
+
+/* ---- worst-case frames; prints the table in SECURITY.md, and never fails on time ---- */
+
+class RecordCost : public CpuBudget
+{
+  protected:
+    using Generator = std::function<Bytes(uint32_t)>;
+
+    static uint64_t ThreadNs()
+    {
+        timespec t;
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+        return (uint64_t)t.tv_sec * 1000 * MS + (uint64_t)t.tv_nsec;
+    }
+
+    void RefillBudgets()
+    {
+        std::fill_n(engine->work, SL_WORK_CLASSES, sl_cpu_budget{});
+        engine->lease->peer_budget = engine->lease->bystander_budget = {};
+        a.node->own->lane.comparisons = {};
+        a.node->own->lane.samples_reported_ns = 0;
+        if (a.node->own->trust != nullptr)
+            std::fill_n(a.node->own->trust->check.good, SL_CHECKED_MAX, 0);
+    }
+
+    /* Print the median CPU time for frames that are full of the generator's records. */
+    void Measure(const std::string &name, const Generator &make, uint8_t type = SL_FRAME_GOSSIP)
+    {
+        std::vector<uint64_t> times_ns;
+        const size_t room = SL_FRAME_BYTES - sl_frame_records_at(type);
+        const sl_counters before = engine->counters, lane_before = a.node->own->counters;
+        while (times_ns.size() < 15) {
+            Bytes records;
+            for (Bytes next; next = make(++serial), records.size() + next.size() <= room;)
+                records.insert(records.end(), next.begin(), next.end());
+            RefillBudgets();
+            const uint64_t start_ns = ThreadNs();
+            Inject(IdOf("e"), e.endpoint, records, type);
+            times_ns.push_back(ThreadNs() - start_ns);
+        }
+        std::sort(times_ns.begin(), times_ns.end());
+        printf("%-24s %7.1f us", name.c_str(), (double)times_ns[times_ns.size() / 2] / 1000);
+        for (int i = 0; i < SL_DROP_COUNT; i++) {
+            if (engine->counters.drops[i] != before.drops[i] ||
+                a.node->own->counters.drops[i] != lane_before.drops[i])
+                printf(" %s", sl_drop_name((sl_drop)i));
+        }
+        printf("\n");
+    }
+
+    Bytes Alive(uint32_t n) const
+    {
+        const std::string name = std::to_string(n);
+        sl_identity identity = {};
+        identity.v4 = Address(n);
+        identity.name = name.c_str();
+        identity.name_bytes = (uint8_t)name.size();
+        Bytes record(100);
+        record.resize(sl_record_write_alive(record.data(), 100, IdOf(name),
+                                            sl_word(LATER_S, 0, SL_ALIVE), &identity));
+        return record;
+    }
+
+    Bytes Item(uint8_t type, uint64_t owner_id, uint32_t n, const uint8_t *tail = nullptr) const
+    {
+        const bool is_event = type == SL_RECORD_EVENT;
+        const uint64_t version = sl_engine_wall_us(engine) + n;
+        uint8_t text[16] = {'k'};
+        if (is_event) {
+            sl_be64_store(text, n);
+            sl_be32_store(text + 8, (uint32_t)version);
+            text[12] = 1;
+            text[13] = 'e';
+        } else if (type == SL_RECORD_FACT) {
+            memcpy(text + 1, engine->config.authority->first, SL_FACT_SIGNER_BYTES);
+        }
+        sl_state_record r = {0,        version << SL_ITEM_STATUS_BITS,
+                             owner_id, 60000,
+                             0,        (uint8_t)(is_event ? 12 : 1),
+                             2,        is_event,
+                             false,    (const char *)text,
+                             tail};
+        r.id = sl_item_id(&engine->cluster, owner_id, r.text, r.key_bytes);
+        Bytes record(200);
+        record.resize(sl_state_record_write(record.data(), 200, type, &r));
+        return record;
+    }
+
+    uint64_t MemberId(uint32_t n) const
+    {
+        return IdOf(std::to_string(1 + n % MEMBERS));
+    }
+
+    /* Give node a 10,000 members with one key each. */
+    void Populate()
+    {
+        a.options.max_members = 16384;
+        FormWithoutByteCap(false);
+        a.node->options.event = nullptr;
+        for (serial = 1; serial <= MEMBERS; serial++) {
+            Inject(MemberId(serial - 1), Address(serial), Alive(serial));
+            Inject(IdOf("e"), e.endpoint, Item(SL_RECORD_STATE, MemberId(serial - 1), 0));
+        }
+        ASSERT_GT(sl_view_summary(engine->view)->live_count, MEMBERS);
+    }
+
+    static constexpr uint32_t MEMBERS = 10000;
+    uint32_t serial = 0;
+};
+
+TEST_F(RecordCost, Signed)
+{
+    FormWithoutByteCap(true);
+    const Bytes tail = Forge(Bytes(4));
+    Measure("ALIVE", [&](uint32_t n) {
+        const Member *member = all[n % all.size()];
+        const sl_engine *own = member->node->engine;
+        Bytes record(SL_FRAME_BYTES);
+        record.resize(sl_cold_write_signed(sl_view_cold(own->view, own->self_slot), record.data(),
+                                           SL_FRAME_BYTES));
+        sl_be64_store(&record[12], sl_word(LATER_S, 0, SL_ALIVE));
+        return record;
+    });
+    Measure("LEFT", [&](uint32_t) { return ForgedLeft(); });
+    Measure("SUSPECT", [&](uint32_t) {
+        return Forge(
+            Record(SL_RECORD_SUSPECT, 28, {IdOf("b"), sl_word(LATER_S, 0, SL_SUSPECT), IdOf("c")}));
+    });
+    Measure("STATE", [&](uint32_t n) { return Item(SL_RECORD_STATE, IdOf("b"), n, tail.data()); });
+    Measure("EVENT", [&](uint32_t n) { return Item(SL_RECORD_EVENT, IdOf("b"), n, tail.data()); });
+    Measure("FACT", [&](uint32_t n) {
+        return Item(SL_RECORD_FACT, sl_authority_id(&engine->cluster), n, tail.data());
+    });
+    Measure("refutation", [&](uint32_t) {
+        return Record(SL_RECORD_SUSPECT, 28,
+                      {IdOf("a"), sl_word_with_status(engine->self_word, SL_SUSPECT), 1});
+    });
+}
+
+TEST_F(RecordCost, Unsigned)
+{
+    Populate();
+    Measure("ALIVE", [&](uint32_t n) { return Alive(n); });
+    Measure("STATE", [&](uint32_t n) { return Item(SL_RECORD_STATE, MemberId(n), n); });
+    Measure("EVENT", [&](uint32_t n) { return Item(SL_RECORD_EVENT, MemberId(n), n); });
+    Measure("LEFT", [&](uint32_t n) {
+        return Record(SL_RECORD_LEFT, 20, {MemberId(n), sl_word(LATER_S, 0, SL_LEFT)});
+    });
+    for (uint8_t i = 0; i < 3; i++) {
+        Measure(std::vector{"SUSPECT", "DEAD", "REMOVED"}[i], [&](uint32_t n) {
+            return Record(
+                (uint8_t)(SL_RECORD_SUSPECT + i), 28,
+                {MemberId(n), sl_word(LATER_S, 0, (sl_status)(SL_SUSPECT + i)), IdOf("e")});
+        });
+    }
+    Measure("PAD", [&](uint32_t) { return Record(SL_RECORD_PAD, 4); });
+    Measure("ZONE_REPORT", [&](uint32_t n) { return Record(SL_RECORD_ZONE_REPORT, 12, {n}); });
+    Measure("transitive", [&](uint32_t n) { return Record(200, 20, {n % 16 + 1, n}); });
+    Measure("MESSAGE", [&](uint32_t) {
+        return Record(SL_RECORD_MESSAGE, 512,
+                      {IdOf("a"), sl_word_generation(engine->self_word) << 24});
+    });
+    Measure("SUMMARY, SAMPLES", [&](uint32_t n) {
+        Bytes records = Record(SL_RECORD_SUMMARY, SL_SUMMARY_BYTES, {1ull << 56});
+        const uint64_t key_hash =
+            sl_cluster_hash(&engine->cluster, SL_HASH_SAMPLE_KEY, "k", 1) >> 32;
+        Bytes samples = Record(SL_RECORD_SAMPLES, 13 + 7 * 160, {key_hash << 32 | 0xff0100});
+        samples[12] = 'k';
+        for (uint32_t i = 0; i < 160; i++) {
+            sl_be32_store(&samples[13 + 7 * i], (uint32_t)(MemberId(160 * n + i) >> 32));
+            samples[13 + 7 * i + 5] = 1;
+        }
+        records.insert(records.end(), samples.begin(), samples.end());
+        return records;
+    });
+}
+
+TEST_F(RecordCost, AntiEntropy)
+{
+    Populate();
+    for (uint8_t type : Bytes{SL_RECORD_HAVE, SL_RECORD_WANT_ITEMS}) {
+        Measure(type == SL_RECORD_HAVE ? "HAVE" : "WANT_ITEMS", [&](uint32_t n) {
+            const uint64_t id =
+                sl_item_id(&engine->cluster, MemberId(n), type == SL_RECORD_HAVE ? "x" : "k", 1);
+            return Record(type, 14, {1ull << 56 | id >> 32});
+        });
+    }
+    for (uint64_t depth : {4u, 6u, 8u, 12u}) {
+        const std::string suffix = ", depth " + std::to_string(depth);
+        auto compare = [&](const char *name, uint8_t type, uint64_t bits, uint16_t bytes) {
+            Measure(
+                name + suffix,
+                [&](uint32_t n) {
+                    Bytes record = Record(type, (uint16_t)(12 + bytes),
+                                          {depth << 56 | bits << 48 | n % (1u << depth)});
+                    std::fill(record.begin() + 12, record.end(), 0xff);
+                    return record;
+                },
+                SL_FRAME_SYNC_REQUEST);
+        };
+        compare("DIGESTS", SL_RECORD_DIGESTS, 8, 1024);
+        compare("ITEMS", SL_RECORD_ITEMS, 0, 1024);
+        compare("WANT", SL_RECORD_WANT, 0, 1024);
+        compare("DIFFERS", SL_RECORD_DIFFERS, 8, 32);
+        for (uint8_t form : Bytes{0 << 6 | 6, 2 << 6 | 63}) { /* 64 sums, or 63 wanted items */
+            Measure(
+                "BUCKETS" + suffix,
+                [&](uint32_t n) {
+                    Bytes record = Record(SL_RECORD_BUCKETS, form == 6 ? 143 : 141,
+                                          {depth << 56 | n % (1u << depth)});
+                    record[14] = form;
+                    return record;
+                },
+                SL_FRAME_STATE_REQUEST);
+        }
+    }
+}
+
+TEST_F(RecordCost, Leases)
+{
+    std::vector<sl_owner_group> groups = {a.group};
+    while (groups.size() < SL_OWNER_GROUPS_MAX) {
+        groups.push_back(Group("g" + std::to_string(groups.size())));
+        sl_be32_store(groups.back().address4, 999 + (uint32_t)groups.size());
+    }
+    a.config.groups = groups.data();
+    a.config.group_count = SL_OWNER_GROUPS_MAX;
+    FormWithoutByteCap(false);
+    for (uint32_t life = 1; life <= 10; life++) { /* fill the table with overlapping promises */
+        const Member *from = all[2 + life % 3];
+        Inject(IdOf(from->name), from->endpoint, AskRecord(life, SL_OWNER_GROUPS_MAX));
+    }
+    Measure("ASK, known", [&](uint32_t) { return AskRecord(2, SL_OWNER_GROUPS_MAX); });
+    Measure("ASK, new", [&](uint32_t n) {
+        for (sl_asker &asker : engine->lease->promises.askers)
+            asker.until_ns = asker.id == IdOf("e") && asker.life >= 8 ? 0 : asker.until_ns;
+        return AskRecord(100 + n, SL_OWNER_GROUPS_MAX);
+    });
+    Measure("GRANT", [&](uint32_t) { return Record(SL_RECORD_GRANT, SL_GRANT_BYTES); });
+    Measure("HANDOVER", [&](uint32_t) {
+        Bytes record = Record(SL_RECORD_HANDOVER, SL_HANDOVER_BYTES + 12 * SL_OWNER_GROUPS_MAX,
+                              {IdOf("a"), (uint64_t)SL_HANDOVER_INVITE << 32});
+        std::fill(record.begin() + SL_HANDOVER_BYTES, record.end(), 1);
+        return record;
+    });
+    a.Kill();
+}
+} // namespace owner_test
