@@ -125,6 +125,7 @@ other_sources = lib_tables + files(
   'gossip/kv/soft.c',
   'gossip/kv/tags.c',
   'gossip/member/admission.c',
+  'gossip/member/cert_expiry.c',
   'gossip/member/merge.c',
   'gossip/member/retention.c',
   'gossip/member/self.c',

@@ -16,6 +16,7 @@ int sl_opener_jobs_start(struct sl_daemon *d)
     if (o->security != SL_SECURITY_OFF && sl_key_keeper_find_file(o->key_file, keys))
         sl_opener_add(sl_opener_file, keys, NULL);
     sl_opener_add(sl_opener_file, o->file, NULL);
+    sl_opener_add(sl_opener_file, o->certificate, NULL);
     SL_MODULES_WITH (sl_daemon_modules, add_jobs, m)
         m->add_jobs(d);
     sl_control_listen_add_jobs(&d->control);

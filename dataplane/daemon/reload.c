@@ -8,7 +8,9 @@
 
 #include "dataplane/config/option_value.h"
 #include "dataplane/daemon/module.h"
+#include "lib/api/certificates.h"
 #include "lib/api/macros.h"
+#include "ports/os/credential_file.h"
 #include "ports/os/log_event.h"
 
 static bool can_change(const struct sl_reload *r, const struct sl_option *o)
@@ -97,7 +99,8 @@ static void take_over(struct sl_reload *r)
     take_level(r, r->fresh);
     sl_log_event_line(SL_LOG_NOTICE, &event,
                       "reload: read %s again; taken over: %s; needs a restart: %s",
-                      r->options->file, result->taken[0] != '\0' ? result->taken : "nothing",
+                      r->options->file[0] != '\0' ? r->options->file : r->options->certificate,
+                      result->taken[0] != '\0' ? result->taken : "nothing",
                       result->waiting[0] != '\0' ? result->waiting : "nothing");
     end_reload(r);
 }
@@ -149,10 +152,51 @@ static void take_tags(struct sl_reload *r)
         finish_tags(r, 0, rc);
 }
 
+static bool has_certificate(const struct sl_options *o)
+{
+    return o->config.credentials != NULL && o->config.credentials->has_authority;
+}
+
+static void finish_certificate(void *context, uint64_t token, int result)
+{
+    struct sl_reload *r = context;
+    (void)token;
+    if (result == 0) {
+        sl_reload_name_key(r->result.taken, "security", "certificate");
+    } else if (result != -EALREADY) {
+        if (r->result.error[0] == '\0')
+            snprintf(r->result.error, sizeof(r->result.error), "%.160s: %s",
+                     r->options->certificate, sl_certificate_strerror(result));
+        SL_LOG(SL_LOG_WARNING, "reload: keeping the current certificate: %s", r->result.error);
+    }
+    take_tags(r);
+}
+
+/* The opener's paths are fixed at the start, so only the file's contents can change. */
+static void reload_certificate(struct sl_reload *r)
+{
+    struct sl_certificate certificate;
+    if (!has_certificate(r->options)) {
+        take_tags(r);
+        return;
+    }
+    const struct sl_command command = {.run = sl_engine_set_certificate,
+                                       .arguments = &certificate,
+                                       .bytes = sizeof(certificate),
+                                       .done = finish_certificate,
+                                       .context = r};
+    int rc = sl_certificate_reload(r->options->certificate, &r->options->config, &certificate,
+                                   r->result.error, sizeof(r->result.error));
+    if (rc == 0)
+        rc = r->node->submit(r->node->context, &command);
+    if (rc != 0)
+        finish_certificate(r, 0, rc);
+}
+
 /* Returns an sl_options_answer or -errno, with the reason in `why`. */
 static int read_again(struct sl_reload *r, char why[SL_OPTIONS_WHY])
 {
-    if (r->options->file[0] == '\0') {
+    if (r->options->file[0] == '\0' && !has_certificate(r->options)) {
         snprintf(why, SL_OPTIONS_WHY,
                  "there is no configuration file to read; start the node with --config FILE");
         return -ENOENT;
@@ -178,7 +222,7 @@ void sl_reload(struct sl_reload *r)
         r->result.error[0] = '\0';
         r->next_module = 0;
         find_waiting(r, r->result.waiting);
-        take_tags(r);
+        reload_certificate(r);
         return;
     }
     sl_log_event_line(SL_LOG_ERROR, &failed, "reload: nothing is changed: %s", r->result.error);

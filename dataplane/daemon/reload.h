@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Reads the configuration again and takes over what a running node can change: the log's level, the
- * seeds, the tags, and keys of modules. Notifies the service manager of the reload's start and end.
- * Control thread. */
+ * seeds, the tags, the certificate, and keys of modules. Notifies the service manager of the
+ * reload's start and end. Control thread. */
 #include "dataplane/config/options.h"
 #include "dataplane/monitor/service_report.h"
 #include "lib/api/node_access.h"

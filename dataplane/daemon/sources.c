@@ -5,6 +5,7 @@
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/daemon/signals.h"
 #include "dataplane/keys/signing_watch.h"
+#include "dataplane/monitor/certificate_watch.h"
 #include "dataplane/platform/machine.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
@@ -136,7 +137,8 @@ static void keep_keys(struct sl_daemon *d)
 
 static void keep_signing(struct sl_daemon *d)
 {
-    sl_certificate_watch_poll(&d->reporter.alarms, d->options->config.credentials);
+    sl_certificate_watch_poll(&d->reporter.alarms,
+                              sl_engine_certificate_status(d->runtime.loop.engine));
     sl_signing_keeper_poll(&d->signing, d->runtime.loop.engine, &d->reporter.alarms,
                            d->options->config.unsigned_for_ns);
 }

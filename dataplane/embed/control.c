@@ -10,6 +10,7 @@
 
 #include "dataplane/embed/attach.h"
 #include "dataplane/embed/state.h"
+#include "dataplane/monitor/certificate_watch.h"
 #include "dataplane/monitor/seed_watch.h"
 #include "lib/api/planes.h"
 #include "ports/control/server.h"
@@ -95,6 +96,8 @@ static void tick(struct sl_source *source, short ready)
     source->due_ns = now_ns + TICK_MS * 1000000ull;
     sl_reporter_poll(&c->reporter, now_ns, sl_time_ns(CLOCK_REALTIME));
     watch_join(c, now_ns);
+    sl_certificate_watch_poll(&c->reporter.alarms,
+                              sl_engine_certificate_status(c->dpdk->runtime.loop.engine));
     for (uint32_t plane = 0; plane < c->dpdk->runtime.host.port_count; plane++)
         watch_device(c, plane, now_ns);
     if (__atomic_load_n(&c->dpdk->has_why_off, __ATOMIC_ACQUIRE))

@@ -59,27 +59,3 @@ bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_alarms *t,
                     "for every member");
     return true;
 }
-
-/* ---- certificates ---- */
-
-#define DAY_S 86400
-
-void sl_certificate_watch_poll(struct sl_alarms *t, const struct sl_credentials *credentials)
-{
-    static const char advice[] =
-        "sign another with `starling cert sign` (`starling cert show` shows what this one says), "
-        "put it in this one's place, and start this node again; others refuse its claims once it "
-        "has ended";
-    if (credentials == NULL || !credentials->has_authority)
-        return;
-    uint64_t now_s = t->time_ns / SL_SECOND_NS, until_s = credentials->certificate.until_s;
-    unsigned days = (unsigned)((until_s - now_s) / DAY_S + 1);
-    if (now_s > until_s)
-        sl_alarms_raise(t, SL_ALARM_CERTIFICATE, "", 0, advice,
-                        "this node's certificate has ended");
-    else if (until_s - now_s < SL_CERTIFICATE_WARNING_S)
-        sl_alarms_raise(t, SL_ALARM_CERTIFICATE, "", 0, advice,
-                        "this node's certificate ends within %u day%s", days, days > 1 ? "s" : "");
-    else
-        sl_alarms_clear(t, SL_ALARM_CERTIFICATE, NULL);
-}

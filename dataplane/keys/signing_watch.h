@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The alarms of signed claims: what is left to do while a cluster changes to them
- * (security.signed_claims = change), and the coming end of this node's certificate, after which all
- * others refuse the node's claims. Control thread. */
+ * (security.signed_claims = change). Control thread. */
 #include "dataplane/monitor/alarms.h"
-#include "lib/api/credentials.h"
 
 __BEGIN_DECLS
 
@@ -24,11 +22,5 @@ struct sl_signing_watch {
  * whether it still does. */
 bool sl_signing_watch_look(struct sl_signing_watch *watch, struct sl_alarms *alarms,
                            const struct sl_signing_survey *survey, uint64_t lasts_ns);
-
-/* The warning comes early enough for people who change certificates once a month. */
-#define SL_CERTIFICATE_WARNING_S (30u * 86400)
-
-/* Call it once a second. credentials: NULL: members do not sign. */
-void sl_certificate_watch_poll(struct sl_alarms *alarms, const struct sl_credentials *credentials);
 
 __END_DECLS

@@ -48,6 +48,7 @@ __BEGIN_DECLS
     X(XDP, "xdp", ERROR)                     /* frames do not reach the af_xdp port */             \
     X(KEY_FILE, "key-file", WARNING)         /* the node cannot use it */                          \
     X(CERTIFICATE, "certificate", WARNING)   /* this node's ends soon */                           \
+    X(MASS_EXPIRY, "mass-expiry", ERROR)     /* most certificates appear expired */                \
     X(AUTHORITY, "authority", WARNING)       /* its store does not answer this node */             \
     X(BAD_FACT, "bad-fact", WARNING)         /* the store has something that it did not sign */    \
     X(FACTS_LOST, "facts-lost", WARNING)     /* the store has forgotten some */                    \

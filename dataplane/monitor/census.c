@@ -5,6 +5,7 @@
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "lib/api/certificates.h"
 #include "lib/api/service.h"
 #include "lib/base/mix.h"
 
@@ -26,6 +27,8 @@ enum sl_member_status sl_census_status(const struct sl_engine *engine,
         return SL_STATUS_REVOKED;
     if (!sl_word_is_live(member->word) || sl_engine_member_is_up(engine, member->id))
         return (enum sl_member_status)sl_word_status(member->word);
+    if (sl_engine_is_expired(engine, member->slot))
+        return SL_STATUS_EXPIRED;
     switch (sl_service_of(engine, member->id)) {
     case SL_SERVICE_MAINTENANCE:
         return SL_STATUS_MAINTENANCE;

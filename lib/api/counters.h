@@ -62,6 +62,7 @@
     X(OLD_BOOT, "sealed frame of an earlier life of its sender")                      \
     X(CLAIM_UNSIGNED, "claim not signed by the member that it is about")              \
     X(KEY_OTHER, "claim signed with another key than its name has here")              \
+    X(CERT_EXPIRED, "record of a member whose certificate has expired")               \
     X(CHECKS_FULL, "claims not checked: the queue of checks is full")                 \
     X(DENIED, "frame of a member that is denied")                                     \
     X(SENDER_OVER, "frame of a member that sends far more than its share")            \

@@ -53,7 +53,8 @@
     X(UNREACHABLE, "unreachable") /* it may live, but this node does not reach it */ \
     X(PENDING, "pending")         /* it lives, but its tags have not arrived yet */  \
     X(MAINTENANCE, "maintenance") /* announced by the member */                      \
-    X(DRAINING, "draining")       /* announced by the member */
+    X(DRAINING, "draining")       /* announced by the member */                      \
+    X(EXPIRED, "expired")         /* its certificate is not valid now */
 
 enum sl_member_status {
 #define SL_MEMBER_STATUS_ENUM(name, text) SL_STATUS_##name,
@@ -61,7 +62,7 @@ enum sl_member_status {
 #undef SL_MEMBER_STATUS_ENUM
         SL_STATUS_COUNT
 };
-#define SL_NODE_STATUSES 10 /* SL_STATUS_COUNT */
+#define SL_NODE_STATUSES 11 /* SL_STATUS_COUNT */
 
 static inline const char *sl_member_status_name(uint32_t status)
 {

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/certificates.h"
 #include "lib/api/contact.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
@@ -407,7 +408,8 @@ static bool is_silent(const struct sl_engine *engine, const struct sl_member *me
 {
     return !member->is_up && !member->is_denied && sl_word_status(member->word) != SL_LEFT &&
            sl_service_of(engine, member->id) == SL_SERVICE_SERVING &&
-           !sl_engine_reports_unreachable(engine, member->id);
+           !sl_engine_reports_unreachable(engine, member->id) &&
+           !sl_engine_is_expired(engine, sl_view_find(sl_engine_view(engine), member->id, NULL));
 }
 
 static void add(struct sl_pool *pool, struct sl_pool_member member)

@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/api/certificates.h"
 #include "lib/api/macros.h"
 #include "lib/embed/embedded.h"
+#include "lib/gossip/node/core.h"
 
 static int read_one(const char *text, const char *option, enum sl_credential_kind kind,
                     struct sl_credential *out, char *why)
@@ -120,4 +122,35 @@ const struct sl_input *sl_node_trust_next(struct sl_node_trust *t, uint64_t unix
     t->waits = false;
     sl_sign_check_input(&t->check, unix_ns / 1000, t->unchecked);
     return t->unchecked;
+}
+
+static int parse_renewal(const struct sl_config *config, const char *text,
+                         struct sl_certificate *out, char why[SL_WHY_BYTES])
+{
+    struct sl_credential parsed;
+    int rc = read_one(text, "certificate", SL_CREDENTIAL_CERTIFICATE, &parsed, why);
+    if (rc == 0)
+        rc = sl_certificate_check_renewal("certificate", &parsed, config, why, SL_WHY_BYTES);
+    if (rc == 0)
+        *out = parsed.certificate;
+    explicit_bzero(&parsed, sizeof(parsed)); /* the caller may have passed a private key */
+    return rc;
+}
+
+int sl_node_set_certificate(struct sl_node *node, const char *text, char why[SL_WHY_BYTES])
+{
+    const struct sl_engine *engine = sl_node_engine(node);
+    struct sl_certificate certificate;
+    char reason[SL_WHY_BYTES];
+    if (engine == NULL)
+        return -EBADF;
+    if (text == NULL)
+        return sl_node_refuse(why, "argument 'certificate' must not be NULL");
+    if (parse_renewal(&engine->config, text, &certificate, reason) != 0)
+        return sl_node_refuse(why, reason);
+    const int rc =
+        sl_node_run(node, 0, sl_engine_set_certificate, &certificate, sizeof(certificate));
+    if (rc == -EKEYEXPIRED)
+        return sl_node_refuse(why, sl_certificate_strerror(rc));
+    return rc == -EALREADY ? 0 : rc;
 }

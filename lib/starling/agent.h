@@ -65,9 +65,9 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **age
 int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char why[SL_WHY_BYTES]);
 
 /* The node, for members.h, state.h, owner.h, sl_node_counters(), sl_node_set_keys(),
- * sl_node_join() and sl_node_leave(). These take the agent's lock, and ignore their now_ns. The
- * other functions of node.h are the agent's. A key file overrules sl_node_set_keys(). For pools,
- * call sl_agent_pool(). */
+ * sl_node_set_certificate(), sl_node_join() and sl_node_leave(). These take the agent's lock, and
+ * ignore their now_ns. The other functions of node.h are the agent's. A key file overrules
+ * sl_node_set_keys(). For pools, call sl_agent_pool(). */
 struct sl_node *sl_agent_node(const struct sl_agent *agent);
 
 /* Copies the next event, and waits for one at most timeout_ms (-1: no limit). Log lines are events

@@ -199,6 +199,26 @@ int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_t
  * last call's `retire` is still pending, or the node has no room for its announcement now. */
 int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYTES]);
 
+/**
+ * Renew the node's certificate without a restart, before or after the current one expires.
+ *
+ * The threading rules of sl_node_set_keys() apply. Passing the current certificate has no effect.
+ *
+ * @param node
+ *   A node that was created with a certificate.
+ * @param certificate
+ *   The text that `starling cert sign` writes, for the node's key, cluster, name, and zone. It is
+ *   not used after the call returns.
+ * @param why
+ *   Receives the error message for -EINVAL. May be NULL.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: The certificate is malformed, not this node's, or not valid now.
+ *   - -ESHUTDOWN: The node is leaving the cluster.
+ *   - -EBADF: The node is NULL or has been destroyed.
+ */
+int sl_node_set_certificate(struct sl_node *node, const char *certificate, char why[SL_WHY_BYTES]);
+
 /* Announces to all members that this node leaves, and then reports the event SELF_LEFT. 0;
  * -EALREADY. */
 int sl_node_leave(struct sl_node *node, uint64_t now_ns);

@@ -2,6 +2,7 @@
 #pragma once
 #include <limits.h>
 
+#include "lib/api/certificates.h"
 #include "lib/base/refuse.h"
 #include "lib/embed/embedded.h"
 #include "lib/starling/agent.h"
@@ -38,6 +39,8 @@ struct sl_agent {
     bool is_unreachable;              /* as last logged */
     uint64_t drops[SL_DROP_COUNT];    /* as last logged */
     uint64_t quiet_ns[SL_DROP_COUNT]; /* no further line about such drops until then */
+    char certificate_warning[SL_CERTIFICATE_WARNING_BYTES]; /* as last logged */
+    bool is_mass_expiry;                                    /* as last logged */
 
     bool is_abandoned; /* the event thread alone uses it: `event` has destroyed the agent */
 

@@ -72,6 +72,23 @@ static void follow_keys(struct sl_agent *a)
         sl_disk_thread_begin(&a->disk);
 }
 
+static void watch_certificates(struct sl_agent *a)
+{
+    const struct sl_engine *e = a->node->engine;
+    const struct sl_certificate_status status = sl_engine_certificate_status(e);
+    char warning[SL_CERTIFICATE_WARNING_BYTES] = "";
+    if (sl_certificate_format_warning(status.until_s, sl_engine_wall_us(e) / 1000000, warning) &&
+        strcmp(warning, a->certificate_warning) != 0)
+        SL_LOG(SL_LOG_WARNING,
+               "%s; sign another with `starling cert sign`, and pass it to "
+               "sl_node_set_certificate() (Go: SetCertificate)",
+               warning);
+    if (status.is_mass_expiry && !a->is_mass_expiry)
+        SL_LOG(SL_LOG_ERROR, "%s; %s", SL_MASS_EXPIRY_TEXT, SL_MASS_EXPIRY_ADVICE);
+    memcpy(a->certificate_warning, warning, sizeof(warning));
+    a->is_mass_expiry = status.is_mass_expiry;
+}
+
 static const char *const advice[SL_DROP_COUNT] = {
     [SL_DROP_KEY_UNKNOWN] = "give all members the same key file",
     [SL_DROP_NOT_SEALED] = "give all members the same key file",
@@ -203,6 +220,7 @@ void sl_agent_watch(struct sl_agent *a, uint64_t now_ns)
         return;
     if (a->has_disk_thread)
         follow_keys(a);
+    watch_certificates(a);
     for (enum sl_drop reason = 0; reason < SL_DROP_COUNT; reason++)
         log_drops(a, reason, now_ns);
     watch_join(a, now_ns);

@@ -159,7 +159,7 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
         if (sl_member_status_of(optarg) == SL_STATUS_COUNT)
             sl_cli_usage(cli,
                          "--status '%s' is not one of alive, suspect, dead, left, removed, "
-                         "revoked, unreachable, pending, maintenance, draining",
+                         "revoked, unreachable, pending, maintenance, draining, expired",
                          optarg);
         json_object_set_new(filter, "status", sl_text_json(optarg));
         break;
@@ -248,8 +248,8 @@ const struct sl_cli_command sl_cli_members = {
         "                 fails until the node has joined\n"
         "  --silent       only members that do not answer: suspect, unreachable or dead ones\n"
         "  --status WORD  only members with this status: alive, suspect, dead, left, removed,\n"
-        "                 revoked, unreachable, pending, maintenance or draining; removed ones\n"
-        "                 are shown in no other way\n"
+        "                 revoked, unreachable, pending, maintenance, draining or expired;\n"
+        "                 removed ones are shown in no other way\n"
         "  --zone ZONE    only members of this zone\n"
         "  --name GLOB    only members whose name matches, such as 'edge-*'\n"
         "  --tag KEY[=GLOB]\n"

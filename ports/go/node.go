@@ -197,6 +197,18 @@ func (n *Node) WaitJoined(ctx context.Context) error {
 	})
 }
 
+// SetCertificate renews the node's certificate without a restart. The new one must be valid now,
+// and for the same key, cluster, name, and zone. Config.Log gets a daily warning in the last 30 days.
+func (n *Node) SetCertificate(certificate string) error {
+	defer n.lock().Unlock()
+	var why [C.SL_WHY_BYTES]C.char
+	result := C.sl_node_set_certificate(n.node, text(certificate), &why[0])
+	if why[0] == 0 {
+		return check("set certificate", result)
+	}
+	return failure{C.GoString(&why[0]), syscall.Errno(-result)}
+}
+
 // Close leaves the cluster, which takes 5 s at most, and frees the node. Afterwards changes fail
 // with ErrClosed, and reads find nothing. It always returns nil.
 func (n *Node) Close() error {

@@ -176,3 +176,13 @@ func TestPickDoesNotAllocate(t *testing.T) {
 		t.Error(count)
 	}
 }
+
+func TestSetCertificateExplainsARefusal(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"}, "1", nil)
+	if err := a.SetCertificate("nonsense"); err == nil || !strings.HasPrefix(err.Error(), "certificate: ") {
+		t.Error(err)
+	}
+	a.Close()
+	want(t, a.SetCertificate("nonsense"), ErrClosed)
+}

@@ -11,6 +11,7 @@
 #include "lib/base/secret_memory.h"
 #include "ports/os/folder.h"
 #include "ports/os/key_file.h"
+#include "ports/os/opener.h"
 
 /* Nobody else may read a private key, or write a file that decides which keys this node trusts.
  * A node's key comes by the same means as its key file, so the same rule applies. */
@@ -117,4 +118,22 @@ int sl_node_credentials_load(const struct sl_credential_names *paths,
     explicit_bzero(&set.node_key, sizeof(set.node_key));
     sl_secret_scrub();
     return error;
+}
+
+int sl_certificate_reload(const char *path, const struct sl_config *config,
+                          struct sl_certificate *out, char *why, size_t why_bytes)
+{
+    struct sl_credential parsed;
+    const int fd = sl_opener_read(path);
+    if (fd < 0)
+        return sl_refuse(-fd, why, why_bytes, "%s: %s; restore the certificate, and reload again",
+                         path, strerror(-fd));
+    int rc = read_file(path, SL_CREDENTIAL_CERTIFICATE, fd, &parsed, why, why_bytes);
+    close(fd);
+    if (rc == 0)
+        rc = sl_certificate_check_renewal(path, &parsed, config, why, why_bytes);
+    if (rc == 0)
+        *out = parsed.certificate;
+    explicit_bzero(&parsed, sizeof(parsed)); /* the file may hold a private key by mistake */
+    return rc;
 }

@@ -20,4 +20,13 @@ int sl_node_credentials_load(const struct sl_credential_names *paths,
                              const struct sl_config *config, uint64_t wall_s,
                              struct sl_node_credentials *out, char *why, size_t why_bytes);
 
+/**
+ * Read a running node's certificate again, through the opener, and check that it is that node's.
+ *
+ * @return
+ *   0 on success, or a negative errno value with a message in @p why.
+ */
+int sl_certificate_reload(const char *path, const struct sl_config *config,
+                          struct sl_certificate *out, char *why, size_t why_bytes);
+
 __END_DECLS

@@ -107,6 +107,7 @@ __BEGIN_DECLS
     X(ALARM_MERGED, 240, "alarm-merged-frames")                                             \
     X(ALARM_KEY_FILE, 221, "alarm-key-file")                                                \
     X(ALARM_CERTIFICATE, 222, "alarm-certificate")                                          \
+    X(ALARM_MASS_EXPIRY, 287, "alarm-mass-expiry")                                          \
     X(ALARM_AUTHORITY, 223, "alarm-authority")                                              \
     X(ALARM_BAD_FACT, 224, "alarm-bad-fact")                                                \
     X(ALARM_FACTS_LOST, 225, "alarm-facts-lost")                                            \

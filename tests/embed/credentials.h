@@ -10,7 +10,7 @@
 #include "lib/crypto/sign/credential.h"
 
 struct Credentials {
-    Credentials(const std::string &name, uint8_t number, uint32_t now_s)
+    Credentials(const std::string &name, uint8_t number, uint32_t now_s, uint32_t valid_s = 10000)
     {
         sl_credential own = {}, authority = {}, certificate = {};
         EXPECT_TRUE(sl_ed25519_start());
@@ -28,7 +28,7 @@ struct Credentials {
         strcpy(certificate.zone, "default");
         memcpy(certificate.key, sl_ed25519_public(&key), sizeof(certificate.key));
         certificate.certificate.from_s = now_s - 10;
-        certificate.certificate.until_s = now_s + 10000;
+        certificate.certificate.until_s = now_s + valid_s;
         sl_credential_sign(&certificate, &authority_key);
         texts[0] = Print(own);
         texts[1] = Print(authority);

@@ -51,10 +51,11 @@ inline void ExpectNullRefused(struct sl_node *node, struct sl_pool *pool, uint64
     sl_node_receive(node, 0, frame, 100, sizeof(frame), nullptr);
     for (int rc :
          {sl_node_join(node, 0, nullptr, 1), sl_node_set_keys(node, nullptr, nullptr),
-          sl_node_set(node, 0, nullptr, "v", 1, 0), sl_node_set(node, 0, "k", nullptr, 1, 0),
-          sl_node_set_number(node, 0, nullptr, 1, 0), sl_node_unset(node, 0, nullptr),
-          sl_node_get(node, id, nullptr, frame, 1), sl_node_get(node, id, "k", nullptr, 1),
-          sl_node_get_number(node, id, nullptr, &number),
+          sl_node_set_certificate(node, nullptr, nullptr),
+          sl_node_set_certificate(node, "", nullptr), sl_node_set(node, 0, nullptr, "v", 1, 0),
+          sl_node_set(node, 0, "k", nullptr, 1, 0), sl_node_set_number(node, 0, nullptr, 1, 0),
+          sl_node_unset(node, 0, nullptr), sl_node_get(node, id, nullptr, frame, 1),
+          sl_node_get(node, id, "k", nullptr, 1), sl_node_get_number(node, id, nullptr, &number),
           sl_node_get_number(node, id, "k", nullptr), sl_node_announce(node, 0, nullptr, "", 0),
           sl_node_announce(node, 0, "e", nullptr, 1),
           sl_pool_create(node, nullptr, nullptr, nullptr), sl_pool_restore(pool, nullptr, 1)})

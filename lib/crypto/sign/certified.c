@@ -33,8 +33,8 @@ static int check_validity(const char *path, const struct sl_certificate *c, uint
     return 0;
 }
 
-static int check(const char *path, const struct sl_credential *c, const struct sl_config *config,
-                 uint64_t wall_s, char *why, size_t why_bytes)
+static int check_names(const char *path, const struct sl_credential *c,
+                       const struct sl_config *config, char *why, size_t why_bytes)
 {
     const char *zone = config->zone[0] != '\0' ? config->zone : "default";
     int error = compare(path, "cluster", c->cluster, config->cluster_name, why, why_bytes);
@@ -42,23 +42,21 @@ static int check(const char *path, const struct sl_credential *c, const struct s
         error = compare(path, "name", c->name, config->name, why, why_bytes);
     if (error == 0)
         error = compare(path, "zone", c->zone, zone, why, why_bytes);
-    return error != 0 ? error : check_validity(path, &c->certificate, wall_s, why, why_bytes);
+    return error;
 }
 
-static int take_certificate(const struct sl_credential_set *set, const struct sl_config *config,
-                            uint64_t wall_s, struct sl_credentials *out, char *why,
-                            size_t why_bytes)
+/* Check everything except the dates. */
+static int check_binding(const struct sl_credential_names *names,
+                         const struct sl_credential *certificate, const struct sl_credentials *own,
+                         const struct sl_config *config, char *why, size_t why_bytes)
 {
-    const struct sl_credential *certificate = &set->certificate;
-    const struct sl_credential_names *names = &set->names;
-    out->authority = sl_credential_authority(&set->authority);
-    if (!sl_authority_has_key(&out->authority, certificate->authority) ||
+    if (!sl_authority_has_key(&own->authority, certificate->authority) ||
         !sl_credential_is_signed(certificate))
         return sl_refuse(EKEYREJECTED, why, why_bytes,
                          "%s: the authority of %s did not sign this certificate; sign one with "
                          "`starling cert sign`",
                          names->certificate, names->authority);
-    if (memcmp(certificate->key, out->key, sizeof(out->key)) != 0)
+    if (memcmp(certificate->key, own->key, sizeof(own->key)) != 0)
         return sl_refuse(EKEYREJECTED, why, why_bytes,
                          "%s: the certificate is for another key than that of %s; sign one with "
                          "`starling cert sign`",
@@ -68,9 +66,31 @@ static int take_certificate(const struct sl_credential_set *set, const struct sl
                          "%s: unsupported certificate roles 0x%04x; upgrade Starling, or issue a "
                          "certificate without roles with `starling cert sign`",
                          names->certificate, certificate->certificate.roles);
+    return check_names(names->certificate, certificate, config, why, why_bytes);
+}
+
+static int take_certificate(const struct sl_credential_set *set, const struct sl_config *config,
+                            uint64_t wall_s, struct sl_credentials *out, char *why,
+                            size_t why_bytes)
+{
+    out->authority = sl_credential_authority(&set->authority);
+    const int rc = check_binding(&set->names, &set->certificate, out, config, why, why_bytes);
+    if (rc != 0)
+        return rc;
     out->has_authority = true;
-    out->certificate = certificate->certificate;
-    return check(names->certificate, certificate, config, wall_s, why, why_bytes);
+    out->certificate = set->certificate.certificate;
+    return check_validity(set->names.certificate, &out->certificate, wall_s, why, why_bytes);
+}
+
+int sl_certificate_check_renewal(const char *source, const struct sl_credential *certificate,
+                                 const struct sl_config *config, char *why, size_t why_bytes)
+{
+    const struct sl_credential_names names = {"the running node", "the running node", source};
+    if (config->credentials == NULL || !config->credentials->has_authority)
+        return sl_refuse(EKEYREJECTED, why, why_bytes,
+                         "%s: the node was started without a certificate; restart it with one",
+                         source);
+    return check_binding(&names, certificate, config->credentials, config, why, why_bytes);
 }
 
 int sl_node_credentials_take(const struct sl_credential_set *set, const struct sl_config *config,

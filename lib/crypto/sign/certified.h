@@ -31,4 +31,15 @@ int sl_node_credentials_take(const struct sl_credential_set *set, const struct s
                              uint64_t wall_s, struct sl_node_credentials *out, char *why,
                              size_t why_bytes);
 
+/**
+ * Check that a certificate matches a running node's authority, key, cluster, name, and zone.
+ *
+ * @param source
+ *   Where the certificate came from, for the error message.
+ * @return
+ *   0 on success, or -EKEYREJECTED with a message in @p why.
+ */
+int sl_certificate_check_renewal(const char *source, const struct sl_credential *certificate,
+                                 const struct sl_config *config, char *why, size_t why_bytes);
+
 __END_DECLS

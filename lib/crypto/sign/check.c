@@ -62,8 +62,9 @@ static bool verify(struct sl_sign_check *c, const uint8_t *key, const struct sl_
     return true;
 }
 
-/* Did the authority give this key to this name and zone, and is that still valid? */
-static bool is_certified(struct sl_sign_check *c, uint64_t wall_s, const struct sl_record *r)
+/* Did the authority give this key to this name and zone? The engine checks the dates
+ * (lib/gossip/member/cert_expiry.h). */
+static bool is_certified(struct sl_sign_check *c, const struct sl_record *r)
 {
     const struct sl_signed *s = &r->identity.signed_last;
     struct sl_certificate certificate;
@@ -72,7 +73,7 @@ static bool is_certified(struct sl_sign_check *c, uint64_t wall_s, const struct 
         !sl_certificate_read(s->tail + SL_PUBLIC_KEY_BYTES, &certificate))
         return false;
     const uint8_t *key = sl_authority_key(&c->credentials->authority, certificate.signer_id);
-    if (key == NULL || wall_s < certificate.from_s || wall_s > certificate.until_s)
+    if (key == NULL)
         return false;
     const struct sl_certified certified = {
         .name = r->identity.name,
@@ -177,7 +178,7 @@ static bool is_good(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record, 
         length = sl_record_write_signed(original, sizeof(original), r.id, &r.identity);
         record = original;
     }
-    return (!c->credentials->has_authority || is_certified(c, wall_us / 1000000, &r)) &&
+    return (!c->credentials->has_authority || is_certified(c, &r)) &&
            is_signed_with(c, r.identity.signed_last.tail, record, length);
 }
 

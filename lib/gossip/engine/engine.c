@@ -8,6 +8,10 @@
 
 static void take_ack(struct sl_engine *e, const struct sl_input *input)
 {
+    const uint64_t sender_id = input->header.sender_id;
+    /* An expired member may answer for itself, but not vouch for another. */
+    if (sender_id != input->body.probe.target_id && sl_cert_expiry_refuses(e, sender_id))
+        return;
     SL_MODULES_WITH (sl_modules, take_ack, m) {
         if (m->take_ack(e, input))
             return;
@@ -118,7 +122,8 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_summary(e, input);
         sl_haves_heard(e, input);
-        if (input->records[0] == SL_RECORD_MESSAGE)
+        if (input->records[0] == SL_RECORD_MESSAGE &&
+            !sl_cert_expiry_refuses(e, input->header.sender_id))
             sl_message_take(e, input);
     }
     SL_MODULES_WITH (sl_modules, after_frame, m)
@@ -145,6 +150,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         more |=
             sl_owned_has_work(e->stores[kind]) && sl_owned_maintain(e, (enum sl_store_kind)kind);
+    more |= e->is_expired != NULL && sl_cert_expiry_poll(e);
     more |= sl_up_events_report(e);
     if (e->has_changed) {
         SL_MODULES_WITH (sl_modules, traffic_changed, m)

@@ -93,7 +93,7 @@ static inline bool is_up(const struct sl_engine *e, uint64_t id, uint32_t slot, 
     return sl_word_is_live(word) && is_serving(e, slot) && knows_enough(e, slot) &&
            !sl_reachability_is_lost(&e->detect->reachability, slot) &&
            !sl_engine_is_pending(e, slot) && !sl_engine_denies(e, id) &&
-           (is_all_well(e) || is_well(e, id, slot));
+           !sl_engine_slot_is_expired(e, slot) && (is_all_well(e) || is_well(e, id, slot));
 }
 
 bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)

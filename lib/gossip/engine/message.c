@@ -118,7 +118,8 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
         return -ESHUTDOWN;
     if (slot == SL_SLOT_NONE)
         return e->phase == SL_PHASE_MEMBER ? -ENXIO : -EAGAIN;
-    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies(e, m->to_id))
+    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies(e, m->to_id) ||
+        sl_engine_slot_is_expired(e, slot))
         return -EHOSTUNREACH;
     if (slot != e->self_slot)
         return send_frame(e, slot, m);

@@ -32,6 +32,11 @@ static void merge_about_self(struct sl_engine *e, const struct sl_input *input,
         sl_engine_drop(e, SL_DROP_FRAME_FIELD);
         return;
     }
+    /* Members that lack this node's claim may hold that one. It has no right to the name. */
+    if (r->type == SL_RECORD_ALIVE && sl_cert_expiry_is_superseded(e, e->self_slot, r)) {
+        sl_refute_claim(e, r->word);
+        return;
+    }
     /* A new node may be the one that has no right to the name, and must find that out. */
     if (r->type == SL_RECORD_ALIVE && !sl_name_conflict_is_new(e) &&
         !sl_signing_admits(e, e->self_slot, r))
@@ -118,7 +123,7 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
         sl_merge_leaver(e, source, &record);
     else if (record.id == e->self_id)
         merge_about_self(e, source->input, &record);
-    else
+    else if (!sl_record_is_accusation(record.type) || !sl_cert_expiry_refuses(e, record.accuser_id))
         merge_by_type[record.type](e, source, &record);
     if (e->member->admission.wants_room)
         sl_evict_silent(e);
@@ -158,7 +163,8 @@ void sl_records_take_others(struct sl_engine *e, const struct sl_input *input)
     const struct sl_merge_source source = {input->is_checked, is_by_sync(input)};
     sl_owned_merge(e, input->records, input->records_bytes, source);
     while ((length = sl_record_next_parcel(&cursor)) != 0) {
-        if (!sl_record_is_state(cursor.at[-(int)length]))
+        if (!sl_record_is_state(cursor.at[-(int)length]) &&
+            !sl_cert_expiry_refuses(e, input->header.sender_id))
             sl_parcels_put(e, cursor.at - length, length);
     }
 }
@@ -170,7 +176,8 @@ void sl_records_merge(struct sl_engine *e, const struct sl_input *input)
         .input = input,
         .by_sync = is_by_sync(input),
         .asked_for = is_answer && sl_sync_is_asked(e, input),
-        .by_asked_member = is_answer && e->evidence.is_signed && sl_sync_is_by_asked(e, input),
+        .by_asked_member = is_answer && e->evidence.is_signed && sl_sync_is_by_asked(e, input) &&
+                           !sl_engine_id_is_expired(e, input->header.sender_id),
     };
     const uint32_t changes_before = e->member->settle.changes;
     merge_all(e, &source);

@@ -25,13 +25,9 @@ static void tell_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint
         m->member_changed(e, slot, word, previous);
 }
 
-const sl_member_observer_fn sl_member_observers[] = {sl_up_events_observe,
-                                                     sl_answers_observe,
-                                                     sl_suspicion_observe,
-                                                     sl_join_observe,
-                                                     tell_modules,
-                                                     sl_service_observe,
-                                                     sl_pending_observe,
-                                                     sl_reachability_observe,
-                                                     NULL};
+const sl_member_observer_fn sl_member_observers[] = {sl_cert_expiry_observe,  sl_up_events_observe,
+                                                     sl_answers_observe,      sl_suspicion_observe,
+                                                     sl_join_observe,         tell_modules,
+                                                     sl_service_observe,      sl_pending_observe,
+                                                     sl_reachability_observe, NULL};
 const sl_member_observer_fn sl_member_life_observers[] = {sl_owners_observe, NULL};

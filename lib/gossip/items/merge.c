@@ -211,6 +211,11 @@ static void spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owne
 static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *place,
                 const struct sl_state_record *r, enum way way)
 {
+    if (sl_engine_id_is_expired(e, r->owner_id)) {
+        sl_engine_drop(e, SL_DROP_CERT_EXPIRED);
+        e->refused[o->config.kind]++; /* anti-entropy backs off */
+        return;
+    }
     enum sl_owned_result result = sl_owned_put(e, o, place, r);
     if (result != SL_OWNED_TAKEN) {
         sl_engine_drop(e, drop_of(result));

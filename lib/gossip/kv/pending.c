@@ -172,8 +172,11 @@ void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
         return;
     const bool is_pending =
         sl_word_is_live(word) && (lacks_items(e, slot) || (!goes_on && has_other_tags(e, slot)));
+    /* An expired member's tags are refused, so a join must not wait for them. */
+    const enum sl_pending_state first =
+        sl_engine_slot_is_expired(e, slot) ? SL_PENDING_OVERDUE : SL_PENDING_NEW;
     if (is_pending != was_pending)
-        set_state(e, slot, is_pending ? SL_PENDING_NEW : SL_PENDING_NOT);
+        set_state(e, slot, is_pending ? first : SL_PENDING_NOT);
     if (is_pending)
         ask_soon(e);
 }

@@ -4,6 +4,7 @@
 #include <stdint.h>
 
 #include "lib/gossip/member/admission.h"
+#include "lib/gossip/member/cert_expiry.h"
 #include "lib/gossip/member/merge.h"
 #include "lib/gossip/member/observer.h"
 #include "lib/gossip/member/retention.h"
@@ -28,4 +29,5 @@ struct sl_member_state {
     uint32_t room_cursor;
     uint64_t full_notified_ns;
     struct sl_signing signing;
+    struct sl_cert_expiry cert_expiry;
 };

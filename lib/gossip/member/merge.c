@@ -297,6 +297,8 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         sl_admission_refused(e, error);
         return;
     }
+    if (is_tie) /* the certificate may have changed without the word */
+        sl_cert_expiry_observe(e, slot, held, held);
     if (is_conflict)
         report_replaced_claim(e, slot, held);
     else if (!is_tie)

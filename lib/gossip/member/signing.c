@@ -23,10 +23,12 @@ void sl_signing_renew(struct sl_engine *e)
     struct sl_message message;
     if (s->word == e->self_word)
         return;
+    if (s->tail_bytes == 0) /* only once, because a renewal replaces the configured certificate */
+        s->tail_bytes = sl_signing_write_tail(s->tail, e->config.credentials);
     identity->signed_last = (struct sl_signed){
         .word = e->self_word,
         .tail = s->tail,
-        .tail_bytes = sl_signing_write_tail(s->tail, e->config.credentials),
+        .tail_bytes = s->tail_bytes,
     };
     uint32_t length = sl_record_write_signed(record, sizeof(record), e->self_id, identity);
     sl_message_of_record(&message, &e->cluster, record, length);
@@ -87,6 +89,10 @@ static void report(struct sl_engine *e, uint32_t slot, const struct sl_record *c
 
 bool sl_signing_admits(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
 {
+    if (sl_cert_expiry_is_superseded(e, slot, claim)) {
+        sl_engine_drop(e, SL_DROP_CERT_EXPIRED);
+        return false;
+    }
     if (claim->signature == NULL || e->evidence.is_certified)
         return true;
     const uint8_t *pinned = sl_cold_key(sl_view_cold(e->view, slot));

@@ -15,6 +15,7 @@ struct sl_record;
 struct sl_signing {
     uint64_t word; /* the word of this node's latest signed claim */
     uint8_t tail[SL_TAIL_BYTES_MAX];
+    uint8_t tail_bytes;
     uint64_t notified_ns;  /* when a foreign key was last reported; 0: never */
     uint32_t signed_count; /* accusations that this step has signed */
 };

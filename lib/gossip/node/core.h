@@ -71,6 +71,7 @@ struct sl_engine {
     uint32_t learned[SL_STORE_KINDS]; /* per store: changes by syncs since the start; its merge
                                          counts them */
     uint8_t *services;                /* by member slot. Other threads load relaxed */
+    bool *is_expired;                 /* likewise; NULL without certificates */
     struct sl_pending pending;
     struct sl_watches watches; /* subscribers of soft state */
 #define SL_MODULE_STATE(name, state) struct sl_##state *state;
@@ -225,6 +226,16 @@ static inline bool sl_engine_denies(const struct sl_engine *e, uint64_t id)
 static inline bool sl_engine_denies_slot(const struct sl_engine *e, uint32_t slot)
 {
     return e->fast.denied != NULL && sl_engine_denies(e, sl_view_slot_id(e->view, slot));
+}
+/** Return whether a member is excluded for its certificate's dates. Any thread. */
+static inline bool sl_engine_slot_is_expired(const struct sl_engine *e, uint32_t slot)
+{
+    return e->is_expired != NULL && slot != SL_SLOT_NONE &&
+           __atomic_load_n(&e->is_expired[slot], __ATOMIC_RELAXED);
+}
+static inline bool sl_engine_id_is_expired(const struct sl_engine *e, uint64_t id)
+{
+    return e->is_expired != NULL && sl_engine_slot_is_expired(e, sl_view_find(e->view, id, NULL));
 }
 /* Is the member excused for its silence, because it announced maintenance or is revoked? */
 bool sl_engine_is_excused(const struct sl_engine *e, uint32_t slot);

@@ -237,6 +237,20 @@ static void promise(struct sl_lease *l, struct sl_asker *asker, const struct sl_
     asker->number = ask->number;
 }
 
+/* Promise nothing new. Earlier promises run to their end, because the asker still counts on them.
+ */
+static void withhold(const struct sl_asker *asker, struct sl_grant *grant, uint64_t retry_ns)
+{
+    for (uint32_t place = 0; place < asker->count; place++)
+        name_holder(grant, place, 0, retry_ns);
+}
+
+static bool wants_any(const struct sl_ask *ask)
+{
+    static const struct sl_group_bits none;
+    return memcmp(&ask->wanted, &none, sizeof(none)) != 0;
+}
+
 /* A witness accepts its own list, and the next version. */
 static bool accepts_list(struct sl_lease *l, const struct sl_ask *ask)
 {
@@ -279,10 +293,12 @@ bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *as
      * newest one is answered, because it may have come by the only plane whose way back works. */
     if (asker->until_ns > l->now_ns && sl_lease_is_newer(asker->number, ask->number))
         return false;
-    if (l->now_ns >= p->ready_ns)
+    if (l->now_ns < p->ready_ns)
+        withhold(asker, grant, p->ready_ns - l->now_ns);
+    else if (wants_any(ask) && sl_engine_id_is_expired(e, id))
+        withhold(asker, grant, ask->promise_ms * SL_LEASE_MS);
+    else
         promise(l, asker, ask, grant);
-    for (uint32_t place = 0; l->now_ns < p->ready_ns && place < asker->count; place++)
-        name_holder(grant, place, 0, p->ready_ns - l->now_ns);
     SL_STAT(e, owners_grants);
     return true;
 }

@@ -24,6 +24,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reaches no other member, or is not in its cluster"
           advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"
+      - alert: StarlingCertificateExpiring
+        expr: starling_alarms{kind="certificate"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "the certificate of {{ $labels.instance }} expires within 30 days, or has expired"
+          advice: "replace it with a new one from starling cert sign, and run starling reload"
+      - alert: StarlingMassExpiry
+        expr: starling_alarms{kind="mass-expiry"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "most certificates appear expired to {{ $labels.instance }}, so it does not enforce expiry"
+          advice: "correct that machine's clock, or renew the certificates of all members"
       - alert: StarlingNoOwner
         expr: starling_alarms{kind="no-owner"} > 0
         labels: {severity: critical}

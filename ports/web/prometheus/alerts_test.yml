@@ -46,6 +46,14 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS)', eval_time: 25m, exp_samples: []}
   - interval: 1m
+    name: an expiring certificate is a warning, and a mass expiry is critical
+    input_series:
+      - {series: 'starling_alarms{instance="n1", kind="certificate"}', values: '0 1'}
+      - {series: 'starling_alarms{instance="n1", kind="mass-expiry"}', values: '0 1'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing", severity="warning"})', eval_time: 1m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertstate="firing", severity="critical"})', eval_time: 1m, exp_samples: [{labels: '{}', value: 1}]}
+  - interval: 1m
     name: a group without an owner is critical at once
     input_series:
       - {series: 'starling_alarms{instance="n1", kind="no-owner"}', values: '0 1'}

@@ -53,11 +53,13 @@ TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
                                       "--security.certificate",   folder + "/node.cert"};
     sign("node.cert", "1");
     start(flags);
-    EXPECT_TRUE(says("certificate: this node's certificate ends within 1 day")) << said;
+    EXPECT_TRUE(says("certificate: this node's certificate expires within 1 day")) << said;
     EXPECT_NE(sign("node.cert", "365").find("choose another name"), std::string::npos);
     sign("new.cert", "365");
     std::filesystem::rename(folder + "/new.cert", folder + "/node.cert");
-    EXPECT_EQ(alarms_after_restart(flags), "");
+    EXPECT_NE(ask("reload").find("security.certificate"), std::string::npos);
+    EXPECT_TRUE(says("over (certificate)")) << said;
+    EXPECT_EQ(ask("reload").find("security.certificate"), std::string::npos);
 }
 
 /* A full pipe stands for a journal on a full disk. */

@@ -119,10 +119,11 @@ TEST_F(Certificates, OneForAnotherZoneIsNot)
     EXPECT_FALSE(is_admitted(keys_of(5)));
 }
 
-TEST_F(Certificates, OneThatHasExpiredIsNot)
+TEST_F(Certificates, AnExpiredNewcomerIsNeverUp)
 {
     certify(keys_of(5), "n5", "", kAuthority, (uint32_t)cluster.wall_s - 1);
-    EXPECT_FALSE(is_admitted(keys_of(5)));
+    EXPECT_TRUE(is_admitted(keys_of(5)));
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_UP, "n5"), 0u);
 }
 
 } // namespace

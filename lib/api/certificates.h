@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Certificate expiry and renewal in a running engine. */
+#include <stddef.h>
+#include <sys/cdefs.h>
+
+#include "lib/api/credentials.h"
+
+__BEGIN_DECLS
+
+struct sl_engine;
+
+/** Early enough for operators who renew certificates once a month. */
+#define SL_CERTIFICATE_WARNING_S (30u * 86400)
+
+#define SL_CERTIFICATE_WARNING_BYTES 64
+
+/** What the daemon and the libraries report while `is_mass_expiry` is set. */
+#define SL_MASS_EXPIRY_TEXT "most members' certificates appear expired, so expiry is not enforced"
+#define SL_MASS_EXPIRY_ADVICE \
+    "correct this machine's clock, or renew the certificates of all members"
+
+struct sl_certificate_status {
+    uint32_t until_s;    /**< Unix time when this node's certificate expires, or 0 without one. */
+    bool is_mass_expiry; /**< Most live members' certificates appear expired. */
+};
+
+/** Return the current status. Any thread. */
+struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine *engine);
+
+/** Return whether the member in @p slot is excluded for its certificate's dates. Any thread. */
+bool sl_engine_is_expired(const struct sl_engine *engine, uint32_t slot);
+
+/** Describe in @p text an expiry that is near or past. Return false if no warning is due. */
+bool sl_certificate_format_warning(uint32_t until_s, uint64_t now_s,
+                                   char text[SL_CERTIFICATE_WARNING_BYTES]);
+
+/**
+ * Engine command: replace this node's certificate and announce it in a new claim.
+ *
+ * @param certificate
+ *   A struct sl_certificate that has passed sl_certificate_check_renewal().
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EALREADY: The node already uses this certificate.
+ *   - -EKEYEXPIRED: The certificate is not valid at the node's current time.
+ *   - Any error of sl_engine_announce().
+ */
+int sl_engine_set_certificate(struct sl_engine *engine, uint64_t now_ns, const void *certificate,
+                              uint32_t bytes);
+
+/** Explain an error of sl_engine_set_certificate(). The string is static. */
+const char *sl_certificate_strerror(int rc);
+
+__END_DECLS

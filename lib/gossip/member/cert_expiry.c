@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/member/cert_expiry.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "lib/api/macros.h"
+#include "lib/crypto/sign/signature.h"
+#include "lib/gossip/member/member_state.h"
+
+#define SLOTS_PER_STEP 256
+#define DAY_S          86400
+
+/* Certificates that were issued in one batch expire moments apart. Counting those that expire
+ * within this time detects the mass expiry at the first of them, before half of the cluster is
+ * excluded. */
+#define BATCH_S 600
+
+static uint64_t wall_s(const struct sl_engine *e)
+{
+    return sl_engine_wall_us(e) / 1000000;
+}
+
+static bool is_valid_at(const struct sl_certificate *certificate, uint64_t now_s)
+{
+    return now_s >= certificate->from_s && now_s <= certificate->until_s;
+}
+
+static bool read_certificate(const struct sl_engine *e, uint32_t slot, struct sl_certificate *out)
+{
+    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    if (cold == NULL || cold->tail_bytes != SL_TAIL_BYTES_MAX)
+        return false;
+    /* The view's copy of this node's claim can lag behind a renewal. */
+    const uint8_t *tail = slot == e->self_slot ? e->member->signing.tail : sl_cold_key(cold);
+    return sl_certificate_read(tail + SL_PUBLIC_KEY_BYTES, out);
+}
+
+static void set_expired(struct sl_engine *e, uint32_t slot, bool is_expired)
+{
+    if (e->is_expired[slot] == is_expired)
+        return;
+    __atomic_store_n(&e->is_expired[slot], is_expired, __ATOMIC_RELAXED);
+    sl_engine_note_member(e, slot);
+}
+
+static void schedule_scan(struct sl_cert_expiry *expiry, uint64_t due_s)
+{
+    if (due_s < expiry->due_s)
+        expiry->due_s = due_s;
+}
+
+void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena)
+{
+    /* Hosts may size the arena with placeholder credentials that lack the certificate. */
+    const uint32_t count = e->evidence.keeps_signatures ? e->config.max_members : 0;
+    bool *flags = sl_arena_take(arena, count, sizeof(*flags));
+    if (!e->evidence.is_certified)
+        return;
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    e->is_expired = flags;
+    expiry->status.until_s = e->config.credentials->certificate.until_s;
+    expiry->due_s = expiry->status.until_s + 1ull;
+}
+
+void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    struct sl_certificate certificate;
+    if (e->is_expired == NULL)
+        return;
+    if (expiry->invalid_count > 0) /* the majority may have changed */
+        schedule_scan(expiry, expiry->scan_s + 1);
+    if (word == 0 || !read_certificate(e, slot, &certificate)) {
+        set_expired(e, slot, false);
+    } else if (is_valid_at(&certificate, wall_s(e))) {
+        set_expired(e, slot, false);
+        schedule_scan(expiry, certificate.until_s + 1ull);
+    } else {
+        /* A mass expiry protects only the members that this node already had. */
+        if (previous == 0)
+            set_expired(e, slot, true);
+        schedule_scan(expiry, expiry->scan_s + 1);
+    }
+}
+
+/* ---- the scan ---- */
+
+static void count_member(struct sl_engine *e, uint32_t slot,
+                         const struct sl_certificate *certificate)
+{
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)))
+        return;
+    expiry->live_count++;
+    if (!is_valid_at(certificate, expiry->scan_s))
+        expiry->invalid_count++;
+    else if (expiry->scan_s + BATCH_S > certificate->until_s)
+        expiry->expiring_count++;
+}
+
+static void apply_dates(struct sl_engine *e, uint32_t slot,
+                        const struct sl_certificate *certificate)
+{
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    if (is_valid_at(certificate, expiry->scan_s)) {
+        set_expired(e, slot, false);
+        schedule_scan(expiry, certificate->until_s + 1ull);
+    } else if (expiry->scan_s < certificate->from_s) {
+        /* A clock that is behind must not exclude a member for having renewed. */
+        schedule_scan(expiry, certificate->from_s);
+    } else if (!expiry->status.is_mass_expiry) {
+        set_expired(e, slot, true);
+    }
+}
+
+/* A clock that was set back can make certificates valid again. */
+static bool start_scan(struct sl_cert_expiry *expiry, uint64_t now_s)
+{
+    if (now_s < expiry->due_s && now_s >= expiry->scan_s)
+        return false;
+    expiry->scan = SL_CERT_SCAN_COUNT;
+    expiry->scan_s = now_s;
+    expiry->due_s = UINT64_MAX;
+    expiry->live_count = expiry->invalid_count = expiry->expiring_count = 0;
+    return true;
+}
+
+static void finish_pass(struct sl_cert_expiry *expiry)
+{
+    const bool is_mass_expiry =
+        expiry->invalid_count > 0 &&
+        expiry->invalid_count + expiry->expiring_count > expiry->live_count / 2;
+    __atomic_store_n(&expiry->status.is_mass_expiry, is_mass_expiry, __ATOMIC_RELAXED);
+    expiry->scan = expiry->scan == SL_CERT_SCAN_COUNT ? SL_CERT_SCAN_APPLY : SL_CERT_SCAN_IDLE;
+    expiry->next_slot = 0;
+}
+
+bool sl_cert_expiry_poll(struct sl_engine *e)
+{
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    if (expiry->scan == SL_CERT_SCAN_IDLE && !start_scan(expiry, wall_s(e)))
+        return false;
+    const uint32_t end = sl_view_store(e->view)->used_slots;
+    for (uint32_t i = 0; i < SLOTS_PER_STEP && expiry->next_slot < end; i++) {
+        const uint32_t slot = expiry->next_slot++;
+        struct sl_certificate certificate;
+        if (!read_certificate(e, slot, &certificate))
+            continue;
+        if (expiry->scan == SL_CERT_SCAN_COUNT)
+            count_member(e, slot, &certificate);
+        else
+            apply_dates(e, slot, &certificate);
+    }
+    if (expiry->next_slot >= end)
+        finish_pass(expiry);
+    return expiry->scan != SL_CERT_SCAN_IDLE;
+}
+
+/* ---- queries ---- */
+
+bool sl_engine_is_expired(const struct sl_engine *e, uint32_t slot)
+{
+    return sl_engine_slot_is_expired(e, slot);
+}
+
+bool sl_cert_expiry_refuses(struct sl_engine *e, uint64_t id)
+{
+    const bool is_expired = sl_engine_id_is_expired(e, id);
+    if (is_expired)
+        sl_engine_drop(e, SL_DROP_CERT_EXPIRED);
+    return is_expired;
+}
+
+bool sl_cert_expiry_is_superseded(const struct sl_engine *e, uint32_t slot,
+                                  const struct sl_record *claim)
+{
+    const struct sl_signed *signed_last = &claim->identity.signed_last;
+    struct sl_certificate held, claimed;
+    if (e->is_expired == NULL || signed_last->tail_bytes != SL_TAIL_BYTES_MAX ||
+        !sl_certificate_read(signed_last->tail + SL_PUBLIC_KEY_BYTES, &claimed) ||
+        wall_s(e) <= claimed.until_s || !read_certificate(e, slot, &held))
+        return false;
+    const uint8_t *held_key = sl_cold_key(sl_view_cold(e->view, slot));
+    return memcmp(held_key, signed_last->tail, SL_PUBLIC_KEY_BYTES) != 0 &&
+           (wall_s(e) <= held.until_s || claimed.from_s < held.from_s);
+}
+
+struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine *e)
+{
+    const struct sl_certificate_status *status = &e->member->cert_expiry.status;
+    return (struct sl_certificate_status){
+        .until_s = __atomic_load_n(&status->until_s, __ATOMIC_RELAXED),
+        .is_mass_expiry = __atomic_load_n(&status->is_mass_expiry, __ATOMIC_RELAXED),
+    };
+}
+
+/* ---- this node's certificate ---- */
+
+bool sl_certificate_format_warning(uint32_t until_s, uint64_t now_s,
+                                   char text[SL_CERTIFICATE_WARNING_BYTES])
+{
+    if (until_s == 0 || now_s + SL_CERTIFICATE_WARNING_S <= until_s)
+        return false;
+    if (now_s > until_s) {
+        snprintf(text, SL_CERTIFICATE_WARNING_BYTES, "this node's certificate has expired");
+        return true;
+    }
+    const unsigned days = (unsigned)((until_s - now_s) / DAY_S + 1);
+    snprintf(text, SL_CERTIFICATE_WARNING_BYTES, "this node's certificate expires within %u day%s",
+             days, days > 1 ? "s" : "");
+    return true;
+}
+
+int sl_engine_set_certificate(struct sl_engine *e, uint64_t now_ns, const void *arguments,
+                              uint32_t bytes)
+{
+    const struct sl_certificate *certificate = arguments;
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    uint8_t *current = e->member->signing.tail + SL_PUBLIC_KEY_BYTES;
+    uint8_t encoded[SL_CERTIFICATE_BYTES];
+    SL_ASSERT(bytes == sizeof(*certificate) && e->evidence.is_certified && now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    sl_certificate_write(encoded, certificate);
+    if (memcmp(current, encoded, sizeof(encoded)) == 0)
+        return -EALREADY;
+    if (!is_valid_at(certificate, wall_s(e)))
+        return -EKEYEXPIRED;
+    const int rc = sl_engine_announce(e, now_ns);
+    if (rc != 0)
+        return rc;
+    memcpy(current, encoded, sizeof(encoded));
+    e->member->signing.word = 0; /* the signature covers the certificate */
+    sl_signing_renew(e);
+    __atomic_store_n(&expiry->status.until_s, certificate->until_s, __ATOMIC_RELAXED);
+    schedule_scan(expiry, 0);
+    return 0;
+}
+
+const char *sl_certificate_strerror(int rc)
+{
+    if (rc == -EKEYEXPIRED)
+        return "the certificate has expired or is not valid yet; check this machine's clock, or "
+               "sign another with `starling cert sign`";
+    return rc == -ESHUTDOWN ? "the node is leaving the cluster" : strerror(-rc);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Excludes members whose certificates are not valid at this node's time.
+ *
+ * Expiry is a local status and not a condition for merging a claim. An expired member stays in the
+ * view, is probed, and exchanges lease frames. Otherwise clock skew would act as a partition, in
+ * which views never converge and a group with `prefer = any` gets an owner on each side.
+ *
+ * Engine thread only, except where noted.
+ */
+#include "lib/api/arena.h"
+#include "lib/api/certificates.h"
+
+__BEGIN_DECLS
+
+struct sl_record;
+
+/* A scan first counts all certificates, to detect a mass expiry, and then applies their dates. */
+enum sl_cert_scan { SL_CERT_SCAN_IDLE, SL_CERT_SCAN_COUNT, SL_CERT_SCAN_APPLY };
+
+struct sl_cert_expiry {
+    struct sl_certificate_status status; /* other threads load its fields relaxed */
+    uint64_t scan_s, due_s;              /* Unix times of the latest scan and of the next one */
+    enum sl_cert_scan scan;
+    uint32_t next_slot;
+    uint32_t live_count, invalid_count, expiring_count;
+};
+
+/** Allocate the per-member flags if the node has a certificate. */
+void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena);
+
+/** Evaluate a member that has changed. One of sl_member_observers. */
+void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
+
+/** Advance the scan, if one is due. Return true if work is left for the next step. */
+bool sl_cert_expiry_poll(struct sl_engine *e);
+
+/** Return true and count a drop if the member @p id is expired. */
+bool sl_cert_expiry_refuses(struct sl_engine *e, uint64_t id);
+
+/** Return whether @p claim has an expired key that the member in @p slot has replaced. */
+bool sl_cert_expiry_is_superseded(const struct sl_engine *e, uint32_t slot,
+                                  const struct sl_record *claim);
+
+__END_DECLS

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Certificate expiry, renewal, and clock skew. Until() and Run() fail if a VIP has two owners. */
+#include <starling/state.h>
+
+#include "lib/api/certificates.h"
+#include "tests/embed/owner_fixture.h"
+#include "tests/embed/pools.h"
+
+namespace owner_test
+{
+class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_owner_prefer>
+{
+  protected:
+    static constexpr uint32_t START_S = 1800000000, SHORT_S = 7, YEAR_S = 365 * 86400;
+
+    CertificateExpiry()
+    {
+        for (Member *member : all) {
+            member->options.keys = KEYS;
+            member->group.prefer = GetParam();
+            Certify(*member, YEAR_S / 2);
+        }
+    }
+
+    static void Certify(Member &member, uint32_t valid_s)
+    {
+        member.credentials = Credentials(member.name, (uint8_t)member.name[0], START_S, valid_s);
+        member.credentials.Give(member.options);
+    }
+
+    static int Renew(Member &member, uint32_t valid_s = YEAR_S / 2)
+    {
+        Certify(member, valid_s);
+        return sl_node_set_certificate(member.node, member.options.certificate, nullptr);
+    }
+
+    void SetClock(Member &member, uint64_t unix_s)
+    {
+        ASSERT_EQ(0, sl_node_set_unix_time(member.node, network.now_ns, unix_s * 1000 * MS));
+    }
+
+    void Restart(Member &member)
+    {
+        member.Kill();
+        member.options.unix_time_ns = sl_engine_wall_us(a.node->engine) * 1000;
+        member.Start({&a});
+    }
+
+    /* The number of nodes that give the member traffic, itself included. */
+    unsigned UpAt(const Member &member) const
+    {
+        unsigned count = 0;
+        for (const Member *viewer : all)
+            count += viewer->node != nullptr && viewer->Sees(member);
+        return count;
+    }
+
+    static bool IsMassExpiry(const Member &member)
+    {
+        return sl_engine_certificate_status(member.node->engine).is_mass_expiry;
+    }
+};
+
+INSTANTIATE_TEST_SUITE_P(Prefer, CertificateExpiry, testing::Values(SL_PREFER_ONE, SL_PREFER_ANY));
+
+TEST_P(CertificateExpiry, ExcludesTheMemberEverywhereUntilItRenews)
+{
+    Certify(d, SHORT_S);
+    Form();
+    Until([&] { return UpAt(d) == 0 && e.Serves(); });
+    EXPECT_EQ(d.Why(), "cert-expired");
+    EXPECT_EQ(a.Count(SL_EVENT_MEMBER_DOWN, "d"), 1u);
+    Restart(c);
+    Until([&] { return c.Sees(e); });
+    EXPECT_EQ(UpAt(d), 0u);
+
+    const uint64_t keys = a.node->engine->stats.state_keys;
+    ASSERT_EQ(0, sl_node_set(d.node, network.now_ns, "k", "v", 1, 0));
+    Until([&] { return a.node->engine->counters.drops[SL_DROP_CERT_EXPIRED] > 0; });
+    EXPECT_EQ(a.node->engine->stats.state_keys, keys);
+
+    ASSERT_EQ(0, Renew(d));
+    Until([&] { return UpAt(d) == 5; });
+    EXPECT_TRUE(network.Until([&] { return a.node->engine->stats.state_keys > keys; }, 120000));
+}
+
+TEST_P(CertificateExpiry, RenewalInTimeCausesNoInterruption)
+{
+    Certify(d, SHORT_S);
+    Form();
+    EXPECT_EQ(-EINVAL, sl_node_set_certificate(d.node, e.options.certificate, nullptr));
+    EXPECT_EQ(-EINVAL, sl_node_set_certificate(d.node, d.options.node_key, nullptr));
+    EXPECT_EQ(-EINVAL, Renew(d, 1)) << "it has expired already";
+    EXPECT_EQ(0, Renew(d));
+    EXPECT_EQ(0, Renew(d));
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(a.Count(SL_EVENT_MEMBER_DOWN, "d"), 0u);
+}
+
+TEST_P(CertificateExpiry, OfAllMembersKeepsThemUp)
+{
+    for (uint32_t i = 0; i < all.size(); i++)
+        Certify(*all[i], SHORT_S + i / 2);
+    Form();
+    EXPECT_EQ(Run(7000), 0u);
+    for (Member *member : all) {
+        EXPECT_EQ(UpAt(*member), 5u);
+        EXPECT_TRUE(IsMassExpiry(*member));
+    }
+    Certify(e, YEAR_S / 2);
+    Restart(e);
+    EXPECT_EQ(Run(6000), 0u) << "the restarted candidate must still find the expired owner";
+    for (Member *member : all)
+        ASSERT_EQ(0, Renew(*member));
+    Until([&] { return !IsMassExpiry(a) && !IsMassExpiry(e) && UpAt(d) == 5; });
+}
+
+TEST_P(CertificateExpiry, ClockAYearAheadKeepsMembersButReadmitsNone)
+{
+    Certify(c, SHORT_S);
+    Form();
+    Until([&] { return UpAt(c) == 0; });
+    for (Member *skewed : {&a, &d, &e}) {
+        SetClock(*skewed, START_S + YEAR_S);
+        Run(1500);
+        EXPECT_TRUE(IsMassExpiry(*skewed) && !IsMassExpiry(b) && d.Serves());
+        EXPECT_EQ(UpAt(b) + UpAt(*skewed), 10u);
+        EXPECT_EQ(UpAt(c), 0u);
+        SetClock(*skewed, START_S + 20);
+        Until([&] { return !IsMassExpiry(*skewed); });
+    }
+}
+
+TEST_P(CertificateExpiry, UnknownToTheOwnerNeverGivesTwoOwners)
+{
+    Certify(d, 100);
+    Form();
+    for (Member *member : {&a, &b, &c, &e})
+        SetClock(*member, START_S + 200);
+    Run(2000);
+    Restart(e);
+    Run(6000);
+    EXPECT_EQ(UpAt(d), 1u);
+    EXPECT_TRUE(GetParam() == SL_PREFER_ONE ? e.Serves() : d.Serves());
+}
+
+TEST_P(CertificateExpiry, DoesNotHideCrashesOrRefillAHeldPool)
+{
+    Certify(b, SHORT_S);
+    Form();
+    sl_pool *pool;
+    ASSERT_EQ(0, sl_pool_create(a.node, nullptr, nullptr, &pool));
+    Refresh(pool);
+    Until([&] { return UpAt(b) == 0; });
+    for (Member *member : {&c, &d, &e})
+        member->Kill();
+    Until([&] { return !a.Sees(c) && !a.Sees(d) && !a.Sees(e); });
+    Refresh(pool);
+    EXPECT_EQ(nullptr, sl_pool_find(pool, &b.endpoint));
+    sl_pool_destroy(pool);
+}
+
+TEST_P(CertificateExpiry, KeepsAnOldKeyFromTakingOverItsName)
+{
+    Form();
+    Member thief(network, 'x');
+    thief.name = "c";
+    thief.options.name = "c";
+    thief.options.keys = KEYS;
+    thief.options.ownership = nullptr;
+    thief.options.unix_time_ns += 1000 * MS;
+    thief.credentials = Credentials("c", 'x', START_S, 2);
+    thief.credentials.Give(thief.options);
+    c.Kill();
+    thief.Start({&a});
+    Until([&] { return a.node->engine->counters.drops[SL_DROP_CERT_EXPIRED] > 0; });
+    EXPECT_EQ(
+        sl_word_generation(sl_view_word(a.node->engine->view, sl_node_member_id(a.node, "c"))),
+        START_S);
+}
+} // namespace owner_test
