@@ -13,8 +13,8 @@ extern "C" {
 constexpr uint8_t kType = 224;
 constexpr uint32_t kRecordBytes = 64; // as a key and a value of 32 bytes take
 
-inline uint32_t write_item(const sl_store *, const struct sl_item *item, uint64_t, uint8_t *out,
-                           uint32_t room)
+inline uint32_t write_item(const sl_store *, const struct sl_item *item, uint64_t, uint64_t,
+                           uint8_t *out, uint32_t room)
 {
     if (room < kRecordBytes)
         return 0;
