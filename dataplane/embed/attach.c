@@ -619,8 +619,10 @@ static int build(void *argument)
         return rc;
     describe(d, &a->node);
     rc = dpdk_watch_port(d);
-    for (uint32_t plane = 0; plane < d->runtime.host.port_count && rc == 0; plane++)
+    for (uint32_t plane = 0; plane < d->runtime.host.port_count && rc == 0; plane++) {
+        sl_port_sampler_pause(&d->samplers[plane]); /* until worker 0 begins */
         rc = sl_self_watch_start_sampler(&d->runtime.loop.watch, plane, &d->samplers[plane]);
+    }
     if (rc == 0)
         rc = sl_runtime_start_checker(&d->runtime);
     if (rc != 0)

@@ -78,6 +78,9 @@ static void leave_seat(struct sl_dpdk *d, uint16_t worker)
     if (worker == 0)
         sl_changes_end(&d->changes);
     end_reading(d);
+    /* The application may stop its ports next, and ethdev gives no notice before it does. */
+    for (uint32_t plane = 0; plane < SL_PLANES && worker == 0; plane++)
+        sl_port_sampler_pause(&d->samplers[plane]);
     __atomic_store_n(&d->seats[worker].thread, 0, __ATOMIC_RELEASE);
 }
 
@@ -94,6 +97,8 @@ int sl_dpdk_begin(struct sl_dpdk *d, uint16_t worker)
     begin_reading(d);
     if (worker == 0)
         sl_changes_begin(&d->changes);
+    for (uint32_t plane = 0; plane < SL_PLANES && worker == 0; plane++)
+        sl_port_sampler_resume(&d->samplers[plane]);
     const int rc = sl_guard_run(&d->node.guard, begin, d->runtime.workers[worker]);
     if (rc != 0)
         leave_seat(d, worker);

@@ -47,9 +47,13 @@ static sl_thread_result run_sampler(void *argument)
     struct sl_port_sampler *sampler = argument;
     const uint64_t rounds_per_stats = sampler->stats_interval_ns / sampler->link_interval_ns;
     for (uint64_t round = 1; wait_interval(sampler); round++) {
-        sample_link(sampler->port);
-        if (round % rounds_per_stats == 0)
-            sample_counts(sampler->port);
+        pthread_mutex_lock(&sampler->driver_lock);
+        if (!__atomic_load_n(&sampler->is_paused, __ATOMIC_ACQUIRE)) {
+            sample_link(sampler->port);
+            if (round % rounds_per_stats == 0)
+                sample_counts(sampler->port);
+        }
+        pthread_mutex_unlock(&sampler->driver_lock);
     }
     return 0;
 }
@@ -71,6 +75,18 @@ int sl_port_sampler_start(struct sl_port_sampler *sampler, struct sl_port *port,
     sem_destroy(&sampler->stop);
     sampler->port = NULL;
     return -EAGAIN;
+}
+
+void sl_port_sampler_pause(struct sl_port_sampler *sampler)
+{
+    pthread_mutex_lock(&sampler->driver_lock);
+    __atomic_store_n(&sampler->is_paused, true, __ATOMIC_RELAXED);
+    pthread_mutex_unlock(&sampler->driver_lock);
+}
+
+void sl_port_sampler_resume(struct sl_port_sampler *sampler)
+{
+    __atomic_store_n(&sampler->is_paused, false, __ATOMIC_RELEASE);
 }
 
 void sl_port_sampler_stop(struct sl_port_sampler *sampler)

@@ -21,6 +21,8 @@ struct sl_port_sampler {
     uint64_t link_interval_ns, stats_interval_ns;
     pthread_t thread;
     sem_t stop;
+    pthread_mutex_t driver_lock; /**< Held by the thread during its driver calls. */
+    bool is_paused;              /**< Accessed atomically. */
 };
 
 /**
@@ -38,6 +40,15 @@ struct sl_port_sampler {
  */
 int sl_port_sampler_start(struct sl_port_sampler *sampler, struct sl_port *port,
                           uint64_t link_interval_ns, uint64_t stats_interval_ns);
+
+/**
+ * Wait for a pending driver call of the thread, and prevent further ones. If @p sampler is stopped,
+ * its thread will start paused.
+ */
+void sl_port_sampler_pause(struct sl_port_sampler *sampler);
+
+/** Let @p sampler call the driver again. Never blocks. */
+void sl_port_sampler_resume(struct sl_port_sampler *sampler);
 
 /** Stop @p sampler, if it runs, and wait for a pending driver call. The last sample remains. */
 void sl_port_sampler_stop(struct sl_port_sampler *sampler);

@@ -25,7 +25,7 @@ foreach name, sources : {
     protocol: 'gtest', suite: 'dpdk', timeout: 300)
 endforeach
 
-test('attach', executable('attach-tests', 'embed/attach_test.cc', 'embed/attach_change_test.cc', 'embed/attach_guest_test.cc', 'embed/attach_operator_test.cc', 'embed/attach_options_test.cc', 'embed/attach_packet_test.cc', 'embed/attach_planes_test.cc', 'embed/attach_reader_test.cc', 'embed/attach_worker_test.cc', 'embed/graph.c', c_args: '-DALLOW_EXPERIMENTAL_API',
+test('attach', executable('attach-tests', 'embed/attach_test.cc', 'embed/attach_change_test.cc', 'embed/attach_guest_test.cc', 'embed/attach_operator_test.cc', 'embed/attach_options_test.cc', 'embed/attach_packet_test.cc', 'embed/attach_planes_test.cc', 'embed/attach_reader_test.cc', 'embed/attach_sampler_test.cc', 'embed/attach_worker_test.cc', 'embed/graph.c', c_args: '-DALLOW_EXPERIMENTAL_API',
   dependencies: [dep_libstarling_dpdk, dep_ports, dep_threads, dep_urcu, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk', timeout: 300)
 
