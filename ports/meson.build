@@ -79,6 +79,7 @@ net_sources = files(
   'net/address_guard.c',
   'net/arp.c',
   'net/icmp.c',
+  'net/mld.c',
   'net/nd.c',
   'net/neighbour.c',
   'net/neighbour_table.c',

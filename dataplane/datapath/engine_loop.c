@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/engine_loop.h"
 
+#include "ports/net/mld.h"
+
+/* Switches keep a membership for 260 s by default, but forget it when the link flaps. This bounds
+ * the time until they learn it again. */
+#define MLD_INTERVAL_NS 10000000000ull
+
 /* The byte cap covers a whole second: adding up the workers' counters more often would only move
  * their cache lines. */
 #define TRAFFIC_EVERY_NS 1000000
@@ -31,7 +37,25 @@ static void loop_check_links(struct sl_engine_loop *l)
         l->unannounced &= ~(1u << plane);
         sl_neighbour_start(p->neighbours, l->host->now_ns);
         l->neighbour_due_ns = 0;
+        l->mld_due_ns[plane] = 0;
     }
+}
+
+/* Returns the next deadline. The network stack that owns a shared address reports it itself. */
+static uint64_t report_groups(struct sl_engine_loop *l, uint32_t plane)
+{
+    struct sl_engine_port *p = &l->host->ports[plane];
+    const struct sl_net *net = p->net;
+    if (!net->v6.set || net->shares_address || (l->unannounced >> plane & 1) != 0)
+        return UINT64_MAX;
+    if (l->host->now_ns >= l->mld_due_ns[plane]) {
+        const struct sl_neighbour_host host = sl_engine_port_neighbours(p);
+        sl_mld_send_report(net, &host, net->v6.address);
+        if (memcmp(net->v6.address, net->link_local, sizeof(net->link_local)) != 0)
+            sl_mld_send_report(net, &host, net->link_local);
+        l->mld_due_ns[plane] = l->host->now_ns + MLD_INTERVAL_NS;
+    }
+    return l->mld_due_ns[plane];
 }
 
 static void loop_neighbours(struct sl_engine_loop *l)
@@ -41,6 +65,7 @@ static void loop_neighbours(struct sl_engine_loop *l)
         const struct sl_engine_port *p = &l->host->ports[plane];
         if (sl_port_is_lost(p->port))
             continue;
+        l->neighbour_due_ns = RTE_MIN(l->neighbour_due_ns, report_groups(l, plane));
         const uint64_t due_ns = sl_neighbour_tick(p->neighbours, l->host->now_ns);
         l->neighbour_due_ns = RTE_MIN(l->neighbour_due_ns, due_ns);
     }

@@ -51,6 +51,12 @@ static inline bool sl_nd_is_my_group(const struct sl_net *net, const uint8_t gro
             memcmp(group + 13, net->link_local + 13, 3) == 0);
 }
 
+/** Write the solicited-node group of @p target to @p group (RFC 4291, 2.7.1). */
+void sl_nd_solicited_group(uint8_t group[16], const uint8_t target[16]);
+
+/** Return the MAC address of the multicast @p group (RFC 2464, section 7). */
+struct rte_ether_addr sl_nd_group_mac(const uint8_t group[16]);
+
 /* Writes the question for `target` into an empty mbuf; to_mac NULL: to its solicited-node group. */
 void sl_nd_ask(const struct sl_net *net, struct rte_mbuf *m, const uint8_t target[16],
                const struct rte_ether_addr *to_mac);

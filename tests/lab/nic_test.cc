@@ -278,6 +278,22 @@ TEST_F(Nic, JoinsSolicitedNodeGroupOnKernelInterface)
     EXPECT_PRED_FORMAT2(IsSubstring, "33:33:ff:12:34:56", shell("ip maddress show dev eth0"));
 }
 
+TEST_F(Nic, SnoopingSwitchLearnsAndRelearnsGroupsOfAddressAndVip)
+{
+    const auto knows_groups = [&] {
+        const std::string groups = shell("bridge mdb show", "sw");
+        return groups.find("ff02::1:ff12:3456") != std::string::npos &&
+               groups.find("ff02::1:ff00:100") != std::string::npos;
+    };
+    shell("ip link set br0 type bridge mcast_snooping 1", "sw");
+    Node node(net(), 1);
+    add_vip(node, "address6 = fd77::100/64\n");
+    node.start({"--port.address6=fd77::12:3456/64"});
+    ASSERT_TRUE(await("the switch learns the groups", knows_groups));
+    shell("ip link set br0 down; ip link set br0 up", "sw");
+    EXPECT_TRUE(await("the restarted switch learns them again", knows_groups));
+}
+
 TEST_F(Nic, MemifSecretAppearsInNoOutput)
 {
     const std::string spec = "memif:" + scratch + "/m,secret=Sesame42,role=server";

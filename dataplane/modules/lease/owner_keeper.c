@@ -13,6 +13,7 @@
 #include "lib/api/macros.h"
 #include "lib/store/view/view.h"
 #include "ports/modules/lease/fence/fence.h"
+#include "ports/net/mld.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"
@@ -49,6 +50,8 @@ static void announce(struct sl_owner_keeper *k, uint32_t group)
             continue;
         sl_served_announce(&k->runtime->net, m, &one->at);
         host.transmit(host.context, m);
+        if (!sl_endpoint_is_v4(&one->at))
+            sl_mld_send_report(&k->runtime->net, &host, one->at.ip);
     }
 }
 
