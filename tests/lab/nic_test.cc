@@ -202,6 +202,23 @@ TEST_F(EmulatedNic, RemovalKeepsNodeOnOtherPlaneUntilThatFails)
     EXPECT_EQ(node.process().ends(), 1);
 }
 
+TEST_F(EmulatedNic, ResetMovesVipOfPortToOnlyPeer)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1, "af_packet", "af_packet"), peer(net(), 2, "af_packet", "af_packet");
+    for (const Node *each : {&node, &peer})
+        std::ofstream(each->config, std::ios::app)
+            << "[owners]\nwitnesses = n1, n2\n[owner vip]\nprefer = any\ncandidates = n1, n2\n"
+               "address = 10.77.0.100/24\n";
+    node.start({"--protocol.max_pause=3s"}, emulation);
+    ASSERT_TRUE(node.logs("this node serves group"));
+    peer.start({"--protocol.max_pause=3s"});
+    ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
+    add_trait("reset");
+    EXPECT_TRUE(node.says({"owners"}, "no-carrier"));
+    EXPECT_TRUE(peer.logs("this node serves group"));
+}
+
 TEST_F(EmulatedNic, NodeAnswersWhileStatisticsCallBlocks)
 {
     Node node(net(), 1), peer(net(), 2);

@@ -78,12 +78,25 @@ static bool owner_keeper_lacks_mover(const struct sl_owner_keeper *k)
     return k->has_mover_ended || sl_loop_now_ns() > alive_ns + MOVER_HANGS_NS;
 }
 
+/* Two nodes both see a plane as down if either loses its port, so the plane's state alone would
+ * leave a VIP on a dead port. `is_down` excludes drivers that never report a link. */
+static bool is_on_dead_port(const struct sl_owner_keeper *k, uint32_t group)
+{
+    const struct sl_options_group *g = &k->options->groups[group];
+    if (k->planes == NULL || !sl_group_has_address(g) || sl_group_is_fenced(g) ||
+        !sl_mover_is_candidate(k->options, group))
+        return false;
+    const struct sl_engine_port *p = &k->runtime->host.ports[0];
+    return __atomic_load_n(&p->is_down, __ATOMIC_RELAXED) && sl_port_carrier(p->port) != SL_LINK_UP;
+}
+
 static uint32_t obstacles_of(const struct sl_owner_keeper *k, uint32_t group, bool lacks_mover)
 {
     const union sl_mover_state state = {
         .word = __atomic_load_n(&k->mover.board->groups[group].word, __ATOMIC_ACQUIRE)};
     const bool is_stranded = lacks_mover && sl_mover_has_group(k->options, group);
-    return state.obstacles | (is_stranded ? 1u << SL_OWNER_NO_FENCE : 0);
+    return state.obstacles | (is_stranded ? 1u << SL_OWNER_NO_FENCE : 0) |
+           (is_on_dead_port(k, group) ? 1u << SL_OWNER_NO_CARRIER : 0);
 }
 
 static bool is_in_network(const struct sl_options_family *a, const struct sl_options_family *of)
