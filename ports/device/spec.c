@@ -166,9 +166,13 @@ static int refuse_kind(const char *text, size_t kind_bytes, char *why, size_t wh
 
 void sl_port_spec_redact(char *text)
 {
-    static const char key[] = "secret=";
+    static const char key[] = "secret";
     while ((text = strcasestr(text, key)) != NULL) {
         text += strlen(key);
+        text += strspn(text, " \t");
+        if (*text != '=')
+            continue;
+        text++;
         const char *rest = text + strcspn(text, ",\n");
         if (rest == text)
             continue;
@@ -210,9 +214,11 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, s
             "port \"%.64s...\": too long; a device has at most %zu characters, options %zu", shown,
             sizeof(spec->device) - 1, sizeof(spec->options) - 1);
     const char *wrong = check_device(spec);
-    if (wrong)
+    if (wrong) {
+        sl_port_spec_redact(spec->device);
         return sl_refuse(EINVAL, why, why_bytes, "port \"%.64s\": \"%s\" is %s; " FORMS, shown,
                          spec->device, wrong);
+    }
     if (!are_options(spec->options)) {
         sl_port_spec_redact(spec->options);
         return sl_refuse(EINVAL, why, why_bytes,

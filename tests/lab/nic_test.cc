@@ -322,6 +322,7 @@ TEST_F(Nic, MemifSecretAppearsInNoOutput)
     node.crash();
     for (const char *invalid :
          {"--port.spec=memif:/m,secret=Sesame42,role", "--port.spec=memfi:/m,secret=Sesame42",
+          "--port.spec=memif:secret=Sesame42", "--port.spec=memif:m,secret = Sesame42",
           "--port.spec=memif:m,secret=Sesame42", "memif:/m,secret=Sesame42"}) {
         node.start({invalid});
         EXPECT_EQ(node.process().ends(), 2);
