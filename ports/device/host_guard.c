@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <linux/nexthop.h>
 #include <net/if.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -196,16 +197,39 @@ static int scan_routes(struct scan *scan)
     return dump(&request, handle_route, scan);
 }
 
+/* Routing daemons create a next hop without a gateway even for an idle interface. */
+static void handle_nexthop(void *context, const struct nlmsghdr *message)
+{
+    struct scan *scan = context;
+    uint32_t index = 0;
+    sl_netlink_get(sl_netlink_find(message, sizeof(struct nhmsg), NHA_OIF), &index, sizeof(index));
+    const struct link *link = find_link(scan, index);
+    if (link != NULL && sl_netlink_find(message, sizeof(struct nhmsg), NHA_GATEWAY) != NULL)
+        snprintf(scan->use, sizeof(scan->use), "a next hop on %s", link->name);
+}
+
+/* With nexthop_compat_mode=0, a route names only its nexthop object, not the interface. */
+static int scan_nexthops(struct scan *scan)
+{
+    const struct nhmsg any = {.nh_family = AF_UNSPEC};
+    struct sl_netlink_request request;
+    sl_netlink_begin(&request, RTM_GETNEXTHOP, NLM_F_DUMP, &any, sizeof(any));
+    const int rc = dump(&request, handle_nexthop, scan);
+    return rc == -EOPNOTSUPP ? 0 : rc; /* before Linux 5.3 */
+}
+
 static int scan_interface(struct scan *scan, const char *interface)
 {
-    const int rc = load_links(scan, interface);
+    int rc = load_links(scan, interface);
     if (rc != 0)
         return rc;
     if (find_link(scan, if_nametoindex("ovs-system")) != NULL)
         snprintf(scan->use, sizeof(scan->use), "Open vSwitch on %.15s", interface);
     scan_addresses(scan, false, NULL);
     scan_addresses(scan, true, NULL);
-    return has_use(scan) ? 0 : scan_routes(scan);
+    if (!has_use(scan))
+        rc = scan_routes(scan);
+    return rc != 0 || has_use(scan) ? rc : scan_nexthops(scan);
 }
 
 static int check_interface(const struct sl_port_spec *spec, const char *interface, char *errbuf,

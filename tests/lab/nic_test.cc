@@ -116,6 +116,13 @@ TEST_F(HostGuard, RefusesUnnumberedInterfaceOfMultipathRoute)
     expect_refused("a route to 192.0.2.0/24 on eth0");
 }
 
+TEST_F(HostGuard, RefusesUnnumberedInterfaceOfNexthopObject)
+{
+    shell("sysctl -qw net.ipv4.nexthop_compat_mode=0; ip link set lo up\n"
+          "ip nexthop add id 1 via fe80::2 dev eth0; ip route add default nhid 1");
+    expect_refused("a next hop on eth0");
+}
+
 TEST_F(HostGuard, RefusesLinkLocalAddressWithConnection)
 {
     shell("sysctl -qw net.ipv6.conf.lo.disable_ipv6=0; ip link set lo up");
