@@ -251,6 +251,22 @@ class Faults(unittest.TestCase):
             self.assertEqual((status["updatedNumberScheduled"], status["numberReady"]), (1, 2))
             cluster.shell("helm rollback starling -n starling --wait")
 
+    def test_a_wrong_key_does_not_spread_when_a_dead_node_returns(self):
+        cluster.shell("starling keygen other")
+        kubectl("create secret generic other --from-file keys=other")
+        self.addCleanup(cluster.shell, "rm other; kubectl -n starling delete secret other")
+        self.addCleanup(upgrade, "--set existingSecret=starling-keys --wait")
+        cluster.cut_power()
+        wait_for("its pod is marked", lambda: ready_of(pod_on("n3"))["status"] == "False")
+        old_pod = name_of(pod_on("n3"))
+        for _ in range(2):  # A retry must not raise the limit.
+            upgrade("--set existingSecret=other")
+        cluster.restore_power()
+        wait_for("its new pod runs", lambda: name_of(pod := pod_on("n3")) != old_pod and pod["status"]["phase"] == "Running")
+        self.assertIn("timed out", attempt(f"rollout status daemonset/starling --timeout {REST_S}s"))
+        status = items("daemonsets")[0]["status"]
+        self.assertEqual((status["updatedNumberScheduled"], status["numberReady"]), (1, 2))
+
     def test_a_broken_image_stops_an_update_even_if_it_is_retried(self):
         for tag in "missing", "also-missing":
             upgrade(f"--set image.tag={tag}")

@@ -37,10 +37,21 @@ that is cordoned or down during an upgrade must not cost a replica permanently.
 {{- end }}
 {{- end }}
 
+{{/* Prints "true" if .pod has a different Secret or cluster name than .Values, so that new pods may be unable to join it. */}}
+{{- define "starling.credentialsDiffer" -}}
+{{- $spec := toJson .pod.spec }}
+{{- $sameSecret := contains (printf `"secretName":"%v"` .Values.existingSecret) $spec }}
+{{- $sameName := contains (printf `[cluster]\nname = %v\n` .Values.clusterName) $spec }}
+{{- if not (and $sameSecret $sameName) }}true{{ end }}
+{{- end }}
+
 {{/*
 Pods on dead Nodes count against maxUnavailable, so they are added to it. No constant works: 1 stalls at a dead Node, and
 with 2, two of three pods with the same wrong key form a majority and become ready. From four live pods on, 2 is safe, and
 also covers a Node that fails during the rollout.
+
+A change of credentials gets no allowance for dead Nodes: they return with new pods, which could complete such a majority.
+The comparison is with the ready pods, because after a failed attempt the DaemonSet already has the wrong values.
 */}}
 {{- define "starling.maxUnavailable" -}}
 {{- $isDead := dict }}
@@ -51,14 +62,18 @@ also covers a Node that fails during the rollout.
 {{- end }}
 {{- $dead := 0 }}
 {{- $live := 0 }}
-{{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
+{{- $changesCredentials := false }}
+{{- range $pod := (lookup "v1" "Pod" .Release.Namespace "").items }}
   {{- if eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "starling" }}
     {{- $onDeadNode := get $isDead (.spec.nodeName | default "") }}
     {{- range .status.conditions }}
       {{- $onDeadNode = or $onDeadNode (eq (.reason | default "") "StarlingNodeDead") }}
+      {{- if and (eq .type "Ready") (eq .status "True") (include "starling.credentialsDiffer" (dict "pod" $pod "Values" $.Values)) }}
+        {{- $changesCredentials = true }}
+      {{- end }}
     {{- end }}
     {{- if $onDeadNode }}{{ $dead = add1 $dead }}{{ else }}{{ $live = add1 $live }}{{ end }}
   {{- end }}
 {{- end }}
-{{- add $dead (ternary 2 1 (ge $live 4)) }}
+{{- add (ternary 0 $dead $changesCredentials) (ternary 2 1 (ge $live 4)) }}
 {{- end }}
