@@ -26,9 +26,16 @@ struct link {
     char name[IF_NAMESIZE];
 };
 
+struct nexthop {
+    uint32_t id;
+    const struct link *link;
+};
+
 struct scan {
     struct link *links;
     size_t link_count;
+    struct nexthop *nexthops; /* the nexthop objects and groups that lead to one of the links */
+    size_t nexthop_count;
     char use[SL_HOST_USE_SIZE]; /* empty until a use is found */
 };
 
@@ -106,6 +113,57 @@ static const struct link *find_link(const struct scan *scan, uint32_t index)
     return NULL;
 }
 
+/* ---- the nexthop objects that lead to them ---- */
+
+static const struct link *find_nexthop_link(const struct scan *scan, uint32_t id)
+{
+    for (size_t i = 0; i < scan->nexthop_count; i++) {
+        if (scan->nexthops[i].id == id)
+            return scan->nexthops[i].link;
+    }
+    return NULL;
+}
+
+static const struct link *find_group_link(const struct scan *scan, const struct nlattr *group)
+{
+    const struct nexthop_grp *members = mnl_attr_get_payload(group);
+    const size_t count = mnl_attr_get_payload_len(group) / sizeof(*members);
+    const struct link *link = NULL;
+    for (size_t i = 0; i < count && link == NULL; i++)
+        link = find_nexthop_link(scan, members[i].id);
+    return link;
+}
+
+static void add_nexthop(void *context, const struct nlmsghdr *message)
+{
+    struct scan *scan = context;
+    const struct nlattr *group = sl_netlink_find(message, sizeof(struct nhmsg), NHA_GROUP);
+    uint32_t id = 0, index = 0;
+
+    sl_netlink_get(sl_netlink_find(message, sizeof(struct nhmsg), NHA_ID), &id, sizeof(id));
+    sl_netlink_get(sl_netlink_find(message, sizeof(struct nhmsg), NHA_OIF), &index, sizeof(index));
+    const struct link *link = group != NULL ? find_group_link(scan, group) : find_link(scan, index);
+    if (link == NULL)
+        return;
+    scan->nexthops = reallocarray(scan->nexthops, scan->nexthop_count + 1, sizeof(struct nexthop));
+    SL_ASSERT(scan->nexthops != NULL);
+    scan->nexthops[scan->nexthop_count++] = (struct nexthop){.id = id, .link = link};
+}
+
+/* Fills scan->nexthops, which the caller frees. */
+static int load_nexthops(struct scan *scan)
+{
+    const struct nhmsg any = {.nh_family = AF_UNSPEC};
+    struct sl_netlink_request request;
+    int rc = 0;
+
+    sl_netlink_begin(&request, RTM_GETNEXTHOP, NLM_F_DUMP, &any, sizeof(any));
+    /* A group may precede its members. Groups do not nest, so two passes find them all. */
+    for (int pass = 0; pass < 2 && rc == 0; pass++)
+        rc = dump(&request, add_nexthop, scan);
+    return rc == -EOPNOTSUPP ? 0 : rc; /* before Linux 5.3 */
+}
+
 /* ---- what the host has on them ---- */
 
 static bool has_use(const struct scan *scan)
@@ -151,6 +209,10 @@ static void scan_addresses(struct scan *scan, bool is_v6, const uint8_t *wanted)
 
 static const struct link *find_route_link(const struct scan *scan, const struct nlmsghdr *message)
 {
+    /* With nexthop_compat_mode=0, a route names only its nexthop object, not the interface. */
+    const struct nlattr *object = sl_netlink_find(message, sizeof(struct rtmsg), RTA_NH_ID);
+    if (object != NULL)
+        return find_nexthop_link(scan, mnl_attr_get_u32(object));
     const struct nlattr *paths = sl_netlink_find(message, sizeof(struct rtmsg), RTA_MULTIPATH);
     if (paths == NULL) {
         uint32_t index = 0;
@@ -197,27 +259,6 @@ static int scan_routes(struct scan *scan)
     return dump(&request, handle_route, scan);
 }
 
-/* Routing daemons create a next hop without a gateway even for an idle interface. */
-static void handle_nexthop(void *context, const struct nlmsghdr *message)
-{
-    struct scan *scan = context;
-    uint32_t index = 0;
-    sl_netlink_get(sl_netlink_find(message, sizeof(struct nhmsg), NHA_OIF), &index, sizeof(index));
-    const struct link *link = find_link(scan, index);
-    if (link != NULL && sl_netlink_find(message, sizeof(struct nhmsg), NHA_GATEWAY) != NULL)
-        snprintf(scan->use, sizeof(scan->use), "a next hop on %s", link->name);
-}
-
-/* With nexthop_compat_mode=0, a route names only its nexthop object, not the interface. */
-static int scan_nexthops(struct scan *scan)
-{
-    const struct nhmsg any = {.nh_family = AF_UNSPEC};
-    struct sl_netlink_request request;
-    sl_netlink_begin(&request, RTM_GETNEXTHOP, NLM_F_DUMP, &any, sizeof(any));
-    const int rc = dump(&request, handle_nexthop, scan);
-    return rc == -EOPNOTSUPP ? 0 : rc; /* before Linux 5.3 */
-}
-
 static int scan_interface(struct scan *scan, const char *interface)
 {
     int rc = load_links(scan, interface);
@@ -227,9 +268,10 @@ static int scan_interface(struct scan *scan, const char *interface)
         snprintf(scan->use, sizeof(scan->use), "Open vSwitch on %.15s", interface);
     scan_addresses(scan, false, NULL);
     scan_addresses(scan, true, NULL);
-    if (!has_use(scan))
-        rc = scan_routes(scan);
-    return rc != 0 || has_use(scan) ? rc : scan_nexthops(scan);
+    if (has_use(scan))
+        return 0;
+    rc = load_nexthops(scan);
+    return rc != 0 ? rc : scan_routes(scan);
 }
 
 static int check_interface(const struct sl_port_spec *spec, const char *interface, char *errbuf,
@@ -238,6 +280,7 @@ static int check_interface(const struct sl_port_spec *spec, const char *interfac
     struct scan scan = {.links = NULL};
     char advice[96] = "use an SR-IOV VF of this NIC, or the port udp";
     const int rc = scan_interface(&scan, interface);
+    free(scan.nexthops);
     free(scan.links);
     if (rc != 0)
         return sl_refuse(

@@ -6,7 +6,6 @@
  * (bridge, bond, VLAN, macvlan). An interface is in use if it has
  *   - an address other than an IPv6 link-local one,
  *   - a route in any table, other than the automatic fe80::/64 and ff00::/8,
- *   - a nexthop object with a gateway,
  *   - an established TCP connection on its IPv6 link-local address, or
  *   - Open vSwitch above it, whose forwarding cannot be inspected.
  *

@@ -74,10 +74,10 @@ class HostGuard : public Nic
                                         " 2>&1 | tr -s ' \n' ' '"));
         }
         outputs.push_back(shell("export ROOT=" + scratch +
-                                "; mkdir -p $ROOT/sys/class/net\n"
+                                "; rm -rf $ROOT/sys/class; mkdir -p $ROOT/sys/class/net\n"
                                 "cd $ROOT/sys/class/net; ln -s /sys/class/net/* .\n"
                                 "ln -sfn $ROOT/sys/bus/pci/devices/*/net/eth0 eth0\n"
-                                "ln -s /sys/class/net/eth0/upper_* eth0/\n" SL_SOURCE_ROOT
+                                "ln -sf /sys/class/net/eth0/upper_* eth0/\n" SL_SOURCE_ROOT
                                 "/scripts/dist/starling-bind lend 0000:3b:00.0 2>&1 || true"));
         return outputs;
     }
@@ -119,8 +119,19 @@ TEST_F(HostGuard, RefusesUnnumberedInterfaceOfMultipathRoute)
 TEST_F(HostGuard, RefusesUnnumberedInterfaceOfNexthopObject)
 {
     shell("sysctl -qw net.ipv4.nexthop_compat_mode=0; ip link set lo up\n"
-          "ip nexthop add id 1 via fe80::2 dev eth0; ip route add default nhid 1");
-    expect_refused("a next hop on eth0");
+          "ip nexthop add id 1 dev eth0");
+    for (const std::string &output : verdicts())
+        EXPECT_PRED_FORMAT2(IsNotSubstring, "would lose", output) << "no route uses it yet";
+    shell("ip route add 192.0.2.0/24 nhid 1");
+    expect_refused("a route to 192.0.2.0/24 on eth0");
+}
+
+TEST_F(HostGuard, RefusesUnnumberedInterfaceOfNexthopGroup)
+{
+    shell("sysctl -qw net.ipv4.nexthop_compat_mode=0; ip link set lo up\n"
+          "ip nexthop add id 2 dev lo; ip nexthop add id 3 via fe80::2 dev eth0\n"
+          "ip nexthop add id 1 group 2/3,5; ip route add 192.0.2.0/24 nhid 1");
+    expect_refused("a route to 192.0.2.0/24 on eth0");
 }
 
 TEST_F(HostGuard, RefusesLinkLocalAddressWithConnection)
