@@ -98,7 +98,7 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
                        device);
 }
 
-/* If port.mtu is set, the node gives it to the interface. */
+/* If port.mtu is set, the node raises the interface's MTU to it. */
 void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;

@@ -155,11 +155,19 @@ static int set_up_queues(const struct sl_port *port, const struct sl_port_config
     return 0;
 }
 
+/* Lowering an interface's MTU would permanently lower that of the VLANs and macvlans above it. */
+static bool would_lower_interface_mtu(const struct sl_port *port, uint16_t mtu)
+{
+    char name[IF_NAMESIZE];
+    return port->changes.index != 0 && if_indextoname(port->changes.index, name) != NULL &&
+           sl_interface_mtu(name) > mtu;
+}
+
 /* Drivers on a kernel interface assume an MTU of 1,500, whatever the interface has. */
 static int set_mtu(struct sl_port *port, const struct sl_port_config *config)
 {
     int error = 0;
-    if (config->mtu == 0)
+    if (config->mtu == 0 || would_lower_interface_mtu(port, config->mtu))
         return 0;
     if (port->changes.index != 0)
         error = sl_interface_changes_set_mtu(&port->changes, config->mtu);

@@ -264,6 +264,19 @@ TEST_F(Nic, ExitRestoresMtuGroAndPromiscuousMode)
     }
 }
 
+TEST_F(Nic, SmallerMtuLeavesInterfaceAndMacvlanUnchanged)
+{
+    const std::string mtus = "cat /sys/class/net/{eth0,mv0}/mtu";
+    const std::string before = shell("ip link add mv0 link eth0 type macvlan; " + mtus);
+    Node node(net(), 1);
+    node.start({"--port.mtu=1400"});
+    ASSERT_TRUE(node.logs("is up"));
+    EXPECT_EQ(shell(mtus), before);
+    node.process().signal(SIGTERM);
+    node.expect_clean_end();
+    EXPECT_EQ(shell(mtus), before);
+}
+
 TEST_F(Nic, ExitKeepsForeignXdpProgramAndMtu)
 {
     if (Process({"clang", "--version"}).ends() != 0)

@@ -39,7 +39,7 @@ TEST_F(Port, TwoNodesFormOverAfXdp)
     EXPECT_TRUE(formed(start_cluster(net(), 2, {}, "af_xdp")));
 }
 
-/* The node can set its own interface's MTU, but not the one at the other end. */
+/* A veth refuses an XDP program if the MTU of its peer is too large. */
 TEST_F(Port, AnMtuTooLongForXdpIsNamedAndLoweredAtTheOtherEnd)
 {
     net().bash("ip -n ${LAB}sw link set p1 mtu 9000");
