@@ -114,7 +114,7 @@
     X(pings_fastpath, "records.pings_fastpath", COUNTER, "",                                   \
       "PINGs without news, answered from a template")                                          \
     X(seed_key_unknown, "keys.unknown_from_seeds", COUNTER, "",                                \
-      "packets from a seed's address under an unknown key, before any peer was seen")          \
+      "packets from seeds under an unknown key, until a peer is seen")                         \
     X(relays, "records.relays", COUNTER, "", "probes relayed for other members")               \
     X(syncs_answered, "records.syncs_answered", COUNTER, "", "sync requests answered")         \
     X(settled_frames, "view.settled_frames", COUNTER, "",                                      \

@@ -72,8 +72,8 @@ struct sl_dpdk_bfd_peer {
 };
 
 /* The port of `second` in the node's options. The fields are like those of struct sl_dpdk_options.
- * Each worker sends through both ports. If the program closes one, the node goes on with the other.
- */
+ * Each worker sends through both ports. If the program closes one (see sl_dpdk_end()), the node
+ * goes on with the other. */
 struct sl_dpdk_second_port {
     struct sl_dpdk_route route;
     struct rte_mempool *packets;
@@ -177,6 +177,8 @@ struct sl_node *sl_dpdk_node(struct sl_dpdk *dpdk);
 /* A thread may work for several nodes. 0; -EINVAL: there is no such worker; -EALREADY: this thread
  * is that worker already; -EBUSY: another thread is; -ENOBUFS. */
 int sl_dpdk_begin(struct sl_dpdk *dpdk, uint16_t worker);
+/* End worker 0 before you stop, reset, or close a port: until then, a background thread reads the
+ * port's link state and statistics. This call waits for a pending driver call. */
 void sl_dpdk_end(struct sl_dpdk *dpdk, uint16_t worker);
 
 /* Call these before a worker sleeps and after it wakes, so that no thread waits for it. In between

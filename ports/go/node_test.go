@@ -180,7 +180,7 @@ func TestPickDoesNotAllocate(t *testing.T) {
 func TestSetCertificateExplainsARefusal(t *testing.T) {
 	t.Parallel()
 	a := start(t, Config{Name: "a"}, "1", nil)
-	if err := a.SetCertificate("nonsense"); err == nil || !strings.HasPrefix(err.Error(), "certificate: ") {
+	if err := a.SetCertificate("nonsense"); err == nil || !strings.HasPrefix(err.Error(), "starling: certificate: ") {
 		t.Error(err)
 	}
 	a.Close()

@@ -98,7 +98,7 @@ class Member(unittest.TestCase):
         wait_for("each node has probed the peer", lambda: all(
             peer.pings[member, nodes.signs] >= before[member, nodes.signs] + PINGS for member in peer.claims))
         self.assertEqual(nodes.statuses("python"), ["alive", "alive"])
-        self.assertEqual(peer.word & 0xffffff, 0, "it was accused")
+        self.assertEqual(peer.word & 0xffffff, 0, f"it was accused; refused: {peer.refused}, PINGs: {peer.pings}")
         for member in peer.claims:
             wait_for("the views are equal", lambda member=member: peer.ping(member).view_hash == peer.view_hash())
             self.assertEqual(peer.ping(member).is_of_pair, nodes.signs)

@@ -2,6 +2,7 @@
 """lib/wire/WIRE.md in Python: ids, keys, frames and records. It shares no code with Starling, and checks that the page is
 enough for a second implementation. Nothing here sends or keeps state; peer.py does."""
 import dataclasses
+import functools
 import hashlib
 import hmac
 import ipaddress
@@ -177,6 +178,7 @@ class SigningKey:
         scalar = x25519.X25519PrivateKey.from_private_bytes(hashlib.sha512(self.seed).digest()[:32])
         return scalar.exchange(x25519.X25519PublicKey.from_public_bytes(u.to_bytes(32, "little")))
 
+    @functools.cache  # An X25519 per frame would make the peer miss probes on a loaded machine.
     def pair_secret(self, own_id, other_id, other_public):
         (lesser, first), (greater, second) = sorted([(own_id, self.public), (other_id, other_public)])
         uniform = hmac.digest(b"starling 1 pair", self.agree(other_public), "sha256")

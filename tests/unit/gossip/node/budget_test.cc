@@ -42,10 +42,13 @@ TEST_F(Speaker, AStormIsToldInEveryRound)
     run(kS);
     sent.clear();
     run(kS);
-    size_t rounds = 0;
-    for (const Sent &s : sent)
-        rounds += s.type == SL_FRAME_GOSSIP && s.copies >= 2;
+    size_t rounds = 0, copies = 0;
+    for (const Sent &s : sent) {
+        rounds += s.type == SL_FRAME_GOSSIP;
+        copies += s.type == SL_FRAME_GOSSIP ? s.copies : 0;
+    }
     EXPECT_GE(rounds, 4u);
+    EXPECT_GE(copies, 2 * rounds);
 }
 
 TEST_F(Speaker, WhoIsSentHalfItsCapTellsNoRumours)
