@@ -328,7 +328,9 @@ static void saw_change(struct sim_world *w, const struct sim_node *viewer, struc
         sl_word_is_live(member->word) && event->word > member->word)
         count_death(w, viewer, member, SIM_METRIC_lied_dead);
     check_away(w, viewer, member, event);
-    sim_tallies_event(w, viewer, member, event);
+    /* A restart at a new address is one change, although `updated` follows `alive`. */
+    if (event->type != SL_EVENT_MEMBER_UPDATED || event->word != event->previous_word)
+        sim_tallies_event(w, viewer, member, event);
     if (sl_word_status(event->word) == SL_LEFT)
         sim_fastprobe_forgotten(w, viewer, member);
     if (event->type == SL_EVENT_MEMBER_DEAD)

@@ -239,6 +239,19 @@ static uint64_t life_of(const struct sl_view *view, uint64_t id)
     return sl_word_is_live(word) ? sl_word_incarnation(word) : 0;
 }
 
+/* The view hash covers contents, and an adversary can issue two claims with one incarnation. */
+static bool have_same_claim(const struct sl_view *a, const struct sl_view *b, uint64_t id)
+{
+    const uint64_t incarnation = life_of(a, id);
+    if (incarnation != life_of(b, id))
+        return false;
+    if (incarnation == 0)
+        return true;
+    const struct sl_identity identity =
+        sl_cold_identity(sl_view_cold(a, sl_view_find(a, id, NULL)));
+    return sl_cold_equal(sl_view_cold(b, sl_view_find(b, id, NULL)), &identity);
+}
+
 static void check_digests(struct sim_world *w)
 {
     if (w->up_count == 0)
@@ -247,7 +260,7 @@ static void check_digests(struct sim_world *w)
     bool same = true;
     for (uint32_t i = 0; i < w->scenario->node_count && same; i++) {
         uint64_t id = w->directory.entries[i].id;
-        same = life_of(view_of(w, a), id) == life_of(view_of(w, b), id);
+        same = have_same_claim(view_of(w, a), view_of(w, b), id);
     }
     uint64_t hash_a = sl_view_summary(view_of(w, a))->view_hash;
     uint64_t hash_b = sl_view_summary(view_of(w, b))->view_hash;
