@@ -23,6 +23,7 @@
 /* ---- the file's text ---- */
 
 #define LINE_BYTES 128
+#define ALL_LEFT   "members none"
 
 static void read_service(struct sl_self_kept *kept, const char *line)
 {
@@ -67,6 +68,7 @@ static struct sl_self_kept self_text_read(const char *text, size_t bytes, enum s
             continue;
         read_service(&kept, line);
         read_member(&kept, line);
+        kept.had_peers |= kept.member_count > 0 || strcmp(line, ALL_LEFT) == 0;
     }
     return kept;
 }
@@ -83,6 +85,8 @@ static size_t self_text_write(const struct sl_self_kept *kept, char out[SL_SELF_
     for (uint32_t i = 0; i < kept->member_count; i++)
         used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, "member %s\n",
                          sl_endpoint_text(&kept->members[i]).text);
+    if (kept->had_peers && kept->member_count == 0)
+        used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, ALL_LEFT "\n");
     return (size_t)used;
 }
 
@@ -374,6 +378,7 @@ static bool renew_members(struct sl_self_saver *s)
                        !sl_ip_and_port_equal(&s->kept.members[place], &endpoint);
         s->kept.member_count += place == s->kept.member_count;
         s->kept.members[place] = endpoint;
+        s->kept.had_peers = true;
         s->member_ids[place] = m->id;
     }
     return has_changed;
@@ -393,7 +398,7 @@ static int recall_members(const struct sl_self_saver *s)
                                        .arguments = s->kept.members,
                                        .bytes = s->kept.member_count *
                                                 (uint32_t)sizeof(s->kept.members[0])};
-    return s->kept.member_count == 0 ? 0 : s->node->submit(s->node->context, &command);
+    return s->kept.had_peers ? s->node->submit(s->node->context, &command) : 0;
 }
 
 int sl_self_saver_open(struct sl_self_saver *s, const struct sl_options *options,

@@ -82,7 +82,8 @@ void sl_engine_prefetch_deep(const struct sl_engine *engine);
 
 /* Passes addresses of members that this node knew in its last life. Call it before
  * sl_engine_join(): a node joins by them, too, so that it finds its cluster again even if it has no
- * seeds. A command (command.h) with an array of struct sl_endpoint, SL_FORMER_MAX at most. 0 or
+ * seeds. A command (command.h) with an array of struct sl_endpoint, SL_FORMER_MAX at most. An empty
+ * array means that all members have left; a node that never had any must not call this. 0 or
  * -EINVAL. */
 int sl_engine_recall(struct sl_engine *engine, uint64_t now_ns, const void *endpoints,
                      uint32_t bytes);

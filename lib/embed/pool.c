@@ -216,11 +216,15 @@ static int recall(struct sl_node *node, const struct sl_pool_member *members, un
     for (unsigned i = 0; i < count && found < SL_FORMER_MAX; i++) {
         const struct sl_pool_member *m =
             &members[(sl_engine_self_id(node->engine) % count + i) % count];
+        if (m->id == sl_engine_self_id(node->engine))
+            continue;
         if (has_v4 && sl_endpoint_is_set(&m->v4))
             former[found++] = m->v4;
         else if (has_v6 && sl_endpoint_is_set(&m->v6))
             former[found++] = m->v6;
     }
+    if (found == 0)
+        return 0;
     return sl_node_run(node, 0, sl_engine_recall, former, found * (uint32_t)sizeof(*former));
 }
 

@@ -48,7 +48,8 @@ struct sl_node;
     X(11, NOT_SERVING, "not-serving") /* this node drains or is in maintenance */               \
     X(12, REVOKED, "revoked")                                                                   \
     X(13, CERT_EXPIRED, "cert-expired")                                                         \
-    X(15, UNREACHABLE, "unreachable") /* other members' probes do not reach this node */        \
+    X(14, KEY_MISMATCH, "key-mismatch") /* this new node's seeds use another key */             \
+    X(15, UNREACHABLE, "unreachable")   /* other members' probes do not reach this node */      \
     X(16, NO_CARRIER, "no-carrier")                                                             \
     X(17, NO_GATEWAY, "no-gateway")                                                             \
     X(18, CHECK_FAILED, "check-failed")                                                         \

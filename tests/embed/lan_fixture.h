@@ -47,8 +47,11 @@ class LanCluster : public testing::TestWithParam<bool>
         host.events.clear();
         host.options.unix_time_ns = kEpochS * kSecondNs + network.now_ns;
         ASSERT_EQ(0, sl_node_create(&host.options, network.now_ns, &host.node, errbuf)) << errbuf;
-        ASSERT_EQ(0, sl_engine_recall(host.node->engine, network.now_ns, Endpoints(saved).data(),
-                                      saved.size() * sizeof(sl_endpoint)));
+        if (!saved.empty()) {
+            ASSERT_EQ(0,
+                      sl_engine_recall(host.node->engine, network.now_ns, Endpoints(saved).data(),
+                                       saved.size() * sizeof(sl_endpoint)));
+        }
         ASSERT_EQ(0,
                   sl_node_join(host.node, network.now_ns, Endpoints(seeds).data(), seeds.size()));
     }

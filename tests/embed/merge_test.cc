@@ -71,6 +71,17 @@ TEST_P(Merge, MemberInMaintenanceThatRestartsWithoutContactsIsFound)
     EXPECT_TRUE(MergesWithin(5000));
 }
 
+TEST_P(Merge, NodeThatReplacesSeedInMaintenanceIsFound)
+{
+    Form(3, {1});
+    EnterMaintenance(1);
+    At(1).Kill();
+    network.Run(5000);
+    At(4).endpoint = At(4).options.v4 = At(1).endpoint;
+    Start(4, {1});
+    EXPECT_TRUE(MergesWithin(8000));
+}
+
 TEST_P(Merge, MemberThatLeftAndRestartsWithoutSeedsStaysOut)
 {
     Form(3, {1});

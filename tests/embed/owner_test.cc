@@ -142,6 +142,18 @@ TEST_F(Owner, UnreachableOwnerHandsOverToReachableCandidate)
     Until([&] { return d.Why() == "unreachable"; });
 }
 
+TEST_F(Owner, CandidateWithKeyMismatchDoesNotServeUnopposed)
+{
+    const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
+    a.options.keys = KEYS;
+    d.options.keys = other_key.c_str();
+    d.group.prefer = SL_PREFER_ANY;
+    a.Start({&a, &d});
+    d.Start({&a, &d});
+    EXPECT_FALSE(network.Until([&] { return d.Serves(); }));
+    EXPECT_EQ(d.Why(), "key-mismatch");
+}
+
 TEST_F(Owner, ALeavingOwnerStaysToRepeatAHandoverThatWasLost)
 {
     Form();

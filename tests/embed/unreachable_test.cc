@@ -95,6 +95,17 @@ TEST_P(Unreachable, NodeServesAgainWhenItHasNoPeers)
     EXPECT_TRUE(network.Until([&] { return At(2).Sees(At(2)); }));
 }
 
+TEST_P(Unreachable, MemberStaysDownAcrossPartition)
+{
+    Form(2, {1});
+    BlockInbound(2);
+    network.Run(10000);
+    network.cut = {{&At(1), &At(2)}, {&At(2), &At(1)}};
+    network.Run(10000);
+    network.cut.clear();
+    EXPECT_FALSE(network.Until([&] { return At(1).Sees(At(2)); }));
+}
+
 TEST_P(Unreachable, RestartAtNewAddressIsReportedAsUpdate)
 {
     Form(3, {1});

@@ -59,8 +59,7 @@ static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
     const uint64_t pings = SL_LANE_TOTAL(e, pings_answered);
     const uint64_t acks = e->detect->counts.answered;
     const uint32_t pings_needed = e->member->is_unreachable ? r->pings_needed : 1;
-    const bool expects_probes = e->peers.count > 0 && !e->is_revoked;
-    if (pings - r->pings >= pings_needed || !expects_probes) {
+    if (pings - r->pings >= pings_needed || e->is_revoked) {
         r->pings = pings;
         r->acks = acks;
         r->refutations = e->stats.refutations;
@@ -83,11 +82,8 @@ static void update_damping(const struct sl_engine *e, struct sl_reachability *r)
         r->pings_needed *= 2;
 }
 
-void sl_reachability_poll(struct sl_engine *e)
+static void update_claim(struct sl_engine *e, struct sl_reachability *r)
 {
-    struct sl_reachability *r = &e->detect->reachability;
-    if (e->lane_count == 0 || e->phase >= SL_PHASE_LEAVING)
-        return;
     const bool is_unreachable = is_self_unreachable(e, r);
     const bool has_changed = is_unreachable != e->member->is_unreachable;
     const bool needs_renewal =
@@ -97,6 +93,17 @@ void sl_reachability_poll(struct sl_engine *e)
     if (has_changed && is_unreachable)
         update_damping(e, r);
     r->claimed_ns = e->now_ns;
+}
+
+void sl_reachability_poll(struct sl_engine *e)
+{
+    if (e->lane_count == 0 || e->phase >= SL_PHASE_LEAVING)
+        return;
+    /* A node without peers serves, but keeps its claim for the peers that return. */
+    const bool has_peers = e->peers.count > 0;
+    if (has_peers)
+        update_claim(e, &e->detect->reachability);
+    const bool is_unreachable = has_peers && e->member->is_unreachable;
     set_unreachable(e, e->self_slot, is_unreachable);
     __atomic_store_n(&e->stats.unreachable, is_unreachable, __ATOMIC_RELAXED);
 }

@@ -231,6 +231,7 @@ int sl_engine_recall(struct sl_engine *e, uint64_t now_ns, const void *endpoints
     (void)now_ns;
     if (count > SL_FORMER_MAX)
         return -EINVAL;
+    join->had_peers = true;
     join->former_count = 0;
     join->former_seen = join->former_left = join->next_former = 0;
     for (uint32_t i = 0; i < count; i++) {

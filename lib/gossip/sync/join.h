@@ -32,6 +32,7 @@ struct sl_join {
     uint32_t ask_number; /* number of the request for the member with this node's name */
     struct sl_endpoint former[SL_FORMER_MAX]; /* members of this node's last life */
     uint32_t former_count;
+    bool had_peers;       /* in an earlier run, even if all of them have left since */
     uint32_t former_seen; /* a bit for each that was live since this node's start */
     uint32_t next_former;
     uint32_t seeds_left, former_left; /* contacts that the current sweep has yet to query */

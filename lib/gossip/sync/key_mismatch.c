@@ -40,7 +40,7 @@ void sl_key_mismatch_poll(struct sl_engine *e)
     if (packets != m->packets)
         m->expires_ns = e->now_ns + lifetime_ns(&e->config);
     m->packets = packets;
-    m->is_ruled_out = e->sync->join.former_count > 0 || has_authenticated_peer(e);
+    m->is_ruled_out = e->sync->join.had_peers || has_authenticated_peer(e);
     if (m->is_ruled_out)
         sl_key_mismatch_publish_seeds(e);
 
@@ -49,6 +49,7 @@ void sl_key_mismatch_poll(struct sl_engine *e)
     if (is_mismatch == (e->stats.key_mismatch != 0))
         return;
     __atomic_store_n(&e->stats.key_mismatch, is_mismatch, __ATOMIC_RELAXED);
+    sl_engine_note_member(e, e->self_slot);
     if (is_mismatch || e->phase == SL_PHASE_JOINING)
         sl_join_restart(e);
 }

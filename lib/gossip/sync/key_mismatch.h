@@ -8,7 +8,7 @@
  * though. While their packets arrive, it stays in the joining phase, or returns to it.
  *
  * Anyone can forge such packets. The evidence therefore expires, and is ignored by a node that has
- * saved members or has ever authenticated a peer.
+ * ever authenticated a peer, in this run or an earlier one.
  */
 #include <stdbool.h>
 #include <stdint.h>

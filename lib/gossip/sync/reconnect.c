@@ -83,13 +83,21 @@ static void try_dead_member(struct sl_engine *e)
 #define HELLO_ID    UINT64_MAX
 #define HELLO_BYTES (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES)
 
+/* Return true if the failure detector would notice that another node has replaced this seed. */
+static bool is_seed_monitored(const struct sl_engine *e, uint32_t index)
+{
+    if (e->is_revoked || !sl_join_seed_is_live(e, index))
+        return false;
+    return !sl_engine_is_excused(e, sl_view_find(e->view, e->sync->join.seed_ids[index], NULL));
+}
+
 /* Return the contact at this index, or NULL if it needs no hello. Saved members follow the seeds,
  * and are retried for as long as a dead member would be. */
 static const struct sl_endpoint *missing_contact(const struct sl_engine *e, uint32_t index)
 {
     const struct sl_join *join = &e->sync->join;
     if (index < join->seed_count)
-        return sl_join_seed_is_live(e, index) && !e->is_revoked ? NULL : &join->seeds[index];
+        return is_seed_monitored(e, index) ? NULL : &join->seeds[index];
     index -= join->seed_count;
     if (index >= join->former_count || (join->former_seen >> index & 1) != 0)
         return NULL;

@@ -170,6 +170,8 @@ enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_g
         return SL_OWNER_REVOKED;
     if (sl_engine_slot_is_expired(e, e->self_slot))
         return SL_OWNER_CERT_EXPIRED;
+    if (e->stats.key_mismatch != 0)
+        return SL_OWNER_KEY_MISMATCH;
     if (e->services[e->self_slot] != SL_SERVICE_SERVING ||
         e->lease->drain.phase == SL_DRAIN_RELEASED)
         return SL_OWNER_NOT_SERVING;

@@ -47,5 +47,9 @@ TEST(SelfSaver, ReplacesDeadMembersAndRemovesThoseThatLeft)
     poll_and_write(&saver);
     EXPECT_EQ(saver.saved.member_count, 0u);
     sl_self_saver_close(&saver);
+
+    ASSERT_EQ(sl_self_saver_open(&saver, options.get(), node.node(), alarms.get(), nullptr), 0);
+    EXPECT_TRUE(saver.kept.had_peers) << "or a peer with the wrong key could make it not ready";
+    sl_self_saver_close(&saver);
 }
 } // namespace
