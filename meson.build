@@ -88,7 +88,7 @@ install_man('scripts/dist/starling-trial.1')
 subdir('dataplane/config/completion')
 subdir('bench')
 starling_bench = executable('starling-bench', bench_sources, include_directories: root_inc,
-  c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_attached, dep_dataplane, dep_cli], install: true)
+  c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_dataplane, dep_cli], install: true)
 starling_sim = executable('starling-sim', sim_main, dependencies: dep_sim, install: true)
 programs = [starlingd, starling_cli, starling_web, starling_kube, starling_bench, starling_sim, bench_memberlist, libraries]
 if meson.can_run_host_binaries()

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The commands of `starling-bench`, each in the file of its name; `lib` in library.c,
- * and `sealed` in packet.c. */
+/* The commands of `starling-bench`, each in the file of its name; `sealed` is in packet.c. */
 #include <stdbool.h>
 
 #include "bench/command_line.h"
@@ -17,7 +16,7 @@ struct bench_command {
     int (*run)(char **argv);
 };
 
-extern const struct bench_command bench_packet, bench_sealed, bench_generate, bench_library,
-    bench_compare, bench_crowd;
+extern const struct bench_command bench_packet, bench_sealed, bench_generate, bench_compare,
+    bench_crowd;
 
 __END_DECLS

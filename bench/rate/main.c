@@ -10,7 +10,7 @@
 #include "ports/os/process.h"
 
 static const struct bench_command *const commands[] = {
-    &bench_packet, &bench_sealed, &bench_generate, &bench_library, &bench_compare, &bench_crowd};
+    &bench_packet, &bench_sealed, &bench_generate, &bench_compare, &bench_crowd};
 
 #define COMMANDS SL_COUNT_OF(commands)
 

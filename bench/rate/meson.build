@@ -8,8 +8,6 @@ bench_sources = files(
   'frames.c',
   'generate.c',
   'generator.c',
-  'library.c',
-  'library_part.c',
   'load.c',
   'main.c',
   'packet.c',

@@ -188,13 +188,6 @@ TEST(Bench, ComparesWithTheFloorAndAKernelSocketInOneRun)
     EXPECT_EQ(has(run, "\"memberlist\":"), SL_BENCH_HAS_MEMBERLIST == 1) << run.output;
 }
 
-TEST(Bench, ThePureLibraryIsMeasuredWithoutDpdk)
-{
-    Outcome run = bench("lib --members 1000 --trial-ms 20 --json");
-    EXPECT_EQ(run.code, 0) << run.output;
-    EXPECT_TRUE(has(run, "\"ping_answer_ns\":")) << run.output;
-}
-
 TEST(Bench, HelpIsGivenBehindOtherOptionsToo)
 {
     Outcome run = bench("packet --members 1000 --help");
