@@ -108,7 +108,7 @@ static void add_member(struct crowd *c, uint32_t member)
     identity.fields_bytes +=
         sl_fields_write_setup_note(fields + identity.fields_bytes, &c->engine->config.setup);
     SL_ASSERT(sl_view_describe(view, slot, &identity) == 0);
-    sl_view_maintain(view, SL_STEP_RETURNS_MAX, 0);
+    sl_view_maintain(view, SL_STEP_RETURNS_MAX);
 }
 
 static void retire(void *context, struct sl_retire_ticket *ticket)

@@ -46,13 +46,11 @@ struct sl_engine_stats {
     SL_ENGINE_METRICS(SL_METRIC_FIELD)
 };
 
-/* How an engine's view lies in memory (view.h). NULL instead of one: own cold records, compacting.
- */
+/* How an engine's view lies in memory (view.h). NULL instead of one: own cold records. */
 struct sl_engine_layout {
     /* NULL: own cold records; else as sl_cold_find_fn (lib/store/view/view.h) */
     const struct sl_cold *(*shared_cold)(void *host, uint64_t id);
     void *shared_cold_host;
-    bool compacting;
     struct sl_arena *array_arena; /* holds the arrays without pointers; NULL: no extra arena */
     const struct sl_owned_shared
         *shared_items; /* shared soft state and user events; NULL: own ones */

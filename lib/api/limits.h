@@ -27,7 +27,6 @@
 #define SL_STEP_RECORDS_MAX        64 /* records merged in one engine step */
 #define SL_STEP_TIMERS_MAX         64 /* timers fired in one engine step */
 #define SL_STEP_RETURNS_MAX        32 /* cold records freed per step: 0.2 us each with 1 M members */
-#define SL_STEP_CELLS_MAX          64 /* cells copied or wiped per step: 30 ns each */
 #define SL_LOAD_PERCENT_MIN        5  /* least load of the member table */
 #define SL_CELL_PROBE_MAX          64 /* cells looked at before a lookup gives up */
 #define SL_UNVALIDATED_SHARE \

@@ -134,7 +134,7 @@ struct sl_engine_layout sim_node_layout(struct sim_world *w, const struct sl_own
                                         struct sl_arena *arrays)
 {
     sl_cold_find_fn shared = w->scenario->changes_identities ? NULL : sim_directory_cold;
-    return (struct sl_engine_layout){shared, &w->directory, false, arrays, items};
+    return (struct sl_engine_layout){shared, &w->directory, arrays, items};
 }
 
 size_t sim_node_engine_offset(void)

@@ -146,7 +146,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
         sl_engine_fire(e, timer);
         fired++;
     }
-    bool more = sl_view_maintain(e->view, SL_STEP_RETURNS_MAX, SL_STEP_CELLS_MAX);
+    bool more = sl_view_maintain(e->view, SL_STEP_RETURNS_MAX);
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         more |=
             sl_owned_has_work(e->stores[kind]) && sl_owned_maintain(e, (enum sl_store_kind)kind);

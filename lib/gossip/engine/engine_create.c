@@ -53,7 +53,7 @@ static void carve_zones(struct sl_engine *e, struct sl_arena *arena, struct sl_a
 static bool carve(struct sl_engine *e, struct sl_arena *arena,
                   const struct sl_engine_layout *layout)
 {
-    static const struct sl_engine_layout own = {.compacting = true};
+    static const struct sl_engine_layout own;
     const struct sl_config *c = &e->config;
     if (layout == NULL)
         layout = &own;
@@ -64,7 +64,6 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
         .member_record_bytes = member_record_bytes(e),
         .keeps_signatures = e->evidence.keeps_signatures,
         .has_two_planes = sl_endpoint_is_set(&c->second),
-        .compacting = layout->compacting,
         .retire = e->host.retire,
         .retire_host = e->host.context,
         .shared_cold = layout->shared_cold,

@@ -65,7 +65,6 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
         .cold_bytes_most = SL_OWNED_COLD_BYTES_MAX + tail_bytes,
         .hash_content = hash_item,
         .cold_bytes_spare = config->spare_bytes,
-        .recycling = true,
         .retire = e->host.retire,
         .retire_host = e->host.context,
     };
@@ -105,7 +104,7 @@ struct sl_owned *sl_owned_of(const struct sl_engine *e, enum sl_store_kind kind)
 bool sl_owned_maintain(const struct sl_engine *e, enum sl_store_kind kind)
 {
     struct sl_owned *o = sl_owned_of(e, kind);
-    return o != NULL && sl_store_maintain(&o->store, SL_STEP_RETURNS_MAX, SL_STEP_CELLS_MAX);
+    return o != NULL && sl_store_maintain(&o->store, SL_STEP_RETURNS_MAX);
 }
 
 const struct sl_owned_cold *sl_owned_cold(const struct sl_owned *o, uint32_t slot, uint64_t id,

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/store/table/occupancy.h"
 
-#include <string.h>
-
 static uint64_t word_count(const struct sl_occupancy *occupancy)
 {
     return occupancy->cell_count / (SL_BLOCK_CELLS * 64) + 1;
@@ -22,11 +20,6 @@ void sl_occupancy_set(struct sl_occupancy *occupancy, uint64_t cell, bool inhabi
     uint64_t *word = &occupancy->words[block / 64];
     uint64_t bit = 1ull << block % 64;
     __atomic_store_n(word, inhabited ? *word | bit : *word & ~bit, __ATOMIC_RELAXED);
-}
-
-void sl_occupancy_clear(struct sl_occupancy *occupancy)
-{
-    memset(occupancy->words, 0, word_count(occupancy) * sizeof(*occupancy->words));
 }
 
 uint64_t sl_occupancy_next(const struct sl_occupancy *occupancy, uint64_t at)

@@ -26,8 +26,6 @@ bool sl_occupancy_create(struct sl_occupancy *occupancy, struct sl_arena *arena,
 
 /* Writer. Marks this cell's block as occupied or empty. */
 void sl_occupancy_set(struct sl_occupancy *occupancy, uint64_t cell, bool inhabited);
-/* Writer. Marks all blocks as empty. */
-void sl_occupancy_clear(struct sl_occupancy *occupancy);
 
 /* Reader. The first cell from `at` on in an occupied block; cell_count if there is none. */
 uint64_t sl_occupancy_next(const struct sl_occupancy *occupancy, uint64_t at);

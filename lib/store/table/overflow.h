@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Items of a table that found no cell near their home. Chance brings none here, but a member can
- * choose keys whose ids lie close together. To refuse an item would let that member keep other
- * members' keys out, and each node would refuse different ones.
+ * choose names or keys whose ids lie close together. To refuse an item would let that member keep
+ * other members' keys out, and each node would refuse different ones.
  *
  * The items form a crit-bit tree (Morrison 1968, PATRICIA), so no choice of ids makes a way longer
  * than 64 nodes. Each node has the sum of the hashes below it, so a comparison need not read a

@@ -50,20 +50,12 @@ void sl_retired_cold(struct sl_retired *r, uint32_t reference)
     join(r, &r->gathering.colds, (struct sl_retired_list){reference, reference}, link_cold);
 }
 
-void sl_retired_table(struct sl_retired *r)
-{
-    r->has_work = true;
-    r->gathering.table = true;
-}
-
 /* ---- grace periods ---- */
 
 static void end_waiting(struct sl_retired *r)
 {
     join(r, &r->free_slots, r->waiting.slots, link_slot);
     join(r, &r->idle_colds, r->waiting.colds, link_cold);
-    if (r->waiting.table)
-        sl_table_reclaim(r->table);
     sl_table_turn_end(r->table);
     r->is_waiting = false;
 }
@@ -73,7 +65,7 @@ void sl_retired_turn(struct sl_retired *r)
     const struct sl_retired_batch *next = &r->gathering;
     if (r->is_waiting && !sl_retire_is_pending(&r->ticket))
         end_waiting(r);
-    if (r->is_waiting || (next->slots.first == 0 && next->colds.first == 0 && !next->table))
+    if (r->is_waiting || (next->slots.first == 0 && next->colds.first == 0))
         return;
     r->waiting = *next;
     memset(&r->gathering, 0, sizeof(r->gathering));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Slots, cold records and old tables that readers may still hold. They gather while one grace
+ * Slots and cold records that readers may still hold. They gather while one grace
  * period is under way, wait for the next, and are free then. Ending a grace period is O(1), because
  * lists are spliced. Returning cold records to the pool is O(n) and therefore done a few per step.
  * One thread: the store's writer.
@@ -23,7 +23,6 @@ struct sl_retired_list {
 
 struct sl_retired_batch {
     struct sl_retired_list slots, colds;
-    bool table;
 };
 
 struct sl_retired {
@@ -41,11 +40,9 @@ struct sl_retired {
     uint64_t returned_count;           /* records returned so far */
 };
 
-/* Retires a slot, a cold record, or the table in phase SL_TABLE_RETIRED, which new readers can no
-   longer find. */
+/* Retires a slot or a cold record that new readers can no longer find. */
 void sl_retired_slot(struct sl_retired *retired, uint32_t slot);
 void sl_retired_cold(struct sl_retired *retired, uint32_t reference);
-void sl_retired_table(struct sl_retired *retired);
 
 /* Notices the end of a grace period and starts the next if something has gathered; only one is
    under way at a time. */
@@ -53,13 +50,6 @@ void sl_retired_turn(struct sl_retired *retired);
 
 /* Returns at most `most` free records to the pool; the result is their number. */
 uint32_t sl_retired_return_colds(struct sl_retired *retired, uint32_t most);
-
-static inline bool sl_retired_has_any(const struct sl_retired *retired)
-{
-    const struct sl_retired_batch *next = &retired->gathering;
-    return retired->is_waiting || retired->idle_colds.first != 0 || next->slots.first != 0 ||
-           next->colds.first != 0 || next->table;
-}
 
 static inline bool sl_retired_has_idle(const struct sl_retired *retired)
 {

@@ -38,12 +38,7 @@ bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
     SL_ASSERT(config->retire != NULL);
     memset(store, 0, sizeof(*store));
     store->config = *config;
-    SL_ASSERT(!config->compacting || !config->recycling);
-    enum sl_table_renewal renewal = config->compacting  ? SL_TABLE_COMPACTS
-                                    : config->recycling ? SL_TABLE_RECYCLES
-                                                        : SL_TABLE_KEEPS;
-    bool whole =
-        sl_table_create(&store->table, arena, config->max_items, config->load_percent, renewal);
+    bool whole = sl_table_create(&store->table, arena, config->max_items, config->load_percent);
     whole &= sl_hash_tree_create(&store->tree, arena, config->max_items);
     if (config->cold_bytes_mean != 0)
         whole &= create_cold(store, arena);
@@ -66,18 +61,12 @@ void sl_store_adopt(struct sl_store *store, const struct sl_store *from)
 
 /* ---- maintenance ---- */
 
-bool sl_store_maintain(struct sl_store *store, uint32_t max_records, uint32_t max_cells)
+bool sl_store_maintain(struct sl_store *store, uint32_t max_records)
 {
-    bool was_retired = store->table.phase == SL_TABLE_RETIRED;
     sl_retired_turn(&store->retired);
     (void)sl_retired_return_colds(&store->retired, max_records);
-    bool more = sl_table_work(&store->table, max_cells);
-    if (!was_retired && store->table.phase == SL_TABLE_RETIRED) {
-        sl_retired_table(&store->retired);
-        sl_retired_turn(&store->retired);
-    }
-    store->retired.has_work = sl_retired_has_any(&store->retired);
-    return more || store->table.phase == SL_TABLE_CLEARING || sl_retired_has_idle(&store->retired);
+    store->retired.has_work = sl_retired_is_awaited(&store->retired);
+    return sl_retired_has_idle(&store->retired);
 }
 
 /* ---- updating sums ---- */
@@ -172,9 +161,8 @@ int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
     SL_ASSERT(id != 0 && sl_table_word(&store->table, id) == 0);
     if (store->totals.item_count == store->config.max_items)
         return -ENOSPC;
-    place->cell = sl_table_claim(&store->table, id);
-    if (place->cell == SL_CELL_NONE)
-        return -EXFULL;
+    if (!sl_table_is_valid_id(id))
+        return -EINVAL;
     if (!slot_take(store, &place->slot))
         return -ENOBUFS;
     place->cold = store->cold == NULL ? 0 : sl_store_cold_take(store, cold_bytes);
@@ -192,7 +180,7 @@ void sl_store_add(struct sl_store *store, const struct sl_store_place *place, ui
     if (store->cold != NULL)
         __atomic_store_n(&store->cold[place->slot], place->cold, __ATOMIC_RELEASE);
     (void)update_content_hash(store, place->slot);
-    sl_table_put(&store->table, place->cell, id, word, place->slot);
+    sl_table_put(&store->table, id, word, place->slot);
     account_change(store, place->slot, id, 0, word);
     store->totals.item_count++;
 }

@@ -3,20 +3,13 @@
 /*
  * The store that every kind of state uses: what one node holds of the cluster's items.
  *
- * Hot part (table.h): open addressing over 16-byte cells {id, word}, four to a cache line. A cell's
- * home is the line that the high half of id * lines names, so lines lie in the order of their ids
- * and a range of ids is a run of cells. A cell's id is written once per table life. Forgetting
- * writes word 0 and leaves the id as a tombstone, which its own item may use again. Cold part
- * (cold_pool.h): per item a slot (small dense number, stable while the item is known) with an
- * immutable record. Compaction copies a bounded number of cells per step into the second table;
- * readers try new, then old. A store of many small items saves the second table: with `recycling`,
- * other items use the forgotten ones' cells. Freed slots, cold records and tables gather in one
- * batch per grace period.
+ * The hot part (table.h) maps an ID to its state word and its slot, a dense index that is stable
+ * while the item is known. The cold part (cold_pool.h) holds an immutable record per slot. Freed
+ * cells, slots and records are reclaimed in one batch per grace period (retired.h).
  *
- * Memory per item: (16 + 4) bytes * 100 / load_percent for the cells, twice that if compacting,
- * and 4 for the slot; cold records add 12 and the record. Recycling adds a byte per line, and
- * searches for unknown ids get longer until they settle: at 60 % load they read 1.7 lines instead
- * of 1.2, at 80 % 4.2 instead of 1.8.
+ * An item needs 20 * 100 / load_percent bytes for cells and 4 for its slot; a cold record adds its
+ * size plus 12. Another 68 bytes are reserved for overflow, but are touched only if IDs collide.
+ * After sustained churn, a lookup of an unknown ID reads 1.7 lines at 60% load, and 4.2 at 80%.
  *
  * Threads: one writer (the engine). Any number of readers, lock-free, writing nothing shared. A
  * reader holds what it read only until it next reports a quiescent state (liburcu QSBR in the
@@ -49,9 +42,6 @@ struct sl_store_config {
     uint32_t cold_bytes_most;  /* the longest cold record; 0: SL_STORE_COLD_BYTES_MOST */
     uint32_t cold_bytes_spare; /* room for replaced records that readers may still hold; 0: enough
                                   for one step */
-    bool compacting;           /* has a second table, into which it compacts the first */
-    bool recycling; /* instead of compacting: other items reuse forgotten items' cells. With
-                       neither, tombstones stay for good */
     sl_retire_fn retire;
     void *retire_host;
     /** Hash the fields of a cold record that are the same on every node. May be NULL. */
@@ -100,8 +90,7 @@ void sl_store_adopt(struct sl_store *store, const struct sl_store *from);
 static inline void sl_store_prefetch_item(const struct sl_store *store, uint64_t id)
 {
     const struct sl_table *table = &store->table;
-    const struct sl_cell *home =
-        __atomic_load_n(&table->now, __ATOMIC_RELAXED) + sl_table_home(table, id);
+    const struct sl_cell *home = table->cells + sl_table_home(table, id);
     __builtin_prefetch(home);
     __builtin_prefetch(&table->slots[home - table->cells]);
 }
@@ -226,14 +215,14 @@ uint64_t sl_store_range_hash(const struct sl_store *store, uint64_t first_id, ui
 
 /* The places that a new item will take. */
 struct sl_store_place {
-    uint32_t cell, slot;
+    uint32_t slot;
     uint32_t cold; /* reference; 0 = none */
 };
 
 /* Finds places for an item not yet known (or forgotten), whose cold record takes cold_bytes.
  * Returns 0; -ENOSPC past max_items, -ENOBUFS if no slot or cold record is free (until a grace
- * period ends and maintenance follows, or items are forgotten), -EXFULL if the cells near the id's
- * home are taken (until a compaction; if recycling, until a grace period ends). The caller writes
+ * period ends and maintenance follows, or items are forgotten), -EINVAL if the ID is reserved.
+ * The caller writes
  * the record, then calls sl_store_add(). */
 int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
                      struct sl_store_place *place);
@@ -252,7 +241,7 @@ void sl_store_mark(struct sl_store *store, uint32_t slot, uint64_t word);
 uint32_t sl_store_cold_take(struct sl_store *store, size_t bytes);
 void sl_store_cold_put(struct sl_store *store, uint32_t slot, uint32_t reference);
 
-/* Forgets an item. Its slot is free again after a grace period; if recycling, its cell as well. */
+/* Forgets an item. Its slot and its cell are free again after a grace period. */
 void sl_store_forget(struct sl_store *store, uint32_t slot);
 
 /* Does this slot (below max_items) belong to this item? If so, *word is set to its word. */
@@ -279,8 +268,7 @@ static inline uint64_t sl_store_slot_id(const struct sl_store *store, uint32_t s
 }
 
 /* Maintenance between inputs: starts grace periods and notices their end, returns at most
-   max_records cold records to the pool, starts a compaction when tombstones outnumber an eighth of
-   the cells, copies or wipes at most max_cells. Returns true if more is due at once. */
-bool sl_store_maintain(struct sl_store *store, uint32_t max_records, uint32_t max_cells);
+   max_records cold records to the pool. Returns true if more is due at once. */
+bool sl_store_maintain(struct sl_store *store, uint32_t max_records);
 
 __END_DECLS

@@ -3,24 +3,18 @@
 /*
  * The hot half of a store: the word and the slot of each id. See store.h for the whole.
  *
- * Open addressing, linear, without wrapping. Home is the first cell of the cache line that the high
- * half of id * lines names: nine in ten items lie in that one line when the table is 65 % full, all
- * but one in a hundred at 35 %. SL_CELL_PROBE_MAX spare cells stand behind the last home and the
- * very last cell stays empty, so a lookup needs no bounds check. A cell's id is written once per
- * table life, after its word and slot, so a reader that sees the id sees these as well.
+ * The table uses linear probing without wraparound. An ID's home is the cache line numbered
+ * (ID * line_count) >> 64, so a range of IDs maps to a run of cells. About 90% of the items are in
+ * their home line at 65% load, and 99% at 35% load.
  *
- * Compaction: two equal tables lie side by side. Every write goes to `now`. The writer copies items
- * from `old` and leaves the originals there, so a reader that searches `now`, then `old`, misses no
- * item.
+ * Items never move. Erasing an item sets its word to 0 and then marks its cell as vacant, and the
+ * cell is reused only after an RCU grace period. A reader that found an ID can therefore load the
+ * word and the slot until its critical section ends: they belong to that item, or the word is 0.
  *
- * Recycling, in a table without a second one: forgetting writes word 0, then an id that no item
- * has. A grace period that begins later must end before the cell serves another item. So a reader
- * that found an id in a cell may load word and slot until its critical section ends: they are this
- * item's, or the word is 0. A reader that comes later does not find the id. With time no cell is
- * empty, so each home line has a `reach`: the number of lines behind it in which its items may lie.
- * The writer raises it before it puts an item there, and lowers it after it erased the last one.
- * An item that finds no cell within the greatest reach overflows (overflow.h). Its cell then lies
- * behind the table, at cell_count + its slot.
+ * Churn eventually leaves no unused cell to end a search, so each home line has a `reach`: the
+ * number of following lines that may hold its items. The writer raises it before an insertion and
+ * lowers it after an erasure. An item that finds no free cell within probe_limit goes to the
+ * overflow area (overflow.h), in the cell at cell_count + its slot.
  *
  * Threads: one writer; any number of readers of the functions marked "reader".
  */
@@ -35,7 +29,6 @@
 
 __BEGIN_DECLS
 
-#define SL_CELL_NONE UINT32_MAX
 #define SL_PLACE_IN_USE                                                      \
     0x80000000u /* set in place[slot] while the slot belongs to a known item \
                  */
@@ -45,73 +38,57 @@ __BEGIN_DECLS
 #define SL_ID_VACANT (UINT64_MAX - 15)
 
 struct sl_cell {
-    uint64_t id;   /* 0 = never used in this table life */
+    uint64_t id;   /* 0 = never used */
     uint64_t word; /* 0 = forgotten */
 };
 
 #define SL_LINE_CELLS (SL_CACHE_LINE / sizeof(struct sl_cell))
 
-enum sl_table_phase {
-    SL_TABLE_SETTLED,  /* one table in use, the other (if there is one) empty */
-    SL_TABLE_COPYING,  /* both in use */
-    SL_TABLE_RETIRED,  /* the old one waits for its grace period */
-    SL_TABLE_CLEARING, /* the old one is wiped for its next life */
-};
-
-/* What happens to forgotten items' cells. */
-enum sl_table_renewal {
-    SL_TABLE_KEEPS,    /* tombstones stay for good */
-    SL_TABLE_COMPACTS, /* the other items are copied into a second table */
-    SL_TABLE_RECYCLES, /* other items use them */
-};
-
 struct sl_table {
-    /* read by all; now and old are stored by the writer when a compaction starts and ends */
-    struct sl_cell *now;
-    struct sl_cell *old;   /* NULL unless copying */
-    uint64_t line_count;   /* home lines */
-    uint32_t probe_limit;  /* cells a lookup reads at most, per table */
-    uint32_t cell_count;   /* cells of one table, whole lines */
-    struct sl_cell *cells; /* both tables */
-    uint32_t *slots;       /* slot of each cell */
-    uint32_t *place; /* writer only, per slot: SL_PLACE_IN_USE | index into cells; of a free slot:
-                        the link of a list (retired.h) */
-    uint8_t *reach;  /* per home line; NULL: the table does not recycle */
-    struct sl_occupancy occupancy[2]; /* per table: blocks with known items */
-    struct sl_overflow overflow;      /* empty, unless the table recycles */
+    /* Shared with readers. */
+    struct sl_cell *cells;
+    uint64_t line_count;  /* home lines */
+    uint32_t probe_limit; /* maximum number of cells that a lookup reads */
+    uint32_t cell_count;  /* excluding the overflow area */
+    uint32_t *slots;      /* by cell */
+    uint8_t *reach;       /* by home line */
+    uint32_t *place; /* writer only, by slot: SL_PLACE_IN_USE | cell index, or the list link of a
+                        free slot (retired.h) */
+    struct sl_overflow overflow;
+    struct sl_occupancy occupancy;
 
-    /* used by the writer only */
-    uint32_t tombstones __attribute__((aligned(SL_CACHE_LINE))); /* counted in the table `now` */
-    uint32_t cursor; /* next cell of the old table to copy or to clear */
-    enum sl_table_phase phase;
-    uint64_t worked; /* cells copied and wiped so far */
-    bool compacting; /* has a second table */
-    bool is_turning; /* cells forgotten in the turn before this one wait for a grace period */
-    uint32_t turn;   /* counts grace periods */
+    /* Writer only. */
+    uint32_t turn __attribute__((aligned(SL_CACHE_LINE))); /* grace periods started */
+    bool is_turning;                                       /* the latest one has not ended */
 };
+
+/* IDs that mark unused and vacant cells cannot be stored. */
+static inline bool sl_table_is_valid_id(uint64_t id)
+{
+    return id != 0 && id < SL_ID_VACANT;
+}
 
 /* Returns false if the arena is dry or too small. Asserts 5 <= load_percent <= 95. */
 bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t max_items,
-                     uint32_t load_percent, enum sl_table_renewal renewal);
+                     uint32_t load_percent);
 
 static inline uint64_t sl_table_home(const struct sl_table *table, uint64_t id)
 {
     return (uint64_t)(((unsigned __int128)id * table->line_count) >> 64) * SL_LINE_CELLS;
 }
 
-/* Reader. The cell of id in either table, NULL if it has none. */
+/* Reader. The cell of id, NULL if it has none. */
 const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id);
 
 /* Reader. The word of id by sl_table_find(). */
 uint64_t sl_table_word_found(const struct sl_table *table, uint64_t id);
 
 /* Reader. Searches only the home line, where most items lie. It selects one of the four cells
-   without a branch, which would be mispredicted. false: not in this line, maybe in a later one. (Id
-   0 matches an empty cell, which the writer may just be filling.) */
+   without a branch, which would be mispredicted. false: not in this line, maybe in a later one. (An
+   invalid ID matches a free cell, which the writer may just be filling.) */
 static inline bool sl_table_word_at_home(const struct sl_table *table, uint64_t id, uint64_t *word)
 {
-    const struct sl_cell *cell =
-        __atomic_load_n(&table->now, __ATOMIC_ACQUIRE) + sl_table_home(table, id);
+    const struct sl_cell *cell = table->cells + sl_table_home(table, id);
     uint64_t at = __atomic_load_n(&cell[1].id, __ATOMIC_ACQUIRE) == id;
     at += 2 * (uint64_t)(__atomic_load_n(&cell[2].id, __ATOMIC_ACQUIRE) == id);
     at += 3 * (uint64_t)(__atomic_load_n(&cell[3].id, __ATOMIC_ACQUIRE) == id);
@@ -119,7 +96,7 @@ static inline bool sl_table_word_at_home(const struct sl_table *table, uint64_t 
     if (__builtin_expect(__atomic_load_n(&cell->id, __ATOMIC_ACQUIRE) != id, 0))
         return false;
     uint64_t held = __atomic_load_n(&cell->word, __ATOMIC_ACQUIRE);
-    *word = id == 0 ? 0 : held;
+    *word = sl_table_is_valid_id(id) ? held : 0;
     return true;
 }
 
@@ -132,15 +109,14 @@ static inline uint64_t sl_table_word(const struct sl_table *table, uint64_t id)
 /* Reader. */
 static inline void sl_table_prefetch(const struct sl_table *table, uint64_t id)
 {
-    __builtin_prefetch(__atomic_load_n(&table->now, __ATOMIC_RELAXED) + sl_table_home(table, id));
+    __builtin_prefetch(table->cells + sl_table_home(table, id));
 }
 
 /* Reader. Prefetches the line after home, where most of the other items lie. Harmless past the
    last line. */
 static inline void sl_table_prefetch_behind(const struct sl_table *table, uint64_t id)
 {
-    __builtin_prefetch(__atomic_load_n(&table->now, __ATOMIC_RELAXED) + sl_table_home(table, id) +
-                       SL_LINE_CELLS);
+    __builtin_prefetch(table->cells + sl_table_home(table, id) + SL_LINE_CELLS);
 }
 
 /* Share of a server core's L2 cache that packets leave free. */
@@ -189,27 +165,14 @@ void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t la
  * copied. */
 void sl_table_adopt(struct sl_table *table, const struct sl_table *from);
 
-/* Writer. The cell for an unknown id; if the cells near its home are taken, cell_count in a table
- * that recycles, else SL_CELL_NONE. Writes nothing. */
-uint32_t sl_table_claim(const struct sl_table *table, uint64_t id);
+/* Writer. Inserts a valid ID that is not in the table. */
+void sl_table_put(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot);
 
-/* Writer. Fills the claimed cell and the slot's place. */
-void sl_table_put(struct sl_table *table, uint32_t cell, uint64_t id, uint64_t word, uint32_t slot);
-
-/* Writer. Sets the word of a slot in use, moving the item to the new table if it is still in the
- * old one. */
+/* Writer. Sets the word of a slot in use. */
 void sl_table_set(struct sl_table *table, uint32_t slot, uint64_t word);
 
-/* Writer. Leaves a tombstone. The caller may use the slot's place again. */
+/* Writer. Erases the item in a slot. The caller may then overwrite place[slot]. */
 void sl_table_erase(struct sl_table *table, uint32_t slot);
-
-/* Writer. Compacts: starts a copy, copies or clears, at most max_cells. Returns true if more is due
-   at once. Once the phase is SL_TABLE_RETIRED the caller waits for a grace period, then calls
-   sl_table_reclaim(). */
-bool sl_table_work(struct sl_table *table, uint32_t max_cells);
-
-/* Writer. No reader holds the old table any more. */
-void sl_table_reclaim(struct sl_table *table);
 
 /* Writer. Begin and end a grace period for the cells forgotten so far. One at a time. */
 static inline void sl_table_turn_begin(struct sl_table *table)

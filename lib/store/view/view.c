@@ -13,7 +13,6 @@
 void sl_view_prefetch_head(const struct sl_view *view)
 {
     __builtin_prefetch(&view->store.table);
-    __builtin_prefetch(&view->store.table.tombstones);
     __builtin_prefetch(&view->store.totals);
     __builtin_prefetch(&view->summary);
 }
@@ -203,7 +202,6 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
         .load_percent = config->load_percent,
         .cold_bytes_mean = config->shared_cold == NULL ? config->member_record_bytes : 0,
         .cold_bytes_most = config->keeps_signatures ? SL_COLD_BYTES_MAX + SL_COLD_SIGNED_BYTES : 0,
-        .compacting = config->compacting,
         .retire = config->retire,
         .retire_host = config->retire_host,
         .hash_content = hash_claim,
@@ -245,14 +243,9 @@ void sl_view_adopt(struct sl_view *view, const struct sl_view *from)
 
 /* ---- maintenance ---- */
 
-bool sl_view_maintain(struct sl_view *view, uint32_t max_records, uint32_t max_cells)
+bool sl_view_maintain(struct sl_view *view, uint32_t max_records)
 {
-    return sl_store_maintain(&view->store, max_records, max_cells);
-}
-
-struct sl_maintenance sl_view_maintenance(const struct sl_view *view)
-{
-    return (struct sl_maintenance){view->store.table.worked, view->store.retired.returned_count};
+    return sl_store_maintain(&view->store, max_records);
 }
 
 bool sl_view_awaits_room(const struct sl_view *view)

@@ -31,7 +31,6 @@ struct sl_view_config {
     uint32_t member_record_bytes; /* mean room for cold records, in bytes; not 0 */
     bool keeps_signatures;        /* its cold records may be longer by SL_COLD_SIGNED_BYTES */
     bool has_two_planes;          /* it holds for each plane whether a member is validated there */
-    bool compacting;              /* has a second table; without it, tombstones stay for good */
     sl_retire_fn retire;
     void *retire_host;
     sl_cold_find_fn shared_cold; /* NULL: the view keeps its own records. Else it calls this,
@@ -173,8 +172,7 @@ const struct sl_view_summary *sl_view_summary(const struct sl_view *view);
 
 /* Adds a member not yet known (or forgotten). Returns 0 and its slot; -ENOSPC past max_members,
    -ENOBUFS if no slot or cold record is free (until a grace period ends and maintenance follows, or
-   members are forgotten),
-   -EXFULL if the cells near the id's home are taken (until a compaction). */
+   members are forgotten), -EINVAL if the ID is reserved. */
 int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
                 const struct sl_identity *identity, uint32_t *slot);
 
@@ -223,15 +221,7 @@ static inline uint64_t sl_view_slot_id(const struct sl_view *view, uint32_t slot
 }
 
 /* Runs sl_store_maintain() on the view's store. */
-bool sl_view_maintain(struct sl_view *view, uint32_t max_records, uint32_t max_cells);
-
-/* Maintenance so far, in units whose cost is bounded. */
-struct sl_maintenance {
-    uint64_t cells;   /* copied or wiped by compactions */
-    uint64_t records; /* cold records returned to the pool */
-};
-
-struct sl_maintenance sl_view_maintenance(const struct sl_view *view);
+bool sl_view_maintain(struct sl_view *view, uint32_t max_records);
 
 /* Mutable summary for the fields that the engine owns (authority_revision, unsettled, self_word).
    Store with

@@ -55,7 +55,6 @@ class Notes
         config.load_percent = load_percent;
         config.cold_bytes_mean = kNotesBytesMost;
         config.cold_bytes_most = kNotesBytesMost;
-        config.recycling = true;
         config.retire = retire;
         config.retire_host = host;
         sl_arena dry = sl_arena_dry();

@@ -109,7 +109,7 @@ struct Race {
             changes += changed;
             if (changed && tries % 8 != 0)
                 continue;
-            sl_store_maintain(&notes.store, 16, 16);
+            sl_store_maintain(&notes.store, 16);
             rcu_race::quiescent_state();
             if (!changed)
                 std::this_thread::yield();

@@ -47,7 +47,7 @@ struct Model {
         ids.pop_back();
         ASSERT_EQ(sl_store_find(&notes.store, id, &word), SL_SLOT_NONE);
         add(sl_prng_below(&prng, 8) == 0 ? id : sl_prng_next(&prng));
-        sl_store_maintain(&notes.store, 8, 64);
+        sl_store_maintain(&notes.store, 8);
         if (steps % 16 == 0)
             host.grace_period_ends();
     }
@@ -92,19 +92,23 @@ TEST(StoreRecycled, HoldsWhatAMapHoldsAfterAHundredLives)
 TEST(StoreRecycled, CellServesAnotherItemOnlyAfterAGracePeriod)
 {
     Host host;
-    Notes notes(2, 95, view_test::retire, &host);
+    Notes notes(8, 95, view_test::retire, &host);
     const sl_table &table = notes.store.table;
     ASSERT_EQ(notes.add(7, 1), 0);
     uint32_t slot = sl_store_find(&notes.store, 7, nullptr);
     const sl_cell *cell = sl_table_cell(&table, slot);
-    sl_store_maintain(&notes.store, 8, 64); /* nothing to wait for */
+    sl_store_maintain(&notes.store, 8); /* nothing to wait for */
     sl_store_forget(&notes.store, slot);
-    EXPECT_NE(&table.cells[sl_table_claim(&table, 8)], cell) << "a reader may just load its word";
-    sl_store_maintain(&notes.store, 8, 64);
-    EXPECT_NE(&table.cells[sl_table_claim(&table, 8)], cell) << "the grace period has only begun";
+    auto add_at_same_home = [&](uint64_t id) {
+        EXPECT_EQ(notes.add(id, 1), 0);
+        return sl_table_find(&table, id);
+    };
+    EXPECT_NE(add_at_same_home(8), cell) << "a reader may just load its word";
+    sl_store_maintain(&notes.store, 8);
+    EXPECT_NE(add_at_same_home(9), cell) << "the grace period has only begun";
     host.grace_period_ends();
-    sl_store_maintain(&notes.store, 8, 64);
-    EXPECT_EQ(&table.cells[sl_table_claim(&table, 8)], cell);
+    sl_store_maintain(&notes.store, 8);
+    EXPECT_EQ(add_at_same_home(10), cell);
 }
 
 TEST(StoreRecycled, SparseTableIsReadAcrossItsGaps)
@@ -128,8 +132,8 @@ TEST(StoreRecycled, IdsThatMarkVacantCellsAreRefused)
 {
     Host host;
     Notes notes(16, 50, view_test::retire, &host);
-    EXPECT_EQ(notes.add(SL_ID_VACANT, 1), -EXFULL);
-    EXPECT_EQ(notes.add(UINT64_MAX, 1), -EXFULL);
+    EXPECT_EQ(notes.add(SL_ID_VACANT, 1), -EINVAL);
+    EXPECT_EQ(notes.add(UINT64_MAX, 1), -EINVAL);
     EXPECT_EQ(sl_store_find(&notes.store, UINT64_MAX, nullptr), SL_SLOT_NONE);
 }
 

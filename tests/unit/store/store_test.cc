@@ -60,7 +60,6 @@ class Counters
         config.max_items = max_items;
         config.load_percent = 35;
         config.cold_bytes_mean = 48;
-        config.compacting = true;
         config.retire = view_test::retire;
         config.retire_host = &host;
         sl_arena dry = sl_arena_dry();
@@ -113,7 +112,7 @@ class Counters
         while ((slot = sl_ages_next_over(&ages, &store, kKeepNs, turns * kTurnNs, &slots)) !=
                SL_SLOT_NONE)
             sl_store_forget(&store, slot);
-        sl_store_maintain(&store, 8, 64);
+        sl_store_maintain(&store, 8);
         if (++turns % 4 == 0)
             host.grace_period_ends();
     }
@@ -213,7 +212,6 @@ TEST(Store, TwoStoresOfAKindOfTheirOwnAreRepairedWhileTheyChange)
         }
     }
     for (Counters *one : {&a, &b}) {
-        EXPECT_GT(one->store.table.worked, 2 * one->store.table.cell_count) << "compacted";
         EXPECT_GT(one->store.retired.returned_count, 1000u) << "records came back to the pool";
     }
     change(&a, &b, 601, &prng);

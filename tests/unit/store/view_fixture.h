@@ -65,7 +65,6 @@ inline sl_view_config config_of(Host *host, uint32_t max_members, uint32_t load_
     config.max_members = max_members;
     config.load_percent = load_percent;
     config.member_record_bytes = 128;
-    config.compacting = true;
     config.retire = retire;
     config.retire_host = host;
     return config;

@@ -9,12 +9,11 @@ namespace
 
 using namespace view_test;
 
-TEST(View, ForgottenMemberReturnsIntoItsTombstone)
+TEST(View, MemberCanBeReapedAndAddedRepeatedly)
 {
     Host host;
     host.at_once = true;
     sl_view_config config = config_of(&host, 4, 95);
-    config.compacting = false;
     View view(config);
     uint32_t slot;
     for (int i = 0; i < 1000; i++) {
@@ -23,7 +22,7 @@ TEST(View, ForgottenMemberReturnsIntoItsTombstone)
         EXPECT_EQ(sl_view_word(view.v, 42), 0u);
         EXPECT_EQ(sl_view_find(view.v, 42, nullptr), SL_SLOT_NONE);
         EXPECT_EQ(sl_view_cold(view.v, slot), nullptr);
-        sl_view_maintain(view.v, 1, 1);
+        sl_view_maintain(view.v, 1);
     }
     ASSERT_EQ(view.add(42, alive(4), &slot), 0);
     EXPECT_EQ(sl_view_word(view.v, 42), alive(4));
@@ -58,11 +57,11 @@ TEST(View, OneGracePeriodServesAllThatWasRetiredBeforeIt)
     for (uint32_t i = 0; i < 900; i++) {
         sl_view_forget(view.v, slots[i]);
         if (i % 10 == 0)
-            sl_view_maintain(view.v, 0, 0);
+            sl_view_maintain(view.v, 0);
     }
     EXPECT_EQ(host.asked, 1u);
     host.grace_period_ends();
-    sl_view_maintain(view.v, 0, 0);
+    sl_view_maintain(view.v, 0);
     EXPECT_EQ(host.asked, 2u);
     host.grace_period_ends();
     for (uint32_t i = 0; i < 900; i++)
@@ -78,16 +77,16 @@ TEST(View, RecordsReturnAFewAtATimeButSlotsAtOnceBehindTheirGracePeriod)
         ASSERT_EQ(view.add((i + 1ull) << 57, alive(5), &slots[i]), 0);
     for (uint32_t slot : slots)
         sl_view_forget(view.v, slot);
-    EXPECT_FALSE(sl_view_maintain(view.v, 10, 10));
+    EXPECT_FALSE(sl_view_maintain(view.v, 10));
     host.grace_period_ends();
     for (uint32_t given = 10; given <= 90; given += 10) {
-        EXPECT_TRUE(sl_view_maintain(view.v, 10, 10));
-        EXPECT_EQ(sl_view_maintenance(view.v).records, given);
+        EXPECT_TRUE(sl_view_maintain(view.v, 10));
+        EXPECT_EQ(sl_view_store(view.v)->retired.returned_count, given);
     }
     for (uint32_t i = 0; i < 100; i++)
         ASSERT_EQ(view.add((i * 2 + 1ull) << 56, alive(5)), 0);
-    EXPECT_FALSE(sl_view_maintain(view.v, 10, 10));
-    EXPECT_EQ(sl_view_maintenance(view.v).records, 100u);
+    EXPECT_FALSE(sl_view_maintain(view.v, 10));
+    EXPECT_EQ(sl_view_store(view.v)->retired.returned_count, 100u);
 }
 
 TEST(View, DryPoolTakesFromWhatNobodyReadsAnyMore)
@@ -112,7 +111,7 @@ TEST(View, DryPoolTakesFromWhatNobodyReadsAnyMore)
         ;
     /* all but the latest batch is reused, and no more records are returned than were needed */
     EXPECT_GE(replaced, 2 * refused_at - 3);
-    EXPECT_LE(sl_view_maintenance(view.v).records, replaced - refused_at + 1);
+    EXPECT_LE(sl_view_store(view.v)->retired.returned_count, replaced - refused_at + 1);
 }
 
 TEST(View, DescribeReplacesTheRecordOnlyIfItDiffers)
@@ -174,7 +173,7 @@ TEST(View, LongerZonesOfAllMembersFitThoughNoHoleOfTheirOldSizeDoes)
             Identity identity("m" + std::to_string(i), std::string(length, 'x'));
             ASSERT_EQ(sl_view_describe(view.v, slots[i], &identity.c), 0) << length << " " << i;
             if (i % 50 == 0)
-                sl_view_maintain(view.v, 50, 50);
+                sl_view_maintain(view.v, 50);
         }
     }
     for (uint32_t i = 0; i < 2000; i++)

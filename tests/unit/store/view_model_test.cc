@@ -180,17 +180,15 @@ TEST(View, RangesEqualTheModelAndTheirHashesAddUp)
     }
 }
 
-/* While tables change under random churn, every member keeps its slot, none is missed and no word
+/* Under random churn, every member keeps its slot, none is missed and no word
  * decreases. */
-TEST(View, CompactionUnderChurnEqualsTheModel)
+TEST(View, RandomChurnEqualsTheModel)
 {
     const uint32_t kinds = 3000;
     for (uint64_t seed = 1; seed <= 4; seed++) {
         Host host;
         host.at_once = seed % 2 == 0;
         Model model(config_of(&host, 400, seed <= 2 ? 35 : 75), seed);
-        uint32_t copies = 0, checks_in_copy = 0;
-        bool was_copying = false;
         for (uint32_t step = 0; step < 25000; step++) {
             uint32_t dice = sl_prng_below(&model.prng, 100);
             if (dice < 40 || model.members.size() < 10)
@@ -205,27 +203,17 @@ TEST(View, CompactionUnderChurnEqualsTheModel)
                 model.forget();
             if (step % 4 == 0) {
                 uint32_t most = 1 + sl_prng_below(&model.prng, 12);
-                sl_view_maintain(model.view.v, most, most);
+                sl_view_maintain(model.view.v, most);
             }
             if (step % 37 == 0)
                 host.grace_period_ends();
-            const sl_table *table = reinterpret_cast<const sl_table *>(model.view.v);
-            bool is_copying = table->phase == SL_TABLE_COPYING;
-            copies += is_copying && !was_copying;
-            was_copying = is_copying;
-            if (step % 2500 == 0 || (is_copying && step % 250 == 0)) {
+            if (step % 1000 == 0) {
                 ASSERT_NO_FATAL_FAILURE(model.check_all(kinds)) << "seed " << seed;
-                checks_in_copy += is_copying;
             }
         }
-        /* -ENOBUFS: free slots in their grace period; -EXFULL: a home crowded by tombstones before
-           the copy ends.
-         */
+        /* -ENOBUFS: free slots in their grace period. */
         EXPECT_EQ(model.refusals[-ENOBUFS] != 0, !host.at_once) << "seed " << seed;
-        EXPECT_LE(model.refusals[-EXFULL], 100u) << "seed " << seed;
-        EXPECT_EQ(model.refusals.size(), 2u) << "seed " << seed;
-        EXPECT_GT(copies, 3u) << "seed " << seed;
-        EXPECT_GT(checks_in_copy, 10u) << "seed " << seed;
+        EXPECT_EQ(model.refusals.size(), 1u) << "seed " << seed;
     }
 }
 

@@ -18,7 +18,7 @@ namespace
 const uint32_t READERS = 3;
 const uint32_t KNOWN = 200;   /* never forgotten */
 const uint32_t PASSING = 400; /* come and go */
-const uint32_t COPIES = 5;    /* compactions until the race ends */
+const uint32_t REAPED = 2000; /* ends the race, after cells have been reused several times */
 const uint32_t STEPS_MAX = 20000000;
 
 using rcu_race::quiescent_state;
@@ -67,7 +67,7 @@ struct Race {
     std::vector<uint8_t> memory;
     std::atomic<bool> ended{false};
     std::atomic<uint32_t> ready{0};
-    uint32_t copies = 0, forgotten = 0;
+    uint32_t forgotten = 0;
     std::vector<uint32_t> slots = std::vector<uint32_t>(KNOWN + PASSING, SL_SLOT_NONE);
 
     Race()
@@ -77,7 +77,6 @@ struct Race {
         config.max_members = 400;
         config.load_percent = 60;
         config.member_record_bytes = 400;
-        config.compacting = true;
         config.retire = rcu_race::retire;
         sl_arena arena = sl_arena_dry();
         sl_view_create(&arena, &config);
@@ -147,8 +146,7 @@ struct Race {
     void write()
     {
         sl_prng prng = {99};
-        bool was_copying = false;
-        for (uint32_t step = 1; copies < COPIES && step < STEPS_MAX; step++) {
+        for (uint32_t step = 1; forgotten < REAPED && step < STEPS_MAX; step++) {
             uint32_t n = sl_prng_below(&prng, KNOWN + PASSING);
             Pattern pattern(n, step);
             if (slots[n] == SL_SLOT_NONE) {
@@ -167,14 +165,11 @@ struct Race {
                     sl_view_raise(view, slots[n], sl_word(1 + step, 0, SL_ALIVE));
             }
             if (step % 8 == 0) {
-                sl_view_maintain(view, 16, 16);
+                sl_view_maintain(view, 16);
                 quiescent_state();
             }
-            bool is_copying = reinterpret_cast<const sl_table *>(view)->phase == SL_TABLE_COPYING;
-            if (is_copying && step % 32 == 0) /* few cores: let readers look in between */
+            if (step % 32 == 0) /* few cores: let readers look in between */
                 std::this_thread::yield();
-            copies += is_copying && !was_copying;
-            was_copying = is_copying;
         }
     }
 
@@ -215,8 +210,7 @@ TEST(ViewRace, ReadersMissNobodyAndSeeNoWordGoBackNorTornRecord)
         reader.join();
     urcu_qsbr_thread_online();
 
-    EXPECT_EQ(race.copies, COPIES);
-    EXPECT_GT(race.forgotten, 300u);
+    EXPECT_EQ(race.forgotten, REAPED);
     for (const Findings &f : found) {
         EXPECT_GT(f.lookups, 0u);
         EXPECT_EQ(f.missed, 0u);

@@ -393,8 +393,7 @@ const std::set<std::string> elsewhere = {
     "SL_MEMBERS_DEFAULT",
     "SL_MEMBERS_MANY",
     "SL_STEP_RETURNS_MAX",   // Maintenance.AStepGivesBackABoundedPartOfWhatALongGracePeriodHeldBack
-    "SL_STEP_CELLS_MAX",     // Maintenance.AStepForgetsAndCopiesABoundedNumber
-    "SL_CELL_PROBE_MAX",     // View.CellsBehindTheLastHomeTakeItsOverflowUpToTheSentinel
+    "SL_CELL_PROBE_MAX",     // View.CollidingMembersOverflowAndAreListedInOrder
     "SL_WORKERS_MAX",        // Options.OneWorkerMoreThanThereMayBeIsRefused
     "SL_OWNER_ASKERS_MAX",   // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
     "SL_OWNER_PROMISES_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd

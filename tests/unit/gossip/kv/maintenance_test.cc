@@ -50,12 +50,10 @@ class Maintenance : public ::testing::Test
 
     sl_step step(const sl_input *input = nullptr)
     {
-        sl_maintenance before = sl_view_maintenance(e->view);
+        uint64_t before = sl_view_store(e->view)->retired.returned_count;
         std::fill(events.begin(), events.end(), 0);
         sl_step done = sl_engine_step(e, now_ns, input);
-        sl_maintenance after = sl_view_maintenance(e->view);
-        cells = after.cells - before.cells;
-        records = after.records - before.records;
+        records = sl_view_store(e->view)->retired.returned_count - before;
         return done;
     }
 
@@ -64,7 +62,6 @@ class Maintenance : public ::testing::Test
     {
         uint32_t steps = 1;
         while (step().more) {
-            EXPECT_LE(cells, (uint64_t)SL_STEP_CELLS_MAX);
             EXPECT_LE(records, (uint64_t)SL_STEP_RETURNS_MAX);
             steps++;
         }
@@ -97,7 +94,7 @@ class Maintenance : public ::testing::Test
     }
 
     sl_engine *e = nullptr;
-    uint64_t now_ns = kS, cells = 0, records = 0;
+    uint64_t now_ns = kS, records = 0;
     std::vector<uint32_t> events = std::vector<uint32_t>(SL_EVENT_COUNT);
 
   private:
@@ -153,15 +150,15 @@ TEST_F(Maintenance, AStepGivesBackABoundedPartOfWhatALongGracePeriodHeldBack)
     create(kMembers);
     for (uint32_t i = 0; i < kMembers; i++)
         hear(i, sl_word(1000, 1, SL_ALIVE), true);
-    EXPECT_EQ(sl_view_maintenance(e->view).records, 0u);
+    EXPECT_EQ(sl_view_store(e->view)->retired.returned_count, 0u);
     grace_period_ends(); // of the first update's record
     step_on();
     grace_period_ends(); // of all the others'
     EXPECT_GE(step_on(), (kMembers - 1) / SL_STEP_RETURNS_MAX);
-    EXPECT_EQ(sl_view_maintenance(e->view).records, kMembers);
+    EXPECT_EQ(sl_view_store(e->view)->retired.returned_count, kMembers);
 }
 
-TEST_F(Maintenance, AStepForgetsAndCopiesABoundedNumber)
+TEST_F(Maintenance, AStepForgetsABoundedNumber)
 {
     create(kMembers);
     for (uint32_t i = 0; i < kMembers; i++)
@@ -176,7 +173,6 @@ TEST_F(Maintenance, AStepForgetsAndCopiesABoundedNumber)
         grace_period_ends();
     }
     EXPECT_EQ(forgotten, kMembers);
-    EXPECT_GT(sl_view_maintenance(e->view).cells, (uint64_t)kMembers); // at least one compaction
 }
 
 TEST_F(Maintenance, AStepDeclaresABoundedNumberDeadHoweverManyZonesAreLost)
