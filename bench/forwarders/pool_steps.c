@@ -41,11 +41,11 @@ static void add_member(struct sl_node *node, unsigned number)
 }
 
 /* A new pool, so that the faults of its pages count. */
-static unsigned time_steps(const struct sl_node *node, uint64_t least_ns[STEPS_MAX])
+static unsigned time_steps(struct sl_node *node, uint64_t least_ns[STEPS_MAX])
 {
     struct sl_pool *pool;
     unsigned steps = 0;
-    sl_pool_create(node, NULL, NULL, &pool);
+    sl_pool_create(node, NULL, &pool);
     for (int rc = -EINPROGRESS; rc == -EINPROGRESS && steps < STEPS_MAX; steps++) {
         const uint64_t begun_ns = now_ns();
         rc = sl_pool_refresh(pool);

@@ -152,11 +152,11 @@ static bool has_keeper(const struct sl_hook *hook)
 
 bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node, uint64_t now_ns)
 {
-    struct sl_node_event event;
+    struct sl_feed_event event;
     if (!has_keeper(hook) || (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
         return false;
     while (node->event(node->context, &hook->cursor, &event) == 1) {
-        if (event.type == SL_EVENT_OWNER_GIVEN)
+        if (event.type == SL_EVENT_VIP_RELEASED)
             hook->last_given = hook->cursor.sequence;
     }
     if (__atomic_load_n(&hook->follower->last, __ATOMIC_RELAXED) >= hook->last_given)

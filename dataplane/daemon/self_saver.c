@@ -11,7 +11,7 @@
 
 #include "lib/api/engine.h"
 #include "lib/api/macros.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "ports/dns/seed.h"
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"

@@ -13,10 +13,10 @@
 #include "dataplane/config/options.h"
 #include "dataplane/monitor/alarms.h"
 #include "lib/api/command.h"
+#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
 #include "lib/api/node_access.h"
 #include "lib/api/service.h"
-#include "lib/starling/endpoint.h"
 #include "ports/os/disk_thread.h"
 
 __BEGIN_DECLS

@@ -11,9 +11,9 @@
 #include <stdint.h>
 
 #include "dataplane/datapath/clock.h"
+#include "lib/api/ip_address.h"
 #include "lib/api/node_access.h"
 #include "lib/api/wake.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

@@ -4,7 +4,7 @@
 #include <rte_mbuf.h>
 #include <stdbool.h>
 
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 #include "ports/net/net.h"
 
 __BEGIN_DECLS

@@ -7,7 +7,7 @@
  */
 #include <stdbool.h>
 
-#include "lib/starling/retire.h"
+#include "lib/api/grace_period.h"
 
 __BEGIN_DECLS
 

@@ -5,7 +5,7 @@
 
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/monitor/alarms.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "ports/cli/text.h"
 #include "ports/dns/resolver.h"
 

@@ -12,7 +12,7 @@
 #include "dataplane/doctor/doctor.h"
 #include "dataplane/platform/firewall.h"
 #include "dataplane/platform/machine.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/member.h"

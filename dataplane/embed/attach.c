@@ -140,7 +140,8 @@ static int place(struct sl_net *net, const struct sl_port *port, const struct sl
     /* The link-local address of this MAC is the program's. */
     memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
     if (config->frame_bytes + headers > port->mtu)
-        return sl_node_refuse(why, "options.node->frame_bytes is more than the port's MTU allows");
+        return sl_node_refuse(why,
+                              "options.node->max_udp_payload is more than the port's MTU allows");
     return 0;
 }
 
@@ -179,7 +180,8 @@ static int check_own_options(const struct sl_dpdk_options *o, char *why)
     if (o->packets == NULL)
         return sl_node_refuse(why, "options.packets is NULL: the node needs packets to send");
     const uint32_t room = rte_pktmbuf_data_room_size(o->packets);
-    const uint32_t frame = o->node->frame_bytes != 0 ? o->node->frame_bytes : SL_FRAME_BYTES;
+    const uint32_t frame =
+        o->node->max_udp_payload != 0 ? o->node->max_udp_payload : SL_FRAME_BYTES;
     if (room < RTE_PKTMBUF_HEADROOM + frame)
         return sl_node_refuse(why, "options.packets: its packets have no room for a frame");
     return 0;
@@ -218,7 +220,7 @@ static int read_second(struct place *p, const struct sl_dpdk_options *o,
 static int dpdk_places_read(struct place places[SL_PLANES], const struct sl_dpdk_options *o,
                             const struct sl_config *config, char *why)
 {
-    char of_second[SL_WHY_BYTES];
+    char of_second[SL_ERRBUF_SIZE];
     places[0].options = *o;
     if (sl_endpoint_is_set(&config->second) != (o->second != NULL))
         return sl_node_refuse(why, "options.second and options.node->second need each other");
@@ -227,7 +229,7 @@ static int dpdk_places_read(struct place places[SL_PLANES], const struct sl_dpdk
         return rc;
     rc = read_second(&places[1], o, config, of_second);
     if (rc != 0 && why != NULL)
-        snprintf(why, SL_WHY_BYTES, "for options.second: %.230s", of_second);
+        snprintf(why, SL_ERRBUF_SIZE, "for options.second: %.230s", of_second);
     return rc;
 }
 
@@ -258,7 +260,7 @@ static __attribute__((noinline)) void refuse(const struct sl_dpdk_seat *seat, ui
                                              uint16_t queue)
 {
     struct sl_dpdk *d = seat->dpdk;
-    char why[SL_WHY_BYTES];
+    char why[SL_ERRBUF_SIZE];
     snprintf(why, sizeof(why),
              "another thread sends through TX queue %u of port %u, which belongs to worker %d; set "
              "options.first_queue to a queue that only the worker's thread uses",
@@ -590,6 +592,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
 struct attachment {
     struct sl_dpdk *dpdk;
     struct sl_dpdk_options options; /* with all fields of this version */
+    struct sl_dpdk_second_port second;
     struct sl_node_options node;
     char *why;
 };
@@ -641,7 +644,8 @@ static int build_without_signals(struct attachment *a)
 static int configure(struct sl_dpdk *d, struct attachment *a)
 {
     d->node.fastprobe.lanes = a->options.workers;
-    int rc = sl_node_configure(a->options.node, &a->node, &d->config, &d->node.fastprobe, a->why);
+    int rc = sl_node_configure(a->options.node, &a->node, &d->config, &d->node.fastprobe,
+                               &d->node.ownership, a->why);
     a->node.allocate = NULL;
     a->node.release = NULL;
     d->has_rcu = a->options.has_rcu;
@@ -650,22 +654,27 @@ static int configure(struct sl_dpdk *d, struct attachment *a)
     return rc;
 }
 
-/* The options of the first release. A smaller size would drop fields unseen. */
-#define OPTIONS_BYTES_LEAST (offsetof(struct sl_dpdk_options, second) + sizeof(void *))
+static int copy_options(struct attachment *a, const struct sl_dpdk_options *options)
+{
+    if (!SL_SIZED_LOAD(&a->options, options, 0, second))
+        return sl_node_refuse(a->why, SL_SIZE_ERROR("options.", "sl_dpdk_options"));
+    if (options->second != NULL) {
+        if (!SL_SIZED_LOAD(&a->second, options->second, 0, first_queue))
+            return sl_node_refuse(a->why, SL_SIZE_ERROR("options.second->", "sl_dpdk_second_port"));
+        a->options.second = &a->second;
+    }
+    return check_own_options(&a->options, a->why);
+}
 
 int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
-                   char why[SL_WHY_BYTES])
+                   char why[SL_ERRBUF_SIZE])
 {
     struct attachment a = {.why = why};
     if (out != NULL)
         *out = NULL;
     if (options == NULL || out == NULL)
         return sl_node_refuse(why, "the options are NULL, or the place for the node is");
-    if (options->size_bytes < OPTIONS_BYTES_LEAST || options->size_bytes > sizeof(a.options))
-        return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_dpdk_options), or "
-                                   "the program was built with a later version");
-    memcpy(&a.options, options, options->size_bytes);
-    int rc = check_own_options(&a.options, why);
+    int rc = copy_options(&a, options);
     if (rc != 0)
         return rc;
     a.dpdk = sl_handle_create(sizeof(*a.dpdk));

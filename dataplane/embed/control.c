@@ -201,7 +201,7 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
                           char *why)
 {
     struct sl_dpdk_control *c = d->control;
-    char unread[SL_WHY_BYTES];
+    char unread[SL_ERRBUF_SIZE];
     c->dpdk = d;
     c->joining_since_ns = sl_loop_now_ns();
     c->inspection = (struct sl_inspection){.runtime = &d->runtime,

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * For programs built on DPDK's graph library: a graph node named "starling", which takes the
- * packets of a cluster member (dpdk.h) out of the stream, and passes the others on.
+/**
+ * @file
+ * An rte_graph node named "starling", which passes each burst to sl_dpdk_rx() and forwards the
+ * remaining packets.
  *
- * Include this header in one C file of the program, which also defines ALLOW_EXPERIMENTAL_API,
- * because that library is experimental: the code is compiled for the version that the program has.
+ * Include this header in exactly one C file, which must define ALLOW_EXPERIMENTAL_API. The code is
+ * inline so that it is compiled against your version of the experimental graph library.
+ * @code
+ * #define SL_GRAPH_NEXT "ip4_lookup" // next node for your own packets
+ * #include <starling/graph.h>
+ * @endcode
  *
- *   #define SL_GRAPH_NEXT "ip4_lookup"   where the others' packets go
- *   #include <starling/graph.h>
- *
- * Then call sl_graph_insert() for each node that receives from the member's port, create the
- * graphs, and call sl_graph_attach() for each. Call sl_dpdk_poll() after each walk.
+ * Call sl_graph_insert() for each graph node that receives from the port, create the graphs, and
+ * call sl_graph_attach() for each. Both are setup functions and are not thread-safe. Call
+ * sl_dpdk_poll() after each walk.
  */
 #include <errno.h>
 #include <rte_graph.h>
@@ -20,6 +23,7 @@
 
 #include <starling/dpdk.h>
 
+/** @cond PRIVATE */
 struct sl_graph_context {
     struct sl_dpdk *dpdk;
     uint16_t worker;
@@ -48,12 +52,24 @@ static struct rte_node_register sl_graph_node = {
 };
 
 RTE_NODE_REGISTER(sl_graph_node)
+/** @endcond */
 
+/** Maximum number of edges that sl_graph_insert() can redirect. */
 #define SL_GRAPH_EDGES_MAX 16
 
-/* Makes "starling" the next node on all edges of the node with this name, such as "ethdev_rx-0-0".
- * The former next nodes get new edges, because DPDK refuses a graph with an isolated node. 0;
- * -ENOENT: there is no such node; -E2BIG: it has more than SL_GRAPH_EDGES_MAX edges; -ENOMEM. */
+/**
+ * Redirect all edges of a graph node to "starling".
+ *
+ * The previous targets get new edges, because DPDK rejects a graph with an isolated node.
+ *
+ * @param after
+ *   Name of the graph node, such as "ethdev_rx-0-0".
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -ENOENT: The graph node does not exist.
+ *   - -E2BIG: It has more than #SL_GRAPH_EDGES_MAX edges.
+ *   - -ENOMEM: Out of memory.
+ */
 static inline int sl_graph_insert(const char *after)
 {
     char *former[SL_GRAPH_EDGES_MAX], copies[SL_GRAPH_EDGES_MAX][RTE_NODE_NAMESIZE];
@@ -72,7 +88,18 @@ static inline int sl_graph_insert(const char *after)
     return rte_node_edge_update(id, 0, next, (uint16_t)(2 * count)) == 2 * count ? 0 : -ENOMEM;
 }
 
-/* The graph with this name is walked by this worker. 0, or -ENOENT: it has no node "starling". */
+/**
+ * Assign a graph to a worker.
+ *
+ * @param graph
+ *   Name of the graph.
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param worker
+ *   Index of the worker that walks the graph.
+ * @return
+ *   0 on success, or -ENOENT if the graph has no "starling" node.
+ */
 static inline int sl_graph_attach(const char *graph, struct sl_dpdk *dpdk, uint16_t worker)
 {
     struct rte_node *node = rte_graph_node_get_by_name(graph, sl_graph_node.name);

@@ -56,7 +56,7 @@ struct sl_dpdk {
 
     struct sl_guard program_guard; /* passes the reason of a failure on to the program, once */
     bool has_why_off;              /* stored by the thread that failed, after `why_off` */
-    char why_off[SL_WHY_BYTES];
+    char why_off[SL_ERRBUF_SIZE];
 };
 
 /* Never 0. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/monitor/event_line.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -17,7 +17,7 @@ static const enum sl_log_id ids[SL_EVENT_COUNT] = {
 #undef SL_EVENT_ID
 };
 
-struct sl_log_event sl_event_log(const struct sl_node_event *e)
+struct sl_log_event sl_event_log(const struct sl_feed_event *e)
 {
     struct sl_log_event event = {.id = ids[e->type]};
     bool is_of_zone = sl_event_names_zone((enum sl_event_type)e->type);
@@ -38,7 +38,7 @@ put(struct sl_event_line *line, enum sl_log_level level, const char *format, ...
     va_end(arguments);
 }
 
-static void put_alive(struct sl_event_line *line, const struct sl_node_event *e)
+static void put_alive(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     if (e->previous_word == 0) {
         put(line, SL_LOG_NOTICE, "member '%s' is alive", e->name);
@@ -54,7 +54,7 @@ static void put_alive(struct sl_event_line *line, const struct sl_node_event *e)
 }
 
 static void put_accused(struct sl_event_line *line, enum sl_log_level level,
-                        const struct sl_node_event *e, const char *what)
+                        const struct sl_feed_event *e, const char *what)
 {
     if (e->accuser[0] != '\0')
         put(line, level, "member '%s' is %s by '%s'", e->name, what, e->accuser);
@@ -66,7 +66,7 @@ static void put_accused(struct sl_event_line *line, enum sl_log_level level,
 
 /* Only conflicts about other hosts' addresses (id 0), because port_keeper.c reports those about
  * this node's own. */
-static void put_rival(struct sl_event_line *line, const struct sl_node_event *e)
+static void put_rival(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     if (e->id == 0)
         put(line, SL_LOG_NOTICE,
@@ -75,7 +75,7 @@ static void put_rival(struct sl_event_line *line, const struct sl_node_event *e)
             e->name, sl_endpoint_text(&e->endpoint).text);
 }
 
-static void put_refuted(struct sl_event_line *line, const struct sl_node_event *e)
+static void put_refuted(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     put(line, SL_LOG_WARNING,
         "other members declared this node %s, and it has refuted that; if this happens again, look "
@@ -83,7 +83,7 @@ static void put_refuted(struct sl_event_line *line, const struct sl_node_event *
         sl_word_status(e->previous_word) == SL_SUSPECT ? "suspect" : "gone");
 }
 
-static void put_key_refused(struct sl_event_line *line, const struct sl_node_event *e)
+static void put_key_refused(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     put(line, SL_LOG_WARNING,
         "a node at %s claims to be member '%s', but has another key: its claims are refused; "
@@ -91,7 +91,7 @@ static void put_key_refused(struct sl_event_line *line, const struct sl_node_eve
         sl_endpoint_text(&e->endpoint).text, e->name);
 }
 
-static void put_degraded(struct sl_event_line *line, const struct sl_node_event *e)
+static void put_degraded(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     bool is_lossy = strcmp(e->detail, "loss") == 0;
     put(line, SL_LOG_WARNING, "the path to neighbour '%s' %s; `starling neighbours` shows figures",
@@ -99,7 +99,7 @@ static void put_degraded(struct sl_event_line *line, const struct sl_node_event 
 }
 
 /* The event has a name only if gossip decides the session. */
-static const char *explain_bfd(const struct sl_node_event *e)
+static const char *explain_bfd(const struct sl_feed_event *e)
 {
     if (strcmp(e->detail, "admin-down") == 0)
         return "it is switched off here";
@@ -113,7 +113,7 @@ static const char *explain_bfd(const struct sl_node_event *e)
                                                     : "it does not receive this node's packets";
 }
 
-static void put_bfd(struct sl_event_line *line, const struct sl_node_event *e)
+static void put_bfd(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
     if (e->type == SL_EVENT_BFD_UP)
@@ -122,18 +122,18 @@ static void put_bfd(struct sl_event_line *line, const struct sl_node_event *e)
         put(line, SL_LOG_WARNING, "BFD: %s is down: %s", at.text, explain_bfd(e));
 }
 
-static void put_owner(struct sl_event_line *line, const struct sl_node_event *e)
+static void put_owner(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     const char *why = (const char *)e->payload;
-    if (e->type == SL_EVENT_OWNER_TAKEN)
+    if (e->type == SL_EVENT_VIP_ACQUIRED)
         put(line, SL_LOG_NOTICE, "this node serves group '%s' now (%.20s)", e->detail, why);
-    else if (e->type == SL_EVENT_OWNER_GIVEN)
+    else if (e->type == SL_EVENT_VIP_RELEASED)
         put(line, SL_LOG_NOTICE, "this node no longer serves group '%s' (%.20s)", e->detail, why);
     else
         put(line, SL_LOG_NOTICE, "member '%s' has group '%s' now", e->name, e->detail);
 }
 
-static void put_path(struct sl_event_line *line, const struct sl_node_event *e)
+static void put_path(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
     if (e->type == SL_EVENT_PATH_UP)
@@ -163,15 +163,15 @@ static bool is_reported_elsewhere(enum sl_event_type type)
     case SL_EVENT_PLANE_UP:
     case SL_EVENT_AUTHORITY_STALE:
     case SL_EVENT_AUTHORITY_FRESH:
-    case SL_EVENT_CUT_OFF:
-    case SL_EVENT_IN_REACH:
+    case SL_EVENT_ISOLATED:
+    case SL_EVENT_RECONNECTED:
         return true;
     default:
         return false;
     }
 }
 
-static void put_other(struct sl_event_line *line, const struct sl_node_event *e)
+static void put_other(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
     put(line, SL_LOG_NOTICE, "%s: '%s'%s%s", sl_event_name(e->type), e->name,
@@ -179,7 +179,7 @@ static void put_other(struct sl_event_line *line, const struct sl_node_event *e)
 }
 
 /* Each of the next four functions returns false for an event of another kind. */
-static bool put_member(struct sl_event_line *line, const struct sl_node_event *e)
+static bool put_member(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_MEMBER_ALIVE:
@@ -200,7 +200,7 @@ static bool put_member(struct sl_event_line *line, const struct sl_node_event *e
     case SL_EVENT_MEMBER_UPDATED:
         put(line, SL_LOG_INFO, "member '%s' has a new incarnation", e->name);
         return true;
-    case SL_EVENT_MEMBER_FORGOTTEN:
+    case SL_EVENT_MEMBER_REAPED:
         put(line, SL_LOG_INFO, "member '%s' is forgotten", e->name);
         return true;
     default:
@@ -208,7 +208,7 @@ static bool put_member(struct sl_event_line *line, const struct sl_node_event *e
     }
 }
 
-static bool put_identity(struct sl_event_line *line, const struct sl_node_event *e)
+static bool put_identity(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_SELF_ACCUSED:
@@ -238,19 +238,19 @@ static bool put_identity(struct sl_event_line *line, const struct sl_node_event 
     }
 }
 
-static bool put_neighbour(struct sl_event_line *line, const struct sl_node_event *e)
+static bool put_neighbour(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
-    case SL_EVENT_NEIGHBOUR_DOWN:
+    case SL_EVENT_NEIGHBOR_DOWN:
         put(line, SL_LOG_WARNING, "neighbour '%s' does not answer", e->name);
         return true;
-    case SL_EVENT_NEIGHBOUR_UP:
+    case SL_EVENT_NEIGHBOR_UP:
         put(line, SL_LOG_NOTICE, "neighbour '%s' answers", e->name);
         return true;
-    case SL_EVENT_NEIGHBOUR_DEGRADED:
+    case SL_EVENT_NEIGHBOR_DEGRADED:
         put_degraded(line, e);
         return true;
-    case SL_EVENT_NEIGHBOUR_OK:
+    case SL_EVENT_NEIGHBOR_OK:
         put(line, SL_LOG_NOTICE, "the path to neighbour '%s' is good again", e->name);
         return true;
     case SL_EVENT_PATH_DOWN:
@@ -266,12 +266,12 @@ static bool put_neighbour(struct sl_event_line *line, const struct sl_node_event
     }
 }
 
-static bool put_service(struct sl_event_line *line, const struct sl_node_event *e)
+static bool put_service(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
-    case SL_EVENT_OWNER_TAKEN:
-    case SL_EVENT_OWNER_GIVEN:
-    case SL_EVENT_OWNER_OTHER:
+    case SL_EVENT_VIP_ACQUIRED:
+    case SL_EVENT_VIP_RELEASED:
+    case SL_EVENT_VIP_MOVED:
         put_owner(line, e);
         return true;
     case SL_EVENT_SERVICE:
@@ -297,7 +297,7 @@ static bool put_service(struct sl_event_line *line, const struct sl_node_event *
     }
 }
 
-void sl_event_line(struct sl_event_line *line, const struct sl_node_event *e)
+void sl_event_line(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     *line = (struct sl_event_line){.level = SL_LOG_DEBUG, .event = sl_event_log(e)};
     if (put_member(line, e) || put_identity(line, e) || put_neighbour(line, e) ||
@@ -307,12 +307,12 @@ void sl_event_line(struct sl_event_line *line, const struct sl_node_event *e)
         put_other(line, e);
 }
 
-static const char *zone_name(const struct sl_node_event *e)
+static const char *zone_name(const struct sl_feed_event *e)
 {
     return e->name[0] != '\0' ? e->name : "default";
 }
 
-void sl_event_alarms(struct sl_alarms *t, const struct sl_node_event *e)
+void sl_event_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_CONFLICT:

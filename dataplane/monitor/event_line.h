@@ -13,8 +13,8 @@ struct sl_event_line {
 };
 
 /* The event's id in the log, and its fields. */
-struct sl_log_event sl_event_log(const struct sl_node_event *event);
+struct sl_log_event sl_event_log(const struct sl_feed_event *event);
 
-void sl_event_line(struct sl_event_line *line, const struct sl_node_event *event);
+void sl_event_line(struct sl_event_line *line, const struct sl_feed_event *event);
 
-void sl_event_alarms(struct sl_alarms *alarms, const struct sl_node_event *event);
+void sl_event_alarms(struct sl_alarms *alarms, const struct sl_feed_event *event);

@@ -85,7 +85,7 @@ static void version_fill(struct sl_member_info *m, const struct sl_identity *ide
 static bool index_accusations(struct sl_inspection *n)
 {
     const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
-    struct sl_node_event event;
+    struct sl_feed_event event;
     if (n->accusations == NULL)
         n->accusations = calloc(n->config->max_members, sizeof(*n->accusations));
     if (n->accusations == NULL)
@@ -108,7 +108,7 @@ static void accuser_fill(struct sl_inspection *n, struct sl_member_info *m, uint
     if (!is_accused || !index_accusations(n))
         return;
     struct sl_event_cursor cursor = {.position = n->accusations[slot]};
-    struct sl_node_event event;
+    struct sl_feed_event event;
     if (sl_feed_next(n->runtime->feed, &cursor, &event) && event.id == m->id &&
         event.word == m->word) {
         m->accuser_id = event.accuser_id;
@@ -298,7 +298,7 @@ static int node_refused(void *context, enum sl_drop reason, struct sl_endpoint *
     return found;
 }
 
-static int node_event(void *context, struct sl_event_cursor *cursor, struct sl_node_event *out)
+static int node_event(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out)
 {
     struct sl_inspection *n = context;
     const char *self_name = n->config->name;

@@ -8,7 +8,7 @@
 #include "dataplane/monitor/event_line.h"
 #include "dataplane/monitor/swap_watch.h"
 #include "lib/api/macros.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 
 /* The alarm is over when stderr has taken all lines for this long. */
 #define LOG_LOST_NS (10 * SL_SECOND_NS)
@@ -54,7 +54,7 @@ static void report_all_held(struct sl_reporter *r)
 
 /* The log names every death, however many there are. If a member returns while the line about its
  * death is held back, all held lines are written first, because their order shows its state. */
-static void name_deaths(struct sl_reporter *r, const struct sl_node_event *event)
+static void name_deaths(struct sl_reporter *r, const struct sl_feed_event *event)
 {
     struct sl_log_rate *deaths = &r->events[SL_EVENT_MEMBER_DEAD];
     if (event->type == SL_EVENT_MEMBER_DEAD) {
@@ -68,7 +68,7 @@ static void name_deaths(struct sl_reporter *r, const struct sl_node_event *event
 
 /* If a line about this member is held back, its next line must wait as well. Otherwise "is alive"
  * could come before the earlier "is dead". */
-static void report_line(struct sl_reporter *r, const struct sl_node_event *event,
+static void report_line(struct sl_reporter *r, const struct sl_feed_event *event,
                         const struct sl_event_line *line, uint64_t now_ns)
 {
     struct sl_log_rate *rate = &r->events[event->type];
@@ -91,7 +91,7 @@ static void report_held(struct sl_reporter *r, uint64_t now_ns)
         sl_log_rate_flush(&r->events[type], now_ns);
 }
 
-static void report_event(struct sl_reporter *r, const struct sl_node_event *event, uint64_t now_ns)
+static void report_event(struct sl_reporter *r, const struct sl_feed_event *event, uint64_t now_ns)
 {
     static const struct sl_log_event lost = {.id = SL_LOG_ID_EVENTS_LOST};
     struct sl_event_line line;
@@ -109,7 +109,7 @@ static void report_event(struct sl_reporter *r, const struct sl_node_event *even
     sl_event_alarms(&r->alarms, event);
 }
 
-static void report_joined(struct sl_reporter *r, const struct sl_node_event *event, uint64_t now_ns)
+static void report_joined(struct sl_reporter *r, const struct sl_feed_event *event, uint64_t now_ns)
 {
     struct sl_endpoint_text by = sl_endpoint_text(&event->endpoint);
     struct sl_log_event about = sl_event_log(event);
@@ -127,7 +127,7 @@ static void report_joined(struct sl_reporter *r, const struct sl_node_event *eve
                       (now_ns - r->started_ns) / 1000000u % 1000u, sl_node_live_count(&info));
 }
 
-static void report_left(struct sl_reporter *r, const struct sl_node_event *event)
+static void report_left(struct sl_reporter *r, const struct sl_feed_event *event)
 {
     struct sl_log_event about = sl_event_log(event);
     static struct sl_node_stats stats; /* larger than a stack should hold */
@@ -154,7 +154,7 @@ static void report_left(struct sl_reporter *r, const struct sl_node_event *event
 
 static void report_events(struct sl_reporter *r, uint64_t now_ns)
 {
-    struct sl_node_event event;
+    struct sl_feed_event event;
     while (r->node->event(r->node->context, &r->cursor, &event) > 0) {
         report_event(r, &event, now_ns);
         if (event.type == SL_EVENT_SELF_JOINED)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/api/macros.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "ports/control/service_manager.h"
 #include "ports/os/log_event.h"
 #include "ports/os/plain_text.h"

@@ -6,8 +6,8 @@
  */
 #include <stdint.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

@@ -5,10 +5,10 @@
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
+#include "lib/api/ip_address.h"
 #include "lib/api/key_note.h"
 #include "lib/api/limits.h"
 #include "lib/api/setup_note.h"
-#include "lib/starling/endpoint.h"
 
 struct sl_fastprobe_config; /* fast_neighbours.h */
 struct sl_ownership_config; /* ownership.h */

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "lib/api/counters.h"
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 struct sl_fast;  /* lib/store/view/published.h */
 struct sl_input; /* lib/wire/input.h */

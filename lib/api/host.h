@@ -9,8 +9,8 @@
 #include "lib/api/counters.h"
 #include "lib/api/credentials.h"
 #include "lib/api/engine_event.h"
-#include "lib/starling/endpoint.h"
-#include "lib/starling/retire.h"
+#include "lib/api/grace_period.h"
+#include "lib/api/ip_address.h"
 
 struct sl_input; /* lib/wire/input.h */
 

@@ -6,6 +6,8 @@
 #include "lib/api/macros.h"
 #include "lib/starling/sizes.h"
 
+#define SL_KEY_BYTES_MAX SL_VALUE_NAME_BYTES_MAX
+
 #define SL_TAGS_BYTES_MAX          256   /* a text with a line for each tag (tags.h) */
 #define SL_MEMBERS_DEFAULT         16384 /* default max_members */
 #define SL_MEMBERS_MAX             (1u << 24)

@@ -15,6 +15,7 @@
 #include "lib/api/engine.h"
 #include "lib/api/engine_event.h"
 #include "lib/api/histogram.h"
+#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
 #include "lib/api/metrics.h"
 #include "lib/api/node_keys.h"
@@ -22,8 +23,7 @@
 #include "lib/api/service.h"
 #include "lib/api/slices.h"
 #include "lib/api/soft_state.h"
-#include "lib/starling/endpoint.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 
 /*
  * Each report of a node is one struct. The control socket sends it as JSON, which
@@ -76,7 +76,7 @@ static inline const char *sl_member_status_name(uint32_t status)
 
 struct sl_member_info {
     uint64_t id;
-    uint64_t word;       /* generation << 24 | refutations << 2 | status (lib/starling/word.h) */
+    uint64_t word;       /* generation << 24 | refutations << 2 | status (lib/api/word.h) */
     uint64_t accuser_id; /* the accuser of a suspect or dead member, while its event is remembered;
                             the operator's node for a removed one; 0 = none */
     struct sl_endpoint v4, v6;
@@ -281,7 +281,7 @@ struct sl_node_access {
     uint64_t (*changes)(void *context, uint64_t since, bool slices[SL_SLICES]);
     /* Copies the event after the cursor and moves the cursor; returns 1, or 0: there is none yet.
      */
-    int (*event)(void *context, struct sl_event_cursor *cursor, struct sl_node_event *out);
+    int (*event)(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out);
     /* Seeds as text (address or DNS name, optional :port), resolved off the packet path. -EINVAL:
      * one is malformed, or too many. */
     int (*join)(void *context, const char *const *seeds, uint32_t count);

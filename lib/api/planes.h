@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <sys/cdefs.h>
 
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -11,9 +11,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
 #include "lib/base/mix.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

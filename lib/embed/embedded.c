@@ -22,7 +22,7 @@ static bool host_lend(void *context, struct sl_buffer *buffer)
     struct sl_node *node = context;
     uint8_t *frame = node->own->frame;
     if (frame == NULL)
-        frame = node->options.lend(node->options.context);
+        frame = node->options.alloc_frame(node->options.context);
     *buffer = (struct sl_buffer){frame, node->own->frame_bytes, NULL, 0};
     return frame != NULL;
 }
@@ -35,7 +35,7 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     const struct sl_node_options *o = &node->options;
     uint8_t copy[SL_SPARE_BYTES_MAX] __attribute__((aligned(8)));
     const bool has_copy =
-        o->send_spare != NULL &&
+        o->send_ecmp != NULL &&
         sl_spare_is_wanted(sl_engine_view(node->engine), buffer, length_bytes, to, to_id);
     (void)traffic;
     if (has_copy)
@@ -43,13 +43,13 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     sl_lane_seal(&node->own->lane, buffer->bytes, length_bytes, to_id);
     for (uint32_t i = 0; i < to_count; i++)
         o->send(o->context, buffer->bytes, length_bytes, &to[i]);
-    if (o->take_back != NULL)
-        o->take_back(o->context, buffer->bytes);
+    if (o->free_frame != NULL)
+        o->free_frame(o->context, buffer->bytes);
     if (!has_copy)
         return;
     sl_lane_seal(&node->own->lane, copy, length_bytes, to_id);
     node->own->spare_bytes += length_bytes;
-    o->send_spare(o->context, copy, length_bytes, to, (buffer->flow - 1) % SL_SPARE_PORTS);
+    o->send_ecmp(o->context, copy, length_bytes, to, (buffer->flow - 1) % SL_SPARE_PORTS);
 }
 
 static void host_event(void *context, const struct sl_event *event)
@@ -109,23 +109,16 @@ static struct sl_host node_host(struct sl_node *node)
     };
 }
 
-const struct sl_node_event *sl_node_next_event(struct sl_node *node)
-{
-    if (sl_node_engine(node) == NULL)
-        return NULL;
-    return sl_feed_read(node->feed, &node->cursor, &node->event) ? &node->event : NULL;
-}
-
 /* Passes events to the embedder's `event`, if there is one, until that destroys the node. */
 static void node_report(struct sl_node *node)
 {
     const struct sl_node_options *o = &node->options;
-    const struct sl_node_event *event;
     if (o->event == NULL)
         return;
+    node->event.size_bytes = sizeof(node->event);
     node->own->is_reporting = true;
-    while (!node->own->must_end && (event = sl_node_next_event(node)) != NULL)
-        o->event(o->context, event);
+    while (!node->own->must_end && sl_node_next_event(node, &node->event) == 0)
+        o->event(o->context, &node->event);
     node->own->is_reporting = false;
 }
 
@@ -133,6 +126,7 @@ static void node_report(struct sl_node *node)
 
 struct listing {
     struct sl_counter *out;
+    size_t size;
     unsigned room, count;
 };
 
@@ -140,10 +134,12 @@ struct listing {
 static void take(void *context, const struct sl_metric *metric)
 {
     struct listing *to = context;
+    const struct sl_counter counter = {
+        .name = metric->name, .item = metric->item, .value = metric->value};
     if (strcmp(metric->label, "up_to_ns") == 0)
         return;
     if (to->count < to->room)
-        to->out[to->count] = (struct sl_counter){metric->name, metric->item, metric->value};
+        sl_sized_store(to->out, to->size, to->count, &counter);
     to->count++;
 }
 
@@ -153,7 +149,7 @@ unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, un
     struct sl_node_stats stats;
     struct listing to = {.out = out, .room = out != NULL ? count : 0};
     const struct sl_engine *engine = sl_node_engine(node);
-    if (engine == NULL)
+    if (engine == NULL || (to.room > 0 && (to.size = SL_SIZE_OF(out, value)) == 0))
         return 0;
     sl_metrics_read(engine, &stats);
     if (node->own != NULL)
@@ -191,9 +187,9 @@ static int check_functions(const struct sl_node_options *o, char *why)
 {
     if (o->send == NULL)
         return sl_node_refuse(why, "options.send is NULL: the node must be able to send frames");
-    if ((o->lend == NULL) != (o->take_back == NULL))
+    if ((o->alloc_frame == NULL) != (o->free_frame == NULL))
         return sl_node_refuse(
-            why, "options.lend and options.take_back belong together: set both or none");
+            why, "options.alloc_frame and options.free_frame belong together: set both or none");
     if ((o->allocate == NULL) != (o->release == NULL))
         return sl_node_refuse(
             why, "options.allocate and options.release belong together: set both or none");
@@ -220,7 +216,7 @@ void sl_node_release(const struct sl_node_options *o, void *memory)
 /* Takes the parts of a node's memory. With a dry arena it only counts. */
 static void carve(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c)
 {
-    const bool lends = node->options.lend != NULL;
+    const bool lends = node->options.alloc_frame != NULL;
     struct sl_node_own *own = sl_arena_take(arena, 1, sizeof(*own));
     struct sl_input *input = sl_arena_take(arena, 1, sl_input_bytes(c->frame_bytes));
     uint8_t *frame = sl_arena_take(arena, lends ? 0 : 1, c->frame_bytes);
@@ -314,7 +310,7 @@ static void end(struct sl_node *node, struct sl_node_trust *trust)
 }
 
 int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **out,
-                   char why[SL_WHY_BYTES])
+                   char why[SL_ERRBUF_SIZE])
 {
     if (out == NULL)
         return sl_node_refuse(why, "the place for the node is NULL");
@@ -323,7 +319,8 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
     struct creation c = {.node = node, .now_ns = now_ns, .why = why};
     if (node == NULL)
         return sl_node_lacks_memory(why);
-    int rc = sl_node_configure(options, &node->options, &c.config, &node->fastprobe, why);
+    int rc = sl_node_configure(options, &node->options, &c.config, &node->fastprobe,
+                               &node->ownership, why);
     node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
     if (rc == 0)
         rc = check_functions(&node->options, why);
@@ -487,7 +484,7 @@ int sl_node_leave(struct sl_node *node, uint64_t now_ns)
     return sl_node_run(node, now_ns, sl_command_leave, NULL, 0);
 }
 
-int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYTES])
+int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_ERRBUF_SIZE])
 {
     SL_NODE_LOCK(node);
     if (sl_node_engine(node) == NULL)

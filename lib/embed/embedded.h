@@ -8,6 +8,7 @@
 #include "lib/base/guard.h"
 #include "lib/embed/node_options.h"
 #include "lib/embed/sealing.h"
+#include "lib/embed/sized.h"
 #include "lib/embed/trust.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/engine/command_ring.h"
@@ -43,6 +44,8 @@ struct sl_node_own {
     const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* all that the embedder ever got */
 };
 
+struct sl_pool;
+
 /* It lies in a handle, so it is all zero after its end. */
 struct sl_node {
     struct sl_node_options options; /* its functions; texts were copied to the configuration */
@@ -51,7 +54,7 @@ struct sl_node {
     struct sl_cluster cluster;
     struct sl_broadcast *feed;
     struct sl_feed_reader cursor;
-    struct sl_node_event event;   /* the event that was returned last */
+    struct sl_node_event event;   /* passed to the event callback */
     struct sl_key_store *sealing; /* NULL: frames are in the clear */
     struct sl_node_own *own;      /* NULL: the engine runs in another thread */
     /* An agent's lock, called with options.context; else NULL. One thread may take it twice. */
@@ -66,6 +69,14 @@ struct sl_node {
     bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
     uint64_t peer_changes; /* the engine's thread writes, any thread loads */
     struct sl_fastprobe_config fastprobe;
+    struct sl_ownership_copy ownership;
+    /* Number of pools that have outgrown their table. Threads that refresh or destroy a pool update
+     * it atomically; any thread loads it. */
+    uint32_t outgrown_pools;
+    /* Set by an agent, which refreshes all pools. Its lock protects the two fields that follow. */
+    void (*adopt_pool)(void *context, struct sl_pool *pool);
+    struct sl_pool *pools;
+    bool are_pools_closed; /* the agent has stopped, so its pools read as empty */
 };
 
 /* NULL: the program has passed NULL, or a node that has ended. */
@@ -97,6 +108,12 @@ static inline void sl_node_unlock(const struct sl_node *const *locked)
 static inline uint64_t sl_node_zero_us(uint64_t now_ns, uint64_t unix_time_ns)
 {
     return unix_time_ns / 1000 - now_ns / 1000;
+}
+
+static inline uint32_t sl_word_liveness(uint64_t word)
+{
+    return word != 0 ? (uint32_t)SL_MEMBER_ALIVE + sl_word_status(word)
+                     : (uint32_t)SL_MEMBER_UNKNOWN;
 }
 
 /* The engine's time, any thread. */

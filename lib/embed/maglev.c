@@ -6,10 +6,13 @@
 /* Taking a place costs about as much time as this many looks, because it is hard to predict. */
 #define TAKE_LOOKS 6
 
-/* Primes, so that each member's steps reach all places. Few, because a new size moves all keys. */
-uint32_t sl_maglev_size(uint32_t count)
+bool sl_maglev_is_valid_size(uint32_t size)
 {
-    return count <= SL_MAGLEV_FEW ? 65537 : count <= 16 * SL_MAGLEV_FEW ? 1048583 : 16777259;
+    for (uint32_t divisor = 2; divisor <= size / divisor; divisor++) {
+        if (size % divisor == 0)
+            return false;
+    }
+    return size >= 2;
 }
 
 struct sl_place_order sl_maglev_order(uint64_t id, uint32_t size)
@@ -18,10 +21,9 @@ struct sl_place_order sl_maglev_order(uint64_t id, uint32_t size)
                                    .step = (uint32_t)(sl_mix(id, 2) % (size - 1) + 1)};
 }
 
-bool sl_maglev_fill(struct sl_maglev *m, uint32_t *places, struct sl_place_order *orders,
-                    uint32_t count, int32_t looks)
+bool sl_maglev_fill(struct sl_maglev *m, uint32_t *places, uint32_t size,
+                    struct sl_place_order *orders, uint32_t count, int32_t looks)
 {
-    const uint32_t size = sl_maglev_size(count);
     while (m->taken < size && looks > 0) {
         struct sl_place_order *order = &orders[m->turn];
         uint32_t at = order->next;

@@ -10,7 +10,6 @@
 #include <stdint.h>
 
 #define SL_MAGLEV_FREE UINT32_MAX
-#define SL_MAGLEV_FEW  16384u /* members that the smallest table is for */
 
 /* A member's position in its order of places. */
 struct sl_place_order {
@@ -23,13 +22,13 @@ struct sl_maglev {
     uint32_t turn;  /* the member that chooses next */
 };
 
-/* The places of a table for `count` members. It depends on nothing else, so all nodes agree. */
-uint32_t sl_maglev_size(uint32_t count);
+/* A table size must be prime, so that every member's permutation covers all slots. */
+bool sl_maglev_is_valid_size(uint32_t size);
 
 struct sl_place_order sl_maglev_order(uint64_t id, uint32_t size);
 
 /* Continues to fill in the number of a member for each place, and stops after about `looks` looks
  * at places. All places are SL_MAGLEV_FREE at first. orders: of `count` members, at least 1,
  * in the same order on all nodes. true: the table is full. */
-bool sl_maglev_fill(struct sl_maglev *progress, uint32_t *places, struct sl_place_order *orders,
-                    uint32_t count, int32_t looks);
+bool sl_maglev_fill(struct sl_maglev *progress, uint32_t *places, uint32_t size,
+                    struct sl_place_order *orders, uint32_t count, int32_t looks);

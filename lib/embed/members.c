@@ -40,7 +40,7 @@ bool sl_node_is_up_in(const struct sl_node *node, uint64_t id, unsigned plane)
     return sl_node_is_up(node, id) && has_path(sl_node_engine(node), id, plane);
 }
 
-bool sl_node_is_denied(const struct sl_node *node, uint64_t id)
+bool sl_node_is_revoked(const struct sl_node *node, uint64_t id)
 {
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
@@ -62,7 +62,8 @@ static void describe(const struct sl_engine *engine, uint64_t id, uint64_t word,
     const struct sl_identity identity = sl_cold_identity(cold);
     memset(out, 0, sizeof(*out));
     out->id = id;
-    out->word = word;
+    out->generation = sl_word_generation(word);
+    out->status = sl_word_liveness(word);
     out->v4 = identity.v4;
     out->v6 = identity.v6;
     memcpy(out->name, identity.name, identity.name_bytes);
@@ -76,7 +77,7 @@ static void describe(const struct sl_engine *engine, uint64_t id, uint64_t word,
         use_second(out);
     for (unsigned plane = 0; plane < SL_PLANES; plane++)
         out->is_up_in[plane] = out->is_up && has_path(engine, id, plane);
-    out->is_denied = sl_is_denied(engine, id);
+    out->is_revoked = sl_is_denied(engine, id);
     out->is_self = id == sl_engine_self_id(engine);
 }
 
@@ -84,15 +85,19 @@ bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *o
 {
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
-    if (engine == NULL || out == NULL)
+    const size_t size = SL_SIZE_OF(out, is_up_in);
+    if (engine == NULL || size == 0)
         return false;
     const struct sl_view *view = sl_engine_view(engine);
     uint64_t word;
     const uint32_t slot = sl_view_find(view, id, &word);
     const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
-    if (cold != NULL)
-        describe(engine, id, word, cold, out);
-    return cold != NULL;
+    if (cold == NULL)
+        return false;
+    struct sl_member member;
+    describe(engine, id, word, cold, &member);
+    sl_sized_store(out, size, 0, &member);
+    return true;
 }
 
 unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *out,
@@ -103,15 +108,19 @@ unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct s
     struct sl_view_item item;
     unsigned found = 0;
     const struct sl_engine *engine = sl_node_engine(node);
-    if (engine == NULL || out == NULL || after_id == UINT64_MAX)
+    const size_t size = count > 0 ? SL_SIZE_OF(out, is_up_in) : 0;
+    if (engine == NULL || size == 0 || after_id == UINT64_MAX)
         return 0;
     sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, UINT64_MAX);
-    while (found < count && sl_view_range_next(&range, &item))
-        describe(engine, item.id, item.word, item.cold, &out[found++]);
+    while (found < count && sl_view_range_next(&range, &item)) {
+        struct sl_member member;
+        describe(engine, item.id, item.word, item.cold, &member);
+        sl_sized_store(out, size, found++, &member);
+    }
     return found;
 }
 
-uint64_t sl_node_generation(const struct sl_node *node)
+uint64_t sl_node_view_version(const struct sl_node *node)
 {
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL)

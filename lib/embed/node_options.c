@@ -11,11 +11,9 @@
 #include "lib/api/profile.h"
 #include "lib/api/tags.h"
 #include "lib/base/assert.h"
+#include "lib/embed/sized.h"
 #include "lib/modules/lease/ownership.h"
 #include "lib/wire/identity.h"
-
-/* The options of the first release. A smaller size would drop fields, such as the keys, unseen. */
-#define OPTIONS_BYTES_LEAST (offsetof(struct sl_node_options, reserved2) + 4)
 
 #define NEIGHBOUR_INTERVAL_NS 10000000
 #define NEIGHBOUR_MULTIPLIER  3
@@ -23,7 +21,7 @@
 int sl_node_refuse(char *why, const char *sentence)
 {
     if (why != NULL)
-        snprintf(why, SL_WHY_BYTES, "%s", sentence);
+        snprintf(why, SL_ERRBUF_SIZE, "%s", sentence);
     return -EINVAL;
 }
 
@@ -68,18 +66,19 @@ static bool take_tag(struct sl_fastprobe_config *fastprobe, const char *tag)
 static int take_neighbours(const struct sl_node_options *o, struct sl_fastprobe_config *fastprobe,
                            char *why)
 {
-    const uint64_t multiplier = o->neighbour_multiplier;
-    for (const char *const *name = o->neighbours; name != NULL && *name != NULL; name++) {
+    const uint64_t multiplier = o->fast_probe_multiplier;
+    for (const char *const *name = o->fast_probe_members; name != NULL && *name != NULL; name++) {
         if (fastprobe->name_count == SL_FASTPROBE_MAX ||
             !take_text(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
                        *name))
-            return sl_node_refuse(why, "options.neighbours has more than 256 names, or one that is "
-                                       "longer than 63 bytes");
+            return sl_node_refuse(
+                why, "options.fast_probe_members has more than 256 names, or one that is "
+                     "longer than 63 bytes");
     }
-    if (o->neighbour_tag != NULL && !take_tag(fastprobe, o->neighbour_tag))
-        return sl_node_refuse(why, "options.neighbour_tag is no tag; write key=value");
+    if (o->fast_probe_tag != NULL && !take_tag(fastprobe, o->fast_probe_tag))
+        return sl_node_refuse(why, "options.fast_probe_tag is no tag; write key=value");
     fastprobe->interval_ns =
-        o->neighbour_interval_ns != 0 ? o->neighbour_interval_ns : NEIGHBOUR_INTERVAL_NS;
+        o->fast_probe_interval_ns != 0 ? o->fast_probe_interval_ns : NEIGHBOUR_INTERVAL_NS;
     fastprobe->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
     if (multiplier == 0)
         fastprobe->multiplier = NEIGHBOUR_MULTIPLIER;
@@ -123,8 +122,8 @@ static int configure(const struct sl_node_options *o, struct sl_config *c,
     if (o->max_members != 0)
         c->max_members = o->max_members;
     sl_config_scale(c);
-    if (o->frame_bytes != 0)
-        c->frame_bytes = o->frame_bytes;
+    if (o->max_udp_payload != 0)
+        c->frame_bytes = o->max_udp_payload;
     if (o->max_pause_ns != 0) {
         c->max_pause_ns = o->max_pause_ns;
         sl_config_derive(c);
@@ -134,8 +133,8 @@ static int configure(const struct sl_node_options *o, struct sl_config *c,
     if (o->ownership != NULL && o->ownership->read_clock == NULL)
         return sl_node_refuse(why,
                               "options.ownership->read_clock is NULL; read CLOCK_BOOTTIME there");
-    char unread[SL_WHY_BYTES];
-    int rc = sl_config_check(c, why != NULL ? why : unread, SL_WHY_BYTES);
+    char unread[SL_ERRBUF_SIZE];
+    int rc = sl_config_check(c, why != NULL ? why : unread, SL_ERRBUF_SIZE);
     return rc != 0 ? rc : check_identity(c, why);
 }
 
@@ -162,17 +161,35 @@ int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_o
     memset(copy, 0, sizeof(*copy));
     if (options == NULL)
         return sl_node_refuse(why, "the options are NULL");
-    if (options->size_bytes < OPTIONS_BYTES_LEAST || options->size_bytes > sizeof(*copy))
-        return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_node_options), or "
-                                   "the program was built with a later version");
-    memcpy(copy, options, options->size_bytes);
+    if (!SL_SIZED_LOAD(copy, options, 0, is_insecure))
+        return sl_node_refuse(why, SL_SIZE_ERROR("options.", "sl_node_options"));
+    return 0;
+}
+
+static int copy_ownership(struct sl_node_options *o, struct sl_ownership_copy *copy, char *errbuf)
+{
+    struct sl_ownership_config *config = &copy->config;
+    if (!SL_SIZED_LOAD(config, o->ownership, 0, set_deadline))
+        return sl_node_refuse(errbuf, SL_SIZE_ERROR("options.ownership->", "sl_ownership_config"));
+    o->ownership = config;
+    if (config->groups == NULL || config->group_count > SL_OWNER_GROUPS_MAX)
+        return 0; /* sl_ownership_check() reports any error */
+    for (uint32_t i = 0; i < config->group_count; i++) {
+        if (!SL_SIZED_LOAD(&copy->groups[i], config->groups, i, address6))
+            return sl_node_refuse(errbuf,
+                                  SL_SIZE_ERROR("options.ownership->groups[0].", "sl_owner_group"));
+    }
+    config->groups = copy->groups;
     return 0;
 }
 
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
-                      struct sl_config *config, struct sl_fastprobe_config *fastprobe, char *why)
+                      struct sl_config *config, struct sl_fastprobe_config *fastprobe,
+                      struct sl_ownership_copy *ownership, char *why)
 {
     if (sl_node_copy_options(options, copy, why) != 0)
+        return -EINVAL;
+    if (copy->ownership != NULL && copy_ownership(copy, ownership, why) != 0)
         return -EINVAL;
     if (copy->unix_time_ns == 0)
         copy->unix_time_ns = read_unix_time_ns();

@@ -5,13 +5,21 @@
 #include "lib/base/hash.h"
 #include "lib/modules/fastprobe/fast_neighbours.h"
 #include "lib/starling/node.h"
+#include "lib/starling/owner.h"
+
+/* The application's failover configuration, converted to this version's layout. */
+struct sl_ownership_copy {
+    struct sl_ownership_config config;
+    struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
+};
 
 /* Copies the options that the embedder's version has, and makes a configuration of them, which may
- * point to `fastprobe`. fastprobe->lanes must be set. 0; -EINVAL, and a sentence in `why`, which
- * may be NULL.
+ * point to `fastprobe` and `ownership`. fastprobe->lanes must be set. 0; -EINVAL, and a sentence in
+ * `why`, which may be NULL.
  */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
-                      struct sl_config *config, struct sl_fastprobe_config *fastprobe, char *why);
+                      struct sl_config *config, struct sl_fastprobe_config *fastprobe,
+                      struct sl_ownership_copy *ownership, char *why);
 /* The first part of sl_node_configure(): only the copy. */
 int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
                          char *why);

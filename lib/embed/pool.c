@@ -6,6 +6,7 @@
 
 #include "lib/api/certificates.h"
 #include "lib/api/contact.h"
+#include "lib/api/managed_pool.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/base/mix.h"
@@ -15,6 +16,9 @@
 #include "lib/starling/members.h"
 #include "lib/starling/pool.h"
 #include "lib/starling/state.h"
+
+/* Shares differ by one slot, so with fewer slots than this they differ by more than 25%. */
+#define MIN_SLOTS_PER_MEMBER 4
 
 struct sl_pool_list {
     uint32_t count;
@@ -75,17 +79,22 @@ struct sl_pool_work {
 };
 
 struct sl_pool {
+    /* Equal to `now`, or NULL if readers need an agent's lock. This lets the lock-free path share
+     * one test for both a destroyed and a managed pool. */
+    const struct sl_pool_view *lock_free;
     const struct sl_pool_view *now; /* the refreshing thread stores, readers load; NULL: ended */
     bool is_held;                   /* the refreshing thread stores, readers load */
     struct sl_node *node;
     struct sl_node_options options; /* the node's, because the node may end first */
     struct sl_pool_tables *tables;  /* one allocation, with all arrays behind the struct */
-    uint32_t max_members;
+    uint32_t max_members, table_size;
+    bool is_managed;                /* an agent refreshes it */
+    bool is_outgrown;               /* the refreshing thread stores, readers load */
+    struct sl_pool *next;           /* in the list of an agent's pools */
     struct sl_retire_ticket ticket; /* retires the view that is not `now` */
     bool has_self;                  /* this node may be in it */
-    bool is_due;                    /* the next refresh looks at all members in any case */
     bool was_refreshed;
-    uint64_t generation; /* sl_node_generation() when the last refresh began */
+    uint64_t generation; /* sl_node_view_version() when the last refresh began */
     const struct sl_pool_list
         *settled; /* the members before any silence that is still unconfirmed */
     struct sl_pool_silence silence;
@@ -127,14 +136,31 @@ static uint32_t count_buckets(uint32_t members)
     return count;
 }
 
+static void set_outgrown(struct sl_pool *pool, bool is_outgrown)
+{
+    if (pool->is_outgrown == is_outgrown || sl_node_engine(pool->node) == NULL)
+        return;
+    __atomic_store_n(&pool->is_outgrown, is_outgrown, __ATOMIC_RELAXED);
+    __atomic_fetch_add(&pool->node->outgrown_pools, is_outgrown ? 1 : -1u, __ATOMIC_RELAXED);
+}
+
+static void publish(struct sl_pool *pool, const struct sl_pool_view *view)
+{
+    __atomic_store_n(&pool->now, view, __ATOMIC_RELEASE);
+    if (!pool->is_managed)
+        __atomic_store_n(&pool->lock_free, view, __ATOMIC_RELEASE);
+    set_outgrown(pool, view->list->count > pool->table_size / MIN_SLOTS_PER_MEMBER);
+}
+
 /* Writes to all pages of the views, so that no refresh waits for the kernel to provide many. Even a
  * small node's pool has room for many, because it also holds members that the node does not know.
  */
 static int make_tables(struct sl_pool *pool)
 {
     const uint32_t known = pool->node->engine->config.max_members;
-    const uint32_t most = pool->max_members = known > SL_MAGLEV_FEW ? known : SL_MAGLEV_FEW;
-    const size_t view_words = sl_maglev_size(most) + count_buckets(most);
+    const uint32_t most = pool->max_members =
+        known > SL_MEMBERS_DEFAULT ? known : SL_MEMBERS_DEFAULT;
+    const size_t view_words = pool->table_size + count_buckets(most);
     const size_t member_bytes = 3 * sizeof(struct sl_pool_member) + sizeof(struct sl_place_order);
     struct sl_pool_tables *t = pool->tables = sl_node_allocate(
         &pool->options, sizeof(*t) + most * member_bytes + 2 * view_words * sizeof(uint32_t));
@@ -145,15 +171,29 @@ static int make_tables(struct sl_pool *pool)
     t->orders = (struct sl_place_order *)(t->lists[2].members + most);
     for (size_t i = 0; i < 2; i++) {
         t->views[i].places = (uint32_t *)(t->orders + most) + i * view_words;
-        t->views[i].buckets = t->views[i].places + sl_maglev_size(most);
+        t->views[i].buckets = t->views[i].places + pool->table_size;
         explicit_bzero(t->views[i].places, view_words * sizeof(uint32_t));
     }
     pool->settled = t->views[0].list = &t->lists[0];
-    pool->now = &t->views[0];
+    publish(pool, &t->views[0]);
     return 0;
 }
 
-int sl_pool_create(const struct sl_node *node, const char *zone, const char *tag,
+static int parse_options(struct sl_pool *pool, const struct sl_pool_options *options)
+{
+    struct sl_pool_options o = {0};
+    if (options != NULL && !SL_SIZED_LOAD(&o, options, 0, include_self))
+        return -EINVAL;
+    pool->has_self = o.include_self;
+    pool->table_size = o.table_size != 0 ? o.table_size : SL_POOL_TABLE_SIZE_DEFAULT;
+    if (pool->table_size > SL_POOL_TABLE_SIZE_MAX || !sl_maglev_is_valid_size(pool->table_size))
+        return -EINVAL;
+    if (o.zone != NULL && take_zone(pool, o.zone) != 0)
+        return -EINVAL;
+    return o.tag != NULL ? take_tag(pool, o.tag) : 0;
+}
+
+int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
                    struct sl_pool **out)
 {
     if (out == NULL)
@@ -164,19 +204,20 @@ int sl_pool_create(const struct sl_node *node, const char *zone, const char *tag
     struct sl_pool *pool = sl_handle_create(sizeof(*pool));
     if (pool == NULL)
         return -ENOMEM;
-    pool->node = (struct sl_node *)(uintptr_t)node; /* only sl_pool_restore() changes it */
+    pool->node = node;
     pool->options = node->options;
-    pool->is_due = true;
-    int rc = zone != NULL ? take_zone(pool, zone) : 0;
-    if (rc == 0 && tag != NULL)
-        rc = take_tag(pool, tag);
+    pool->is_managed = node->adopt_pool != NULL;
+    int rc = parse_options(pool, options);
     if (rc == 0)
         rc = make_tables(pool);
-    if (rc != 0)
+    if (rc != 0) {
         sl_handle_end(pool, sizeof(*pool));
-    else
-        *out = pool;
-    return rc;
+        return rc;
+    }
+    if (pool->is_managed)
+        node->adopt_pool(node->options.context, pool);
+    *out = pool;
+    return 0;
 }
 
 /* NULL: the pool is NULL, or was destroyed. */
@@ -185,20 +226,37 @@ static const struct sl_pool_view *view_of(const struct sl_pool *pool)
     return pool != NULL ? __atomic_load_n(&pool->now, __ATOMIC_ACQUIRE) : NULL;
 }
 
-void sl_pool_include_self(struct sl_pool *pool)
+void sl_pool_link(struct sl_pool *pool)
 {
-    if (view_of(pool) != NULL)
-        pool->has_self = pool->is_due = true;
+    pool->next = pool->node->pools;
+    pool->node->pools = pool;
+}
+
+struct sl_pool *sl_pool_next(const struct sl_pool *pool)
+{
+    return pool->next;
+}
+
+static void unlink_pool(struct sl_pool *pool)
+{
+    SL_NODE_LOCK(pool->node);
+    struct sl_pool **link = &pool->node->pools;
+    while (*link != pool)
+        link = &(*link)->next;
+    *link = pool->next;
 }
 
 int sl_pool_destroy(struct sl_pool *pool)
 {
     if (view_of(pool) == NULL)
         return pool == NULL ? 0 : -EBADF;
+    if (pool->is_managed) /* an agent completes every ticket immediately */
+        unlink_pool(pool);
     if (pool->node->settle != NULL && sl_retire_is_pending(&pool->ticket))
         pool->node->settle();
     if (sl_retire_is_pending(&pool->ticket))
         return -EBUSY;
+    set_outgrown(pool, false);
     sl_node_release(&pool->options, pool->tables);
     sl_handle_end(pool, sizeof(*pool));
     return 0;
@@ -232,19 +290,22 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
 {
     if (view_of(pool) == NULL)
         return -EBADF;
-    if (count > pool->max_members || (members == NULL && count > 0))
+    if (count > pool->max_members || (count > 0 && SL_SIZE_OF(members, is_self) == 0))
         return -EINVAL;
-    for (unsigned i = 1; i < count; i++) {
-        if (members[i].id <= members[i - 1].id)
+    if (pool->is_managed || pool->was_refreshed)
+        return -EALREADY;
+    /* Use a spare list, so that a failure preserves the result of an earlier call. */
+    struct sl_pool_list *list = &pool->tables->lists[1];
+    if (list == pool->settled)
+        list++;
+    for (unsigned i = 0; i < count; i++) {
+        (void)SL_SIZED_LOAD(&list->members[i], members, i, is_self);
+        if (i > 0 && list->members[i].id <= list->members[i - 1].id)
             return -EINVAL;
     }
-    if (pool->was_refreshed)
-        return -EALREADY;
-    const int rc = count > 0 ? recall(pool->node, members, count) : 0;
+    const int rc = count > 0 ? recall(pool->node, list->members, count) : 0;
     if (rc != 0 || count == 0)
         return rc;
-    struct sl_pool_list *list = &pool->tables->lists[1];
-    memcpy(list->members, members, count * sizeof(*members));
     list->count = count;
     pool->settled = list;
     return 0;
@@ -257,6 +318,35 @@ bool sl_pool_is_held(const struct sl_pool *pool)
     return view_of(pool) != NULL &&
            (__atomic_load_n(&pool->is_held, __ATOMIC_RELAXED) ||
             sl_guard_is_off(&pool->node->guard) || sl_node_engine(pool->node) == NULL);
+}
+
+bool sl_pool_is_outgrown(const struct sl_pool *pool)
+{
+    return pool != NULL && __atomic_load_n(&pool->is_outgrown, __ATOMIC_RELAXED);
+}
+
+static const struct sl_node *node_of(const struct sl_pool *pool)
+{
+    return pool != NULL ? pool->node : NULL;
+}
+
+static const struct sl_pool_view *lock_free_view(const struct sl_pool *pool)
+{
+    return pool != NULL ? __atomic_load_n(&pool->lock_free, __ATOMIC_ACQUIRE) : NULL;
+}
+
+/* The caller holds the node's lock, if it has one. */
+static const struct sl_pool_view *locked_view(const struct sl_pool *pool)
+{
+    const struct sl_pool_view *view = view_of(pool);
+    return view != NULL && !pool->node->are_pools_closed ? view : NULL;
+}
+
+/* An agent can overwrite a view as soon as its lock is released, so readers get a copy. */
+static const struct sl_pool_member *copy_for_thread(const struct sl_pool_member *member)
+{
+    static __thread struct sl_pool_member copy;
+    return member != NULL ? memcpy(&copy, member, sizeof(copy)) : NULL;
 }
 
 /* The bucket at which the search for an address begins. */
@@ -272,10 +362,9 @@ static bool is_at(const struct sl_endpoint *own, const struct sl_endpoint *addre
     return sl_endpoint_is_set(own) && sl_ip_equal(own, address);
 }
 
-const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
-                                          const struct sl_endpoint *address)
+static inline const struct sl_pool_member *find(const struct sl_pool_view *view,
+                                                const struct sl_endpoint *address)
 {
-    const struct sl_pool_view *view = view_of(pool);
     if (view == NULL || address == NULL)
         return NULL;
     for (uint32_t at = pool_bucket(view, address); view->buckets[at] != 0;
@@ -287,53 +376,106 @@ const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
     return NULL;
 }
 
-static const struct sl_pool_member *pick(const struct sl_pool_view *view, uint64_t key)
+const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
+                                          const struct sl_endpoint *address)
 {
-    const uint64_t mixed = sl_mix(key, 0);
+    const struct sl_pool_view *view = lock_free_view(pool);
+    if (view != NULL)
+        return find(view, address);
+    SL_NODE_LOCK(node_of(pool));
+    return copy_for_thread(find(locked_view(pool), address));
+}
+
+static inline const struct sl_pool_member *pick(const struct sl_pool_view *view, uint64_t hash)
+{
+    const uint64_t mixed = sl_mix(hash, 0);
     if (view == NULL || view->list->count == 0)
         return NULL;
     return &view->list
                 ->members[view->places[(uint32_t)(((mixed >> 32) * view->place_count) >> 32)]];
 }
 
-const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t key)
+/* Not inlined, so that the lock-free path needs no stack frame. */
+static __attribute__((noinline)) const struct sl_pool_member *
+pick_locked(const struct sl_pool *pool, uint64_t hash)
 {
-    return pick(view_of(pool), key);
+    SL_NODE_LOCK(node_of(pool));
+    return copy_for_thread(pick(locked_view(pool), hash));
 }
 
-/* The members after the first are those with the greatest hashes of key and member (Thaler,
- * Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", 1998), which do not depend on who
- * else is there. */
-unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t key,
-                           const struct sl_pool_member **out, unsigned count)
+const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t hash)
 {
-    const struct sl_pool_view *view = view_of(pool);
-    const struct sl_pool_member *first = pick(view, key);
-    unsigned found = 1;
-    uint64_t least = 0; /* hash of the last one, once there are enough */
-    if (first == NULL || out == NULL || count == 0)
-        return 0;
-    out[0] = first;
-    for (uint32_t i = 0; i < view->list->count && count > 1; i++) {
-        const struct sl_pool_member *member = &view->list->members[i];
-        const uint64_t hash = sl_mix(member->id, key);
-        if (member == first || (found == count && hash <= least))
+    const struct sl_pool_view *view = lock_free_view(pool);
+    return view != NULL ? pick(view, hash) : pick_locked(pool, hash);
+}
+
+uint64_t sl_pool_pick_id(const struct sl_pool *pool, uint64_t hash)
+{
+    SL_NODE_LOCK(node_of(pool));
+    const struct sl_pool_member *member = pick(locked_view(pool), hash);
+    return member != NULL ? member->id : 0;
+}
+
+/* An entry in the ranking of sl_pool_pick_many(), which borrows the caller's array to hold it. */
+struct __attribute__((may_alias)) rank {
+    uint64_t score;
+    const struct sl_pool_member *member;
+};
+
+/* Fill the ranks after the first with the highest-scoring members. A score does not depend on the
+ * other members (Thaler, Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", 1998). */
+static unsigned rank_members(const struct sl_pool_list *list, uint64_t hash, struct rank *ranks,
+                             unsigned count)
+{
+    const struct sl_pool_member *first = ranks[0].member, *end = list->members + list->count;
+    struct rank *last = ranks, *const limit = ranks + count - 1;
+    uint64_t min_score = 0;
+    for (const struct sl_pool_member *member = list->members; member < end; member++) {
+        const uint64_t score = sl_mix(member->id, hash);
+        if (score < min_score || member == first)
             continue;
-        unsigned at = found < count ? found++ : count - 1;
-        for (; at > 1 && hash > sl_mix(out[at - 1]->id, key); at--)
-            out[at] = out[at - 1];
-        out[at] = member;
-        least = sl_mix(out[found - 1]->id, key);
+        struct rank *at = last < limit ? ++last : last;
+        for (; score > at[-1].score; at--)
+            *at = at[-1];
+        *at = (struct rank){score, member};
+        if (last == limit)
+            min_score = last->score;
     }
+    return (unsigned)(last - ranks) + 1;
+}
+
+unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *out,
+                           unsigned count)
+{
+    SL_NODE_LOCK(node_of(pool));
+    const struct sl_pool_view *view = locked_view(pool);
+    const struct sl_pool_member *first = pick(view, hash);
+    const size_t size = count > 0 ? SL_SIZE_OF(out, is_self) : 0;
+    if (first == NULL || size == 0)
+        return 0;
+    struct rank *ranks = (struct rank *)out;
+    ranks[0] = (struct rank){UINT64_MAX, first};
+    const unsigned found = count > 1 ? rank_members(view->list, hash, ranks, count) : 1;
+    /* Members are larger than ranks, so going backward overwrites only ranks that were read. */
+    for (unsigned i = found; i-- > 0;)
+        sl_sized_store(out, size, i, ranks[i].member);
     return found;
 }
 
-const struct sl_pool_member *sl_pool_members(const struct sl_pool *pool, unsigned *count)
+unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out, unsigned capacity)
 {
-    const struct sl_pool_view *view = view_of(pool);
-    if (count != NULL)
-        *count = view != NULL ? view->list->count : 0;
-    return view != NULL ? view->list->members : NULL;
+    SL_NODE_LOCK(node_of(pool));
+    const struct sl_pool_view *view = locked_view(pool);
+    if (view == NULL)
+        return 0;
+    if (out == NULL || capacity == 0)
+        return view->list->count;
+    const size_t size = SL_SIZE_OF(out, is_self);
+    if (size == 0)
+        return 0;
+    for (uint32_t i = 0; i < view->list->count && i < capacity; i++)
+        sl_sized_store(out, size, i, &view->list->members[i]);
+    return view->list->count;
 }
 
 /* ---- which members belong into a pool ---- */
@@ -410,7 +552,7 @@ static bool is_wanted(const struct sl_pool *pool, const struct sl_member *member
 /* The member is not up, although neither it nor the authority has said so. */
 static bool is_silent(const struct sl_engine *engine, const struct sl_member *member)
 {
-    return !member->is_up && !member->is_denied && sl_word_status(member->word) != SL_LEFT &&
+    return !member->is_up && !member->is_revoked && member->status != SL_MEMBER_LEFT &&
            sl_service_of(engine, member->id) == SL_SERVICE_SERVING &&
            !sl_engine_reports_unreachable(engine, member->id) &&
            !sl_engine_is_expired(engine, sl_view_find(sl_engine_view(engine), member->id, NULL));
@@ -424,10 +566,11 @@ static void add(struct sl_pool *pool, struct sl_pool_member member)
         w->is_too_small = true;
         return;
     }
-    member.number = w->list->count++;
-    w->list->members[member.number] = member;
-    w->differs |= member.number >= now->count ||
-                  memcmp(&now->members[member.number], &member, sizeof(member)) != 0;
+    member.size_bytes = 0; /* our size would be wrong in an older application's copy */
+    member.index = w->list->count++;
+    w->list->members[member.index] = member;
+    w->differs |= member.index >= now->count ||
+                  memcmp(&now->members[member.index], &member, sizeof(member)) != 0;
 }
 
 static void note_silent(struct sl_pool *pool, const struct sl_pool_member *member)
@@ -445,7 +588,8 @@ static void look_at(struct sl_pool *pool, const struct sl_engine *engine, const 
         settled = &pool->settled->members[w->at++];
     w->after_id = m->id;
     if (is_wanted(pool, m)) {
-        add(pool, (struct sl_pool_member){m->id, m->v4, m->v6, 0, m->is_self});
+        add(pool,
+            (struct sl_pool_member){.id = m->id, .v4 = m->v4, .v6 = m->v6, .is_self = m->is_self});
         w->up++;
         w->has_self |= m->is_self;
     } else if (settled != NULL && is_silent(engine, m)) {
@@ -473,6 +617,7 @@ static bool pass_unknown(struct sl_pool *pool, uint64_t id, uint32_t *most)
 static bool pool_collect(struct sl_pool *pool, const struct sl_engine *engine)
 {
     struct sl_member members[STEP_MEMBERS];
+    members[0].size_bytes = sizeof(members[0]);
     uint32_t most = 4 * STEP_MEMBERS;
     const unsigned found = sl_node_members(pool->node, pool->work.after_id, members, STEP_MEMBERS);
     for (unsigned i = 0; i < found; i++) {
@@ -504,8 +649,7 @@ static int begin(struct sl_pool *pool)
         list++;
     list->count = 0;
     pool->work = (struct sl_pool_work){.stage = SL_POOL_COLLECT, .list = list};
-    pool->generation = sl_node_generation(pool->node);
-    pool->is_due = false;
+    pool->generation = sl_node_view_version(pool->node);
     pool->was_refreshed = true;
     return -EINPROGRESS;
 }
@@ -546,7 +690,7 @@ static int collect(struct sl_pool *pool, const struct sl_engine *engine)
         return finish(pool);
     struct sl_pool_view *view = next_view(pool);
     view->list = w->list;
-    view->place_count = sl_maglev_size(w->list->count);
+    view->place_count = pool->table_size;
     view->bucket_mask = count_buckets(w->list->count) - 1;
     w->stage = SL_POOL_CLEAR;
     w->at = 0;
@@ -598,10 +742,10 @@ static void index_members(struct sl_pool *pool, struct sl_pool_view *view)
 static int fill(struct sl_pool *pool, struct sl_pool_view *view)
 {
     struct sl_pool_work *w = &pool->work;
-    if (w->list->count > 0 &&
-        !sl_maglev_fill(&w->maglev, view->places, pool->tables->orders, w->list->count, STEP_LOOKS))
+    if (w->list->count > 0 && !sl_maglev_fill(&w->maglev, view->places, view->place_count,
+                                              pool->tables->orders, w->list->count, STEP_LOOKS))
         return -EINPROGRESS;
-    __atomic_store_n(&pool->now, view, __ATOMIC_RELEASE);
+    publish(pool, view);
     pool->ticket.pending = 1;
     sl_node_retire(pool->node, &pool->ticket);
     return finish(pool);
@@ -611,13 +755,13 @@ static int fill(struct sl_pool *pool, struct sl_pool_view *view)
 static bool is_due(struct sl_pool *pool, const struct sl_engine *engine)
 {
     struct sl_pool_silence *s = &pool->silence;
-    return pool->is_due || pool->generation != sl_node_generation(pool->node) ||
+    return !pool->was_refreshed || pool->generation != sl_node_view_version(pool->node) ||
            (s->count > 0 && pool_judge(s, engine, sl_node_now_ns(pool->node)) != s->verdict);
 }
 
-int sl_pool_refresh(struct sl_pool *pool)
+int sl_pool_step(struct sl_pool *pool)
 {
-    const struct sl_engine *engine = sl_node_engine(pool != NULL ? pool->node : NULL);
+    const struct sl_engine *engine = sl_node_engine(node_of(pool));
     if (engine == NULL)
         return -EBADF;
     if (sl_guard_is_off(&pool->node->guard))
@@ -638,4 +782,9 @@ int sl_pool_refresh(struct sl_pool *pool)
     default:
         return fill(pool, next_view(pool));
     }
+}
+
+int sl_pool_refresh(struct sl_pool *pool)
+{
+    return pool != NULL && pool->is_managed ? 0 : sl_pool_step(pool);
 }

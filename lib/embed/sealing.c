@@ -12,7 +12,7 @@
 static int load_keys(struct sl_key_store *s, const char *name, const char *keys, uint64_t now_ns,
                      char *why)
 {
-    char reason[SL_WHY_BYTES];
+    char reason[SL_ERRBUF_SIZE];
     struct sl_key_ring *ring = sl_key_store_clear_spare(s);
     if (sl_key_text_read(keys, strlen(keys), ring, reason, sizeof(reason)) == 0) {
         const char *suite = sl_key_store_missing_suite(s, ring);
@@ -23,7 +23,7 @@ static int load_keys(struct sl_key_store *s, const char *name, const char *keys,
         snprintf(reason, sizeof(reason), "no library can do %s on this machine", suite);
     }
     if (why != NULL)
-        snprintf(why, SL_WHY_BYTES, "%s: %.*s", name, SL_WHY_BYTES - 20, reason);
+        snprintf(why, SL_ERRBUF_SIZE, "%s: %.*s", name, SL_ERRBUF_SIZE - 20, reason);
     return -EINVAL;
 }
 
@@ -33,9 +33,9 @@ int sl_node_sealing_set(struct sl_key_store *s, const char *keys, uint64_t now_n
 }
 
 int sl_node_sealing_create(const struct sl_node_options *o, struct sl_config *config,
-                           struct sl_key_store **out, char why[SL_WHY_BYTES])
+                           struct sl_key_store **out, char why[SL_ERRBUF_SIZE])
 {
-    if (o->keys == NULL && o->is_insecure == 0)
+    if (o->keys == NULL && !o->is_insecure)
         return sl_node_refuse(why,
                               "options.keys is NULL: pass the text of a key file from `starling "
                               "keygen`, or set options.is_insecure to run without encryption");

@@ -102,8 +102,8 @@ int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const cha
     return rc;
 }
 
-unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id,
-                           char (*keys)[SL_KEY_BYTES_MAX + 1], unsigned count)
+unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
+                             char keys[][SL_KEY_BYTES_MAX + 1], unsigned count)
 {
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
@@ -133,10 +133,10 @@ int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains)
 }
 
 int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, const void *payload,
-                 size_t payload_bytes)
+                 size_t payload_bytes, uint32_t flags)
 {
     struct sl_user_message message = {.to_id = member_id, .payload_bytes = (uint16_t)payload_bytes};
-    if (payload == NULL && payload_bytes > 0)
+    if (flags != 0 || (payload == NULL && payload_bytes > 0))
         return -EINVAL;
     if (payload_bytes > SL_MESSAGE_BYTES_MAX)
         return -EMSGSIZE;
@@ -144,8 +144,8 @@ int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, cons
     return sl_node_run(node, now_ns, sl_message_send, &message, sizeof(message));
 }
 
-int sl_node_announce(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,
-                     size_t payload_bytes)
+int sl_node_send_event(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,
+                       size_t payload_bytes)
 {
     struct sl_user_event event;
     if (name == NULL || (payload == NULL && payload_bytes > 0))

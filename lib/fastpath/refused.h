@@ -5,7 +5,7 @@
  * other. */
 #include <stdbool.h>
 
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 struct sl_refused {
     bool waits;      /* written by both threads: set by the lane's, cleared by the other */

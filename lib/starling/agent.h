@@ -1,101 +1,234 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * An agent is a node that runs by itself. It has a UDP socket and threads, looks up the names of
- * its seeds, follows its key file, and joins. A program can have several. Errors are as in node.h.
+/**
+ * @file
+ * Starling agent API.
  *
- * Threads: any thread may call any function at any time, also from `event`; only
- * sl_agent_destroy() must be the last call. Do not cancel a thread that is inside a call.
- * Signals: the agent's threads block all except those of faults. Call nothing from a handler.
- * Fork: a child has no agent. Its calls behave as if the agent were NULL, so most return -EBADF. It
- * holds the UDP port until it calls exec or ends.
+ * An agent runs a cluster node in the background. It owns a UDP socket and its own threads,
+ * resolves seed names, joins the cluster, and reloads the key file when it changes. A process can
+ * run multiple agents. To drive a node from your own event loop instead, use node.h.
+ *
+ * Call sl_agent_start() and sl_agent_wait_joined() at startup, and sl_agent_stop() and
+ * sl_agent_destroy() at shutdown. Errors are returned as negative errno values.
+ *
+ * @par Thread safety
+ * All functions can be called from any thread, including from the event callback, but no call may
+ * follow sl_agent_destroy(). Do not cancel a thread while it is inside one of these functions.
+ *
+ * @par Signals
+ * Agent threads block all signals except fault signals such as SIGSEGV. No function in this file is
+ * async-signal-safe.
+ *
+ * @par Forking
+ * The agent does not run in a child process. Calls there behave as if the agent were NULL, so most
+ * return -EBADF. The inherited socket keeps the UDP port bound until the child calls exec or exits.
  */
 #include <starling/members.h>
+#include <starling/pool.h>
 #include <starling/state.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
-#define SL_AGENT_POOLS_MAX 16
+/** Opaque agent handle. */
+struct sl_agent;
 
-struct sl_agent; /* opaque */
-
-/* Set all to zero first. The agent copies what it needs, except node->ownership. */
+/**
+ * Options for sl_agent_start().
+ *
+ * Zero-initialize this structure before setting any fields. Set exactly one of `key_file`,
+ * `node->keys`, and `is_insecure`.
+ *
+ * The agent copies the options and the data that they point to.
+ */
 struct sl_agent_options {
-    size_t size_bytes; /* sizeof(struct sl_agent_options): a later version may have more fields */
+    /** Must be `sizeof(struct sl_agent_options)`. Allows later releases to add fields. */
+    size_t size_bytes;
 
-    /* Needs only size_bytes, cluster and name. Its addresses must be zero, and of its functions
-     * only `event` is used. A thread of its own calls that, so a slow one does not delay the node.
+    /**
+     * Node options. Only `size_bytes`, `cluster`, and `name` are required. The address fields must
+     * be zero; use `listen` and `advertise` instead.
+     *
+     * All callbacks except `event` are ignored. The event callback runs on a dedicated thread, so a
+     * slow callback does not delay the protocol.
      */
     const struct sl_node_options *node;
 
-    /* The one local address, as HOST:PORT or [IPV6]:PORT; NULL: ":7947". Port 0: any free one.
-     * Without a host, or with 0.0.0.0 or [::], it is the address from which this machine reaches
-     * the first seed that is written as an address, or else its default router. */
+    /**
+     * Address to bind, as `HOST:PORT`, `[IPV6]:PORT`, or `:PORT`. Defaults to `:7947` if NULL. Port
+     * 0 selects an ephemeral port.
+     *
+     * The agent always binds a single address. If the host is omitted or is a wildcard (`0.0.0.0`
+     * or `[::]`), the agent uses the source address of the route to the first seed that is given as
+     * an IP address. If there is no such seed or route, it uses that of the default route.
+     */
     const char *listen;
-    /* Where others reach the node, if a router translates its address; in the same form and family.
-     * Port 0: the local one. NULL: at the local address. */
+
+    /**
+     * Address to advertise to other members when the node is behind NAT, in the same format and
+     * address family as `listen`. Defaults to the bound address if NULL. Port 0 selects the bound
+     * port.
+     */
     const char *advertise;
-    /* Addresses or DNS names of members, each with or without :PORT, and NULL after the last. A
-     * node bootstraps a cluster if it has none, or if it is one of them and has tried all others
-     * for at least 1 s. */
+
+    /**
+     * NULL-terminated array of up to 64 seeds, or NULL for none. Each seed is an IP address or DNS
+     * name with an optional `:PORT` suffix (default 7947).
+     *
+     * The node bootstraps a new cluster if it has no seeds, or if it is a seed itself and has tried
+     * all other seeds for at least 1 second.
+     */
     const char *const *seeds;
-    /* Path of the file that `starling keygen` makes. Changes are in force within about a second.
-     * Set exactly one of key_file, node->keys and is_insecure. */
+
+    /**
+     * Path to a key file created by `starling keygen`. Changes to the file take effect within about
+     * 1 second. If a reload fails, the agent logs a warning and keeps its current keys.
+     */
     const char *key_file;
-    const char *tags;     /* such as "role=cache,rack=7"; NULL: none */
-    uint64_t is_insecure; /* 1: frames are neither encrypted nor authenticated */
+
+    /** Initial tags, such as `role=cache,rack=7`, or NULL for none. */
+    const char *tags;
+
+    /** Disable encryption and authentication. */
+    bool is_insecure;
+    /** Padding. */
+    uint8_t reserved[7];
 };
 
-/* Starts a node, and returns before it has joined. 0, or -errno and a sentence in `why`, which may
- * be NULL. *agent is set before `event` is first called, and is NULL after an error. */
-int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **agent,
-                   char why[SL_WHY_BYTES]);
-
-/* Waits until the node has joined (0), or knows why it cannot, at most timeout_ms (-1: no limit).
- * `why`, which may be NULL, gets a sentence. The node keeps trying until it is stopped.
+/**
+ * Create an agent and start joining the cluster.
  *
- *   -EHOSTUNREACH  nobody has answered for 3 s. Members are silent to a wrong key or cluster name
- *   -ENOKEY        nobody has answered, and frames come in under a key that this node lacks
- *   -EEXIST        a member that answers has this node's name
- *   -EKEYREJECTED  this node signs, and the members do not, or under another authority
- *   -EINPROGRESS   timeout_ms has passed
- *   -ESHUTDOWN     the agent was stopped, or its node leaves */
-int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char why[SL_WHY_BYTES]);
+ * This function does not wait for the join to complete; see sl_agent_wait_joined().
+ *
+ * @param options
+ *   Agent options.
+ * @param[out] agent
+ *   Receives the agent handle, or NULL on failure. It is set before the first event callback. Free
+ *   the agent with sl_agent_destroy().
+ * @param[out] errbuf
+ *   Receives an error message on failure. May be NULL.
+ * @return
+ *   0 on success, or a negative errno value, including:
+ *   - -EINVAL: An argument or option is invalid.
+ *   - -EADDRINUSE: The listen address is already in use.
+ *   - -EADDRNOTAVAIL: `listen` or `advertise` cannot be resolved, or `listen` is not local.
+ *   - -ENOMEM: Out of memory.
+ */
+int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **agent,
+                   char errbuf[SL_ERRBUF_SIZE]);
 
-/* The node, for members.h, state.h, owner.h, sl_node_counters(), sl_node_set_keys(),
- * sl_node_set_certificate(), sl_node_join() and sl_node_leave(). These take the agent's lock, and
- * ignore their now_ns. The other functions of node.h are the agent's. A key file overrules
- * sl_node_set_keys(). For pools, call sl_agent_pool(). */
+/**
+ * Wait until the node joins the cluster, a join error is detected, or the timeout expires.
+ *
+ * After a join error or timeout, the agent keeps retrying in the background until it is stopped.
+ *
+ * @param agent
+ *   Agent handle.
+ * @param timeout_ms
+ *   Maximum time to wait, in milliseconds. Use 0 to return immediately or -1 to wait indefinitely.
+ * @param[out] errbuf
+ *   Receives an error message on any failure except -EBADF. May be NULL.
+ * @return
+ *   0 if the node has joined or bootstrapped a cluster, or a negative errno value:
+ *   - -EINPROGRESS: The timeout expired.
+ *   - -EHOSTUNREACH: No seed has resolved or responded for 3 seconds. A wrong key or cluster name
+ *     also causes this error, because members drop such packets without replying.
+ *   - -ENOKEY: No seed has responded, and packets encrypted with an unknown key are arriving.
+ *   - -EEXIST: A live member already uses this node's name.
+ *   - -EKEYREJECTED: This node requires signing, but the other members do not sign or use a
+ *     different authority.
+ *   - -ESHUTDOWN: The agent is stopped, or the node is leaving or has left.
+ *   - -ENOTRECOVERABLE: The node was disabled by an internal error.
+ *   - -EBADF: @p agent is NULL.
+ */
+int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char errbuf[SL_ERRBUF_SIZE]);
+
+/**
+ * Get the agent's node.
+ *
+ * Any thread can pass the node to the functions in members.h, pool.h, state.h, and owner.h, and to
+ * sl_node_counters(), sl_node_set_keys(), sl_node_set_certificate(), sl_node_join(), and
+ * sl_node_leave(). These functions acquire the agent's lock and ignore any `now_ns` argument. Do
+ * not call other node.h functions on this node.
+ *
+ * @note If `key_file` is set, its contents override keys installed with sl_node_set_keys().
+ *
+ * @param agent
+ *   Agent handle.
+ * @return
+ *   The node, which is valid until the agent is destroyed, or NULL if @p agent is NULL.
+ */
 struct sl_node *sl_agent_node(const struct sl_agent *agent);
 
-/* Copies the next event, and waits for one at most timeout_ms (-1: no limit). Log lines are events
- * of type LOG. If more than 256 KB of events wait, the oldest are lost: `sequence` then has a gap,
- * and you should read members and values again. Do not call it if `event` is set. 0; -EAGAIN: there
- * is none; -ESHUTDOWN: the agent was stopped, and all events were read. */
+/**
+ * Dequeue the next event.
+ *
+ * Do not call this function if an event callback is set. Log messages are delivered as events of
+ * type SL_EVENT_LOG.
+ *
+ * The queue holds 256 KB of events and drops the oldest on overflow. If you see a gap in
+ * `event->sequence`, reread the member list and any values that you track.
+ *
+ * @param agent
+ *   Agent handle.
+ * @param timeout_ms
+ *   Maximum time to wait, in milliseconds. Use 0 to return immediately or -1 to wait indefinitely.
+ * @param[in,out] event
+ *   Receives a copy of the event. Set its `size_bytes` first.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EAGAIN: No event arrived before the timeout expired.
+ *   - -ESHUTDOWN: The agent is stopped and the queue is empty.
+ *   - -EINVAL: @p event is NULL or has an invalid size.
+ *   - -EBADF: @p agent is NULL.
+ */
 int sl_agent_next_event(struct sl_agent *agent, int timeout_ms, struct sl_node_event *event);
 
-/* A descriptor for poll(). It is readable from a new event or the stop, until sl_agent_next_event()
- * returns -EAGAIN. Neither read nor close it. */
+/**
+ * Get a file descriptor for waiting on events with poll() or epoll.
+ *
+ * The descriptor becomes readable when an event is queued and remains readable until
+ * sl_agent_next_event() returns -EAGAIN. Once the agent stops, it is always readable, so remove it
+ * from your poll set on -ESHUTDOWN. Do not read from or close the descriptor.
+ *
+ * @param agent
+ *   Agent handle.
+ * @return
+ *   The file descriptor, or -EBADF if @p agent is NULL.
+ */
 int sl_agent_fd(const struct sl_agent *agent);
 
-/* Makes a pool (pool.h) that the agent keeps up to date until its end. with_self: this node may be
- * in it, once it has joined. Returns the pool's number; -EMFILE: there are SL_AGENT_POOLS_MAX; or
- * an error of sl_pool_create(). */
-int sl_agent_pool(struct sl_agent *agent, const char *zone, const char *tag, bool with_self);
+/**
+ * Leave the cluster gracefully and stop the agent.
+ *
+ * This function blocks while the node leaves, typically for a few hundred milliseconds. It then
+ * closes the socket and wakes all blocked callers. A node that has not joined skips the leave.
+ *
+ * The node's state remains readable afterward, but calls that modify it return -ESHUTDOWN. Calling
+ * this function more than once is safe.
+ *
+ * @param agent
+ *   Agent handle. If NULL, the function does nothing.
+ * @param leave_timeout_ms
+ *   Maximum time to wait for the leave, in milliseconds, or -1 to wait indefinitely. If 0, the node
+ *   stops without leaving, and the other members declare it dead.
+ */
+void sl_agent_stop(struct sl_agent *agent, int leave_timeout_ms);
 
-/* The id of the pool's member for a key, as by sl_pool_pick(). 0: the pool is empty, there is no
- * such pool, or the agent was stopped. */
-uint64_t sl_agent_pick(struct sl_agent *agent, int pool, uint64_t key);
-
-/* Leaves the cluster, which takes some tenths of a second, but at most leave_ms (0: it does not
- * leave, so the others declare it dead). Then closes the socket, and wakes all calls that wait.
- * Afterwards the node can still be read, and changes return -ESHUTDOWN. It may be called again. */
-void sl_agent_stop(struct sl_agent *agent, int leave_ms);
-
-/* Stops the agent without a leave, waits until `event` has had the last event, and frees all. If
- * `event` is the caller, it is not called again. NULL is ignored. */
+/**
+ * Stop the agent and free its resources, including its remaining pools.
+ *
+ * This function does not leave the cluster. For a graceful shutdown, call sl_agent_stop() first.
+ * Calls in other application threads must have returned before you call this function.
+ *
+ * If an event callback is set, this function blocks until all queued events are delivered. When
+ * called from the callback itself, it discards them, and the agent is freed after the callback
+ * returns.
+ *
+ * @param agent
+ *   Agent handle. If NULL, the function does nothing.
+ */
 void sl_agent_destroy(struct sl_agent *agent);
 
 #ifdef __cplusplus

@@ -1,49 +1,53 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * A member of a cluster inside a DPDK program that owns its port. The program receives as always
- * and passes each burst to sl_dpdk_rx(), which takes the node's packets and leaves the rest.
+/**
+ * @file
+ * A cluster node inside a DPDK application that owns its port.
  *
- * Either the node has IP addresses of its own on that port, and answers for them (ARP, neighbour
- * discovery, ping); or it shares those of a program that has a network stack: then only gossip is
- * the node's, and the program says where packets go (`resolve`).
+ * Your application initializes the EAL and the port, and passes each received burst to
+ * sl_dpdk_rx(), which removes the node's packets. The node either has its own IP addresses, for
+ * which it handles ARP, neighbor discovery, and ping, or shares those of your network stack; see
+ * sl_dpdk_options::resolve.
  *
- * Workers: each thread of the program that receives is a worker of the node. Worker 0 also runs the
- * engine, which decides everything, in sl_dpdk_poll(). It need not receive: it may be a service
- * core or a control thread.
+ * Link with libstarling-dpdk (`pkg-config starling-dpdk`). It contains the whole API, so do not
+ * also link with libstarling.
  *
- * Queues: worker i sends through TX queue first_queue + i. The worker's thread may send its own
- * packets there, too, but no other thread may. If one does, the node switches itself off (`failed`
- * in node.h), because two threads would corrupt the queue.
+ * @par Workers
+ * Each receiving thread is a worker. Worker 0 also runs the protocol engine, in sl_dpdk_poll(). It
+ * does not have to receive, so it can be a service core or a control thread.
+ * @code
+ * sl_dpdk_begin(dpdk, worker);
+ * while (running) {
+ *     n = rte_eth_rx_burst(port, queue, packets, 32);
+ *     n = sl_dpdk_rx(dpdk, worker, packets, n);
+ *     forward(packets, n);
+ *     sl_dpdk_poll(dpdk, worker);
+ * }
+ * sl_dpdk_end(dpdk, worker);
+ * @endcode
  *
- *   sl_dpdk_begin(dpdk, worker);
- *   while (...) {
- *       n = rte_eth_rx_burst(port, queue, packets, 32);
- *       n = sl_dpdk_rx(dpdk, worker, packets, n);
- *       ... the program's own work, with members.h and pool.h ...
- *       sl_dpdk_poll(dpdk, worker);
- *   }
- *   sl_dpdk_end(dpdk, worker);
+ * Worker `i` sends on TX queue `first_queue + i`. Its thread may send its own packets on that
+ * queue. If another thread does, the node disables itself to avoid corrupting the queue; see
+ * sl_node_options::failed.
  *
- * Readers: each worker that has begun may call the functions that read members, state and pools.
- * Other threads that do so register with liburcu (urcu_qsbr_register_thread()). The node reuses
- * what it has replaced when all these threads have reported a quiescent state, workers by
- * sl_dpdk_poll(): one that neither does so nor pauses or ends holds up news and refreshed pools.
- * sl_pool_refresh() never waits; sl_pool_destroy() may wait for them.
+ * @par Thread safety
+ * Call the functions that take a worker index from that worker's thread, after sl_dpdk_begin().
+ * Otherwise they do nothing, except that sl_dpdk_rx() frees the node's packets.
  *
- * UDP ports: that of the node's address and, with several workers, up to 8 per worker from there
- * on. Firewalls must let them through. The node also takes the two ports after those of the
- * workers, for later tries of probes; firewalls may close these.
+ * Every worker is a reader thread (see node.h). Other readers must call
+ * urcu_qsbr_register_thread(). All readers must report quiescent states, as sl_dpdk_poll() does, or
+ * pause; one that does neither stalls membership and pool updates. sl_pool_refresh() never blocks,
+ * but sl_pool_destroy() can wait for readers.
  *
- * Wrong calls are errors, as in node.h. -EBADF: `dpdk` is NULL or detached, or its port was closed.
+ * @par UDP ports
+ * The node uses the UDP port of its address and, with several workers, up to 8 consecutive ports
+ * per worker from there. Firewalls must allow them. It also uses the next two ports for probe
+ * retries; firewalls may block those.
  *
- * This is in libstarling-dpdk (pkg-config starling-dpdk), which also has all functions of
- * the other headers: do not link libstarling as well. The program starts EAL and the port.
+ * @par Errors
+ * The common errors in node.h apply. -EBADF means that the handle is NULL or detached, or that its
+ * port was closed.
  */
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <starling/node.h>
 
 #ifdef __cplusplus
@@ -53,161 +57,357 @@ extern "C" {
 struct rte_mbuf;
 struct rte_mempool;
 
+/** Maximum number of workers per node. */
 #define SL_DPDK_WORKERS_MAX   32
+/** Maximum number of BFD peers per node. */
 #define SL_DPDK_BFD_PEERS_MAX 64
 
-struct sl_dpdk; /* opaque */
+/** Opaque handle of a node that is attached to a port. */
+struct sl_dpdk;
 
-/* The node's addresses of one family. */
+/** Routing information for one address family. This layout will never change. */
 struct sl_dpdk_route {
-    uint8_t gateway[16]; /* network order, IPv4 in the first 4 bytes; all zero: none */
-    uint8_t prefix_bits; /* prefix length of the port's network; not used with `resolve` */
+    /** Gateway in network byte order, or all zeros for none. IPv4 uses the first 4 bytes. */
+    uint8_t gateway[16];
+    /** Prefix length of the port's subnet. Ignored if `resolve` is set. */
+    uint8_t prefix_bits;
+    /** Padding. */
     uint8_t reserved[7];
 };
 
-/* A router on the port's link that is no member, but speaks BFD (RFC 5881). */
+/** A directly connected router that is not a member but supports BFD (RFC 5880 and RFC 5881). */
 struct sl_dpdk_bfd_peer {
-    const char *name;           /* no member may have this name */
-    struct sl_endpoint address; /* the port is ignored; `plane` is 1 if it is on the second link */
+    /** Set to `sizeof(struct sl_dpdk_bfd_peer)`; see version.h. */
+    size_t size_bytes;
+    /** Name of the peer. Must differ from all member names. */
+    const char *name;
+    /** Address of the peer. The UDP port is ignored. Set `plane` to 1 for the second port. */
+    struct sl_endpoint address;
+    /** Padding. */
+    uint8_t reserved[4];
 };
 
-/* The port of `second` in the node's options. The fields are like those of struct sl_dpdk_options.
- * Each worker sends through both ports. If the program closes one (see sl_dpdk_end()), the node
- * goes on with the other. */
+/**
+ * The port for sl_node_options::second.
+ *
+ * Every worker sends on both ports. If you close one (see sl_dpdk_end()), the node continues on the
+ * other.
+ */
 struct sl_dpdk_second_port {
+    /** Set to `sizeof(struct sl_dpdk_second_port)`; see version.h. */
+    size_t size_bytes;
+    /** Routing information for the family of the second address. */
     struct sl_dpdk_route route;
+    /** See sl_dpdk_options::packets. */
     struct rte_mempool *packets;
+    /** See sl_dpdk_options::transmit. */
     uint16_t (*transmit)(void *context, uint16_t worker, struct rte_mbuf **packets, uint16_t count);
+    /** See sl_dpdk_options::resolve. */
     bool (*resolve)(void *context, const uint8_t ip[16], uint8_t mac[6]);
+    /** First argument of both callbacks. */
     void *context;
-    uint16_t port_id, vlan_id, first_queue;
-    uint8_t reserved[18];
+    /** See sl_dpdk_options::port_id. */
+    uint16_t port_id;
+    /** See sl_dpdk_options::vlan_id. */
+    uint16_t vlan_id;
+    /** See sl_dpdk_options::first_queue. */
+    uint16_t first_queue;
+    /** Padding. */
+    uint8_t reserved[2];
 };
 
-/* Set all to zero first, then size_bytes, `node`, `workers`, `packets` and a prefix. */
+/**
+ * Options for sl_dpdk_attach().
+ *
+ * Zero-initialize this structure. Then set `size_bytes`, `node`, `workers`, `packets`, and a prefix
+ * length. The options are copied, but the mempools and contexts must outlive the node.
+ *
+ * Setting `has_telemetry`, `control_socket`, or `log` starts a thread on DPDK's control CPUs, which
+ * serves operators, evaluates alarms, and reports #SL_EVENT_TRAFFIC.
+ */
 struct sl_dpdk_options {
-    size_t size_bytes; /* sizeof(struct sl_dpdk_options) */
+    /** Set to `sizeof(struct sl_dpdk_options)`; see version.h. */
+    size_t size_bytes;
 
-    /* The options of sl_node_create(), except that `send`, `send_spare`, `lend`, `take_back`,
-     * `event`, `retire`, `allocate` and `release` are not used. v4 and v6 must have the same port.
+    /**
+     * Node options. Of the callbacks, only `random` and `failed` are used. `v4` and `v6` must have
+     * the same UDP port.
      */
     const struct sl_node_options *node;
-    struct sl_dpdk_route v4, v6;
+    /** IPv4 routing information. */
+    struct sl_dpdk_route v4;
+    /** IPv6 routing information. */
+    struct sl_dpdk_route v6;
 
-    struct rte_mempool
-        *packets; /* the pool for the node's packets. Each needs room for frame_bytes of the node's
-                     options and 128 bytes of headroom. It must be the RX queues' own pool if the
-                     port has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE, because packets that are answered
-                     leave through the same queue */
-    uint16_t port_id;     /* the port, which must be started */
-    uint16_t workers;     /* 1..SL_DPDK_WORKERS_MAX */
-    uint16_t vlan_id;     /* 0: untagged. The port may take tags off received packets */
-    uint16_t first_queue; /* the TX queue of worker 0; the others follow */
+    /**
+     * Mempool for the node's packets. Each mbuf needs 128 bytes of headroom and space for
+     * `max_udp_payload`. With RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE, this must be the RX queues'
+     * mempool, because replies reuse received mbufs.
+     */
+    struct rte_mempool *packets;
+    /** Port ID. The port must be started. */
+    uint16_t port_id;
+    /** Number of workers, from 1 to #SL_DPDK_WORKERS_MAX. */
+    uint16_t workers;
+    /** VLAN ID, or 0 for untagged. The port may strip tags on receive. */
+    uint16_t vlan_id;
+    /** TX queue of worker 0. */
+    uint16_t first_queue;
 
-    /* Sends packets instead of rte_eth_tx_burst(), and returns how many it took; called by
-     * sl_dpdk_rx(), sl_dpdk_poll() and sl_dpdk_end(). NULL: the workers use their TX queues. */
+    /**
+     * Send packets in place of rte_eth_tx_burst(), and return the number consumed. Called from
+     * sl_dpdk_rx(), sl_dpdk_poll(), and sl_dpdk_end(). If NULL, workers use their TX queues.
+     */
     uint16_t (*transmit)(void *context, uint16_t worker, struct rte_mbuf **packets, uint16_t count);
-    void *context; /* passed to `transmit`, `resolve` and `log`, which must not change the node */
+    /** First argument of `transmit`, `resolve`, and `log`, none of which may modify the node. */
+    void *context;
 
-    /* Set it if v4 and v6 of the node are the program's own addresses. It writes the MAC address to
-     * which packets for `ip` go now. ip: as in struct sl_endpoint. false: not known yet; the packet
-     * is dropped, and the next packet asks again. Called by workers. The node then takes all
-     * packets for its UDP ports from the program. */
+    /**
+     * Write the next-hop MAC address for `ip`, which has the format of sl_endpoint::ip. Return
+     * false if it is unresolved; the packet is then dropped. Called by workers.
+     *
+     * Set this callback if the node shares your application's addresses. The node then consumes
+     * only the packets for its UDP ports.
+     */
     bool (*resolve)(void *context, const uint8_t ip[16], uint8_t mac[6]);
 
-    bool has_rcu; /* the program's threads are registered with liburcu-qsbr already, and report
-                     their quiescent states themselves. Must be equal for all nodes of a thread */
-    bool has_telemetry; /* DPDK's telemetry gets /starling/info, members and stats. Only one node of
-                           a process can have it */
-    bool has_control_loop; /* the program calls sl_dpdk_control(), so no thread is started for it */
+    /**
+     * Set if your threads already register with liburcu-qsbr and report their own quiescent states.
+     * Must be the same for all nodes that share a thread.
+     */
+    bool has_rcu;
+    /**
+     * Register the DPDK telemetry commands `/starling/info`, `/starling/members`, and
+     * `/starling/stats`. Only one node per process can set this.
+     */
+    bool has_telemetry;
+    /** Start no control thread, because you call sl_dpdk_control(). */
+    bool has_control_loop;
+    /** Padding. */
     uint8_t reserved[5];
 
-    /* With one of `has_telemetry`, `control_socket` and `log`, operators can look inside. A thread
-     * on DPDK's control CPUs then serves them, keeps the table of alarms, and adds the event
-     * "traffic". */
-    const char *control_socket; /* path for `starling --socket`, with mode 0660; NULL: none */
-    const char *control_group;  /* the group of that file; NULL: that of the process */
-    /* Gets the lines that starlingd would log. level: LOG_ERR to LOG_NOTICE of syslog(3). */
+    /** Path of the socket for `starling --socket`, which gets mode 0660, or NULL for none. */
+    const char *control_socket;
+    /** Group that owns the socket. Defaults to that of the process if NULL. */
+    const char *control_group;
+    /**
+     * Log a message that starlingd would log. `level` ranges from LOG_ERR to LOG_NOTICE of
+     * syslog(3). May be NULL.
+     */
     void (*log)(void *context, int level, const char *line);
 
-    /* The node keeps a BFD session with each of these routers. While it is up, sl_node_is_up() says
-     * yes for the id of the router's name. Routers are in no list of members, and in no pool. */
+    /**
+     * Array of routers to run BFD sessions with. While a session is up, sl_node_is_up() returns
+     * true for the ID of the peer's name. Peers do not appear in member lists or pools.
+     */
     const struct sl_dpdk_bfd_peer *bfd_peers;
-    uint32_t bfd_peer_count;  /* 0..SL_DPDK_BFD_PEERS_MAX */
-    uint32_t bfd_multiplier;  /* missing packets after which a session is down, up to 255; 0: 3 */
-    uint64_t bfd_interval_ns; /* time between two packets, 1 ms to 10 s; 0: 50 ms */
+    /** Number of BFD peers, up to #SL_DPDK_BFD_PEERS_MAX. */
+    uint32_t bfd_peer_count;
+    /** BFD detection multiplier, up to 255. Defaults to 3 if 0. */
+    uint32_t bfd_multiplier;
+    /** BFD packet interval, in nanoseconds: 1 ms to 10 s. Defaults to 50 ms if 0. */
+    uint64_t bfd_interval_ns;
 
-    const struct sl_dpdk_second_port *second; /* NULL: the node has one network */
+    /** Port for plane 1, or NULL if the node has one plane. */
+    const struct sl_dpdk_second_port *second;
 };
 
-/* Makes a node on a port. 0; -EINVAL: an option is wrong; -ENOMEM and others. After an error *dpdk
- * is NULL, and `why`, which may be NULL, has a sentence about it. */
+/**
+ * Create a node on a port.
+ *
+ * @param options
+ *   Port and node options.
+ * @param[out] dpdk
+ *   Receives the handle, or NULL on failure. Free it with sl_dpdk_detach().
+ * @param[out] errbuf
+ *   Receives an error message on failure. May be NULL.
+ * @return
+ *   0 on success, or a negative errno value, including:
+ *   - -EINVAL: An option is invalid, or the port does not support it.
+ *   - -ENOMEM: Out of memory.
+ */
 int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk,
-                   char why[SL_WHY_BYTES]);
+                   char errbuf[SL_ERRBUF_SIZE]);
 
-/* Destroys the node, and ends the workers of the calling thread. Call it before the port is closed
- * and before rte_eal_cleanup(): both stop the node, and the second takes its memory. NULL is
- * ignored. No other thread may be in a function of the node or its pools meanwhile, not even in
- * sl_dpdk_control(). 0; -EBUSY: a worker of another thread has not ended, and the node stays;
- * -EDEADLK: a function of the options, such as `failed` or `log`, is the caller. */
+/**
+ * End the calling thread's workers and destroy the node.
+ *
+ * Call this function before you close the port or call rte_eal_cleanup(): both stop the node, and
+ * the latter frees its memory. No other thread may be using the node or its pools, or be in
+ * sl_dpdk_control().
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach(). If NULL, the function does nothing.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EBUSY: Another thread's worker has not ended, so the node still exists.
+ *   - -EDEADLK: The caller is a callback, such as `failed` or `log`.
+ */
 int sl_dpdk_detach(struct sl_dpdk *dpdk);
 
-/* Serves operators once, if `has_control_loop` is set, and waits up to wait_ms for them, at most
- * 100. Call it at least every 100 ms. It makes system calls and may take milliseconds, so it is
- * better in no packet loop. What this thread has read is no longer valid afterwards. With `has_rcu`
- * the thread must be registered. 0; -EINVAL: the option is not set; -EBUSY: another call is under
- * way. */
+/**
+ * Run one iteration of the control loop. With `has_control_loop`, call this at least every 100 ms.
+ *
+ * This function makes system calls and can take milliseconds, so keep it out of packet loops. It is
+ * a quiescent state for the calling thread, which must be registered if `has_rcu` is set.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param wait_ms
+ *   Maximum time to wait for a request, in milliseconds. Capped at 100.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: `has_control_loop` is not set.
+ *   - -EBUSY: Another call is in progress.
+ */
 int sl_dpdk_control(struct sl_dpdk *dpdk, unsigned wait_ms);
 
-/* The node, for the functions of the other headers, which ignore now_ns.
+/**
+ * Get the node, for use with the functions in the other headers, which ignore `now_ns`.
  *
- * Any thread may change something (sl_node_join(), sl_node_leave(), sl_node_set()...). In worker 0,
- * and while there is none, that is done at once. Other threads wait until worker 0 has done it in
- * its next sl_dpdk_poll(), usually for a tenth of a millisecond. -ETIMEDOUT: it has not answered
- * for a second, and may still do it. sl_node_set_keys() is for one thread at a time.
+ * Any thread can modify the node. A call runs immediately on worker 0, or while there is no worker
+ * 0. Otherwise, it blocks until worker 0 runs it in sl_dpdk_poll(), typically for 0.1 ms. After 1
+ * second it returns -ETIMEDOUT, but it can still take effect.
  *
- * One thread reads events by sl_node_next_event(). sl_node_receive(), sl_node_poll(),
- * sl_node_deadline() and sl_node_destroy() do nothing for this node. */
+ * Only one thread at a time may call sl_node_set_keys() or sl_node_next_event(). sl_node_receive(),
+ * sl_node_poll(), sl_node_deadline(), and sl_node_destroy() have no effect on this node.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @return
+ *   The node, which is valid until it is detached.
+ */
 struct sl_node *sl_dpdk_node(struct sl_dpdk *dpdk);
 
-/* ---- workers: each function by the worker's own thread ----
- * A call by another thread, or for a worker that has not begun, does nothing; sl_dpdk_rx() then
- * frees the node's packets. */
-
-/* A thread may work for several nodes. 0; -EINVAL: there is no such worker; -EALREADY: this thread
- * is that worker already; -EBUSY: another thread is; -ENOBUFS. */
+/**
+ * Register the calling thread as a worker. A thread can be a worker of several nodes.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param worker
+ *   Index of the calling worker.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: The worker does not exist.
+ *   - -EALREADY: This thread is already that worker.
+ *   - -EBUSY: Another thread is that worker.
+ *   - -ENOBUFS: The worker's buffers cannot be allocated.
+ */
 int sl_dpdk_begin(struct sl_dpdk *dpdk, uint16_t worker);
-/* End worker 0 before you stop, reset, or close a port: until then, a background thread reads the
- * port's link state and statistics. This call waits for a pending driver call. */
+
+/**
+ * Unregister a worker.
+ *
+ * End worker 0 before you stop, reset, or close a port: until then, a background thread reads the
+ * port's link state and statistics. This call waits for a pending driver call.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param worker
+ *   Index of the calling worker.
+ */
 void sl_dpdk_end(struct sl_dpdk *dpdk, uint16_t worker);
 
-/* Call these before a worker sleeps and after it wakes, so that no thread waits for it. In between
- * the worker calls no function of any node, and what it had read is no longer valid. */
+/**
+ * Mark the calling thread as offline before it sleeps, so that no other thread waits for it.
+ *
+ * This is a quiescent state. Until sl_dpdk_resume(), the thread must not call any node.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param worker
+ *   Index of the calling worker.
+ */
 void sl_dpdk_pause(struct sl_dpdk *dpdk, uint16_t worker);
+
+/**
+ * Mark the calling thread as online again after sl_dpdk_pause().
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ */
 void sl_dpdk_resume(struct sl_dpdk *dpdk);
 
-/* Takes the node's packets out of a burst, moves the others to its beginning in their order, and
- * returns how many remain. The node writes answers over packets that it takes, and uses their
- * private area, so nobody else may hold them. Each must lie in one segment. */
+/**
+ * Remove the node's packets from a burst and process them.
+ *
+ * The node takes ownership of those mbufs and overwrites their data and private area, so they must
+ * have a single segment and no other references.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param worker
+ *   Index of the calling worker.
+ * @param[in,out] packets
+ *   The burst. The remaining packets are moved to the front, in their original order.
+ * @param count
+ *   Number of packets in the burst.
+ * @return
+ *   The number of remaining packets, which you still own.
+ */
 uint16_t sl_dpdk_rx(struct sl_dpdk *dpdk, uint16_t worker, struct rte_mbuf **packets,
                     uint16_t count);
 
-/* Like sl_dpdk_rx(), for a burst from the second port. */
+/**
+ * Process a burst from the second port.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param worker
+ *   Index of the calling worker.
+ * @param[in,out] packets
+ *   The burst, as for sl_dpdk_rx().
+ * @param count
+ *   Number of packets in the burst.
+ * @return
+ *   The number of remaining packets, which you still own.
+ */
 uint16_t sl_dpdk_rx_second(struct sl_dpdk *dpdk, uint16_t worker, struct rte_mbuf **packets,
                            uint16_t count);
 
-/* Sends what the node has to send, and in worker 0 does what is due: call it in each round
- * of the loop, and by sl_dpdk_deadline() at the latest. What this thread has read of members and
- * pools, of any node, is no longer valid afterwards. Returns whether there was anything to do. */
+/**
+ * Send the node's pending packets and, on worker 0, run the engine.
+ *
+ * Call this function in every iteration of your loop, and no later than sl_dpdk_deadline(). It is a
+ * quiescent state: it invalidates the pointers that this thread has obtained from any pool.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param worker
+ *   Index of the calling worker.
+ * @return
+ *   True if there was work to do.
+ */
 bool sl_dpdk_poll(struct sl_dpdk *dpdk, uint16_t worker);
 
-/* Returns the time of CLOCK_MONOTONIC, in nanoseconds, by which a worker that sleeps must call
- * sl_dpdk_poll() again. A packet that arrives must wake it, too. UINT64_MAX: only a packet must.
- * Worker 0 sleeps for at most 20 ms, or 1 ms if other threads pass it frames. */
+/**
+ * Get the time by which a sleeping worker must call sl_dpdk_poll().
+ *
+ * An arriving packet must also wake the worker. Worker 0 can sleep for up to 20 ms, or 1 ms if
+ * other workers pass frames to it.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param worker
+ *   Index of the calling worker.
+ * @return
+ *   A time in nanoseconds of CLOCK_MONOTONIC, or UINT64_MAX if the worker can sleep until a packet
+ *   arrives.
+ */
 uint64_t sl_dpdk_deadline(const struct sl_dpdk *dpdk, uint16_t worker);
 
-/* The MAC address to which packets for this address go now, in its plane: the host's own, or a
- * gateway's. false: it is not known yet; the node then asks for it, so try again. Any worker. */
+/**
+ * Look up the next-hop MAC address for a destination. Any worker can call this function.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param to
+ *   Destination address and plane.
+ * @param[out] mac
+ *   Receives the MAC address of the destination or of the gateway.
+ * @return
+ *   True on success. If false, the node starts resolving the address, so retry later.
+ */
 bool sl_dpdk_mac(const struct sl_dpdk *dpdk, const struct sl_endpoint *to, uint8_t mac[6]);
 
 #ifdef __cplusplus

@@ -1,58 +1,79 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The IP address and UDP port at which a member receives. IPv4 is held as ::ffff:a.b.c.d (RFC 4291,
- * 2.5.5.2). */
+/**
+ * @file
+ * Member addresses. All functions in this file are inline and thread-safe.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <starling/inline.h>
-
+/** An IP address and UDP port. This layout will never change. */
 struct sl_endpoint {
-    uint8_t ip[16]; /* network byte order; IPv4 in its mapped form */
-    uint16_t port;  /* host byte order; 0 = no endpoint */
-    uint16_t plane; /* the network that the address is in: 0 for plane a, 1 for plane b */
+    /** IPv6 or IPv4-mapped address (RFC 4291, section 2.5.5.2), in network byte order. */
+    uint8_t ip[16];
+    /** UDP port, in host byte order. If 0, the endpoint is unset. */
+    uint16_t port;
+    /** Network that the address belongs to: 0 for plane a, or 1 for plane b. */
+    uint16_t plane;
 };
 
-#define SL_PLANES 2 /* networks that a node can be in: a and b */
+/** Maximum number of networks (planes) that a node can be attached to. */
+#define SL_PLANES 2
 
-static const uint8_t SL_V4_PREFIX[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-
-SL_INLINE bool sl_endpoint_is_v4(const struct sl_endpoint *e)
+/**
+ * Check the address family of an endpoint.
+ *
+ * @param endpoint
+ *   Endpoint. Must not be NULL.
+ * @return
+ *   True for IPv4, or false for IPv6.
+ */
+static inline bool sl_endpoint_is_v4(const struct sl_endpoint *endpoint)
 {
-    return memcmp(e->ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX)) == 0;
+    static const uint8_t prefix[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+    return memcmp(endpoint->ip, prefix, sizeof(prefix)) == 0;
 }
 
-SL_INLINE bool sl_endpoint_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
+/**
+ * Compare two endpoints.
+ *
+ * @param a
+ *   First endpoint.
+ * @param b
+ *   Second endpoint.
+ * @return
+ *   True if their addresses, UDP ports, and planes are equal.
+ */
+static inline bool sl_endpoint_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
 {
     return memcmp(a, b, sizeof(*a)) == 0;
 }
 
-/* Compares the IP addresses only, not the ports. */
-SL_INLINE bool sl_ip_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
+/**
+ * Check whether an endpoint is set.
+ *
+ * @param endpoint
+ *   Endpoint. Must not be NULL.
+ * @return
+ *   True if its UDP port is not 0.
+ */
+static inline bool sl_endpoint_is_set(const struct sl_endpoint *endpoint)
 {
-    return memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
+    return endpoint->port != 0;
 }
 
-/* Compares IP addresses and ports, in whatever plane. */
-SL_INLINE bool sl_ip_and_port_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
-{
-    return sl_ip_equal(a, b) && a->port == b->port;
-}
-
-/* fe80::/10: routers do not forward it (RFC 4291, 2.5.6). */
-SL_INLINE bool sl_ip_is_link_local(const uint8_t ip[16])
-{
-    return ip[0] == 0xfe && (ip[1] & 0xc0) == 0x80;
-}
-
-SL_INLINE bool sl_endpoint_is_set(const struct sl_endpoint *e)
-{
-    return e->port != 0;
-}
-
-/* address: four bytes in network order. */
-SL_INLINE struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16_t port)
+/**
+ * Build an IPv4 endpoint.
+ *
+ * @param address
+ *   Address, in network byte order.
+ * @param port
+ *   UDP port, in host byte order.
+ * @return
+ *   The endpoint, in plane 0.
+ */
+static inline struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16_t port)
 {
     struct sl_endpoint e;
     uint32_t v4;
@@ -70,7 +91,17 @@ SL_INLINE struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16_t p
     return e;
 }
 
-SL_INLINE struct sl_endpoint sl_endpoint_v6(const uint8_t address[16], uint16_t port)
+/**
+ * Build an IPv6 endpoint.
+ *
+ * @param address
+ *   Address, in network byte order.
+ * @param port
+ *   UDP port, in host byte order.
+ * @return
+ *   The endpoint, in plane 0.
+ */
+static inline struct sl_endpoint sl_endpoint_v6(const uint8_t address[16], uint16_t port)
 {
     struct sl_endpoint e;
     memcpy(e.ip, address, 16);

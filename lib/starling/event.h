@@ -1,99 +1,186 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a node reports about members and itself. Later versions may add types at the end. Some types
- * need starlingd or libstarling-dpdk: those of links, neighbours, BFD and traffic. */
+/**
+ * @file
+ * Events that a node reports about the cluster and itself.
+ */
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <starling/endpoint.h>
 #include <starling/sizes.h>
+#include <starling/status.h>
 
-#define SL_EVENTS(X)                                                                               \
-    X(MEMBER_ALIVE,                                                                                \
-      "alive") /* newly known, back with a higher incarnation, or suspicion refuted */             \
-    X(MEMBER_SUSPECT, "suspect")                                                                   \
-    X(MEMBER_DEAD, "dead")                                                                         \
-    X(MEMBER_LEFT, "left")                                                                         \
-    X(MEMBER_UPDATED, "updated")     /* a live member has a new address or incarnation */          \
-    X(MEMBER_FORGOTTEN, "forgotten") /* dead or left for longer than the retention */              \
-    X(SELF_ACCUSED, "accused") /* this node was called suspect or dead; it refutes at once */      \
-    X(SELF_JOINED, "joined")   /* the view is complete; follows the members' `up` events. `detail` \
-                                  is "bootstrapped" if this node started a cluster alone */        \
-    X(SELF_LEFT, "self-left")  /* this node's leave was spread */                                  \
-    X(CONFLICT, "conflict")    /* another node, at `endpoint`, has this node's name */             \
-    X(CONFLICT_YIELD, "conflict-yield")     /* this node waits: the other had the name first */    \
-    X(MEMBERS_FULL, "members-full")         /* a member was refused; at most once a second */      \
-    X(ZONE_UNREACHABLE, "zone-unreachable") /* nobody in the zone `name` answers */                \
-    X(ZONE_REACHABLE, "zone-reachable")     /* a member of that zone answers again */              \
-    X(LINK_DOWN, "link-down")               /* this node's link; it accuses nobody meanwhile */    \
-    X(LINK_UP, "link-up")                                                                          \
-    X(ADDRESS_CONFLICT, "address-conflict") /* the MAC address `name` has `endpoint`, too: an      \
-                                               address of this node or of a neighbour */           \
-    X(PMTU_SHORT, "pmtu-short") /* long frames to that zone are lost: short ones are sent there */ \
-    X(PMTU_LONG, "pmtu-long")   /* long frames to that zone arrive again */                        \
-    X(MEMBER_REMOVED, "removed")          /* dead or left, and removed by an operator */           \
-    X(SERVICE, "service")                 /* a member is `detail` now, such as "draining" */       \
-    X(USER, "user")                       /* the member `name` called sl_node_announce() */        \
-    X(KEY_REFUSED, "key-refused")         /* `endpoint` claims a member's name with another key */ \
-    X(REVOKED, "revoked")                 /* the authority revoked a member, maybe this node */    \
-    X(ALLOWED, "allowed")                 /* no longer revoked */                                  \
-    X(AUTHORITY_STALE, "authority-stale") /* no node has reached the authority's store lately */   \
-    X(AUTHORITY_FRESH, "authority-fresh") /* a node has reached that store again */                \
-    X(NEIGHBOUR_DOWN, "neighbour-down")   /* a fast neighbour does not answer */                   \
-    X(NEIGHBOUR_UP, "neighbour-up")       /* a fast neighbour answers */                           \
-    X(NEIGHBOUR_DEGRADED,                                                                          \
-      "neighbour-degraded")         /* its path is bad: `detail` is "loss" or "round trip" */      \
-    X(NEIGHBOUR_OK, "neighbour-ok") /* the path is good again */                                   \
-    X(BFD_DOWN, "bfd-down")         /* the session with `endpoint` is down; `detail` says why */   \
-    X(BFD_UP, "bfd-up")                                                                            \
-    X(CUT_OFF, "cut-off")   /* no other member answers this node; it accuses nobody at first */    \
-    X(IN_REACH, "in-reach") /* a member answers this node again */                                 \
-    X(TRAFFIC, "traffic")   /* traffic may now go to other members or addresses */                 \
-    X(OWNER_TAKEN, "owner-taken") /* this node serves the group `detail`; `payload` says why */    \
-    X(OWNER_GIVEN, "owner-given") /* this node no longer serves that group */                      \
-    X(OWNER_OTHER, "owner-other") /* the member `name` has the group `detail` now */               \
-    X(PLANE_DOWN,                                                                                  \
-      "plane-down") /* the plane `detail` has no link, or is silent for many members */            \
-    X(PLANE_UP, "plane-up")                                                                        \
-    X(PATH_DOWN, "path-down") /* a member answers in one plane, but not in the plane `detail` */   \
-    X(PATH_UP, "path-up")                                                                          \
-    X(MEMBER_UP, "up")     /* the member, maybe this node, may get traffic now */                  \
-    X(MEMBER_DOWN, "down") /* the member may get no traffic any more, for whatever reason */       \
-    X(MESSAGE, "message")  /* the member `name` has sent `payload` to this node alone */           \
-    X(VALUE, "value") /* the member's key `detail` was set or is gone; see the option `watch` */   \
-    X(LOG, "log")     /* an agent's line `payload`; `detail` is "error", "warning" or "notice" */
+#ifdef __cplusplus
+extern "C" {
+#endif
 
+/**
+ * Event types. Later versions may append more, so ignore those that you do not know.
+ *
+ * Link, address conflict, BFD, and traffic events require libstarling-dpdk.
+ */
 enum sl_event_type {
-#define SL_EVENT_ENUM(name, text) SL_EVENT_##name,
-    SL_EVENTS(SL_EVENT_ENUM)
-#undef SL_EVENT_ENUM
-        SL_EVENT_COUNT
+    /** A member was discovered, came back, or refuted a suspicion. */
+    SL_EVENT_MEMBER_ALIVE,
+    /** A member is suspected of having failed. */
+    SL_EVENT_MEMBER_SUSPECT,
+    /** A member was declared dead. */
+    SL_EVENT_MEMBER_DEAD,
+    /** A member left gracefully. */
+    SL_EVENT_MEMBER_LEFT,
+    /** A live member has a new address or incarnation. */
+    SL_EVENT_MEMBER_UPDATED,
+    /** A dead or departed member was deleted at the end of the retention period. */
+    SL_EVENT_MEMBER_REAPED,
+    /** This node was reported as suspect or dead. It refutes the report immediately. */
+    SL_EVENT_SELF_ACCUSED,
+    /**
+     * This node has a complete view. The event follows the initial #SL_EVENT_MEMBER_UP events.
+     * `endpoint` is the seed that replied; `detail` is "bootstrapped" if the node started a new
+     * cluster.
+     */
+    SL_EVENT_SELF_JOINED,
+    /** This node has finished leaving. */
+    SL_EVENT_SELF_LEFT,
+    /** Another node, at `endpoint`, uses this node's name. */
+    SL_EVENT_CONFLICT,
+    /** This node is waiting because the node at `endpoint` had the name first. */
+    SL_EVENT_CONFLICT_YIELD,
+    /** The member table is full, so a member was rejected. Reported at most once per second. */
+    SL_EVENT_MEMBERS_FULL,
+    /** The zone `name` is unreachable as a whole. */
+    SL_EVENT_ZONE_UNREACHABLE,
+    /** The zone `name` is reachable again. */
+    SL_EVENT_ZONE_REACHABLE,
+    /** This node's link is down. It accuses no member until the link returns. */
+    SL_EVENT_LINK_DOWN,
+    /** This node's link is up again. */
+    SL_EVENT_LINK_UP,
+    /** The MAC address `name` also uses `endpoint`, an address of this node or of a neighbor. */
+    SL_EVENT_ADDRESS_CONFLICT,
+    /** Large frames to the zone `name` are lost, so the node sends smaller ones. */
+    SL_EVENT_PMTU_SHORT,
+    /** Large frames reach the zone `name` again. */
+    SL_EVENT_PMTU_LONG,
+    /** An operator removed a dead or departed member. */
+    SL_EVENT_MEMBER_REMOVED,
+    /** A member's service state changed to `detail`, such as "draining". */
+    SL_EVENT_SERVICE,
+    /** A member called sl_node_send_event(). `detail` is the event's name. */
+    SL_EVENT_USER,
+    /** The node at `endpoint` claimed a member's name with a different signing key. */
+    SL_EVENT_KEY_REFUSED,
+    /** The authority revoked a member, possibly this node. */
+    SL_EVENT_REVOKED,
+    /** The authority lifted a revocation. */
+    SL_EVENT_ALLOWED,
+    /** No node has reached the authority's store recently. */
+    SL_EVENT_AUTHORITY_STALE,
+    /** A node has reached the authority's store again. */
+    SL_EVENT_AUTHORITY_FRESH,
+    /** A member stopped responding to fast probes. */
+    SL_EVENT_NEIGHBOR_DOWN,
+    /** A member responds to fast probes. */
+    SL_EVENT_NEIGHBOR_UP,
+    /** Fast probes found a degraded path. `detail` is "loss" or "round trip". */
+    SL_EVENT_NEIGHBOR_DEGRADED,
+    /** A degraded path has recovered. */
+    SL_EVENT_NEIGHBOR_OK,
+    /** The BFD session with `endpoint` went down. `detail` is the reason. */
+    SL_EVENT_BFD_DOWN,
+    /** The BFD session with `endpoint` came up. */
+    SL_EVENT_BFD_UP,
+    /** No member responds to this node, so it postpones its accusations. */
+    SL_EVENT_ISOLATED,
+    /** This node is no longer isolated. */
+    SL_EVENT_RECONNECTED,
+    /** The set of members or addresses that should receive traffic has changed. */
+    SL_EVENT_TRAFFIC,
+    /** This node now owns the group `detail`. `payload` is the reason; see owner.h. */
+    SL_EVENT_VIP_ACQUIRED,
+    /** This node no longer owns the group `detail`. */
+    SL_EVENT_VIP_RELEASED,
+    /** The member `name` now owns the group `detail`. */
+    SL_EVENT_VIP_MOVED,
+    /** The plane `detail` has no link, or many members do not respond in it. */
+    SL_EVENT_PLANE_DOWN,
+    /** The plane `detail` has recovered. */
+    SL_EVENT_PLANE_UP,
+    /** A member responds in the other plane, but not in the plane `detail`. */
+    SL_EVENT_PATH_DOWN,
+    /** A member responds in the plane `detail` again. */
+    SL_EVENT_PATH_UP,
+    /** A member, possibly this node, should now receive traffic; see sl_node_is_up(). */
+    SL_EVENT_MEMBER_UP,
+    /** A member should no longer receive traffic, for any reason. */
+    SL_EVENT_MEMBER_DOWN,
+    /** A member sent `payload` to this node with sl_node_send(). */
+    SL_EVENT_MESSAGE,
+    /** A member's value named `detail` was set or deleted; see sl_node_options::watch. */
+    SL_EVENT_VALUE,
+    /** `payload` is a log message, and `detail` is "error", "warning", or "notice". */
+    SL_EVENT_LOG,
 };
 
+/** An event. It contains no pointers, and fields that do not apply to its type are zero. */
 struct sl_node_event {
-    uint64_t sequence; /* from 1, without gaps unless the reader was too slow */
-    uint64_t time_ns;  /* CLOCK_REALTIME */
-    uint32_t type;     /* enum sl_event_type */
-    uint32_t reserved;
-    uint64_t id, word, previous_word, accuser_id; /* the member's, unless the type says something
-                                                     else; previous_word 0: it was not known */
+    /** Set to `sizeof(struct sl_node_event)`; see version.h. */
+    size_t size_bytes;
+    /** Sequence number, starting at 1. A gap means that the event queue overflowed. */
+    uint64_t sequence;
+    /** Time of the event, in nanoseconds of CLOCK_REALTIME. */
+    uint64_t time_ns;
+    /** ID of the member that the event is about, or an opaque ID of the zone or BFD peer. */
+    uint64_t id;
+    /** The member's sl_member::generation, if `status` is known. */
+    uint64_t generation;
+    /** ID of the node that suspected the member, declared it dead, or removed it. */
+    uint64_t accuser_id;
+    /** For BFD events, the time that the session spent in its previous state, in nanoseconds. */
+    uint64_t lasted_ns;
+    /**
+     * For #SL_EVENT_USER, a Lamport timestamp: it exceeds those of all events that the sender had
+     * seen.
+     */
+    uint64_t lamport_time;
+    /** A value of #sl_event_type. */
+    uint32_t type;
+    /** The member's #sl_liveness after the event. */
+    uint32_t status;
+    /** The member's #sl_liveness before a change of status. */
+    uint32_t previous_status;
+    /** The member's address, unless the event type specifies another. */
     struct sl_endpoint endpoint;
-    char name[SL_NAME_BYTES_MAX + 1];    /* empty: this node */
-    char accuser[SL_NAME_BYTES_MAX + 1]; /* empty: none, or its name was not known */
-    uint32_t reserved2;
-    uint64_t lasted_ns;    /* BFD: how long the session was down or up before this change */
-    uint64_t lamport_time; /* USER: greater than those of events that its sender had seen */
-    char detail[SL_NAME_BYTES_MAX + 1];           /* USER: the event's name */
-    uint16_t payload_bytes;                       /* USER, MESSAGE, LOG */
-    uint8_t payload[SL_USER_EVENT_BYTES_MAX + 6]; /* zeros follow it */
+    /** Length of `payload`, in bytes. */
+    uint32_t payload_bytes;
+    /** True if the event is about this node. `id` and `name` are then its own. */
+    bool is_self;
+    /** For #SL_EVENT_MESSAGE, true if no other member could have sent it; see sl_node_send(). */
+    bool is_sender_verified;
+    /** Padding. */
+    uint8_t reserved[2];
+    /** The member's name, unless the event type specifies another. Empty if unknown. */
+    char name[SL_NAME_BYTES_MAX + 1];
+    /** Name of `accuser_id`. Empty if unknown. */
+    char accuser[SL_NAME_BYTES_MAX + 1];
+    /** A string whose meaning depends on the event type. */
+    char detail[SL_NAME_BYTES_MAX + 1];
+    /** Payload, followed by a NUL so that text can be used as a string. */
+    uint8_t payload[SL_USER_EVENT_BYTES_MAX + 8];
 };
 
-/* "unknown": a type of a later version. */
-SL_INLINE const char *sl_event_name(uint32_t type)
-{
-    static const char *const names[] = {
-#define SL_EVENT_NAME(name, text) text,
-        SL_EVENTS(SL_EVENT_NAME)
-#undef SL_EVENT_NAME
-    };
-    return type < SL_EVENT_COUNT ? names[type] : "unknown";
+/**
+ * Get the name of an event type, as `starling events` prints it. Thread-safe.
+ *
+ * @param type
+ *   A value of #sl_event_type.
+ * @return
+ *   A static string, or "unknown" if @p type is not recognized.
+ */
+const char *sl_event_name(uint32_t type);
+
+#ifdef __cplusplus
 }
+#endif

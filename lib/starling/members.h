@@ -1,68 +1,160 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * The members, as one node sees them. Results are copies. Only an agent's node takes a lock. Any
- * thread that `retire` waits for may call them (node.h).
+/**
+ * @file
+ * The local node's view of the cluster's members.
+ *
+ * @par Thread safety
+ * Any reader thread (see node.h) can call these functions. They return copies, and are lock-free
+ * unless the node belongs to an agent. They return 0 or false if an argument is invalid.
  */
-#include <stdbool.h>
-#include <stdint.h>
-
-#include <starling/endpoint.h>
 #include <starling/node.h>
-#include <starling/sizes.h>
-#include <starling/word.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
+/** A snapshot of one member. */
 struct sl_member {
+    /** Set to `sizeof(struct sl_member)`; see version.h. */
+    size_t size_bytes;
+    /** Member ID; see sl_node_member_id(). */
     uint64_t id;
-    uint64_t word;             /* status and incarnation, see word.h; a greater one is newer */
-    struct sl_endpoint v4, v6; /* port 0: none. `second`, while it has no address in plane a */
+    /** Identifies one run of the member. It increases when the member restarts. */
+    uint64_t generation;
+    /** A value of #sl_liveness. */
+    uint32_t status;
+    /**
+     * IPv4 address, if any. While the member has no address in plane 0, `v4` or `v6` repeats
+     * `second`.
+     */
+    struct sl_endpoint v4;
+    /** IPv6 address, if any. */
+    struct sl_endpoint v6;
+    /** Address in plane 1, if any. */
+    struct sl_endpoint second;
+    /** Member name. */
     char name[SL_NAME_BYTES_MAX + 1];
+    /** Zone name. */
     char zone[SL_ZONE_BYTES_MAX + 1];
-    bool is_up;     /* sl_node_is_up() */
-    bool is_denied; /* sl_node_is_denied() */
+    /** Result of sl_node_is_up(). */
+    bool is_up;
+    /** Result of sl_node_is_revoked(). */
+    bool is_revoked;
+    /** True for the local node. */
     bool is_self;
-    bool is_up_in[SL_PLANES]; /* sl_node_is_up_in() */
-    uint8_t unused;
-    struct sl_endpoint second; /* in a second network; port 0: none */
-    uint8_t reserved[38];      /* room for later versions */
+    /** Result of sl_node_is_up_in() for each plane. */
+    bool is_up_in[SL_PLANES];
+    /** Padding. */
+    uint8_t reserved[3];
 };
 
-/* The id of the member with this name, whether there is one or not. Programs keep it, because a
- * look-up by id takes a few nanoseconds. */
+/**
+ * Compute the ID for a member name, whether or not that member exists.
+ *
+ * The ID is a hash of the cluster and member names, so it is the same on all nodes and you can
+ * cache it.
+ *
+ * @param node
+ *   Node handle.
+ * @param name
+ *   Member name.
+ * @return
+ *   The member ID.
+ */
 uint64_t sl_node_member_id(const struct sl_node *node, const char *name);
 
-/* May traffic go to this member? Yes, if the member is alive or only suspected, is not revoked,
- * can be reached from here, announces neither draining nor maintenance, and its configured tags
- * have arrived.
- * While this node joins, no other member is up, because it does not know yet which ones drain.
- * `starling members --up` and starlingd's BFD sessions give the same answer. */
+/**
+ * Check whether a member should receive traffic.
+ *
+ * A member is up if it is alive or only suspected, is reachable from this node, is not revoked,
+ * draining, or in maintenance, and its configured tags have arrived. While this node is joining, no
+ * other member is up, because it does not yet know which ones are draining. Pools and `starling
+ * members --up` use the same rule.
+ *
+ * @param node
+ *   Node handle.
+ * @param id
+ *   Member ID.
+ * @return
+ *   True if the member is up.
+ */
 bool sl_node_is_up(const struct sl_node *node, uint64_t id);
 
-/* May traffic go to this member's address in this plane: 0 for v4 and v6, 1 for `second`? Yes, if
- * the member is up, both have that plane, and neither the plane nor the path to the member there is
- * down. With fast neighbours that is known within some intervals, else after the member's next
- * probes. */
+/**
+ * Check whether a member should receive traffic in one plane.
+ *
+ * With fast probes, a path failure is detected within a few probe intervals. Otherwise, it is
+ * detected when the member is next probed.
+ *
+ * @param node
+ *   Node handle.
+ * @param id
+ *   Member ID.
+ * @param plane
+ *   0 for the member's `v4` and `v6` addresses, or 1 for `second`.
+ * @return
+ *   True if the member is up, both nodes are in the plane, and neither the plane nor the path is
+ *   down.
+ */
 bool sl_node_is_up_in(const struct sl_node *node, uint64_t id, unsigned plane);
 
-/* Did the cluster's authority revoke this member? */
-bool sl_node_is_denied(const struct sl_node *node, uint64_t id);
+/**
+ * Check whether the cluster's authority has revoked a member.
+ *
+ * @param node
+ *   Node handle.
+ * @param id
+ *   Member ID.
+ * @return
+ *   True if the member is revoked.
+ */
+bool sl_node_is_revoked(const struct sl_node *node, uint64_t id);
 
-/* false: this node knows no such member. */
-bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *out);
+/**
+ * Look up a member.
+ *
+ * @param node
+ *   Node handle.
+ * @param id
+ *   Member ID.
+ * @param[in,out] member
+ *   Receives the member. Set its `size_bytes` first.
+ * @return
+ *   True if the member is known.
+ */
+bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *member);
 
-/* Copies up to `count` members, this node too, with an id above after_id, in the order of ids.
- * Returns how many; fewer than `count`: there are no more. */
-unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *out,
-                         unsigned count);
+/**
+ * List members in ascending order of ID, including this node and members that are dead or have
+ * left.
+ *
+ * @param node
+ *   Node handle.
+ * @param after_id
+ *   0 to start, or the last ID of the previous page to continue.
+ * @param[in,out] members
+ *   Receives the members. Set `size_bytes` in the first element.
+ * @param capacity
+ *   Number of elements in the output array.
+ * @return
+ *   The number of members copied. If it is less than @p capacity, this is the last page.
+ */
+unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *members,
+                         unsigned capacity);
 
-/* A number that rises whenever a member may have come, gone, moved, gone up or down, or got another
- * tag, also when no event says so. Rebuild your own tables only when it has changed. Read it before
- * the members. */
-uint64_t sl_node_generation(const struct sl_node *node);
+/**
+ * Get the version of the node's view, to find out whether your own tables need rebuilding.
+ *
+ * Read the version before you read the members.
+ *
+ * @param node
+ *   Node handle.
+ * @return
+ *   A number that increases whenever a member may have appeared, disappeared, moved, gone up or
+ *   down, or changed its tags, even if no event reports the change.
+ */
+uint64_t sl_node_view_version(const struct sl_node *node);
 
 #ifdef __cplusplus
 }

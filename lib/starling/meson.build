@@ -4,7 +4,6 @@ starling_headers = files(
   'dpdk.h',
   'endpoint.h',
   'event.h',
-  'inline.h',
   'members.h',
   'node.h',
   'owner.h',
@@ -13,7 +12,8 @@ starling_headers = files(
   'sizes.h',
   'socket.h',
   'state.h',
-  'word.h',
+  'status.h',
+  'version.h',
 )
 install_headers(starling_headers, subdir: 'starling')
 exported = files('exported.map')
@@ -31,6 +31,12 @@ dep_libstarling = declare_dependency(link_with: libstarling, include_directories
 # The dependency for projects that have this one in their subprojects/.
 meson.override_dependency('starling', get_option('default_library') != 'static' ? dep_libstarling :
   declare_dependency(link_with: libstarling_static, dependencies: dep_lib, include_directories: include_directories('..')))
-import('pkgconfig').generate(name: 'starling', description: 'Cluster membership and failure detection inside a program',
-  libraries: '-L${libdir} -lstarling', requires_private: ['libsodium', 'nettle'],
-  libraries_private: ['-lm'] + (dep_ipsec_mb.found() ? ['-lIPSec_MB'] : []))
+# `pkg-config --static` only adds flags, so it still names the shared library. A separate package puts that library after
+# the archive, where --as-needed drops it. cgo rejects --push-state.
+pkgconfig = import('pkgconfig')
+pkgconfig.generate(name: 'starling-shared', description: 'Internal to starling.pc; use that package instead',
+  libraries: '-L${libdir} -lstarling')
+pkgconfig.generate(name: 'starling', description: 'Cluster membership and failure detection inside a program',
+  requires: 'starling-shared', requires_private: ['libsodium', 'nettle'],
+  libraries_private: ['-L${libdir}', '-l:libstarling.a', '-Wl,--as-needed', '-pthread', '-lm'] +
+    (dep_ipsec_mb.found() ? ['-lIPSec_MB'] : []))

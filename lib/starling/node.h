@@ -1,29 +1,38 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * A member of a Starling cluster inside your program. The library does no input or output: you give
- * it the frames that you receive and the time, and it calls a function of yours for each frame that
- * is to be sent. It has no threads and no globals, so a program can have any number of nodes.
- * agent.h has a node that brings its own socket and thread.
+/**
+ * @file
+ * A cluster node that you drive from your own event loop.
  *
- * Life of a node: sl_node_create(), sl_node_join(); then sl_node_receive() for each frame, and
- * sl_node_poll() when its deadline has come; at the end sl_node_leave(), sl_node_destroy().
+ * The node performs no I/O and has no threads, and a process can have any number of nodes. You pass
+ * it the time and the frames (UDP payloads) that you receive, and it sends through a callback. For
+ * a node with its own socket and thread, see agent.h; for one on a DPDK port, see dpdk.h.
  *
- * Time is in nanoseconds, by a clock that never goes back, such as CLOCK_MONOTONIC.
+ * Call sl_node_create() and sl_node_join() at startup, sl_node_receive() for each frame, and
+ * sl_node_poll() at each deadline. At shutdown, call sl_node_leave() and sl_node_destroy().
  *
- * Threads: one at a time, the node's thread, calls the functions here. If `retire` is set, other
- * threads may read meanwhile, through members.h, pool.h, the reading functions of state.h,
- * sl_node_counters().
+ * @par Time
+ * The node's clock is any monotonic clock that you choose, such as CLOCK_MONOTONIC. Agents and DPDK
+ * nodes read their own clock and ignore `now_ns` arguments, so pass 0 to them.
  *
- * Errors are -errno. No wrong call ends the program. Besides the errors that each function names:
+ * @par Thread safety
+ * One thread at a time, *the node's thread*, calls the functions in this file. It is also the only
+ * *reader thread*, unless sl_node_options::retire is set: then every thread that the callback waits
+ * for can read members, values, pools, and counters concurrently. No function blocks. Agents and
+ * DPDK nodes relax these rules; see sl_agent_node() and sl_dpdk_node().
  *
- *   -EBADF            the node or pool is NULL, was destroyed, or was inherited through fork()
- *   -EINVAL           another pointer that the function needs is NULL
- *   -EDEADLK          a function of the options, other than `event`, has called the node
- *   -ENOTRECOVERABLE  the node is switched off (`failed`)
+ * @par Errors
+ * Errors are negative errno values. In addition to those that it lists, any function that takes a
+ * node or pool can return:
+ * - -EBADF: The handle is NULL, was destroyed, or was inherited through fork().
+ * - -EINVAL: A required pointer is NULL, or a `size_bytes` field is invalid.
+ * - -EDEADLK: A callback other than `event` called the node.
+ * - -ENOTRECOVERABLE: The node is disabled; see sl_node_options::failed.
  *
- * Functions that return no error number then do nothing, and return 0, false or NULL.
+ * In these cases, a function that cannot return an error does nothing and returns 0, false, or
+ * NULL.
  */
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -31,173 +40,335 @@
 #include <starling/event.h>
 #include <starling/retire.h>
 #include <starling/sizes.h>
+#include <starling/version.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
-struct sl_node;             /* opaque */
-struct sl_ownership_config; /* owner.h */
+/** Opaque node handle. */
+struct sl_node;
+struct sl_ownership_config;
 
-#define SL_WHY_BYTES 256 /* a sentence that says what is wrong */
-
-/* Set all to zero first, then size_bytes, cluster, name, one address and `send`. */
+/**
+ * Options for sl_node_create().
+ *
+ * Zero-initialize this structure. Then set `size_bytes`, `cluster`, `name`, `v4` or `v6`, `send`,
+ * and either `keys` or `is_insecure`. The node copies the options and all data that they point to,
+ * except for `context`.
+ *
+ * Callbacks run on the node's thread unless stated otherwise. Only `event` may call the node, and
+ * none may throw an exception.
+ */
 struct sl_node_options {
-    size_t size_bytes; /* sizeof(struct sl_node_options): a later version may have more fields */
+    /** Set to `sizeof(struct sl_node_options)`; see version.h. */
+    size_t size_bytes;
 
-    const char *cluster; /* the cluster's name, equal at all members */
-    const char *name;    /* unique in the cluster */
-    const char *zone;    /* failure domain; NULL: "default" */
-    /* Where others reach this node; port 0: none. Set v4, v6 or both. */
-    struct sl_endpoint v4, v6;
-    const char *profile; /* kind of network: "lan", "wan", "edge" or "metered"; NULL: "lan" */
-    const char *keys;    /* text of the cluster's key file (starling(1), keygen); required unless
-                            is_insecure is set */
-    /* Texts of files that `starling cert` makes; NULL: there is none. */
-    const char *node_key;  /* this node's private key, if the cluster's members sign their claims */
-    const char *authority; /* the authority whose certificates and revocations this node accepts;
- while its key is changed, both texts, one after the other */
-    const char *certificate; /* the authority's certificate for this node's key and name */
-    uint64_t max_pause_ns;   /* longest pause that a healthy member survives, equal at all members,
-                                because each judges the others by its own value; 0: the profile's */
-    uint32_t max_members;  /* most members that this node can know; their memory is allocated at the
-                              start; 0: 16,384 */
-    uint32_t frame_bytes;  /* longest UDP payload, equal at all members, because a member with less
-                              does not receive the longer values of others; 0: 1,232 */
-    uint64_t unix_time_ns; /* CLOCK_REALTIME now; 0: sl_node_create() reads it */
+    /** Cluster name. Must be the same on all members. */
+    const char *cluster;
+    /** Node name. Must be unique in the cluster. */
+    const char *name;
+    /** Failure domain. Defaults to "default" if NULL. */
+    const char *zone;
+    /** IPv4 address to advertise, if any. */
+    struct sl_endpoint v4;
+    /** IPv6 address to advertise, if any. */
+    struct sl_endpoint v6;
+    /** Network profile: "lan", "wan", "edge", or "metered". Defaults to "lan" if NULL. */
+    const char *profile;
+    /** Contents of the key file from `starling keygen`. Required unless `is_insecure` is set. */
+    const char *keys;
+    /**
+     * Contents of this node's private key file from `starling cert`, or NULL if members do not
+     * sign.
+     */
+    const char *node_key;
+    /**
+     * Contents of the public key file of the authority whose certificates and revocations this node
+     * accepts, or NULL for none. During a rotation, concatenate both files.
+     */
+    const char *authority_key;
+    /** Contents of this node's certificate file, or NULL for none. */
+    const char *certificate;
+    /**
+     * Longest pause that a healthy member survives, in nanoseconds, or 0 for the profile's default.
+     * Use the same value on all members, because each applies its own to the others.
+     */
+    uint64_t max_pause_ns;
+    /** Capacity of the member table, which is allocated up front. Defaults to 16,384 if 0. */
+    uint32_t max_members;
+    /**
+     * Maximum frame length, in bytes. Defaults to #SL_FRAME_BYTES if 0. Use the same value on all
+     * members, because one with a lower limit does not receive longer values.
+     */
+    uint32_t max_udp_payload;
+    /** Current CLOCK_REALTIME, in nanoseconds. If 0, sl_node_create() reads the clock. */
+    uint64_t unix_time_ns;
 
-    /* Fills `bytes` with random bytes that nobody can guess, and that differ at each start: they
-     * keep keys and nonces from being used twice. Called while the node is created. NULL:
-     * getrandom(2). */
+    /**
+     * Fill `bytes` with `count` cryptographically secure random bytes during creation. They must
+     * differ at every start, or nonces are reused. Defaults to getrandom(2) if NULL.
+     */
     void (*random)(void *context, void *bytes, size_t count);
 
-    /* Given to the functions of the options. Only `event` may call the node, and none may throw. */
+    /** First argument of every callback. */
     void *context;
 
-    /* Sends a frame to one member as the payload of a UDP datagram. It is yours during the call
-     * only. What cannot be sent is dropped: the protocol expects losses. Do not give it to another
-     * node of this program at once, because that node may answer: queue it. */
+    /**
+     * Send a frame as one UDP datagram. The frame is valid only during the call. Drop it if you
+     * cannot send it; the protocol tolerates loss. Queue frames for other nodes in the same
+     * process, because an immediate reply would reenter this node.
+     */
     void (*send)(void *context, const void *frame, size_t frame_bytes,
                  const struct sl_endpoint *to);
 
-    /* Set both or neither: they provide the memory for frames. `lend` returns room for frame_bytes,
-     * or NULL: there is none now. `send` then gets each frame in that memory, one or more times,
-     * and `take_back` gets it last. Without them the node has a buffer of its own. */
-    void *(*lend)(void *context);
-    void (*take_back)(void *context, void *frame);
+    /**
+     * Return a buffer of `max_udp_payload` bytes for an outgoing frame, or NULL if none is
+     * available. The node passes it to `send` one or more times, and then to `free_frame`. If this
+     * callback is NULL, the node uses its own buffer.
+     */
+    void *(*alloc_frame)(void *context);
+    /** Free a buffer from `alloc_frame`. Set both callbacks or neither. */
+    void (*free_frame)(void *context, void *frame);
 
-    /* Called for each event, before the node's function that led to it returns. It may also destroy
-     * the node. NULL: read events by sl_node_next_event(). */
+    /**
+     * Handle an event, before the call that caused it returns. The event is valid only during the
+     * callback, which may destroy the node. If NULL, use sl_node_next_event().
+     */
     void (*event)(void *context, const struct sl_node_event *event);
 
-    /* Needed if other threads read. These may still hold what the node or a pool has replaced: call
-     * sl_retire_done(ticket) when each of them holds nothing that it had read before, for example
-     * by call_rcu() of liburcu. Called by the node's thread, and by the threads that refresh its
-     * pools. NULL: only the node's thread reads. */
+    /**
+     * Start a grace period, and call sl_retire_done() when it ends. Required if other threads read
+     * the node. Threads that refresh pools also invoke this callback.
+     */
     void (*retire)(void *context, struct sl_retire_ticket *ticket);
 
-    /* Set both or neither. `allocate` returns zeroed memory, aligned for any type; `release` frees
-     * it. Called when a node or pool is created and destroyed. Without them: calloc() and
-     * free(). Keys are kept in separate mappings, which are excluded from core dumps. */
+    /**
+     * Return zeroed memory that is aligned for any type, when a node or pool is created. Defaults
+     * to calloc() if NULL. Keys are kept in separate mappings, which are excluded from core dumps.
+     */
     void *(*allocate)(void *context, size_t bytes);
+    /** Free memory from `allocate`. Set both callbacks or neither. */
     void (*release)(void *context, void *memory);
 
-    uint64_t unsigned_for_ns; /* with node_key: how long after its start the node also accepts
-                                 unsigned claims, while a running cluster changes to signed claims
-                                 node by node; 0: never */
+    /**
+     * How long after startup a node with `node_key` still accepts members that do not sign, in
+     * nanoseconds. Use this to enable signing in a running cluster.
+     */
+    uint64_t unsigned_for_ns;
 
-    /* Called once if the node finds an impossible state in itself. The node is then switched off:
-     * it sends and receives nothing, so the others declare it dead. Members and pools can still be
-     * read, and stay as they were. Destroy the node later, and create another. Any thread may be
-     * the caller, and the hook must not call the node. Call abort() here to get a core dump. NULL:
-     * `why` is printed to stderr. */
-    void (*failed)(void *context, const char *why);
+    /**
+     * Handle an internal assertion failure. Called at most once, from any thread. If NULL, the
+     * reason is printed to stderr. Call abort() here to get a core dump.
+     *
+     * The node is then disabled: it neither sends nor receives, so the others declare it dead. Its
+     * members and pools remain readable but no longer change. Destroy it after the callback has
+     * returned, and create a new one.
+     */
+    void (*failed)(void *context, const char *reason);
 
-    /* Fast neighbours: up to 256 members that this node probes every few milliseconds. When one
-     * stops answering, sl_node_is_up() and pools show that at once, and NEIGHBOUR_DOWN is reported.
-     * The neighbours need no setting for this. */
-    const char *const *neighbours;  /* their names, with NULL after the last; NULL: none */
-    const char *neighbour_tag;      /* also all members with this tag, such as "role=hop" */
-    uint64_t neighbour_interval_ns; /* time between two probes, 3 to 50 ms; 0: 10 ms */
-    uint64_t neighbour_multiplier;  /* silent intervals until one is down, 2 to 50; 0: 3 */
+    /**
+     * NULL-terminated array of up to 256 member names to probe every few milliseconds, or NULL for
+     * none. A member that stops responding is immediately down on this node, which reports
+     * #SL_EVENT_NEIGHBOR_DOWN. The targets need no configuration.
+     */
+    const char *const *fast_probe_members;
+    /** Also send fast probes to members with this tag, such as `role=hop`. May be NULL. */
+    const char *fast_probe_tag;
+    /** Fast probe interval, in nanoseconds: 3 to 50 ms. Defaults to 10 ms if 0. */
+    uint64_t fast_probe_interval_ns;
+    /** Number of intervals without a reply until a member is down: 2 to 50. Defaults to 3 if 0. */
+    uint64_t fast_probe_multiplier;
 
-    /* Groups and witnesses (owner.h). It is not copied: it and its groups must stay unchanged until
-     * the node has ended. NULL: this node is neither candidate nor witness. */
+    /**
+     * Failover groups and voters (see owner.h), or NULL if this node is neither a candidate nor a
+     * voter.
+     */
     const struct sl_ownership_config *ownership;
 
-    /* This node's address in a second network, IPv4 or IPv6; port 0: none. A member is up while it
-     * answers in either network. `send` must then send by the socket of to->plane, and each frame
-     * that arrives at this address must be passed on with from->plane set to 1. */
+    /**
+     * Address in a second network (plane 1), if any. A member is up while it responds in either
+     * plane. `send` must use the socket for `to->plane`, and you must set `from->plane` to 1 for
+     * frames that arrive at this address.
+     */
     struct sl_endpoint second;
-    uint8_t reserved[4];
 
-    /* Sends copies of the later tries of a probe, for networks that choose one of several equal
-     * paths by the UDP ports. Send each from one of two further sockets of to->plane, which may
-     * have any UDP ports. `spare` is 0 or 1, and says which. Pass what arrives there to
-     * sl_node_receive(), too. The frame is not in the memory of `lend`. NULL: there are no copies.
-     * */
-    void (*send_spare)(void *context, const void *frame, size_t frame_bytes,
-                       const struct sl_endpoint *to, unsigned spare);
+    /** Local address, if NAT translates it to `v4` or `v6`. */
+    struct sl_endpoint bound;
 
-    /* Changes of members' keys that begin with this text are events of type VALUE: "tag/" for tags,
-     * "" for all keys. NULL: none are. */
+    /**
+     * Send a copy of a retried probe from another UDP port, so that ECMP can choose another path.
+     * `index` (0 or 1) selects one of two additional sockets in `to->plane`. Pass the frames that
+     * they receive to sl_node_receive() too. The frame does not come from `alloc_frame`. If NULL,
+     * no copies are sent.
+     */
+    void (*send_ecmp)(void *context, const void *frame, size_t frame_bytes,
+                      const struct sl_endpoint *to, unsigned index);
+
+    /**
+     * Report #SL_EVENT_VALUE for values whose names have this prefix. Use "tag/" for tags, an empty
+     * string for all values, or NULL for none.
+     */
     const char *watch;
 
-    /* The local address, if a router translates it to v4 or v6; port 0: none. */
-    struct sl_endpoint bound;
-    uint8_t reserved2[4];
-
-    /* Set to 1 to allow `keys` to be NULL. Packets are then neither encrypted nor authenticated. An
-     * agent uses the field in its own options instead. */
-    uint64_t is_insecure;
+    /**
+     * Allow `keys` to be NULL. Packets are then neither encrypted nor authenticated. An agent uses
+     * the field in its own options instead.
+     */
+    bool is_insecure;
+    /** Padding. */
+    uint8_t reserved[7];
 };
 
-/* Makes a node that is alone. 0; -EINVAL: an option is wrong; -ENOMEM. After an error *node is
- * NULL, and `why`, which may be NULL, has a sentence about it. */
+/**
+ * Create a node that has not yet joined a cluster.
+ *
+ * @param options
+ *   Node options.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param[out] node
+ *   Receives the node handle, or NULL on failure. Free the node with sl_node_destroy().
+ * @param[out] errbuf
+ *   Receives an error message on failure. May be NULL.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: An option is invalid.
+ *   - -ENOMEM: Out of memory.
+ */
 int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **node,
-                   char why[SL_WHY_BYTES]);
+                   char errbuf[SL_ERRBUF_SIZE]);
 
-/* Destroys the node without a leave, so the others will declare it dead. NULL is ignored. No other
- * thread may read it any more. If `event` calls this, the node ends when the function that led to
- * the event returns. 0; -EBUSY: a `retire` is pending, and the node stays: with liburcu, call
- * rcu_barrier() first; -EPERM: the node belongs to an agent or a DPDK port. */
+/**
+ * Destroy a node. Unless it has left the cluster, the other members declare it dead.
+ *
+ * No other thread may be using the node. When called from the event callback, this function takes
+ * effect as the call that caused the event returns.
+ *
+ * @param node
+ *   Node handle. If NULL, the function does nothing.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EBUSY: A retire ticket is pending, so the node still exists. With liburcu, call
+ *     rcu_barrier() first.
+ *   - -EPERM: The node belongs to an agent or a DPDK port.
+ */
 int sl_node_destroy(struct sl_node *node);
 
-/* Asks these addresses until the node has joined. One that answers is enough. 0; -EINVAL: more than
- * SL_SEEDS_MAX, or one without a port; -ESHUTDOWN: leaving. */
+/**
+ * Start joining a cluster. The node retries until a seed responds, and reports
+ * #SL_EVENT_SELF_JOINED.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param seeds
+ *   Addresses of members, which are copied.
+ * @param count
+ *   Number of seeds, up to #SL_SEEDS_MAX.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: There are too many seeds, or one has no UDP port.
+ *   - -ESHUTDOWN: The node is leaving.
+ */
 int sl_node_join(struct sl_node *node, uint64_t now_ns, const struct sl_endpoint *seeds,
                  unsigned count);
 
-/* Takes a frame that has arrived. The answer is written over it: `room_bytes` bytes may be changed,
- * which must be at least frame_bytes of the options. */
+/**
+ * Process a received frame. Invalid frames are counted and dropped.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param[in,out] frame
+ *   The UDP payload. The node builds its reply in this buffer, and does not use it after the call.
+ * @param frame_bytes
+ *   Length of the payload, in bytes.
+ * @param capacity_bytes
+ *   Size of the buffer, in bytes. Must be at least `max_udp_payload`.
+ * @param from
+ *   Source address of the datagram.
+ */
 void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t frame_bytes,
-                     size_t room_bytes, const struct sl_endpoint *from);
+                     size_t capacity_bytes, const struct sl_endpoint *from);
 
-/* Reports whether one of two networks has its link, if the program knows that: frames then go by
- * the other one at once, and not only after probes have found it silent. 0; -EINVAL: there is no
- * such plane, or only one. */
+/**
+ * Report a plane's link state, so that the node switches planes without waiting for probes to fail.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param plane
+ *   0 or 1.
+ * @param has_link
+ *   True if the link is up.
+ * @return
+ *   0 on success, or -EINVAL if @p plane is invalid or the node has only one plane.
+ */
 int sl_node_set_link(struct sl_node *node, uint64_t now_ns, unsigned plane, bool has_link);
 
-/* Does what is due. Returns when to call it again at the latest; UINT64_MAX: never, because the
- * node was destroyed or is switched off. */
+/**
+ * Run the node's expired timers.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @return
+ *   The next deadline, as from sl_node_deadline().
+ */
 uint64_t sl_node_poll(struct sl_node *node, uint64_t now_ns);
 
-/* When to call sl_node_poll() at the latest; each function here may change it. */
+/**
+ * Get the time by which you must call sl_node_poll(). Any call that modifies the node can change
+ * it.
+ *
+ * @param node
+ *   Node handle.
+ * @return
+ *   A time on the node's clock, in nanoseconds, or UINT64_MAX if the node is destroyed or disabled.
+ */
 uint64_t sl_node_deadline(const struct sl_node *node);
 
-/* Passes the time of CLOCK_REALTIME to the node. Call it after the clock was set, or now and then.
- * While it shows 1970, the node does not accept the keys and values of others. A jump may mean that
- * a virtual machine was restored from a snapshot, so frames are sealed under new keys from then on.
- * Returns 0. */
+/**
+ * Update the node's wall-clock time. Call this function periodically, or after the clock is set.
+ *
+ * While the clock shows 1970, the node rejects other members' values. A jump can mean that a
+ * virtual machine was restored from a snapshot, so the node derives new encryption keys.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param unix_time_ns
+ *   Current CLOCK_REALTIME, in nanoseconds.
+ * @return
+ *   0 on success, or a negative errno value.
+ */
 int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_time_ns);
 
-/* Replaces the cluster's keys by those of another text, as in the options: frames are accepted
- * under all of them, and sent under the first. To change a key, first add the new one behind the
- * old one at all members, then put it first, then remove the old one. The node announces which keys
- * it has, so `starling keyring` at any member shows when the next step is safe. 0; -EINVAL, and a
- * sentence in `why`, which may be NULL: the keys stay; -EAGAIN: call it again later, because the
- * last call's `retire` is still pending, or the node has no room for its announcement now. */
-int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYTES]);
+/**
+ * Replace the cluster keys. The node encrypts with the first key and accepts all of them.
+ *
+ * To rotate a key, complete each step on all members: append the new key, move it to the front, and
+ * remove the old key. `starling keyring` shows when the next step is safe.
+ *
+ * @param node
+ *   Node handle.
+ * @param keys
+ *   Contents of a key file. The string is not used after the call returns.
+ * @param[out] errbuf
+ *   Receives the error message for -EINVAL. May be NULL.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: The keys are malformed, or the node was created without keys. Nothing has changed.
+ *   - -EAGAIN: Retry later. The previous call's retire ticket is pending, or the node cannot yet
+ *     announce which keys it has.
+ */
+int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRBUF_SIZE]);
 
 /**
  * Renew the node's certificate without a restart, before or after the current one expires.
@@ -209,7 +380,7 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYT
  * @param certificate
  *   The text that `starling cert sign` writes, for the node's key, cluster, name, and zone. It is
  *   not used after the call returns.
- * @param why
+ * @param errbuf
  *   Receives the error message for -EINVAL. May be NULL.
  * @return
  *   0 on success, or a negative errno value:
@@ -217,27 +388,62 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYT
  *   - -ESHUTDOWN: The node is leaving the cluster.
  *   - -EBADF: The node is NULL or has been destroyed.
  */
-int sl_node_set_certificate(struct sl_node *node, const char *certificate, char why[SL_WHY_BYTES]);
+int sl_node_set_certificate(struct sl_node *node, const char *certificate,
+                            char errbuf[SL_ERRBUF_SIZE]);
 
-/* Announces to all members that this node leaves, and then reports the event SELF_LEFT. 0;
- * -EALREADY. */
+/**
+ * Start leaving the cluster. Keep the node running until it reports #SL_EVENT_SELF_LEFT.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @return
+ *   0 on success, or -EALREADY if the node is already leaving.
+ */
 int sl_node_leave(struct sl_node *node, uint64_t now_ns);
 
-/* One of the node's counters and current values, as `starling stats` (starling(1)) shows them. */
+/** A counter or gauge, as `starling stats` shows it. The library owns the strings. */
 struct sl_counter {
-    const char *name; /* such as "probes.failed" or "drops.count" */
-    const char *item; /* which of several with this name, such as "CHECKSUM"; empty: there is one */
+    /** Set to `sizeof(struct sl_counter)`; see version.h. */
+    size_t size_bytes;
+    /** Name, such as "probes.failed" or "drops.count". */
+    const char *name;
+    /** Label that distinguishes counters with the same name, such as "CHECKSUM". May be empty. */
+    const char *item;
+    /** Current value. */
     uint64_t value;
 };
 
-/* Copies the first `count` counters, and returns how many there are. Any thread, like the functions
- * of members.h. */
-unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count);
+/**
+ * Read the node's counters. Any reader thread can call this function.
+ *
+ * @param node
+ *   Node handle.
+ * @param[in,out] counters
+ *   Receives the counters. Set `size_bytes` in the first element. Use NULL to get only the count.
+ * @param capacity
+ *   Number of elements in the output array.
+ * @return
+ *   The number of counters, which can exceed @p capacity.
+ */
+unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *counters,
+                          unsigned capacity);
 
-/* The event after the last one that this function returned; NULL: there is none. Valid until the
- * next call. If more than a few hundred events wait, the oldest are lost. Do not use it if the
- * option `event` is set. */
-const struct sl_node_event *sl_node_next_event(struct sl_node *node);
+/**
+ * Dequeue the next event. Do not call this function if an event callback is set.
+ *
+ * The queue holds at least 256 events and drops the oldest on overflow. If you see a gap in
+ * `event->sequence`, reread the members and values that you track.
+ *
+ * @param node
+ *   Node handle.
+ * @param[in,out] event
+ *   Receives the event. Set its `size_bytes` first.
+ * @return
+ *   0 on success, or -EAGAIN if the queue is empty.
+ */
+int sl_node_next_event(struct sl_node *node, struct sl_node_event *event);
 
 #ifdef __cplusplus
 }

@@ -1,18 +1,28 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Who serves a group, such as an address, now? A candidate serves it while a majority of named
- * witnesses promises it to that candidate. So there are never two owners, also not after a cut or a
- * pause; lib/modules/lease/README.md has the rule and its limits.
+/**
+ * @file
+ * Failover: choosing the one node that serves a group, such as a virtual IP address.
  *
- * The node reports changes by the events OWNER_TAKEN, OWNER_GIVEN and OWNER_OTHER. Their `detail`
- * is the group's name, and their payload is the name of an enum sl_owner_why. Events may come late;
- * only the deadline says whether this node may serve.
+ * A candidate owns a group while it holds a lease (Gray and Cheriton, SOSP 1989) from a majority of
+ * the configured voters. With #SL_QUORUM_REQUIRED, there are never two owners, even after a
+ * partition or a pause. lib/modules/lease/README.md describes the protocol and its assumptions.
+ *
+ * The node reports #SL_EVENT_VIP_ACQUIRED, #SL_EVENT_VIP_RELEASED, and #SL_EVENT_VIP_MOVED, with
+ * the group's name in `detail` and the name of an #sl_owner_reason in `payload`.
+ *
+ * @warning Events can arrive late. Only sl_owner_may_serve() or the `set_deadline` callback
+ * determines whether this node may serve.
+ *
+ * @par Thread safety
+ * Call the functions that take a non-const node from the node's thread. They return -ENOTSUP if the
+ * node has no sl_node_options::ownership, and can return the common errors in node.h. The other
+ * functions are thread-safe.
  */
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
-#include <starling/inline.h>
 #include <starling/sizes.h>
 
 #ifdef __cplusplus
@@ -21,170 +31,322 @@ extern "C" {
 
 struct sl_node;
 
-#define SL_OWNER_GROUPS_MAX     90 /* groups in one node's configuration */
-#define SL_OWNER_CANDIDATES_MAX 8  /* candidates of one group */
-#define SL_OWNER_WITNESSES_MAX  7
+/** Maximum number of groups per node. */
+#define SL_OWNER_GROUPS_MAX     90
+/** Maximum number of candidates per group. */
+#define SL_OWNER_CANDIDATES_MAX 8
+/** Maximum number of voters. */
+#define SL_OWNER_VOTERS_MAX     7
+/** Selects every group in sl_owner_set_blocker(). */
 #define SL_OWNER_ALL_GROUPS     UINT32_MAX
 
-#define SL_OWNER_PROMISE_NS_MIN 100000000ull
-#define SL_OWNER_PROMISE_NS_MAX                                       \
-    4000000000ull /* also: a witness is silent this long at its start \
-                   */
+/** Minimum lease duration, in nanoseconds. */
+#define SL_OWNER_LEASE_NS_MIN 100000000ull
+/** Maximum lease duration, in nanoseconds. A voter also abstains for this long after it starts. */
+#define SL_OWNER_LEASE_NS_MAX 4000000000ull
 
-/* Why this node serves a group, or does not: number, name, text. The numbers 16 to 31 are kept for
- * the host's obstacles; a later version may add numbers on both sides of them. */
-#define SL_OWNER_WHYS(X)                                                                        \
-    X(0, MAJORITY, "majority")         /* serves: a majority of the witnesses has promised */   \
-    X(1, UNOPPOSED, "unopposed")       /* serves without a majority, because prefer is any */   \
-    X(2, OTHER, "standby")             /* another candidate has the group */                    \
-    X(3, ASKING, "asking")             /* no owner is known, and this node asks for it */       \
-    X(4, WAITING, "witnesses-wait")    /* witnesses have just started, or have no room */       \
-    X(5, NO_MAJORITY, "no-majority")   /* too few witnesses answer */                           \
-    X(6, OTHER_LIST, "other-list")     /* witnesses refuse this node's list of witnesses */     \
-    X(7, NO_CANDIDATE, "no-candidate") /* this node is no candidate of the group */             \
-    X(8, MOVED, "moved")               /* events only: another candidate asked for the group */ \
-    X(9, EXPIRED, "expired")           /* events only: the lease was not renewed in time */     \
-    X(10, LEAVING, "leaving")                                                                   \
-    X(11, NOT_SERVING, "not-serving") /* this node drains or is in maintenance */               \
-    X(12, REVOKED, "revoked")                                                                   \
-    X(13, CERT_EXPIRED, "cert-expired")                                                         \
-    X(14, KEY_MISMATCH, "key-mismatch") /* this new node's seeds use another key */             \
-    X(15, UNREACHABLE, "unreachable")   /* other members' probes do not reach this node */      \
-    X(16, NO_CARRIER, "no-carrier")                                                             \
-    X(17, NO_GATEWAY, "no-gateway")                                                             \
-    X(18, CHECK_FAILED, "check-failed")                                                         \
-    X(19, NO_PLANE, "no-plane")         /* the plane of the group's address is down */          \
-    X(20, NOT_ASSIGNED, "not-assigned") /* the program that is to set the address has not */    \
-    X(21, NO_FENCE, "no-fence") /* the host cannot enforce deadlines, or cannot set the address */
-
-enum sl_owner_why {
-#define SL_OWNER_WHY_ENUM(number, name, text) SL_OWNER_##name = number,
-    SL_OWNER_WHYS(SL_OWNER_WHY_ENUM)
-#undef SL_OWNER_WHY_ENUM
+/**
+ * The reason that this node does or does not serve a group.
+ *
+ * Values 16 to 31 are reserved for blockers, which the host sets. Later versions may add values.
+ */
+enum sl_owner_reason {
+    /** Serving, with the votes of a majority. */
+    SL_OWNER_MAJORITY = 0,
+    /** Serving without a majority, because the quorum is optional. */
+    SL_OWNER_UNOPPOSED = 1,
+    /** Another candidate owns the group. */
+    SL_OWNER_STANDBY = 2,
+    /** No owner is known, and this node is requesting votes. */
+    SL_OWNER_REQUESTING = 3,
+    /** The voters have just started, or have no capacity for the group. */
+    SL_OWNER_WAITING = 4,
+    /** Too few voters respond. */
+    SL_OWNER_NO_QUORUM = 5,
+    /** The voters reject this node's voter list. */
+    SL_OWNER_VOTER_MISMATCH = 6,
+    /** This node is not a candidate for the group. */
+    SL_OWNER_NO_CANDIDATE = 7,
+    /** In events only: another candidate requested the group. */
+    SL_OWNER_MOVED = 8,
+    /** In events only: the lease was not renewed in time. */
+    SL_OWNER_EXPIRED = 9,
+    /** This node is leaving the cluster. */
+    SL_OWNER_LEAVING = 10,
+    /** This node is draining or in maintenance. */
+    SL_OWNER_NOT_SERVING = 11,
+    /** This node is revoked. */
+    SL_OWNER_REVOKED = 12,
+    /** This node's certificate has expired. */
+    SL_OWNER_CERT_EXPIRED = 13,
+    /** This node is new, and its seeds use a different cluster key. */
+    SL_OWNER_KEY_MISMATCH = 14,
+    /** Other members' probes do not reach this node. */
+    SL_OWNER_UNREACHABLE = 15,
+    /** Blocker: the group's interface has no carrier. */
+    SL_OWNER_NO_CARRIER = 16,
+    /** Blocker: the tracked gateway does not respond. */
+    SL_OWNER_NO_GATEWAY = 17,
+    /** Blocker: a health check is failing. */
+    SL_OWNER_CHECK_FAILED = 18,
+    /** Blocker: the plane of the group's address is down. */
+    SL_OWNER_NO_PLANE = 19,
+    /** Blocker: the program that manages the address has not assigned it. */
+    SL_OWNER_NOT_ASSIGNED = 20,
+    /** Blocker: the host cannot enforce deadlines or cannot assign the address. */
+    SL_OWNER_NO_FENCE = 21,
 };
 
-SL_INLINE const char *sl_owner_why_name(uint64_t why)
-{
-    switch (why) {
-#define SL_OWNER_WHY_NAME(number, name, text) \
-    case number:                              \
-        return text;
-        SL_OWNER_WHYS(SL_OWNER_WHY_NAME)
-#undef SL_OWNER_WHY_NAME
-    default:
-        return "unknown";
-    }
-}
+/**
+ * Get the name of a reason.
+ *
+ * @param reason
+ *   A value of #sl_owner_reason.
+ * @return
+ *   A static string such as "standby", or "unknown" if @p reason is not recognized.
+ */
+const char *sl_owner_reason_name(uint64_t reason);
 
-enum sl_owner_prefer {
-    SL_PREFER_ONE, /* never two owners; none without a majority */
-    SL_PREFER_ANY, /* never none; two after a cut */
+/** What a group does when no majority of the voters is reachable. */
+enum sl_owner_quorum {
+    /** The group has no owner. This mode requires at least three voters. */
+    SL_QUORUM_REQUIRED,
+    /** A candidate serves anyway, so each side of a partition can have an owner. */
+    SL_QUORUM_OPTIONAL,
 };
 
+/** A node that can own a group. This layout will never change. */
 struct sl_owner_candidate {
+    /** Member name. */
     char name[SL_NAME_BYTES_MAX + 1];
-    uint32_t priority; /* the greatest asks first; among equal ones, the first name by strcmp() */
+    /** The highest priority requests the group first. Ties go to the lowest name by strcmp(). */
+    uint32_t priority;
 };
 
-/* Two nodes never serve groups at once that have the same name, or an address in common. So groups
- * can be renamed, and get other addresses, node by node. */
+/**
+ * A failover group.
+ *
+ * Groups that share a name or an address are mutually exclusive across nodes, so you can rename or
+ * renumber a group one node at a time.
+ */
 struct sl_owner_group {
+    /** Set to `sizeof(struct sl_owner_group)`; see version.h. */
+    size_t size_bytes;
+    /** Group name. */
     char name[SL_NAME_BYTES_MAX + 1];
-    uint32_t prefer;       /* enum sl_owner_prefer */
-    uint32_t obstacles;    /* at the start: a bit, 1 << why, for each of the host's obstacles */
-    uint64_t take_back_ns; /* a candidate that was eligible this long takes the group from an owner
-                              with a lower priority; 0: never */
+    /** A value of #sl_owner_quorum. */
+    uint32_t quorum;
+    /** Initial blockers, as a mask of `1 << reason`; see sl_owner_set_blocker(). */
+    uint32_t blockers;
+    /**
+     * How long a candidate must be eligible before it preempts an owner with a lower priority, in
+     * nanoseconds. If 0, it never preempts.
+     */
+    uint64_t preempt_delay_ns;
+    /** Number of candidates. Must be at least 1. */
     uint32_t candidate_count;
+    /** The candidates. */
     struct sl_owner_candidate candidates[SL_OWNER_CANDIDATES_MAX];
-    uint8_t address4[4], address6[16]; /* what the host serves, in network order; zero: none */
-    uint64_t reserved[8];              /* zero; later versions put fields here */
+    /** The group's IPv4 address, in network byte order, or all zeros for none. */
+    uint8_t address4[4];
+    /** The group's IPv6 address, in network byte order, or all zeros for none. */
+    uint8_t address6[16];
 };
 
-/* One list serves all groups. Each version differs from the one before by one name. */
-struct sl_owner_witnesses {
-    uint32_t version; /* 1 to 65,535 */
+/** The voter list, which all groups share. This layout will never change. */
+struct sl_owner_voters {
+    /** Version of the list, from 1 to 65,535. Each version adds or removes one name. */
+    uint32_t version;
+    /** Number of voters. Must be at least 1. */
     uint32_t count;
-    char names[SL_OWNER_WITNESSES_MAX][SL_NAME_BYTES_MAX + 1];
+    /** Member names of the voters. */
+    char names[SL_OWNER_VOTERS_MAX][SL_NAME_BYTES_MAX + 1];
 };
 
-/* `ownership` of the options points here. Candidates and witnesses need it. A witness needs no
- * groups; if it has a group, it promises its name and addresses to its candidates only. */
+/**
+ * Failover configuration for sl_node_options::ownership. The node copies it, including the groups.
+ *
+ * Both candidates and voters need one. A voter needs no groups; if it has a group, it votes only
+ * for that group's candidates. The callbacks run on the node's thread and must not call the node.
+ */
 struct sl_ownership_config {
-    uint64_t promise_ns; /* whole milliseconds; 0: 300 ms for edge, 1 s for lan, 4 s for wan */
-    struct sl_owner_witnesses witnesses;
-    const struct sl_owner_group *groups; /* everywhere else, a group is an index into this array */
+    /** Set to `sizeof(struct sl_ownership_config)`; see version.h. */
+    size_t size_bytes;
+    /**
+     * Lease duration, in nanoseconds. Must be a multiple of 1 ms. If 0, defaults to 300 ms with the
+     * "edge" profile, 1 s with "lan", and 4 s with "wan".
+     */
+    uint64_t lease_duration_ns;
+    /** Initial voter list. */
+    struct sl_owner_voters voters;
+    /** Array of groups. The API identifies a group by its index in this array. */
+    const struct sl_owner_group *groups;
+    /** Number of groups, up to #SL_OWNER_GROUPS_MAX. */
     uint32_t group_count;
 
-    /* The node's thread calls both functions with `context`. They must not call the node. */
+    /** First argument of both callbacks. */
     void *context;
-    /* Reads the leases' clock anew. It must also count while the host sleeps: CLOCK_BOOTTIME. It
-     * need not be the node's clock. */
+    /**
+     * Read the lease clock, in nanoseconds. Required. This clock can differ from the node's, and
+     * must advance while the host is suspended, as CLOCK_BOOTTIME does. Do not return a cached
+     * time.
+     */
     uint64_t (*read_clock)(void *context);
-    /* This node may serve the group while the leases' clock is less than until_ns; 0: not at all.
-     * The function is called for each renewal, and before the event of a change. When it returns
-     * from a call with 0, the group must be silent: the witnesses may give it to another candidate
-     * at once. NULL: sl_owner_may_serve() is enough. */
+    /**
+     * Allow the group to be served until the lease clock reaches `until_ns`. Called at every
+     * renewal, and before the event for a change. If `until_ns` is 0, stop serving before you
+     * return, because another candidate can acquire the group immediately. May be NULL if you use
+     * sl_owner_may_serve().
+     */
     void (*set_deadline)(void *context, uint32_t group, uint64_t until_ns);
-
-    uint64_t reserved[8]; /* zero; later versions put fields here */
 };
 
-/* Times are of the leases' clock. A node that is only a witness reports its own promise. During a
- * change, some fields may be older than others. */
+/**
+ * The state of a group. Times are in nanoseconds on the lease clock.
+ *
+ * A node that is only a voter reports its own vote. The fields are not read atomically as a whole.
+ */
 struct sl_owner_report {
-    uint64_t why;      /* enum sl_owner_why */
-    uint64_t owner_id; /* a member, maybe this node; 0: no owner is known */
-    uint64_t owner;    /* its index among the group's candidates; SL_OWNER_CANDIDATES_MAX: none */
-    uint64_t since_ns; /* when this node learned of that owner, or of its end */
-    uint64_t until_ns; /* end of this node's lease, or of the promises to another owner */
-    uint64_t votes;    /* witnesses that have promised the group to the owner */
-    uint64_t changes;  /* times that owner_id has changed */
-    uint64_t standbys; /* at the owner: other candidates that answer that they can serve */
-    uint64_t reserved[4]; /* zero; later versions put fields here */
+    /** Set to `sizeof(struct sl_owner_report)`; see version.h. */
+    size_t size_bytes;
+    /** A value of #sl_owner_reason. */
+    uint64_t reason;
+    /** Member ID of the owner, possibly this node, or 0 if no owner is known. */
+    uint64_t owner_id;
+    /** Index of the owner among the candidates, or #SL_OWNER_CANDIDATES_MAX for none. */
+    uint64_t owner;
+    /** When this node learned of the current owner, or that there is none. */
+    uint64_t since_ns;
+    /** Expiry of this node's lease, or of the votes for another owner. */
+    uint64_t until_ns;
+    /** Number of votes for the owner. */
+    uint64_t votes;
+    /** Number of times that `owner_id` has changed. */
+    uint64_t changes;
+    /** On the owner, the number of other candidates that report being eligible. */
+    uint64_t standbys;
 };
 
-/* Where the node keeps the group's deadline, until the node is destroyed. Never NULL: the deadline
- * of a group that does not exist is always 0. */
+/**
+ * Get the location of a group's deadline, for use with sl_owner_may_serve().
+ *
+ * @param node
+ *   Node handle.
+ * @param group
+ *   Group index.
+ * @return
+ *   A pointer that is valid until the node is destroyed. It is never NULL: an invalid node or group
+ *   has a deadline that is always 0.
+ */
 const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group);
 
-/* May this node serve the group now? Any thread. Read now_ns from the leases' clock for each burst
- * of packets, after they have arrived. */
-SL_INLINE bool sl_owner_may_serve(const uint64_t *deadline, uint64_t now_ns)
+/**
+ * Check whether this node may serve a group.
+ *
+ * @param deadline
+ *   Result of sl_owner_deadline().
+ * @param now_ns
+ *   Time on the lease clock, in nanoseconds. Read it for each burst, after the packets have
+ *   arrived.
+ * @return
+ *   True if this node holds the lease.
+ */
+static inline bool sl_owner_may_serve(const uint64_t *deadline, uint64_t now_ns)
 {
     return now_ns < __atomic_load_n(deadline, __ATOMIC_ACQUIRE);
 }
 
-/* Copies the reports of the first `count` groups, and returns how many groups there are. Any
- * thread. */
-unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsigned count);
+/**
+ * Get the state of the groups, in the order of their indexes.
+ *
+ * @param node
+ *   Node handle.
+ * @param[in,out] reports
+ *   Receives the reports. Set `size_bytes` in the first element. Use NULL to get only the count.
+ * @param capacity
+ *   Number of elements in the output array.
+ * @return
+ *   The number of groups, which can exceed @p capacity.
+ */
+unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports,
+                       unsigned capacity);
 
-/* The following functions take the node's time, like those of node.h. Each returns -ENOTSUP if the
- * options have no `ownership`. */
+/**
+ * Set or clear a blocker. While a group has one, this node hands it over and does not request it.
+ *
+ * #SL_OWNER_NO_GATEWAY and #SL_OWNER_NO_PLANE can affect all candidates at once, so they move the
+ * group only to a candidate that has no blocker.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param group
+ *   Group index, or #SL_OWNER_ALL_GROUPS.
+ * @param reason
+ *   The blocker: #SL_OWNER_NO_CARRIER through #SL_OWNER_NO_FENCE.
+ * @param is_present
+ *   True to set the blocker, or false to clear it.
+ * @return
+ *   0 on success, or -EINVAL if @p group or @p reason is invalid.
+ */
+int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,
+                         bool is_present);
 
-/* Sets or clears an obstacle, SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE, of a group or of
- * SL_OWNER_ALL_GROUPS. While a group has any, this node hands it over, and does not ask for it.
- * NO_GATEWAY and NO_PLANE may hit all candidates alike, so they move the group only to a candidate
- * that has no obstacle. 0; -EINVAL. */
-int sl_owner_set_obstacle(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t why,
-                          bool is_present);
-
-/* Invites the candidate `to` to take a group over. The owner serves on until `to` has answered that
- * it is eligible. 0: begun; -EALREADY: `to` has the group; -EINVAL: no such group; -ENOENT: `to` is
- * no candidate; -EHOSTUNREACH: `to` is not alive; -EPERM: this node is neither candidate nor
- * witness. */
+/**
+ * Start moving a group. The owner keeps serving until the target confirms that it is eligible.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param group
+ *   Group index.
+ * @param to
+ *   Member name of the target.
+ * @return
+ *   0 if the handover has started, or a negative errno value:
+ *   - -EALREADY: The target already owns the group.
+ *   - -EINVAL: The group does not exist.
+ *   - -ENOENT: The target is not a candidate.
+ *   - -EHOSTUNREACH: The target is not alive.
+ *   - -EPERM: This node is neither a candidate nor a voter.
+ */
 int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to);
 
-/* Takes the next list of witnesses; nodes may get it in any order. 0; -EINVAL: not the next
- * version, or not exactly one name more or less; -EAGAIN: other nodes have not had the present list
- * for 4 s yet; -EHOSTUNREACH: no majority of the new list has replied yet. The first call
- * queries the witnesses and always returns this, so repeat it, for example every 100 ms. Replies
- * count for 2 s from the first call; a later call starts over. */
-int sl_owner_set_witnesses(struct sl_node *node, uint64_t now_ns,
-                           const struct sl_owner_witnesses *witnesses);
+/**
+ * Install the next version of the voter list. You can update the nodes in any order.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param voters
+ *   The new list, which is copied.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: The list is not the next version, or does not add or remove exactly one name.
+ *   - -EAGAIN: Other nodes have had the current list for less than 4 seconds.
+ *   - -EHOSTUNREACH: No majority of the new list has replied yet. The first call queries the voters
+ *     and always returns this, so repeat it, for example every 100 ms. Replies count for 2 seconds
+ *     from the first call; a later call starts over.
+ */
+int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns,
+                        const struct sl_owner_voters *voters);
 
-/* Reports that the machine may have been put back to a snapshot. The node stops serving, asks anew,
- * and promises nothing for 4 s. Returns 0. */
-int sl_owner_note_snapshot(struct sl_node *node, uint64_t now_ns);
+/**
+ * Report that the machine may have been restored from a snapshot.
+ *
+ * The node stops serving, requests its groups again, and does not vote for 4 seconds.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @return
+ *   0 on success, or a negative errno value.
+ */
+int sl_owner_report_snapshot(struct sl_node *node, uint64_t now_ns);
 
 #ifdef __cplusplus
 }

@@ -1,95 +1,263 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * A pool: the members that are up and do one job, such as the caches of a zone, and a quick choice
- * among them. All nodes whose pools have the same members choose the same one for a key; when a
- * member goes or comes, nearly all keys stay where they are (Maglev hashing: Eisenbud et al., NSDI
- * 2016). Only when a pool passes 16,384 or 262,144 members do all keys move.
+/**
+ * @file
+ * Load-balancing pools with consistent hashing.
  *
- * A pool fails static. A node that has lost only its gossip, such as by a firewall rule, declares
- * all members dead, although they may be well. So members that fall silent stay in the pool, or
- * return to it, while no member at all answers this node. When answers come again, the silent ones
- * have as long to return as the silence lasted, at most 5 s with the profile "edge" and 25 s with
- * "lan". Members that leave, drain or are revoked go at once. So do all members if the node has an
- * address of its own on a DPDK port, and finds that their machines do not answer ARP but others do.
+ * A pool contains the members that are up and match a filter, such as the caches in one zone. Pools
+ * with the same members and table size map a hash to the same member, on every node and in every
+ * library version. When a member is added or removed, nearly all other hashes keep their member.
+ * The algorithm is Maglev hashing (Eisenbud et al., NSDI 2016, section 3.4).
  *
- * Threads: one at a time refreshes a pool, which reads the node. Any thread may pick; the pointer
- * is valid until that thread's next quiescent state. `retire` waits for all of them (node.h).
+ * @par Failing static
+ * A node that loses only its gossip traffic, for example to a firewall rule, declares healthy
+ * members dead. Unresponsive members therefore stay in the pool, or return to it, while no member
+ * at all responds. Once replies resume, they have as long as the outage lasted to recover, up to 5
+ * seconds with the "edge" profile and 25 seconds with "lan". Members that leave, drain, or are
+ * revoked are removed immediately. So are all members if a node with its own address on a DPDK port
+ * finds that they do not reply to ARP while other hosts do.
+ *
+ * @par Thread safety
+ * Any reader thread (see node.h) can call the functions that take a const pool. One reader at a
+ * time may refresh a pool. All of these calls are lock-free, unless the node belongs to an agent.
+ *
+ * @par Agents
+ * An agent refreshes the pools of its node in the background, and any thread can use them. They are
+ * empty until the node has joined and after the agent stops. sl_agent_destroy() destroys those that
+ * remain.
  */
-#include <stdbool.h>
-#include <stdint.h>
-
-#include <starling/endpoint.h>
 #include <starling/node.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
-struct sl_pool; /* opaque */
+/** Default number of lookup table slots, which is enough for 16,384 members. */
+#define SL_POOL_TABLE_SIZE_DEFAULT 65537
+/** Maximum number of lookup table slots. */
+#define SL_POOL_TABLE_SIZE_MAX     16777259
 
-struct sl_pool_member {
-    uint64_t id;
-    struct sl_endpoint v4, v6; /* port 0: none */
-    uint32_t number;           /* its place in the pool, from 0 */
-    uint32_t is_self;          /* 1: this node */
+/** Opaque pool handle. */
+struct sl_pool;
+
+/** Options for sl_pool_create(). The pool copies them. */
+struct sl_pool_options {
+    /** Set to `sizeof(struct sl_pool_options)`; see version.h. */
+    size_t size_bytes;
+    /** Include only members in this zone. Use NULL for all zones. */
+    const char *zone;
+    /** Include only members with this tag, such as `role=cache`. Use NULL to ignore tags. */
+    const char *tag;
+    /**
+     * Number of lookup table slots: a prime up to #SL_POOL_TABLE_SIZE_MAX, or 0 for
+     * #SL_POOL_TABLE_SIZE_DEFAULT. Use the same size on all nodes. The table is never resized,
+     * because that would remap nearly all hashes.
+     *
+     * Members' shares differ by one slot, so 100 slots per member balance the load to 1%. With
+     * fewer than 4 slots per member, the pool is outgrown; see sl_pool_is_outgrown(). Each slot
+     * costs 8 bytes, and refresh time grows with the size. 1048583 is enough for the largest
+     * cluster.
+     */
+    uint32_t table_size;
+    /**
+     * Make the local node eligible too, except while it is joining. Use this for members that share
+     * work among themselves. A pool that contains the local node does not fail static, because the
+     * last survivor must take over.
+     */
+    bool include_self;
+    /** Padding. */
+    uint8_t reserved[3];
 };
 
-/* Makes an empty pool with room for the node's max_members: 3.9 MB, or 35 MB for 130,000.
- * zone: only members of this zone; NULL: of all. tag: only members
- * with this tag, such as "role=cache"; NULL: all. A member takes that tag by setting its key
- * tag/role to the bytes "cache" (state.h). 0; -EINVAL: `zone` is too long, or `tag` malformed;
- * -ENOMEM. After an error *pool is NULL. */
-int sl_pool_create(const struct sl_node *node, const char *zone, const char *tag,
+/** A member of a pool. Pass its ID to sl_node_member() for its name or its address in plane 1. */
+struct sl_pool_member {
+    /** Set to `sizeof(struct sl_pool_member)`; see version.h. */
+    size_t size_bytes;
+    /** Member ID. */
+    uint64_t id;
+    /** IPv4 address, if any. */
+    struct sl_endpoint v4;
+    /** IPv6 address, if any. */
+    struct sl_endpoint v6;
+    /** Position in the result of sl_pool_members(). It can change when the pool changes. */
+    uint32_t index;
+    /** True for the local node. */
+    bool is_self;
+    /** Padding. */
+    uint8_t reserved[3];
+};
+
+/**
+ * Create a pool. Unless the node belongs to an agent, the pool is empty until you refresh it.
+ *
+ * All memory is allocated up front: 4.3 MB by default, or 31 MB if `max_members` is 130,000.
+ *
+ * @param node
+ *   Node handle.
+ * @param options
+ *   Pool options, or NULL for the defaults.
+ * @param[out] pool
+ *   Receives the pool handle, or NULL on failure. Free the pool with sl_pool_destroy().
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: The zone is too long, the tag is malformed, or the table size is not a prime or too
+ *     large.
+ *   - -ENOMEM: Out of memory.
+ */
+int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
                    struct sl_pool **pool);
 
-/* From the next refresh on, this node may be in the pool, too, if it is up, and has the pool's zone
- * and tag. This is for members that share work among themselves. A pool with this node in it does
- * not fail static, because the last survivor must take over. A node that has seeds and has not
- * joined is in no pool. */
-void sl_pool_include_self(struct sl_pool *pool);
-
-/* Gives a new pool the members that sl_pool_members() returned in the program's last run. The pool
- * has them from its first refresh until the node has joined, and the node also joins through them
- * if no seed answers. Call it like the functions of node.h, before sl_node_join(). 0; -EINVAL:
- * these are not the members of a pool; -EALREADY: the pool was refreshed. */
+/**
+ * Preload a new pool with the members that it had in the program's previous run.
+ *
+ * The pool contains them from its first refresh until the node has joined. The node also joins
+ * through them if no seed responds. Call this function from the node's thread, before
+ * sl_node_join().
+ *
+ * @param pool
+ *   Pool handle.
+ * @param members
+ *   The saved result of sl_pool_members(), which is copied.
+ * @param count
+ *   Number of members.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: There are too many members, or they are not sorted by ID.
+ *   - -EALREADY: The pool has already been refreshed, or an agent refreshes it.
+ */
 int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, unsigned count);
 
-/* No thread may pick any more. NULL is ignored. 0; -EBUSY: a `retire` is pending, and the pool
- * stays: with liburcu, call rcu_barrier() first. */
+/**
+ * Destroy a pool. No other thread may be using it.
+ *
+ * @param pool
+ *   Pool handle. If NULL, the function does nothing.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EBUSY: A retire ticket is pending, so the pool still exists. With liburcu, call
+ *     rcu_barrier() first.
+ */
 int sl_pool_destroy(struct sl_pool *pool);
 
-/* Does one step of at most 50 us towards the present members. Call it in each round of your loop:
- * it takes a few nanoseconds if nothing has changed. A change takes about 200 steps (4,000 above
- * 16,384 members), and one more for every 16 members of the cluster; readers see the former members
- * until the last step.
+/**
+ * Do up to about 50 microseconds of work to bring the pool up to date.
  *
- * 1: the pool has changed; 0: it is up to date; -EINPROGRESS: call it again soon; -EAGAIN: the last
- * change's `retire` is still pending; -E2BIG: held and new members together exceed the room, and
- * some were left out. */
+ * Call this function in every iteration of your loop; it takes a few nanoseconds if nothing has
+ * changed. An update takes about 200 calls with the default table size, plus one per 16 cluster
+ * members. Readers see the previous members until the last call.
+ *
+ * @param pool
+ *   Pool handle.
+ * @return
+ *   1 if the pool has changed, 0 if it is up to date or an agent refreshes it, or a negative errno
+ *   value:
+ *   - -EINPROGRESS: An update is in progress. Call again soon.
+ *   - -EAGAIN: The retire ticket of the previous update is still pending.
+ *   - -E2BIG: Held and new members together exceed the pool's capacity, so some were omitted.
+ */
 int sl_pool_refresh(struct sl_pool *pool);
 
-/* Does the pool keep members of which this node cannot know whether they are up? That is so while
- * it fails static, while a restored pool's node joins, and when the node is switched off or has
- * ended. Any thread. */
+/**
+ * Check whether the pool holds members whose state this node cannot determine.
+ *
+ * @param pool
+ *   Pool handle.
+ * @return
+ *   True while the pool fails static, while the node of a restored pool is joining, and once the
+ *   node is disabled or destroyed.
+ */
 bool sl_pool_is_held(const struct sl_pool *pool);
 
-/* The member for a key, which should be a good hash; a random key gives a random member. NULL: the
- * pool is empty. */
-const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t key);
+/**
+ * Check whether the pool has outgrown its lookup table.
+ *
+ * An outgrown pool keeps working, but members' shares differ by more than 25%. If there are more
+ * members than slots, some are never picked. Recreate the pool on all nodes with a larger
+ * sl_pool_options::table_size.
+ *
+ * @param pool
+ *   Pool handle.
+ * @return
+ *   True if the table has fewer than 4 slots per member.
+ */
+bool sl_pool_is_outgrown(const struct sl_pool *pool);
 
-/* Up to `count` different members for a key, such as those that keep copies. Returns how many. The
- * first is sl_pool_pick()'s. When one of them goes, the others stay. Looks at each member of the
- * pool. */
-unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t key,
-                           const struct sl_pool_member **out, unsigned count);
+/**
+ * Select the member for a hash, in constant time. A random hash selects a random member.
+ *
+ * The library owns the result. It is valid until the calling thread's next quiescent state or,
+ * without a `retire` callback, until the next refresh. With an agent, it is a thread-local copy
+ * that the thread's next sl_pool_pick() or sl_pool_find() overwrites. Its `size_bytes` is 0.
+ *
+ * @param pool
+ *   Pool handle.
+ * @param hash
+ *   Hash of the flow or object to place.
+ * @return
+ *   The member, or NULL if the pool is empty.
+ */
+const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t hash);
 
-/* The member at this address, whatever the port. NULL: none. */
+/**
+ * Select the same member as sl_pool_pick(), but return only its ID.
+ *
+ * @param pool
+ *   Pool handle.
+ * @param hash
+ *   Hash of the flow or object to place.
+ * @return
+ *   The member ID, or 0 if the pool is empty.
+ */
+uint64_t sl_pool_pick_id(const struct sl_pool *pool, uint64_t hash);
+
+/**
+ * Select several distinct members for a hash, for example to place replicas.
+ *
+ * The first is the member that sl_pool_pick() selects. The rest are ranked by rendezvous hashing
+ * (Thaler and Ravishankar, 1998), so they stay selected when another one is removed. The cost is
+ * linear in the size of the pool.
+ *
+ * @param pool
+ *   Pool handle.
+ * @param hash
+ *   Hash of the flow or object to place.
+ * @param[in,out] members
+ *   Receives the members. Set `size_bytes` in the first element.
+ * @param count
+ *   Number of members to select.
+ * @return
+ *   The number of members copied, which is less than @p count if the pool is smaller.
+ */
+unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash,
+                           struct sl_pool_member *members, unsigned count);
+
+/**
+ * Look up a pool member by IP address.
+ *
+ * @param pool
+ *   Pool handle.
+ * @param address
+ *   Address to look up. Its UDP port is ignored.
+ * @return
+ *   The member, with the same lifetime as a result of sl_pool_pick(), or NULL if there is none.
+ */
 const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
                                           const struct sl_endpoint *address);
 
-/* Returns the members and their number. */
-const struct sl_pool_member *sl_pool_members(const struct sl_pool *pool, unsigned *count);
+/**
+ * List the pool's members in ascending order of ID.
+ *
+ * @param pool
+ *   Pool handle.
+ * @param[in,out] members
+ *   Receives the members. Set `size_bytes` in the first element. Use NULL to get only the count.
+ * @param capacity
+ *   Number of elements in the output array.
+ * @return
+ *   The number of members in the pool, which can exceed @p capacity.
+ */
+unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *members,
+                         unsigned capacity);
 
 #ifdef __cplusplus
 }

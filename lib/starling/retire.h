@@ -1,31 +1,37 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * How a node reuses memory that other threads may still read. It knows nothing of these threads: it
- * gives the program a ticket, and the program calls sl_retire_done() when none of them holds
- * anything that it had read before. With liburcu that is call_rcu(). Later the node reuses the
- * memory.
+/**
+ * @file
+ * Deferred memory reclamation (RCU) for programs that read a node from several threads.
+ *
+ * When a node or pool replaces data that readers may still hold, it passes a ticket to
+ * sl_node_options::retire. It reuses the memory only after you return the ticket. With liburcu,
+ * return it from a call_rcu() callback.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
-#include <starling/inline.h>
+#ifdef __cplusplus
+extern "C" {
+#endif
 
+/** A request to wait for one grace period. The library allocates and owns it. */
 struct sl_retire_ticket {
-    /* The program may use it until sl_retire_done(): room for a struct rcu_head. */
+    /** Yours to use until sl_retire_done(). Large enough for a `struct rcu_head`. */
     uint64_t host_private[4];
-    uint32_t pending; /* 1: pending. Written by the node (1) and sl_retire_done() (0) */
+    /** Private to the library. */
+    uint32_t pending;
 };
 
-typedef void (*sl_retire_fn)(void *host, struct sl_retire_ticket *ticket);
+/**
+ * Report that every reader has passed a quiescent state since the ticket was issued.
+ *
+ * Call this function once per ticket, from any thread, before the node or pool is destroyed.
+ *
+ * @param ticket
+ *   Ticket that was passed to the `retire` callback. Must not be NULL.
+ */
+void sl_retire_done(struct sl_retire_ticket *ticket);
 
-/* Call it once for each ticket, in any thread, but not after the node or pool was destroyed. */
-SL_INLINE void sl_retire_done(struct sl_retire_ticket *ticket)
-{
-    __atomic_store_n(&ticket->pending, 0, __ATOMIC_RELEASE);
+#ifdef __cplusplus
 }
-
-SL_INLINE bool sl_retire_is_pending(const struct sl_retire_ticket *ticket)
-{
-    return __atomic_load_n(&ticket->pending, __ATOMIC_ACQUIRE) != 0;
-}
+#endif

@@ -1,15 +1,31 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Limits of names, frames, keys and values. */
+/**
+ * @file
+ * Limits and defaults. Strings are UTF-8, and their limits exclude the terminating NUL.
+ */
 
-#define SL_UDP_PORT             7947 /* default UDP port */
-#define SL_NAME_BYTES_MAX       63   /* UTF-8, without a terminating zero */
+/** Default UDP port. */
+#define SL_UDP_PORT             7947
+/** Maximum length of a cluster, member, group, or event name. */
+#define SL_NAME_BYTES_MAX       63
+/** Maximum length of a zone name. */
 #define SL_ZONE_BYTES_MAX       63
-#define SL_FRAME_BYTES_MIN      722  /* smallest frame limit: any body and the longest claim fit */
-#define SL_FRAME_BYTES          1232 /* default: IPv6's least MTU minus IPv6 and UDP headers */
-#define SL_FRAME_BYTES_MAX      8952 /* a 9,000 byte MTU minus IPv6 and UDP headers */
-#define SL_SEEDS_MAX            64   /* seed addresses after name resolution */
-#define SL_KEY_BYTES_MAX        63   /* UTF-8 */
-#define SL_VALUE_BYTES_MAX      1024 /* less if a frame holds less */
-#define SL_MESSAGE_BYTES_MAX    512  /* a message to one member */
-#define SL_USER_EVENT_BYTES_MAX 512  /* an event's payload */
+/** Lowest `max_udp_payload`. Every membership record still fits. */
+#define SL_FRAME_BYTES_MIN      722
+/** Default `max_udp_payload`: the minimum IPv6 MTU, less the IPv6 and UDP headers. */
+#define SL_FRAME_BYTES          1232
+/** Highest `max_udp_payload`: a 9,000-byte MTU, less the IPv6 and UDP headers. */
+#define SL_FRAME_BYTES_MAX      8952
+/** Maximum number of seed addresses, after name resolution. */
+#define SL_SEEDS_MAX            64
+/** Maximum length of a value's name. */
+#define SL_VALUE_NAME_BYTES_MAX 63
+/** Maximum length of a value. A value must also fit in one frame. */
+#define SL_VALUE_BYTES_MAX      1024
+/** Maximum payload of sl_node_send(). */
+#define SL_MESSAGE_BYTES_MAX    512
+/** Maximum payload of sl_node_send_event(). */
+#define SL_USER_EVENT_BYTES_MAX 512
+/** Size of an error message buffer, in bytes, including the terminating NUL. */
+#define SL_ERRBUF_SIZE          256

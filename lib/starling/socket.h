@@ -1,14 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Endpoints for programs with sockets of the kernel. One socket of AF_INET6 serves both families,
- * if its option IPV6_V6ONLY is 0, as it is by default: it maps IPv4 addresses in the same way as
- * endpoints do. */
+/**
+ * @file
+ * Conversions between endpoints and socket addresses. They are inline and thread-safe.
+ *
+ * One AF_INET6 socket serves both address families if IPV6_V6ONLY is off, which is the default.
+ */
 #include <netinet/in.h>
 #include <string.h>
 
 #include <starling/endpoint.h>
 
-SL_INLINE struct sockaddr_in6 sl_endpoint_to_socket(const struct sl_endpoint *endpoint)
+/**
+ * Convert an endpoint to a socket address.
+ *
+ * @param endpoint
+ *   Endpoint. Must not be NULL.
+ * @return
+ *   The address to pass to bind() or sendto().
+ */
+static inline struct sockaddr_in6 sl_endpoint_to_socket(const struct sl_endpoint *endpoint)
 {
     struct sockaddr_in6 address;
     memset(&address, 0, sizeof(address));
@@ -18,7 +29,15 @@ SL_INLINE struct sockaddr_in6 sl_endpoint_to_socket(const struct sl_endpoint *en
     return address;
 }
 
-SL_INLINE struct sl_endpoint sl_endpoint_from_socket(const struct sockaddr_in6 *address)
+/**
+ * Convert a socket address to an endpoint.
+ *
+ * @param address
+ *   Socket address, such as one from recvfrom(). Must not be NULL.
+ * @return
+ *   The endpoint, in plane 0.
+ */
+static inline struct sl_endpoint sl_endpoint_from_socket(const struct sockaddr_in6 *address)
 {
     return sl_endpoint_v6(address->sin6_addr.s6_addr, ntohs(address->sin6_port));
 }

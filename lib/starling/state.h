@@ -1,55 +1,145 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Soft state: keys and values that each member sets for itself, and that all members read. The
- * latest value wins; a member's keys are forgotten with the member. Keys are UTF-8, up to
- * SL_KEY_BYTES_MAX bytes long. A key tag/NAME is a tag, by which operators describe a member.
+/**
+ * @file
+ * Named values, draining, messages, and user events.
  *
- * Functions that take a const node only read, and may be called like those of members.h.
+ * Each member publishes its own values, and all members can read them. Values are eventually
+ * consistent: the latest write wins, and a member's values are deleted with the member. A value
+ * named `tag/NAME` is a tag. The `starling` command calls a value's name its key; in this API, a
+ * key is always cryptographic.
+ *
+ * @par Thread safety
+ * Any reader thread can call the functions that take a const node. The others must be called from
+ * the node's thread. See node.h, which also lists the errors that all functions can return.
  */
-#include <stddef.h>
-#include <stdint.h>
-
 #include <starling/node.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
-/* Set a key of this node. ttl_ns: the value is forgotten after this time, at most 24 days; 0: it
- * stays. 0; -EINVAL: the key is malformed, or the value or time too long; -EPERM: keys that begin
- * with starling/ are reserved; -EDQUOT, -ENOSPC: this node, or all members, have reached the limit
- * of keys; -EMSGSIZE: longer than a frame; -EAGAIN: there is no room just now; -ESHUTDOWN: leaving.
+/**
+ * Publish a value.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param name
+ *   Name of the value: 1 to #SL_VALUE_NAME_BYTES_MAX bytes of UTF-8.
+ * @param value
+ *   Contents, which are copied. May be NULL if the length is 0.
+ * @param value_bytes
+ *   Length of the contents, up to #SL_VALUE_BYTES_MAX bytes.
+ * @param ttl_ns
+ *   Time until the value expires, in nanoseconds, up to 24 days. If 0, it does not expire.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: The name is malformed, or the value or TTL is too long.
+ *   - -EPERM: The name starts with the reserved prefix `starling/`.
+ *   - -EDQUOT: This node has reached its quota of values.
+ *   - -ENOSPC: The table of all members' values is full.
+ *   - -EMSGSIZE: The value does not fit in a frame.
+ *   - -EAGAIN: There is temporarily no space.
+ *   - -ESHUTDOWN: The node is leaving.
  */
-int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
+int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *name, const void *value,
                 size_t value_bytes, uint64_t ttl_ns);
-int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
+
+/**
+ * Publish a numeric value.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param name
+ *   Name of the value, as for sl_node_set().
+ * @param value
+ *   Number to publish.
+ * @param ttl_ns
+ *   Time until the value expires, as for sl_node_set().
+ * @return
+ *   0 on success, or an error of sl_node_set().
+ */
+int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *name, int64_t value,
                        uint64_t ttl_ns);
 
-/* Deletes a key of this node. 0; -ENOENT: there is no such key; or an error of sl_node_set(). */
-int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key);
+/**
+ * Delete one of this node's values.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param name
+ *   Name of the value.
+ * @return
+ *   0 on success, -ENOENT if the value does not exist, or an error of sl_node_set().
+ */
+int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *name);
 
-/* Copies the first room_bytes bytes of the value of a member's key. Returns its whole length;
- * -ENOENT: there is no value, or it is a number. */
-int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
-                size_t room_bytes);
+/**
+ * Read a member's value from the local view.
+ *
+ * @param node
+ *   Node handle.
+ * @param member_id
+ *   Member ID.
+ * @param name
+ *   Name of the value.
+ * @param[out] value
+ *   Receives the contents, truncated to fit and not NUL-terminated. May be NULL if the capacity is
+ *   0.
+ * @param capacity_bytes
+ *   Size of the buffer, in bytes.
+ * @return
+ *   The full length of the value, in bytes, or -ENOENT if it does not exist or is numeric.
+ */
+int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *name, void *value,
+                size_t capacity_bytes);
 
-/* Reads the number that a member's key has. 0; -ENOENT: there is no value, or it is not a
- * number. */
-int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
+/**
+ * Read a member's numeric value from the local view.
+ *
+ * @param node
+ *   Node handle.
+ * @param member_id
+ *   Member ID.
+ * @param name
+ *   Name of the value.
+ * @param[out] value
+ *   Receives the number.
+ * @return
+ *   0 on success, or -ENOENT if the value does not exist or is not numeric.
+ */
+int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *name,
                        int64_t *value);
 
-/* Copies the first `count` of a member's keys, in no particular order, and returns how many it has.
- * Reserved keys are left out. */
-unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id,
-                           char (*keys)[SL_KEY_BYTES_MAX + 1], unsigned count);
+/**
+ * List the names of a member's values, in no particular order. Reserved names are omitted.
+ *
+ * @param node
+ *   Node handle.
+ * @param member_id
+ *   Member ID.
+ * @param[out] names
+ *   Receives the names. Use NULL to get only the count.
+ * @param capacity
+ *   Number of elements in the output array.
+ * @return
+ *   The number of values, which can exceed @p capacity.
+ */
+unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
+                             char names[][SL_VALUE_NAME_BYTES_MAX + 1], unsigned capacity);
 
 /**
  * Start or stop draining. A draining node stays a member, but is not up and is in no pool.
  *
  * An eligible candidate of a group (owner.h) drains only once another candidate serves that group.
  * The call does not wait for this. To drain regardless, first make the node ineligible with
- * sl_owner_set_obstacle().
+ * sl_owner_set_blocker().
  *
  * @param node
  *   The node.
@@ -65,27 +155,64 @@ unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id,
  */
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
 
-/* Sends up to SL_MESSAGE_BYTES_MAX bytes to one member, maybe this one, which reports them
- * (event.h, MESSAGE). It is one datagram: nothing confirms it, and it may be lost or overtaken.
- * A recorded one can be replayed to a receiver that has restarted.
- * With the profile "lan" a node sends up to 18 KB of them a second, and drops those that arrive
- * while its traffic is above 25 KB/s. Each counts 84 bytes more than its payload.
+/**
+ * Send a message to one member, possibly this node, which receives #SL_EVENT_MESSAGE.
  *
- * The sender's name is proven, and other members cannot read the message, only where members sign
- * and have keys. Elsewhere any holder of the cluster's key can send in any name.
+ * A message is a single unacknowledged datagram, so it can be lost or reordered. With the "lan"
+ * profile, a node sends up to 18 KB of messages per second, including their headers, and drops
+ * incoming messages while its traffic exceeds 25 KB/s.
  *
- * 0: it was sent; -EAGAIN: try again in some milliseconds, because the budget is used up, this node
- * is joining, or the member's address has not answered yet and is now asked; -ENXIO: there is no
- * such member; -EHOSTUNREACH: it is gone or revoked, or has no address of this node's family;
- * -EMSGSIZE: longer than the limit; -ESHUTDOWN: leaving. */
+ * @warning The sender is verified, and the payload hidden from other members, only if the cluster
+ * uses both signing and encryption. Otherwise, any holder of the cluster key can send under any
+ * name. See sl_node_event::is_sender_verified.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param member_id
+ *   Member ID.
+ * @param payload
+ *   Payload, which is copied. May be NULL if the length is 0.
+ * @param payload_bytes
+ *   Length of the payload, in bytes.
+ * @param flags
+ *   Must be 0. No flags are defined yet.
+ * @return
+ *   0 if the message was sent, or a negative errno value:
+ *   - -EAGAIN: Retry in a few milliseconds. The budget is exhausted, this node is joining, or the
+ *     member's address is still being validated.
+ *   - -ENXIO: The member is unknown.
+ *   - -EHOSTUNREACH: The member is dead, has left, is revoked, or shares no address family with
+ *     this node.
+ *   - -EMSGSIZE: The payload exceeds #SL_MESSAGE_BYTES_MAX.
+ *   - -EINVAL: An unknown flag is set.
+ *   - -ESHUTDOWN: The node is leaving.
+ */
 int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, const void *payload,
-                 size_t payload_bytes);
+                 size_t payload_bytes, uint32_t flags);
 
-/* Sends an event with a name and some bytes, which every member reports once (event.h, USER). 0;
- * -EINVAL: the name is malformed, or the payload longer than SL_USER_EVENT_BYTES_MAX; -EDQUOT,
- * -ENOSPC: this node, or all members, have sent too many lately; or an error of sl_node_set(). */
-int sl_node_announce(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,
-                     size_t payload_bytes);
+/**
+ * Broadcast a user event, which every member receives once as #SL_EVENT_USER.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param name
+ *   Name of the event: 1 to #SL_NAME_BYTES_MAX bytes of UTF-8.
+ * @param payload
+ *   Payload, which is copied. May be NULL if the length is 0.
+ * @param payload_bytes
+ *   Length of the payload, in bytes.
+ * @return
+ *   0 on success, or an error of sl_node_set(), in particular:
+ *   - -EINVAL: The name is malformed, or the payload exceeds #SL_USER_EVENT_BYTES_MAX.
+ *   - -EDQUOT: This node has sent too many events recently.
+ *   - -ENOSPC: The cluster has sent too many events recently.
+ */
+int sl_node_send_event(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,
+                       size_t payload_bytes);
 
 #ifdef __cplusplus
 }

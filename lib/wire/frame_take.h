@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/word.h"
 #include "lib/base/bytes.h"
-#include "lib/starling/word.h"
 #include "lib/wire/frame.h"
 
 /* Offsets in the header and in the bodies, as WIRE.md has them; more in frame.h. */

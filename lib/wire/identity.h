@@ -6,10 +6,10 @@
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
+#include "lib/api/ip_address.h"
 #include "lib/api/key_note.h"
 #include "lib/api/setup_note.h"
 #include "lib/api/tags.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/api/word.h"
 #include "lib/base/bytes.h"
-#include "lib/starling/word.h"
 #include "lib/wire/record.h"
 
 /* Offsets in a record, as WIRE.md has them. */

@@ -5,7 +5,7 @@
  * its stand-in: a reserved address (RFC 1112, section 4) that follows from its id. Some networks
  * use that range for real addresses, so the first byte alone does not show a stand-in.
  */
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 static inline struct sl_endpoint sl_stand_in(uint64_t id, uint16_t port)
 {

@@ -7,8 +7,9 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "lib/api/managed_pool.h"
+#include "lib/embed/events.h"
 #include "lib/gossip/node/core.h"
-#include "lib/starling/pool.h"
 #include "ports/agent/agent_private.h"
 #include "ports/os/clocks.h"
 #include "ports/os/signal_mask.h"
@@ -18,9 +19,6 @@
 /* Steps of pools in one go: some milliseconds. A pool among a few thousand members has then changed
  * before the program can read the event that changes it. */
 #define POOL_STEPS 512
-
-/* The options of the first release. */
-#define OPTIONS_BYTES_LEAST (offsetof(struct sl_agent_options, is_insecure) + sizeof(uint64_t))
 
 /* ---- what the node calls ---- */
 
@@ -82,13 +80,38 @@ static bool refresh_pools(struct sl_agent *a)
     bool is_busy = a->node->engine->phase != SL_PHASE_ALONE && a->join_error != -EKEYREJECTED;
     for (int steps = 0; is_busy && steps < POOL_STEPS;) {
         const int before = steps;
-        for (int i = 0; i < a->pool_count; i++) {
-            const int rc = sl_pool_refresh(a->pools[i]);
+        for (struct sl_pool *pool = a->node->pools; pool != NULL; pool = sl_pool_next(pool)) {
+            const int rc = sl_pool_step(pool);
             steps += rc == -EINPROGRESS || rc == 1;
         }
         is_busy = steps > before;
     }
     return is_busy;
+}
+
+static int join_result(const struct sl_agent *a)
+{
+    if (sl_guard_is_off(&a->node->guard))
+        return -ENOTRECOVERABLE;
+    if (a->must_stop || a->node->engine->phase >= SL_PHASE_LEAVING)
+        return -ESHUTDOWN;
+    if (a->node->engine->phase == SL_PHASE_MEMBER && a->join_error != -EKEYREJECTED)
+        return 0;
+    return a->join_error != 0 ? a->join_error : -EINPROGRESS;
+}
+
+/* The first refresh is slow in a large cluster, so it releases the mutex between steps. */
+static void adopt_pool(void *agent, struct sl_pool *pool)
+{
+    struct sl_agent *a = agent;
+    for (int rc = -EINPROGRESS; rc == -EINPROGRESS;) {
+        SL_NODE_LOCK(a->node);
+        rc = join_result(a) == 0 ? sl_pool_step(pool) : 0;
+    }
+    SL_NODE_LOCK(a->node);
+    sl_pool_link(pool);
+    if (refresh_pools(a))
+        sl_wake_call(&a->loop.wake);
 }
 
 static int run_command(struct sl_node *node, sl_command_run_fn run, const void *arguments,
@@ -157,8 +180,8 @@ static void release(struct sl_agent *a)
     if (a->has_disk_thread)
         sl_disk_thread_close(&a->disk);
     sl_loop_close(&a->loop);
-    while (a->pool_count > 0)
-        sl_pool_destroy(a->pools[--a->pool_count]);
+    while (a->node != NULL && a->node->pools != NULL)
+        sl_pool_destroy(a->node->pools);
     if (a->node != NULL)
         a->node->lock = NULL; /* it is a plain node again */
     sl_node_destroy(a->node);
@@ -174,7 +197,7 @@ static void release(struct sl_agent *a)
 static void *deliver_events(void *agent)
 {
     struct sl_agent *a = agent;
-    struct sl_node_event event;
+    struct sl_node_event event = {.size_bytes = sizeof(event)};
     while (!a->is_abandoned && sl_agent_next_event(a, -1, &event) == 0)
         a->event(a->context, &event);
     if (a->is_abandoned) {
@@ -193,7 +216,7 @@ static int take_seeds(struct sl_agent *a, const char *const *texts, struct sl_en
     for (struct sl_seed seed; texts != NULL && *texts != NULL; texts++) {
         if (a->seed_count == SL_SEEDS_MAX)
             return sl_node_refuse(why, "there are more than 64 seeds; a few are enough");
-        if (sl_seed_parse(*texts, SL_UDP_PORT, &seed, why, SL_WHY_BYTES) != 0)
+        if (sl_seed_parse(*texts, SL_UDP_PORT, &seed, why, SL_ERRBUF_SIZE) != 0)
             return -EINVAL;
         strcpy(a->seeds[a->seed_count++], seed.text);
         if (!sl_endpoint_is_set(first))
@@ -206,29 +229,26 @@ static int take_seeds(struct sl_agent *a, const char *const *texts, struct sl_en
 static int take_options(struct sl_agent *a, const struct sl_agent_options *o,
                         struct sl_node_options *n, char *why)
 {
-    if (o == NULL || o->size_bytes < OPTIONS_BYTES_LEAST || o->size_bytes > sizeof(*o))
-        return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_agent_options)");
     if (sl_node_copy_options(o->node, n, why) != 0)
         return -EINVAL;
-    if ((o->key_file != NULL) + (n->keys != NULL) + (o->is_insecure != 0) != 1)
+    if ((o->key_file != NULL) + (n->keys != NULL) + o->is_insecure != 1)
         return sl_node_refuse(why, "give a key file, which `starling keygen FILE` makes, or keys, "
                                    "or choose to be insecure; but only one of these");
     if (n->v4.port != 0 || n->v6.port != 0 || n->second.port != 0)
         return sl_node_refuse(why, "an agent has one address; set it by options.listen");
     a->event = n->event;
     a->context = n->context;
-    n->size_bytes = sizeof(*n);
     n->is_insecure = o->is_insecure;
     n->context = a;
     n->send = sl_agent_udp_send;
     n->event = note_event;
     n->failed = note_failure;
     n->random = NULL;
-    n->lend = NULL;
-    n->take_back = n->release = NULL;
+    n->alloc_frame = NULL;
+    n->free_frame = n->release = NULL;
     n->retire = NULL;
     n->allocate = NULL;
-    n->send_spare = NULL;
+    n->send_ecmp = NULL;
     return 0;
 }
 
@@ -242,7 +262,7 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
     if (rc == 0)
         rc = take_seeds(a, o->seeds, &seed, why);
     if (rc == 0 && o->tags != NULL)
-        rc = sl_tags_add(tags.after, o->tags, why, SL_WHY_BYTES);
+        rc = sl_tags_add(tags.after, o->tags, why, SL_ERRBUF_SIZE);
     if (rc == 0)
         rc = sl_agent_udp_open(a, o, &seed, &node, why);
     if (rc == 0 && o->key_file != NULL) {
@@ -256,6 +276,7 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
         return rc;
     a->node->lock = lock;
     a->node->run = run_command;
+    a->node->adopt_pool = adopt_pool;
     a->node->read_clock = read_clock;
     SL_LOG(SL_LOG_NOTICE, "'%s' listens at %s", node.name, sl_endpoint_text(&node.bound).text);
     return tags.after[0] != '\0' ? run_command(a->node, sl_tags_reconfigure, &tags, sizeof(tags))
@@ -304,19 +325,22 @@ static int start(struct sl_agent *a, const struct sl_agent_options *options, cha
 }
 
 int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out,
-                   char why[SL_WHY_BYTES])
+                   char why[SL_ERRBUF_SIZE])
 {
-    char sentence[SL_WHY_BYTES] = "";
+    char sentence[SL_ERRBUF_SIZE] = "";
     if (out == NULL)
         return sl_node_refuse(why, "the place for the agent is NULL");
     struct sl_secret_memory memory;
+    struct sl_agent_options copy;
     *out = NULL;
+    if (!SL_SIZED_LOAD(&copy, options, 0, is_insecure))
+        return sl_node_refuse(why, SL_SIZE_ERROR("options.", "sl_agent_options"));
     if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
         return sl_node_lacks_memory(why);
     struct sl_agent *a = *out = memory.at;
     const struct sl_log_sink sink = {add_log_line, a}, *sink_before = sl_log_divert(&sink);
     const sigset_t mask_before = sl_block_signals();
-    const int rc = start(a, options, sentence);
+    const int rc = start(a, &copy, sentence);
     pthread_sigmask(SIG_SETMASK, &mask_before, NULL);
     sl_log_divert(sink_before);
     if (rc == 0)
@@ -349,18 +373,7 @@ static bool await_change(struct sl_agent *a, const struct timespec *deadline)
            pthread_cond_clockwait(&a->changed, &a->mutex, CLOCK_MONOTONIC, deadline) == 0;
 }
 
-static int join_result(const struct sl_agent *a)
-{
-    if (sl_guard_is_off(&a->node->guard))
-        return -ENOTRECOVERABLE;
-    if (a->must_stop || a->node->engine->phase >= SL_PHASE_LEAVING)
-        return -ESHUTDOWN;
-    if (a->node->engine->phase == SL_PHASE_MEMBER && a->join_error != -EKEYREJECTED)
-        return 0;
-    return a->join_error != 0 ? a->join_error : -EINPROGRESS;
-}
-
-int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char why[SL_WHY_BYTES])
+int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char why[SL_ERRBUF_SIZE])
 {
     const struct timespec deadline = deadline_in(timeout_ms);
     if (!is_valid(a))
@@ -390,11 +403,12 @@ int sl_agent_next_event(struct sl_agent *a, int timeout_ms, struct sl_node_event
 {
     const struct timespec deadline = deadline_in(timeout_ms);
     eventfd_t unused;
-    if (!is_valid(a) || event == NULL)
-        return !is_valid(a) ? -EBADF : -EINVAL;
+    if (!is_valid(a))
+        return -EBADF;
     SL_NODE_LOCK(a->node);
     bool may_wait = timeout_ms != 0;
-    while (!sl_feed_read(a->node->feed, &a->cursor, event)) {
+    int rc;
+    while ((rc = sl_node_read_event(a->node, &a->cursor, event)) == -EAGAIN) {
         if (a->is_stopped)
             return -ESHUTDOWN;
         if (!may_wait) {
@@ -403,39 +417,7 @@ int sl_agent_next_event(struct sl_agent *a, int timeout_ms, struct sl_node_event
         }
         may_wait = await_change(a, &deadline);
     }
-    return 0;
-}
-
-/* Each step takes the mutex anew, because all of them together take long in a large cluster. */
-int sl_agent_pool(struct sl_agent *a, const char *zone, const char *tag, bool with_self)
-{
-    struct sl_pool *pool;
-    int rc = sl_pool_create(sl_agent_node(a), zone, tag, &pool);
-    if (rc != 0)
-        return rc;
-    if (with_self)
-        sl_pool_include_self(pool);
-    do {
-        SL_NODE_LOCK(a->node);
-        rc = join_result(a) == 0 ? sl_pool_refresh(pool) : 0;
-    } while (rc == -EINPROGRESS);
-    SL_NODE_LOCK(a->node);
-    if (a->pool_count == SL_AGENT_POOLS_MAX) {
-        sl_pool_destroy(pool);
-        return -EMFILE;
-    }
-    a->pools[a->pool_count++] = pool;
-    (void)refresh_pools(a);
-    return a->pool_count - 1;
-}
-
-uint64_t sl_agent_pick(struct sl_agent *a, int pool, uint64_t key)
-{
-    SL_NODE_LOCK(sl_agent_node(a));
-    if (!is_valid(a) || a->must_stop || pool < 0 || pool >= a->pool_count)
-        return 0;
-    const struct sl_pool_member *member = sl_pool_pick(a->pools[pool], key);
-    return member != NULL ? member->id : 0;
+    return rc;
 }
 
 void sl_agent_stop(struct sl_agent *a, int leave_ms)
@@ -451,6 +433,7 @@ void sl_agent_stop(struct sl_agent *a, int leave_ms)
            await_change(a, &deadline))
         continue;
     a->must_stop = true;
+    a->node->are_pools_closed = true;
     sl_wake_call(&a->loop.wake);
     while (!a->is_stopped)
         pthread_cond_wait(&a->changed, &a->mutex);

@@ -51,9 +51,7 @@ struct sl_agent {
     bool is_readable; /* event_fd is */
     bool must_stop, is_stopped;
     int join_error; /* 0: no reason is known why the node does not join */
-    char join_why[SL_WHY_BYTES];
-    int pool_count;
-    struct sl_pool *pools[SL_AGENT_POOLS_MAX];
+    char join_why[SL_ERRBUF_SIZE];
 };
 
 /* ---- udp.c ---- */

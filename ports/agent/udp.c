@@ -89,11 +89,11 @@ static int parse(const char *text, const struct sl_endpoint *seed, struct sl_end
     const char *end = strstr(text, bracket ? "]:" : ":");
     const char *digits = end != NULL ? end + bracket + 1 : "";
     if (!sl_digits_parse(&digits, &port) || *digits != '\0' || port > UINT16_MAX)
-        return sl_refuse(EINVAL, why, SL_WHY_BYTES,
+        return sl_refuse(EINVAL, why, SL_ERRBUF_SIZE,
                          "'%.80s' is no address; write HOST:PORT, [IPV6]:PORT or :PORT", text);
     snprintf(host, sizeof(host), "%.*s", (int)(end - text) - bracket, text + bracket);
     if (!find_host(host, seed, out))
-        return sl_refuse(EADDRNOTAVAIL, why, SL_WHY_BYTES,
+        return sl_refuse(EADDRNOTAVAIL, why, SL_ERRBUF_SIZE,
                          "neither DNS nor a route gives an IP address for '%.80s'; write one",
                          text);
     out->port = (uint16_t)port;
@@ -111,7 +111,7 @@ int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
         return rc;
     rc = open_socket(bind, &node->bound);
     if (rc < 0)
-        return sl_refuse(-rc, why, SL_WHY_BYTES,
+        return sl_refuse(-rc, why, SL_ERRBUF_SIZE,
                          "cannot listen at '%.80s': %s; choose another address or port",
                          o->listen != NULL ? o->listen : ":7947", strerror(-rc));
     a->socket.fd = rc;

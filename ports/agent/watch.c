@@ -41,7 +41,7 @@ int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_F
                                            .user = sl_key_user_of_process()};
     int rc = sl_key_follower_read(&a->key_file, &a->file_keys, a->file_why);
     if (rc != 0)
-        return sl_refuse(-rc, why, SL_WHY_BYTES, "%s", a->file_why);
+        return sl_refuse(-rc, why, SL_ERRBUF_SIZE, "%s", a->file_why);
     sl_key_file_print(&a->file_keys, keys);
     a->disk = (struct sl_disk_thread){.job = look_at_file, .context = a};
     rc = sl_disk_thread_open(&a->disk);
@@ -122,16 +122,16 @@ static int explain_silence(struct sl_agent *a, uint64_t now_ns)
     if (a->node->sealing != NULL)
         snprintf(key, sizeof(key), "key %04x", a->node->sealing->node.ring->keys[0].id);
     if (a->node->engine->phase == SL_PHASE_ALONE)
-        return sl_refuse(EHOSTUNREACH, a->join_why, SL_WHY_BYTES,
+        return sl_refuse(EHOSTUNREACH, a->join_why, SL_ERRBUF_SIZE,
                          "DNS has given no address for any seed, such as '%.80s'; correct the name",
                          a->seeds[0]);
     if (a->node->engine->stats.key_mismatch != 0 || now_ns < a->quiet_ns[SL_DROP_KEY_UNKNOWN])
-        return sl_refuse(ENOKEY, a->join_why, SL_WHY_BYTES,
+        return sl_refuse(ENOKEY, a->join_why, SL_ERRBUF_SIZE,
                          "no seed answers, and frames come in under a key that this node lacks (it "
                          "has %s); give it a member's key file",
                          key);
     return sl_refuse(
-        EHOSTUNREACH, a->join_why, SL_WHY_BYTES,
+        EHOSTUNREACH, a->join_why, SL_ERRBUF_SIZE,
         "no seed answers: none runs, a firewall drops UDP, they have another key or cluster name "
         "(this node has %s and '%s'), or the seed has this node's name and IP address",
         key, a->node->engine->config.cluster_name);
@@ -197,17 +197,17 @@ void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
     if (event->type == SL_EVENT_SELF_JOINED && sl_endpoint_is_set(&event->endpoint) &&
         has_refused_all(a->node->engine)) {
         a->join_error =
-            sl_refuse(EKEYREJECTED, a->join_why, SL_WHY_BYTES,
+            sl_refuse(EKEYREJECTED, a->join_why, SL_ERRBUF_SIZE,
                       "this node accepts no member's claim; %s", advice[SL_DROP_CLAIM_UNSIGNED]);
         SL_LOG(SL_LOG_ERROR, "%s", a->join_why);
     } else if (event->type == SL_EVENT_SELF_JOINED ||
                (a->join_error == -EKEYREJECTED && !has_refused_all(a->node->engine))) {
         a->join_error = 0;
-    } else if (event->type == SL_EVENT_CUT_OFF) {
+    } else if (event->type == SL_EVENT_ISOLATED) {
         SL_LOG(SL_LOG_ERROR, "no other member answers; see this machine's network and firewall");
     } else if (event->type == SL_EVENT_CONFLICT_YIELD) {
         a->join_error =
-            sl_refuse(EEXIST, a->join_why, SL_WHY_BYTES,
+            sl_refuse(EEXIST, a->join_why, SL_ERRBUF_SIZE,
                       "the member at %s has the name '%s'; end it, or give this node another name",
                       sl_endpoint_text(&event->endpoint).text, a->node->engine->config.name);
         SL_LOG(SL_LOG_ERROR, "%s", a->join_why);

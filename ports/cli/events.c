@@ -347,7 +347,7 @@ static int event_exec_compare(const struct sl_cli *cli, const char *program, boo
     const int code = ask_aside(cli, "info", NULL, &info);
     if (code != SL_CLI_OK || !sl_json_is(info, "phase", "member"))
         return code;
-    const struct sl_node_event blank = {.time_ns = sl_time_ns(CLOCK_REALTIME)};
+    const struct sl_feed_event blank = {.time_ns = sl_time_ns(CLOCK_REALTIME)};
     json_auto_t *event = sl_event_json(&blank, cli->client.life);
     json_object_set_new(event, "type", json_string("compare"));
     return event_exec(cli, program, event, 0, has_failed);

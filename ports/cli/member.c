@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lib/api/macros.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "ports/cli/fail.h"
 #include "ports/os/plain_text.h"
 

@@ -372,7 +372,7 @@ static enum turn take_line(struct sl_control_session *s)
 /* While output waits, events stay in the node, which may have to forget some. */
 static bool has_missed_events(const struct sl_call *call)
 {
-    struct sl_node_event event;
+    struct sl_feed_event event;
     struct sl_event_cursor ahead = call->cursor;
     return call->has_event &&
            (ahead.lost > 0 ||

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -453,7 +453,7 @@ static int events(struct sl_call *call)
     if (call->is_first)
         call->cursor.sequence = (uint64_t)after;
     for (int i = 0; i < SL_CALL_ITEMS; i++) {
-        struct sl_node_event event = {0};
+        struct sl_feed_event event = {0};
         const int found = call->node->event(call->node->context, &call->cursor, &event);
         if (found <= 0)
             return found == 0 && follows ? SL_CALL_WAIT : found;

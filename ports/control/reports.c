@@ -314,19 +314,19 @@ static const char *detail_name(uint32_t type)
         return "event";
     case SL_EVENT_SERVICE:
         return "service";
-    case SL_EVENT_NEIGHBOUR_DEGRADED:
+    case SL_EVENT_NEIGHBOR_DEGRADED:
     case SL_EVENT_BFD_DOWN:
         return "cause";
     case SL_EVENT_PLANE_DOWN ... SL_EVENT_PATH_UP:
         return "plane";
-    case SL_EVENT_OWNER_TAKEN ... SL_EVENT_OWNER_OTHER:
+    case SL_EVENT_VIP_ACQUIRED ... SL_EVENT_VIP_MOVED:
         return "group";
     default:
         return NULL;
     }
 }
 
-static void add_details(json_t *line, const struct sl_node_event *e)
+static void add_details(json_t *line, const struct sl_feed_event *e)
 {
     const char *name = detail_name(e->type);
     if (name != NULL || e->detail[0] != '\0')
@@ -341,7 +341,7 @@ static void add_details(json_t *line, const struct sl_node_event *e)
         json_object_set_new(line, "lasted_ns", json_integer((json_int_t)e->lasted_ns));
 }
 
-json_t *sl_event_json(const struct sl_node_event *e, uint32_t life)
+json_t *sl_event_json(const struct sl_feed_event *e, uint32_t life)
 {
     char incarnation[SL_INCARNATION_TEXT_BYTES];
     const char *status = sl_member_status_name(

@@ -46,7 +46,7 @@ json_t *sl_metric_json(const struct sl_metric *metric);
 int sl_metric_read(const json_t *json, struct sl_control_metric *out);
 
 /* life: identifies the process that has numbered the event. */
-json_t *sl_event_json(const struct sl_node_event *event, uint32_t life);
+json_t *sl_event_json(const struct sl_feed_event *event, uint32_t life);
 /** Remove the payload if the event is a message, and return whether it is one. */
 bool sl_event_json_redact(json_t *event);
 

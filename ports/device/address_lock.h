@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 #include "ports/device/spec.h"
 #include "ports/os/process.h"
 

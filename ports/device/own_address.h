@@ -7,7 +7,7 @@
 
 #include <linux/if_addr.h>
 
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -9,8 +9,8 @@
 
 #include <rte_ethdev.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

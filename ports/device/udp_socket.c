@@ -16,9 +16,9 @@
 #include <rte_mbuf.h>
 #include <rte_udp.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
-#include "lib/starling/endpoint.h"
 
 #define REFUSALS_MAX 16 /* a further machine replaces the oldest */
 

@@ -59,7 +59,7 @@ func (n *Node) readEvents(log func(level, text string)) {
 	defer close(n.drained)
 	defer close(n.events)
 	defer close(n.messages)
-	var e C.struct_sl_node_event
+	e := C.struct_sl_node_event{size_bytes: C.sizeof_struct_sl_node_event}
 	for last := e.sequence; C.sl_agent_next_event(n.agent, -1, &e) == 0; last = e.sequence {
 		if e.sequence != last+1 {
 			n.put(Event{Type: Lost})

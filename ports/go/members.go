@@ -3,8 +3,8 @@
 package starling
 
 // #include <starling/agent.h>
-// // Takes the agent as a number, because cgo allocates when it checks a pointer to an opaque type.
-// static uint64_t pick(uintptr_t a, int pool, uint64_t key) { return sl_agent_pick((void *)a, pool, key); }
+// // Takes the pool as a number, because cgo allocates when it checks a pointer to an opaque type.
+// static uint64_t pick(uintptr_t pool, uint64_t key) { return sl_pool_pick_id((void *)pool, key); }
 import "C"
 
 import (
@@ -34,7 +34,7 @@ func (n *Node) id(name string) C.uint64_t { return C.sl_node_member_id(n.node, t
 // Member returns the member with this name, if the node knows one.
 func (n *Node) Member(name string) (Member, bool) {
 	defer n.lock().Unlock()
-	var m C.struct_sl_member
+	m := C.struct_sl_member{size_bytes: C.sizeof_struct_sl_member}
 	if !C.sl_node_member(n.node, n.id(name), &m) {
 		return Member{}, false
 	}
@@ -45,7 +45,7 @@ func (n *Node) Member(name string) (Member, bool) {
 func (n *Node) Members() (all []Member) {
 	defer n.lock().Unlock()
 	const size = 64
-	var page [size]C.struct_sl_member
+	page := [size]C.struct_sl_member{{size_bytes: C.sizeof_struct_sl_member}}
 	for found := C.uint(size); found == size; {
 		found = C.sl_node_members(n.node, page[size-1].id, &page[0], size)
 		for i := range page[:found] {
@@ -65,19 +65,21 @@ type PoolConfig struct {
 // or goes, nearly all other keys stay. A node is in no pool until it has joined.
 type Pool struct {
 	node   *Node
-	number C.int
+	handle *C.struct_sl_pool
 }
 
-// NewPool makes a pool, which lasts until Close. A node can have 16.
+// NewPool makes a pool, which lasts until Close.
 func (n *Node) NewPool(c PoolConfig) (*Pool, error) {
 	defer n.lock().Unlock()
 	var a arena
 	defer a.free()
-	number := C.sl_agent_pool(n.agent, a.optional(c.Zone), a.optional(c.Tag), C.bool(!c.WithoutSelf))
-	if number < 0 {
-		return nil, check("new pool", number)
+	options := C.struct_sl_pool_options{size_bytes: C.sizeof_struct_sl_pool_options,
+		zone: a.optional(c.Zone), tag: a.optional(c.Tag), include_self: C.bool(!c.WithoutSelf)}
+	var handle *C.struct_sl_pool
+	if result := C.sl_pool_create(n.node, &options, &handle); result != 0 {
+		return nil, check("new pool", result)
 	}
-	return &Pool{n, number}, nil
+	return &Pool{n, handle}, nil
 }
 
 // Pick returns the name of the member for a key, such as a job's number or a hash of its name,
@@ -85,11 +87,11 @@ func (n *Node) NewPool(c PoolConfig) (*Pool, error) {
 func (p *Pool) Pick(key uint64) (name string, ok bool) {
 	n := p.node
 	defer n.lock().Unlock()
-	id := C.pick(C.uintptr_t(uintptr(unsafe.Pointer(n.agent))), p.number, C.uint64_t(key))
+	id := C.pick(C.uintptr_t(uintptr(unsafe.Pointer(p.handle))), C.uint64_t(key))
 	if name, ok = n.names[id]; ok || id == 0 {
 		return name, ok
 	}
-	var m C.struct_sl_member
+	m := C.struct_sl_member{size_bytes: C.sizeof_struct_sl_member}
 	if !C.sl_node_member(n.node, id, &m) {
 		return "", false
 	}

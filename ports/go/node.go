@@ -163,7 +163,7 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		key_file: a.optional(c.KeyFile), tags: a.optional(strings.Join(c.Tags, ",")),
 	}
 	if c.Insecure {
-		options.is_insecure = 1
+		options.is_insecure = true
 	}
 	return &options
 }
@@ -173,7 +173,7 @@ func Start(config Config) (*Node, error) {
 	var memory arena
 	defer memory.free()
 	var agent *C.struct_sl_agent
-	var why [C.SL_WHY_BYTES]C.char
+	var why [C.SL_ERRBUF_SIZE]C.char
 	if result := C.sl_agent_start(config.options(&memory), &agent, &why[0]); result != 0 {
 		return nil, failure{C.GoString(&why[0]), syscall.Errno(-result)}
 	}
@@ -188,7 +188,7 @@ func Start(config Config) (*Node, error) {
 func (n *Node) WaitJoined(ctx context.Context) error {
 	return retry(ctx, syscall.EINPROGRESS, func() error {
 		defer n.lock().Unlock()
-		var why [C.SL_WHY_BYTES]C.char
+		var why [C.SL_ERRBUF_SIZE]C.char
 		result := C.sl_agent_wait_joined(n.agent, 0, &why[0])
 		if why[0] == 0 {
 			return check("join", result)
@@ -201,7 +201,7 @@ func (n *Node) WaitJoined(ctx context.Context) error {
 // and for the same key, cluster, name, and zone. Config.Log gets a daily warning in the last 30 days.
 func (n *Node) SetCertificate(certificate string) error {
 	defer n.lock().Unlock()
-	var why [C.SL_WHY_BYTES]C.char
+	var why [C.SL_ERRBUF_SIZE]C.char
 	result := C.sl_node_set_certificate(n.node, text(certificate), &why[0])
 	if why[0] == 0 {
 		return check("set certificate", result)

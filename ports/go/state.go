@@ -48,11 +48,11 @@ func (n *Node) Get(member, key string) ([]byte, bool) {
 // Keys returns a member's keys, in no particular order.
 func (n *Node) Keys(member string) (keys []string) {
 	defer n.lock().Unlock()
-	var room [][C.SL_KEY_BYTES_MAX + 1]C.char
+	var room [][C.SL_VALUE_NAME_BYTES_MAX + 1]C.char
 	count := C.uint(16)
 	for int(count) > len(room) {
-		room = make([][C.SL_KEY_BYTES_MAX + 1]C.char, count)
-		count = C.sl_node_list_keys(n.node, n.id(member), &room[0], count)
+		room = make([][C.SL_VALUE_NAME_BYTES_MAX + 1]C.char, count)
+		count = C.sl_node_list_values(n.node, n.id(member), &room[0], count)
 	}
 	for i := range room[:count] {
 		keys = append(keys, C.GoString(&room[i][0]))
@@ -69,7 +69,7 @@ func (n *Node) Drain(drains bool) error {
 // Announce sends up to 512 bytes, which each member reports once as an event of type User.
 func (n *Node) Announce(name string, payload []byte) error {
 	defer n.lock().Unlock()
-	result := C.sl_node_announce(n.node, 0, text(name), bytes(payload), C.size_t(len(payload)))
+	result := C.sl_node_send_event(n.node, 0, text(name), bytes(payload), C.size_t(len(payload)))
 	return check("announce "+name, result)
 }
 
@@ -79,7 +79,7 @@ func (n *Node) Announce(name string, payload []byte) error {
 func (n *Node) Send(ctx context.Context, member string, payload []byte) error {
 	return retry(ctx, syscall.EAGAIN, func() error {
 		defer n.lock().Unlock()
-		result := C.sl_node_send(n.node, 0, n.id(member), bytes(payload), C.size_t(len(payload)))
+		result := C.sl_node_send(n.node, 0, n.id(member), bytes(payload), C.size_t(len(payload)), 0)
 		return check("send to "+member, result)
 	})
 }

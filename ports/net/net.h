@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "lib/api/counters.h"
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 #include "ports/device/spread.h"
 
 __BEGIN_DECLS

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 static inline bool sl_source_is_v4(rte_be32_t address)
 {

@@ -35,7 +35,7 @@ __BEGIN_DECLS
     X(MEMBER_DEAD, 103, "dead")                                                             \
     X(MEMBER_LEFT, 104, "left")                                                             \
     X(MEMBER_UPDATED, 105, "updated")                                                       \
-    X(MEMBER_FORGOTTEN, 106, "forgotten")                                                   \
+    X(MEMBER_REAPED, 106, "forgotten")                                                      \
     X(SELF_ACCUSED, 107, "accused")                                                         \
     X(SELF_JOINED, 108, "joined")                                                           \
     X(SELF_LEFT, 109, "self-left")                                                          \
@@ -57,14 +57,14 @@ __BEGIN_DECLS
     X(ALLOWED, 126, "allowed")                                                              \
     X(AUTHORITY_STALE, 127, "authority-stale")                                              \
     X(AUTHORITY_FRESH, 128, "authority-fresh")                                              \
-    X(NEIGHBOUR_DOWN, 129, "neighbour-down")                                                \
-    X(NEIGHBOUR_UP, 130, "neighbour-up")                                                    \
-    X(NEIGHBOUR_DEGRADED, 131, "neighbour-degraded")                                        \
-    X(NEIGHBOUR_OK, 132, "neighbour-ok")                                                    \
+    X(NEIGHBOR_DOWN, 129, "neighbour-down")                                                 \
+    X(NEIGHBOR_UP, 130, "neighbour-up")                                                     \
+    X(NEIGHBOR_DEGRADED, 131, "neighbour-degraded")                                         \
+    X(NEIGHBOR_OK, 132, "neighbour-ok")                                                     \
     X(BFD_DOWN, 133, "bfd-down")                                                            \
     X(BFD_UP, 134, "bfd-up")                                                                \
-    X(CUT_OFF, 135, "cut-off")                                                              \
-    X(IN_REACH, 136, "in-reach")                                                            \
+    X(ISOLATED, 135, "cut-off")                                                             \
+    X(RECONNECTED, 136, "in-reach")                                                         \
     X(TRAFFIC, 137, "traffic")                                                              \
     X(MEMBER_UP, 138, "up")                                                                 \
     X(MEMBER_DOWN, 139, "down")                                                             \
@@ -75,9 +75,9 @@ __BEGIN_DECLS
     X(MESSAGE, 144, "message")                                                              \
     X(VALUE, 145, "value")                                                                  \
     X(LOG, 146, "log")                                                                      \
-    X(OWNER_TAKEN, 150, "owner-taken")                                                      \
-    X(OWNER_GIVEN, 151, "owner-given")                                                      \
-    X(OWNER_OTHER, 152, "owner-other")                                                      \
+    X(VIP_ACQUIRED, 150, "owner-taken")                                                     \
+    X(VIP_RELEASED, 151, "owner-given")                                                     \
+    X(VIP_MOVED, 152, "owner-other")                                                        \
     X(ALARM_JOINING, 201, "alarm-joining")                                                  \
     X(ALARM_SEED, 202, "alarm-seed")                                                        \
     X(ALARM_NAME_CONFLICT, 203, "alarm-name-conflict")                                      \

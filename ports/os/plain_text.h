@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/api/tags.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

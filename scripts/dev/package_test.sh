@@ -121,7 +121,7 @@ test_library() {
     cp -r "$ROOT/scripts/examples/embed" "$FRESH/root/"
     fresh_run sh -ec 'cd /root/embed && gcc -fsyntax-only /usr/include/starling/*.h -w
         gcc member.c $(pkg-config --cflags --libs starling)
-        gcc member.c -l:libstarling.a $(pkg-config --static --libs starling)' || die "libstarling-dev alone does not build a member"
+        gcc member.c $(pkg-config --static --libs starling)' || die "libstarling-dev alone does not build a member"
 }
 
 # older_package PACKAGE FILE: writes a copy of PACKAGE with a lower version to FILE.

@@ -54,8 +54,8 @@ static void handle_event(void *context, const struct sl_node_event *event)
 
 static void write_keys(const struct sl_node *node, const struct sl_member *member)
 {
-    char keys[MAX_KEYS][SL_KEY_BYTES_MAX + 1], value[MAX_VALUE_BYTES];
-    const unsigned count = sl_node_list_keys(node, member->id, keys, MAX_KEYS);
+    char keys[MAX_KEYS][SL_VALUE_NAME_BYTES_MAX + 1], value[MAX_VALUE_BYTES];
+    const unsigned count = sl_node_list_values(node, member->id, keys, MAX_KEYS);
     for (unsigned i = 0; i < count && i < MAX_KEYS; i++) {
         const int length = sl_node_get(node, member->id, keys[i], value, sizeof(value));
         if (length >= 0)
@@ -66,7 +66,7 @@ static void write_keys(const struct sl_node *node, const struct sl_member *membe
 
 static void write_members(const struct sl_node *node, bool list_keys)
 {
-    struct sl_member members[MAX_MEMBERS];
+    struct sl_member members[MAX_MEMBERS] = {{.size_bytes = sizeof(members[0])}};
     const unsigned count = sl_node_members(node, 0, members, MAX_MEMBERS);
     for (unsigned i = 0; i < count; i++) {
         if (list_keys)
@@ -88,10 +88,10 @@ static int handle_request(struct sl_node *node, const json_t *request)
     if (strcmp(type, "del") == 0)
         return sl_node_unset(node, 0, key);
     if (strcmp(type, "event") == 0)
-        return sl_node_announce(node, 0, get_string(request, "name"), payload, strlen(payload));
+        return sl_node_send_event(node, 0, get_string(request, "name"), payload, strlen(payload));
     if (strcmp(type, "send") == 0)
         return sl_node_send(node, 0, sl_node_member_id(node, get_string(request, "member")),
-                            payload, strlen(payload));
+                            payload, strlen(payload), 0);
     if (strcmp(type, "health") == 0)
         return sl_node_drain(node, 0, strcmp(get_string(request, "service"), "serving") != 0);
     if (strcmp(type, "members") == 0 || strcmp(type, "state") == 0)
@@ -112,7 +112,7 @@ static struct sl_agent *start_agent(const json_t *config)
         .name = get_string(config, "name"),
         .zone = get_string(config, "zone"),
         .node_key = get_string(config, "node_key"),
-        .authority = get_string(config, "authority"),
+        .authority_key = get_string(config, "authority"),
         .certificate = get_string(config, "certificate"),
         .event = handle_event,
     };
@@ -125,7 +125,7 @@ static struct sl_agent *start_agent(const json_t *config)
         .tags = "role=agent",
     };
     struct sl_agent *agent;
-    char errbuf[SL_WHY_BYTES];
+    char errbuf[SL_ERRBUF_SIZE];
     if (sl_agent_start(&options, &agent, errbuf) != 0)
         errx(1, "cannot start the agent: %s", errbuf);
     return agent;

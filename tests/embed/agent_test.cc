@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "tests/embed/credentials.h"
+#include "tests/embed/pools.h"
 #include "tests/unit/temp_dir.h"
 
 namespace
@@ -60,7 +61,7 @@ struct Agent {
     }
     sl_endpoint Claimed() const
     {
-        sl_member self = {};
+        auto self = Sized<sl_member>();
         sl_node_member(Node(), Id(), &self);
         return self.v4.port != 0 ? self.v4 : self.v6;
     }
@@ -68,10 +69,16 @@ struct Agent {
     {
         return host + ":" + std::to_string(Claimed().port);
     }
+    sl_pool *Pool(const char *tag = nullptr) const
+    {
+        sl_pool *pool;
+        CreatePool(sl_agent_node(agent), &pool, tag, true);
+        return pool;
+    }
     /* Reads events up to one of this type that has the text in its name or payload. */
     bool Sees(uint32_t type, const char *text = "")
     {
-        for (sl_node_event e; sl_agent_next_event(agent, kPatienceMs, &e) == 0;) {
+        for (auto e = Sized<sl_node_event>(); sl_agent_next_event(agent, kPatienceMs, &e) == 0;) {
             if (e.type == type && (strstr(e.name, text) || strstr((char *)e.payload, text)))
                 return true;
         }
@@ -81,7 +88,7 @@ struct Agent {
     sl_node_options node = {};
     sl_agent_options options = {};
     sl_agent *agent = nullptr;
-    char why[SL_WHY_BYTES] = "";
+    char why[SL_ERRBUF_SIZE] = "";
 };
 
 TEST(Agent, JoinsByNameWithItsTagsAndLeaves)
@@ -89,16 +96,17 @@ TEST(Agent, JoinsByNameWithItsTagsAndLeaves)
     Agent a("a"), b("b");
     b.options.tags = "role=cache";
     ASSERT_EQ(a.Start(), 0) << a.why;
-    const int pool = sl_agent_pool(a.agent, nullptr, "role=cache", true);
+    sl_pool *pool = a.Pool("role=cache");
     ASSERT_EQ(b.Start(a.At("localhost")), 0) << b.why;
     ASSERT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
     EXPECT_EQ(b.Wait(), 0);
     ASSERT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
-    EXPECT_EQ(sl_agent_pick(a.agent, pool, 1), b.Id());
-    EXPECT_EQ(sl_agent_pick(a.agent, pool + 1, 1), 0u);
+    EXPECT_EQ(sl_pool_pick_id(pool, 1), b.Id());
+    EXPECT_EQ(sl_pool_pick(pool, 1)->id, b.Id());
+    EXPECT_EQ(sl_pool_find(pool, &MembersOf(pool).at(0).v4)->id, b.Id());
     sl_agent_stop(b.agent, kPatienceMs);
     ASSERT_TRUE(a.Sees(SL_EVENT_MEMBER_LEFT, "b"));
-    EXPECT_EQ(sl_agent_pick(a.agent, pool, 1), 0u);
+    EXPECT_EQ(sl_pool_pick_id(pool, 1), 0u);
     EXPECT_EQ(sl_node_drain(b.Node(), 0, true), -ESHUTDOWN);
     EXPECT_EQ(sl_node_destroy(b.Node()), -EPERM);
 }
@@ -180,9 +188,29 @@ TEST(Agent, SaysWhyItDoesNotJoinAndIsInNoPool)
     EXPECT_TRUE(lost.Sees(SL_EVENT_LOG, "no address for any seed"));
     EXPECT_EQ(twin.Wait(), -EEXIST) << twin.why;
     for (Agent *each : {&a, &twin, &wrong, &lost}) {
-        const int pool = sl_agent_pool(each->agent, nullptr, nullptr, true);
-        EXPECT_EQ(sl_agent_pick(each->agent, pool, 1), each == &a ? a.Id() : 0) << each->node.name;
+        sl_pool *pool = each->Pool();
+        EXPECT_EQ(sl_pool_pick_id(pool, 1), each == &a ? a.Id() : 0) << each->node.name;
     }
+}
+
+TEST(Agent, PoolsAreEmptyAfterStopAndDestroyedWithAgent)
+{
+    Agent a("a");
+    ASSERT_EQ(a.Start(), 0);
+    ASSERT_EQ(a.Wait(), 0);
+    sl_pool *first = a.Pool(), *middle = a.Pool(), *last = a.Pool();
+    EXPECT_EQ(sl_pool_destroy(middle), 0);
+    EXPECT_EQ(sl_pool_refresh(first), 0);
+    sl_pool_member picked[2] = {Sized<sl_pool_member>()};
+    ASSERT_EQ(sl_pool_pick_many(first, 1, picked, 2), 1u);
+    EXPECT_TRUE(picked[0].is_self);
+    sl_agent_stop(a.agent, 0);
+    EXPECT_EQ(sl_pool_pick(last, 1), nullptr);
+    sl_agent_destroy(a.agent);
+    a.agent = nullptr;
+    EXPECT_EQ(sl_pool_pick_id(first, 1), 0u);
+    EXPECT_EQ(sl_pool_destroy(first), -EBADF);
+    EXPECT_EQ(sl_pool_destroy(last), -EBADF);
 }
 
 TEST(Agent, HasNotJoinedWhileItRefusesAllMembers)
@@ -193,14 +221,14 @@ TEST(Agent, HasNotJoinedWhileItRefusesAllMembers)
     of_c.Give(c.node);
     ASSERT_EQ(a.Start(), 0);
     ASSERT_EQ(b.Start(a.At()), 0) << b.why;
-    const int pool = sl_agent_pool(b.agent, nullptr, nullptr, true);
+    sl_pool *pool = b.Pool();
     ASSERT_TRUE(b.Sees(SL_EVENT_LOG, "accepts no member"));
     EXPECT_EQ(b.Wait(), -EKEYREJECTED);
-    EXPECT_EQ(sl_agent_pick(b.agent, pool, 1), 0u);
+    EXPECT_EQ(sl_pool_pick_id(pool, 1), 0u);
     ASSERT_EQ(c.Start(b.At()), 0);
     ASSERT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "c"));
     EXPECT_EQ(b.Wait(), 0);
-    EXPECT_NE(sl_agent_pick(b.agent, pool, 1), 0u);
+    EXPECT_NE(sl_pool_pick_id(pool, 1), 0u);
 }
 
 TEST(Agent, FollowsItsKeyFileFromAnyFolderAndSurvivesABadOne)
@@ -226,7 +254,7 @@ TEST(Agent, FollowsItsKeyFileFromAnyFolderAndSurvivesABadOne)
 TEST(Agent, ItsDescriptorIsReadableWhileEventsWaitAndASlowReaderSeesAGap)
 {
     Agent a("a");
-    sl_node_event e;
+    auto e = Sized<sl_node_event>();
     ASSERT_EQ(a.Start(), 0);
     pollfd fd = {sl_agent_fd(a.agent), POLLIN, 0};
     while (sl_agent_next_event(a.agent, 0, &e) == 0)
@@ -234,7 +262,7 @@ TEST(Agent, ItsDescriptorIsReadableWhileEventsWaitAndASlowReaderSeesAGap)
     const uint64_t last = e.sequence;
     EXPECT_EQ(poll(&fd, 1, 0), 0);
     for (int i = 0; i < 1000; i++)
-        ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), e.payload, SL_MESSAGE_BYTES_MAX), 0);
+        ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), e.payload, SL_MESSAGE_BYTES_MAX, 0), 0);
     EXPECT_EQ(poll(&fd, 1, 0), 1);
     ASSERT_EQ(sl_agent_next_event(a.agent, 0, &e), 0);
     EXPECT_GT(e.sequence, last + 1);
@@ -274,18 +302,21 @@ TEST(Agent, EightThreadsCallItWhileTwoStopIt)
     ASSERT_EQ(b.Start(a.At()), 0);
     for (int i = 0; i < 8; i++) {
         threads.emplace_back([&] {
-            const int pool = sl_agent_pool(a.agent, nullptr, nullptr, true);
-            sl_member members[2];
-            sl_node_event e;
+            sl_pool *pool = a.Pool();
+            sl_member members[2] = {Sized<sl_member>()};
+            auto e = Sized<sl_node_event>();
             for (int64_t n = 0; sl_agent_next_event(a.agent, 1, &e) != -ESHUTDOWN; n++) {
                 sl_node_set_number(b.Node(), 0, "n", n, 0);
-                sl_node_send(a.Node(), 0, sl_agent_pick(a.agent, pool, (uint64_t)n), "job", 3);
+                sl_node_send(a.Node(), 0, sl_pool_pick_id(pool, (uint64_t)n), "job", 3, 0);
                 sl_node_get(a.Node(), b.Id(), "n", nullptr, 0);
-                sl_node_list_keys(a.Node(), b.Id(), nullptr, 0);
+                sl_node_list_values(a.Node(), b.Id(), nullptr, 0);
                 sl_node_members(a.Node(), 0, members, 2);
                 sl_node_is_up(a.Node(), b.Id());
                 sl_node_counters(a.Node(), nullptr, 0);
+                sl_pool_pick(pool, 1);
+                MembersOf(pool);
             }
+            EXPECT_EQ(sl_pool_destroy(pool), 0);
         });
     }
     for (int i = 0; i < 100; i++)
@@ -318,9 +349,9 @@ TEST(Agent, MembershipEventsOvertakePendingMessages)
     Agent a("a");
     ASSERT_EQ(a.Start(), 0);
     ASSERT_EQ(a.Wait(), 0);
-    ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), "job", 3), 0);
+    ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), "job", 3, 0), 0);
     sl_agent_stop(a.agent, kPatienceMs);
-    sl_node_event event = {};
+    auto event = Sized<sl_node_event>();
     for (uint64_t sequence = 1; sl_agent_next_event(a.agent, 0, &event) == 0; sequence++)
         EXPECT_EQ(event.sequence, sequence);
     EXPECT_EQ(event.type, SL_EVENT_MESSAGE);
@@ -335,11 +366,10 @@ TEST(Agent, CallsFailInForkedChild)
     sl_node *node = a.Node();
     const pid_t child = fork();
     if (child == 0) {
-        sl_node_event event;
+        auto event = Sized<sl_node_event>();
         const bool all_fail = sl_agent_fd(a.agent) == -EBADF && a.Wait() == -EBADF &&
                               sl_agent_next_event(a.agent, 0, &event) == -EBADF &&
-                              sl_agent_pool(a.agent, nullptr, nullptr, true) == -EBADF &&
-                              sl_node_leave(node, 0) == -EBADF &&
+                              a.Pool() == nullptr && sl_node_leave(node, 0) == -EBADF &&
                               sl_node_poll(node, 0) == UINT64_MAX;
         execlp(all_fail ? "true" : "false", "child", nullptr);
         _exit(1);
@@ -419,7 +449,7 @@ TEST(Agent, StartsAndStopsLeaveNothingBehind)
             a.node.event = [](void *, const sl_node_event *) {};
             a.options.key_file = path.c_str();
             ASSERT_EQ(a.Start("127.0.0.1:9"), 0) << a.why;
-            ASSERT_EQ(sl_agent_pool(a.agent, nullptr, nullptr, true), 0);
+            ASSERT_NE(a.Pool(), nullptr);
         }
     };
     auto heap_bytes = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };

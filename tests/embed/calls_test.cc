@@ -22,14 +22,14 @@ TEST(EmbeddedCalls, CanBeDestroyedByAnEvent)
             ASSERT_NE(nullptr, host->node) << "an event after the end";
             if (event->type != last)
                 return;
-            EXPECT_EQ(0, sl_node_announce(host->node, 0, "one more event", "", 0));
+            EXPECT_EQ(0, sl_node_send_event(host->node, 0, "one more event", "", 0));
             host->Kill();
         };
         a.Start();
         b.Start({&a});
         network.Run(1000);
         if (type == SL_EVENT_USER) {
-            EXPECT_EQ(0, sl_node_announce(a.node, network.now_ns, "end", "", 0));
+            EXPECT_EQ(0, sl_node_send_event(a.node, network.now_ns, "end", "", 0));
         }
         b.Kill();
         EXPECT_TRUE(network.Until([&] { return a.node == nullptr; })) << type;
@@ -76,7 +76,7 @@ TEST(EmbeddedCalls, WithNullAreRefused)
     EXPECT_EQ(-EINVAL, sl_node_create(nullptr, 0, &none, nullptr));
     EXPECT_EQ(-EINVAL, sl_node_create(&hosts[0]->options, 0, nullptr, nullptr));
     ExpectAllRefused(nullptr, nullptr);
-    ASSERT_EQ(0, sl_pool_create(node, nullptr, nullptr, &pool));
+    ASSERT_EQ(0, sl_pool_create(node, nullptr, &pool));
     ASSERT_EQ(1, Refresh(pool));
     ExpectNullRefused(node, pool, sl_node_member_id(node, "b"));
     EXPECT_EQ(0, sl_pool_destroy(pool));
@@ -88,7 +88,7 @@ TEST(EmbeddedCalls, AfterTheEndAreRefusedWhicheverEndsFirst)
     auto hosts = Cluster(network, 2);
     struct sl_node *node = hosts[0]->node;
     struct sl_pool *pool;
-    ASSERT_EQ(0, sl_pool_create(node, nullptr, nullptr, &pool));
+    ASSERT_EQ(0, sl_pool_create(node, nullptr, &pool));
     ASSERT_EQ(1, Refresh(pool));
     hosts[0]->Kill();
     hosts[0]->Start(); /* it may get the same memory */

@@ -8,7 +8,7 @@
 
 namespace owner_test
 {
-class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_owner_prefer>
+class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_owner_quorum>
 {
   protected:
     static constexpr uint32_t START_S = 1800000000, SHORT_S = 7, YEAR_S = 365 * 86400;
@@ -17,7 +17,7 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
     {
         for (Member *member : all) {
             member->options.keys = KEYS;
-            member->group.prefer = GetParam();
+            member->group.quorum = GetParam();
             Certify(*member, YEAR_S / 2);
         }
     }
@@ -61,7 +61,8 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
     }
 };
 
-INSTANTIATE_TEST_SUITE_P(Prefer, CertificateExpiry, testing::Values(SL_PREFER_ONE, SL_PREFER_ANY));
+INSTANTIATE_TEST_SUITE_P(Prefer, CertificateExpiry,
+                         testing::Values(SL_QUORUM_REQUIRED, SL_QUORUM_OPTIONAL));
 
 TEST_P(CertificateExpiry, ExcludesTheMemberEverywhereUntilItRenews)
 {
@@ -141,7 +142,7 @@ TEST_P(CertificateExpiry, UnknownToTheOwnerNeverGivesTwoOwners)
     Restart(e);
     Run(6000);
     EXPECT_EQ(UpAt(d), 1u);
-    EXPECT_TRUE(GetParam() == SL_PREFER_ONE ? e.Serves() : d.Serves());
+    EXPECT_TRUE(GetParam() == SL_QUORUM_REQUIRED ? e.Serves() : d.Serves());
 }
 
 TEST_P(CertificateExpiry, DoesNotHideCrashesOrRefillAHeldPool)
@@ -149,7 +150,7 @@ TEST_P(CertificateExpiry, DoesNotHideCrashesOrRefillAHeldPool)
     Certify(b, SHORT_S);
     Form();
     sl_pool *pool;
-    ASSERT_EQ(0, sl_pool_create(a.node, nullptr, nullptr, &pool));
+    ASSERT_EQ(0, sl_pool_create(a.node, nullptr, &pool));
     Refresh(pool);
     Until([&] { return UpAt(b) == 0; });
     for (Member *member : {&c, &d, &e})

@@ -5,7 +5,8 @@
 
 static uint64_t Counter(const Host &host, const std::string &name, const std::string &item = "")
 {
-    std::vector<struct sl_counter> all(sl_node_counters(host.node, nullptr, 0));
+    std::vector<struct sl_counter> all(sl_node_counters(host.node, nullptr, 0),
+                                       Sized<sl_counter>());
     EXPECT_EQ(all.size(), sl_node_counters(host.node, all.data(), (unsigned)all.size()));
     for (const struct sl_counter &one : all) {
         if (name == one.name && item == one.item)

@@ -39,7 +39,7 @@ struct Credentials {
     void Give(sl_node_options &options) const
     {
         options.node_key = texts[0].c_str();
-        options.authority = texts[1].c_str();
+        options.authority_key = texts[1].c_str();
         options.certificate = texts[2].c_str();
     }
 

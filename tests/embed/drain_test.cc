@@ -48,7 +48,7 @@ TEST_F(Drain, OwnerDrainsOnlyOnceTheStandbyServes)
     EXPECT_TRUE(e.Serves());
     EXPECT_TRUE(IsDraining(d));
     EXPECT_LE(gap_ms, 4u);
-    EXPECT_EQ(d.Last(SL_EVENT_OWNER_GIVEN), "d vip not-serving");
+    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip not-serving");
 }
 
 TEST_F(Drain, OwnerIsRefusedRightAfterTheStandbyDrained)
@@ -144,7 +144,7 @@ TEST_F(Drain, ObstacleReleasesTheGroupDuringADrainAndLetsItComplete)
     Form();
     e.Kill();
     ASSERT_EQ(Request(d), -EINPROGRESS);
-    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
     EXPECT_FALSE(d.Serves());
     EXPECT_EQ(Request(d), 0);
 }

@@ -35,7 +35,7 @@ TEST(EmbeddedKeys, StayIfTheNewOnesAreWrong)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), clear(network, "c", 3);
-    char why[SL_WHY_BYTES] = "";
+    char why[SL_ERRBUF_SIZE] = "";
     a.options.keys = b.options.keys = OLD_KEY;
     a.Start();
     b.Start({&a});

@@ -42,7 +42,7 @@ class LanCluster : public testing::TestWithParam<bool>
     void Start(int number, const std::vector<int> &seeds, const std::vector<int> &saved = {})
     {
         Node &host = At(number);
-        char errbuf[SL_WHY_BYTES] = "";
+        char errbuf[SL_ERRBUF_SIZE] = "";
         host.Kill();
         host.events.clear();
         host.options.unix_time_ns = kEpochS * kSecondNs + network.now_ns;
@@ -72,8 +72,7 @@ class LanCluster : public testing::TestWithParam<bool>
     unsigned PoolSize(int number)
     {
         sl_pool *pool;
-        EXPECT_EQ(0, sl_pool_create(At(number).node, nullptr, nullptr, &pool));
-        sl_pool_include_self(pool);
+        EXPECT_EQ(0, CreatePool(At(number).node, &pool, nullptr, true));
         Refresh(pool);
         const unsigned count = CountOf(pool);
         sl_pool_destroy(pool);

@@ -24,7 +24,8 @@ class Merge : public LanCluster
     /* Waits for the node's `joined` event, and returns its detail. */
     std::string JoinOutcome(int number)
     {
-        network.Until([&] { return At(number).Count(SL_EVENT_SELF_JOINED, "") > 0; }, 40000);
+        network.Until([&] { return At(number).Count(SL_EVENT_SELF_JOINED, At(number).name) > 0; },
+                      40000);
         for (const Seen &event : At(number).events) {
             if (event.type == SL_EVENT_SELF_JOINED)
                 return event.detail;

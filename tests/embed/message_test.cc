@@ -18,7 +18,7 @@ uint64_t IdOf(const Host &host)
 
 int Send(Host &from, uint64_t to_id, size_t bytes)
 {
-    return sl_node_send(from.node, 0, to_id, std::string(bytes, 'p').data(), bytes);
+    return sl_node_send(from.node, 0, to_id, std::string(bytes, 'p').data(), bytes, 0);
 }
 
 /* Sends a record of this length past the sender's checks, under the group key. */
@@ -49,6 +49,8 @@ TEST(Message, ReachesOnlyItsMember)
     ASSERT_TRUE(network.Until([&] { return Send(a, id, 512) == 0; }));
     ASSERT_TRUE(network.Until([&] { return b.events.back().type == SL_EVENT_MESSAGE; }));
     EXPECT_EQ(b.events.back().payload, std::string(512, 'p'));
+    EXPECT_FALSE(b.events.back().is_sender_verified);
+    EXPECT_EQ(sl_node_send(a.node, 0, id, "", 0, 1), -EINVAL) << "unknown flag";
     EXPECT_EQ(Send(a, id, 513), -EMSGSIZE);
     EXPECT_EQ(Send(a, id + 1, 1), -ENXIO);
     b.Kill();
@@ -141,6 +143,8 @@ TEST(Message, NeedsThePairsKeyWhereMembersSign)
     ASSERT_EQ(Send(b, IdOf(a), 8), 0);
     network.Run(10);
     EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent + 1);
+    for (const Seen &seen : a.events)
+        EXPECT_EQ(seen.is_sender_verified, seen.type == SL_EVENT_MESSAGE);
 }
 
 TEST(Message, AFloodByAllStaysInTheBudgetsAndAMemberStillJoins)

@@ -35,7 +35,7 @@ Host::Host(Network &network, const std::string &host_name, uint8_t number)
         std::string payload(reinterpret_cast<const char *>(event->payload), event->payload_bytes);
         static_cast<Host *>(context)->events.push_back(
             {static_cast<enum sl_event_type>(event->type), event->name, event->detail, payload,
-             event->time_ns});
+             event->time_ns, event->is_sender_verified});
     };
     network_.hosts_.push_back(this);
 }
@@ -48,7 +48,7 @@ Host::~Host()
 
 void Host::Start(const std::vector<Host *> &seeds)
 {
-    char why[SL_WHY_BYTES] = "";
+    char why[SL_ERRBUF_SIZE] = "";
     std::vector<struct sl_endpoint> endpoints;
     for (const Host *seed : seeds)
         endpoints.push_back(seed->endpoint);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "bench/prng.h"
+#include "tests/embed/sized_struct.h"
 
 class Network;
 
@@ -21,6 +22,7 @@ struct Seen {
     enum sl_event_type type;
     std::string name, detail, payload;
     uint64_t time_ns;
+    bool is_sender_verified;
 };
 
 /* One embedder: its services for its node, and the events that it received. */

@@ -15,7 +15,8 @@ TEST(EmbeddedNode, FindsTheOthersByOneSeed)
 {
     Network network;
     auto hosts = Cluster(network, 5);
-    EXPECT_TRUE(network.Until([&] { return hosts[4]->Count(SL_EVENT_SELF_JOINED, "") == 1; }));
+    EXPECT_TRUE(
+        network.Until([&] { return hosts[4]->Count(SL_EVENT_SELF_JOINED, hosts[4]->name) == 1; }));
     EXPECT_EQ(1u, hosts[4]->Count(SL_EVENT_MEMBER_ALIVE, "b"));
 }
 
@@ -37,7 +38,8 @@ TEST(EmbeddedNode, LeavesWithoutASuspicion)
     Network network;
     auto hosts = Cluster(network, 3);
     ASSERT_EQ(0, sl_node_leave(hosts[2]->node, network.now_ns));
-    ASSERT_TRUE(network.Until([&] { return hosts[2]->Count(SL_EVENT_SELF_LEFT, "") == 1; }));
+    ASSERT_TRUE(
+        network.Until([&] { return hosts[2]->Count(SL_EVENT_SELF_LEFT, hosts[2]->name) == 1; }));
     hosts[2]->Kill();
     network.Run(1000);
     EXPECT_EQ(1u, hosts[0]->Count(SL_EVENT_MEMBER_LEFT, "c"));
@@ -54,7 +56,8 @@ TEST(EmbeddedNode, ThatBeganWithoutSeedsWaitsForItsNameAndThenTakesIt)
     later.options.unix_time_ns += 3000000000;
     later.Start();
     ASSERT_EQ(0, sl_node_join(later.node, network.now_ns, &a.endpoint, 1));
-    ASSERT_TRUE(network.Until([&] { return later.Count(SL_EVENT_CONFLICT_YIELD, "") > 0; }));
+    ASSERT_TRUE(
+        network.Until([&] { return later.Count(SL_EVENT_CONFLICT_YIELD, later.name) > 0; }));
     first.Kill();
     EXPECT_TRUE(network.Until([&] { return later.Sees(a); }, 60000));
 }
@@ -144,7 +147,7 @@ TEST(EmbeddedNode, LeavesNothingBehindWhenMemoryEnds)
     host.Own();
     host.options.keys = KEYS;
     for (host.allowed = 0; host.allowed < 10; host.allowed++) {
-        char why[SL_WHY_BYTES] = "";
+        char why[SL_ERRBUF_SIZE] = "";
         int rc = sl_node_create(&host.options, 1, &host.node, why);
         if (rc == 0)
             break;
@@ -170,7 +173,7 @@ struct Lender : Host {
 
     void Own()
     {
-        options.lend = [](void *context) -> void * {
+        options.alloc_frame = [](void *context) -> void * {
             auto *lender = static_cast<Lender *>(static_cast<Host *>(context));
             for (auto &frame : lender->frames) {
                 if (lender->away.insert(frame.data()).second) {
@@ -180,7 +183,7 @@ struct Lender : Host {
             }
             return nullptr;
         };
-        options.take_back = [](void *context, void *frame) {
+        options.free_frame = [](void *context, void *frame) {
             EXPECT_EQ(1u, static_cast<Lender *>(static_cast<Host *>(context))->away.erase(frame));
         };
     }
@@ -262,9 +265,9 @@ TEST(EmbeddedNode, KeepsEventsForAnEmbedderThatReadsThem)
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
     std::vector<std::string> names;
-    while (const struct sl_node_event *event = sl_node_next_event(a.node))
-        names.push_back(sl_event_name(event->type) + std::string(" ") + event->name);
-    EXPECT_EQ((std::vector<std::string>{"up a", "joined ", "alive b", "up b"}), names);
+    for (auto event = Sized<sl_node_event>(); sl_node_next_event(a.node, &event) == 0;)
+        names.push_back(sl_event_name(event.type) + std::string(" ") + event.name);
+    EXPECT_EQ((std::vector<std::string>{"up a", "joined a", "alive b", "up b"}), names);
 }
 
 TEST(EmbeddedNode, ReportsEveryDeathOfAMemberThatDiesAgainAndAgain)
@@ -273,15 +276,15 @@ TEST(EmbeddedNode, ReportsEveryDeathOfAMemberThatDiesAgainAndAgain)
     auto hosts = Cluster(network, 3);
     Host &a = *hosts[0], &c = *hosts[2];
     const auto lives = [&] {
-        struct sl_member member;
+        auto member = Sized<sl_member>();
         return sl_node_member(a.node, sl_node_member_id(a.node, "c"), &member) &&
-               sl_word_is_live(member.word);
+               (member.status == SL_MEMBER_ALIVE || member.status == SL_MEMBER_SUSPECT);
     };
     for (int death = 0; death < 4; death++) {
-        const uint64_t before = sl_node_generation(a.node);
+        const uint64_t before = sl_node_view_version(a.node);
         c.Kill();
         ASSERT_TRUE(network.Until([&] { return !lives(); }));
-        EXPECT_NE(before, sl_node_generation(a.node));
+        EXPECT_NE(before, sl_node_view_version(a.node));
         c.Start({&a});
         ASSERT_TRUE(network.Until(lives));
         EXPECT_TRUE(network.Until([&] { return a.Sees(c); }));
@@ -306,7 +309,7 @@ TEST(EmbeddedNode, ClaimsItsSettingsInASetupNote)
     Recorder b(network, "b", 2);
     b.options.profile = "wan";
     b.options.max_pause_ns = 251 * 1000000 + 6;
-    b.options.frame_bytes = 4 * 251 + 8;
+    b.options.max_udp_payload = 4 * 251 + 8;
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
@@ -329,7 +332,7 @@ TEST(EmbeddedNode, CanBeCalledWhileItReports)
         struct sl_node *node = static_cast<Host *>(context)->node;
         deepest = std::max(deepest, ++depth);
         if (event->type == SL_EVENT_MEMBER_ALIVE) /* this is an event here, too */
-            announced = sl_node_announce(node, network->now_ns, "here", nullptr, 0) == 0;
+            announced = sl_node_send_event(node, network->now_ns, "here", nullptr, 0) == 0;
         depth--;
     };
     ASSERT_EQ(0, sl_node_create(&a.options, own.now_ns, &a.node, nullptr));

@@ -18,16 +18,16 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
 {
     const Wrong wrongs[] = {
         {"no size", "size_bytes", [](struct sl_node_options *o) { o->size_bytes = 0; }},
-        {"neighbours' tag", "neighbour_tag",
-         [](struct sl_node_options *o) { o->neighbour_tag = "hop"; }},
+        {"neighbours' tag", "fast_probe_tag",
+         [](struct sl_node_options *o) { o->fast_probe_tag = "hop"; }},
         {"neighbours' interval", "interval",
          [](struct sl_node_options *o) {
-             o->neighbour_tag = "a=b";
-             o->neighbour_interval_ns = 1;
+             o->fast_probe_tag = "a=b";
+             o->fast_probe_interval_ns = 1;
          }},
         {"too small a size", "size_bytes",
          [](struct sl_node_options *o) {
-             o->size_bytes = offsetof(struct sl_node_options, send_spare);
+             o->size_bytes = offsetof(struct sl_node_options, send_ecmp);
          }},
         {"later version", "later version", [](struct sl_node_options *o) { o->size_bytes += 8; }},
         {"no cluster", "cluster", [](struct sl_node_options *o) { o->cluster = nullptr; }},
@@ -46,8 +46,10 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
         {"no such profile", "lan, wan, edge and metered",
          [](struct sl_node_options *o) { o->profile = "moon"; }},
         {"no way to send", "options.send", [](struct sl_node_options *o) { o->send = nullptr; }},
-        {"half a lender", "take_back",
-         [](struct sl_node_options *o) { o->lend = [](void *) -> void * { return nullptr; }; }},
+        {"half a lender", "free_frame",
+         [](struct sl_node_options *o) {
+             o->alloc_frame = [](void *) -> void * { return nullptr; };
+         }},
         {"half an allocator", "release",
          [](struct sl_node_options *o) {
              o->allocate = [](void *, size_t) -> void * { return nullptr; };
@@ -55,12 +57,12 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
         {"no key", "options.keys: line 1", [](struct sl_node_options *o) { o->keys = "secret"; }},
         {"implicit plaintext", "is_insecure",
          [](struct sl_node_options *o) { o->is_insecure = 0; }},
-        {"tiny frames", "frame_bytes", [](struct sl_node_options *o) { o->frame_bytes = 100; }},
+        {"tiny frames", "frame_bytes", [](struct sl_node_options *o) { o->max_udp_payload = 100; }},
     };
     Network network;
     for (const Wrong &wrong : wrongs) {
         Host host(network, "a", 1);
-        char why[SL_WHY_BYTES] = "";
+        char why[SL_ERRBUF_SIZE] = "";
         wrong.change(&host.options);
         EXPECT_EQ(-EINVAL, sl_node_create(&host.options, 1, &host.node, why)) << wrong.what;
         EXPECT_NE(nullptr, strstr(why, wrong.why)) << wrong.what << ": " << why;
@@ -75,7 +77,7 @@ TEST(EmbeddedOptions, MayHaveNamesAsLongAsTheHeaderSays)
     Host host(network, &TOO_LONG[1], 1);
     host.options.cluster = host.options.zone = host.options.name;
     host.Start();
-    struct sl_member member;
+    auto member = Sized<sl_member>();
     ASSERT_EQ(1u, sl_node_members(host.node, 0, &member, 1));
     EXPECT_EQ(host.name, member.name);
     EXPECT_EQ(host.name, member.zone);
@@ -120,15 +122,15 @@ TEST(EmbeddedOptions, WithoutADateHaveThatOfTheMachine)
 {
     Network network;
     Host dated(network, "a", 1), now(network, "b", 2);
-    struct sl_member member;
+    auto member = Sized<sl_member>();
     dated.Start();
     ASSERT_TRUE(sl_node_member(dated.node, sl_node_member_id(dated.node, "a"), &member));
-    EXPECT_EQ(dated.options.unix_time_ns / 1000000000, sl_word_generation(member.word));
+    EXPECT_EQ(dated.options.unix_time_ns / 1000000000, member.generation);
     now.options.unix_time_ns = 0;
     const time_t before = time(nullptr);
     now.Start();
     ASSERT_TRUE(sl_node_member(now.node, sl_node_member_id(now.node, "b"), &member));
-    EXPECT_NEAR((double)before, (double)sl_word_generation(member.word), 3600);
+    EXPECT_NEAR((double)before, (double)member.generation, 3600);
 }
 
 TEST(EmbeddedOptions, BoundTheNumberOfMembers)
@@ -140,6 +142,6 @@ TEST(EmbeddedOptions, BoundTheNumberOfMembers)
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
     c.Start({&a});
-    EXPECT_TRUE(network.Until([&] { return a.Count(SL_EVENT_MEMBERS_FULL, "") > 0; }));
+    EXPECT_TRUE(network.Until([&] { return a.Count(SL_EVENT_MEMBERS_FULL, a.name) > 0; }));
     EXPECT_FALSE(a.Sees(c));
 }

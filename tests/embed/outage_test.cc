@@ -19,9 +19,9 @@ class Outage : public testing::TestWithParam<bool> /* whether backends are fast 
         sl_pool_destroy(pool);
     }
 
-    void Begin(unsigned count)
+    void Begin(unsigned count, bool include_self = false)
     {
-        balancer.options.neighbour_tag = GetParam() ? "role=backend" : nullptr;
+        balancer.options.fast_probe_tag = GetParam() ? "role=backend" : nullptr;
         balancer.Start();
         for (unsigned i = 0; i < count; i++) {
             backends.push_back(
@@ -29,7 +29,7 @@ class Outage : public testing::TestWithParam<bool> /* whether backends are fast 
             backends[i]->Start({&balancer});
             ASSERT_EQ(0, sl_node_set(backends[i]->node, 0, "tag/role", "backend", 7, 0));
         }
-        ASSERT_EQ(0, sl_pool_create(balancer.node, nullptr, "role=backend", &pool));
+        ASSERT_EQ(0, CreatePool(balancer.node, &pool, "role=backend", include_self));
         ASSERT_TRUE(Until([&] { return CountOf(pool) == count; }));
         Run(1000);
     }
@@ -152,7 +152,7 @@ TEST_P(Outage, OfOneMemberTakesItOutAsSoonAsItIsNotUp)
     backends[0]->Kill();
     ASSERT_TRUE(Until([&] { return !balancer.Sees(*backends[0]); }, GetParam() ? 40 : 500));
     EXPECT_EQ(2u, CountOf(pool));
-    EXPECT_EQ(GetParam(), balancer.Count(SL_EVENT_NEIGHBOUR_DOWN, "b0") == 1);
+    EXPECT_EQ(GetParam(), balancer.Count(SL_EVENT_NEIGHBOR_DOWN, "b0") == 1);
 }
 
 TEST_P(Outage, OfAllBackendsEmptiesThePoolIfAnotherMemberAnswers)
@@ -178,8 +178,7 @@ TEST_P(Outage, OfAllMachinesEmptiesThePoolIfTheHostFindsThemDown)
 
 TEST_P(Outage, OfAllOthersLeavesTheWorkToANodeThatIsInThePoolItself)
 {
-    Begin(2);
-    sl_pool_include_self(pool);
+    Begin(2, true);
     ASSERT_EQ(0, sl_node_set(balancer.node, network.now_ns, "tag/role", "backend", 7, 0));
     ASSERT_TRUE(Until([&] { return CountOf(pool) == 3; }));
     backends.clear();
@@ -221,9 +220,8 @@ TEST_P(Outage, OfGossipThatWasShortHidesADeathOnlyBriefly)
 TEST_P(Outage, AtARestartBeginsWithTheMembersOfTheLastRunAndJoinsThroughThem)
 {
     Begin(3);
-    unsigned count;
-    const struct sl_pool_member *members = sl_pool_members(pool, &count);
-    std::vector<struct sl_pool_member> saved(members, members + count);
+    std::vector<struct sl_pool_member> saved = MembersOf(pool);
+    const auto count = (unsigned)saved.size();
     const uint64_t chosen = sl_pool_pick(pool, 7)->id;
     sl_pool_destroy(pool);
     balancer.Kill();
@@ -231,7 +229,7 @@ TEST_P(Outage, AtARestartBeginsWithTheMembersOfTheLastRunAndJoinsThroughThem)
     CutGossip();
     balancer.options.unix_time_ns += 100000000000;
     ASSERT_EQ(0, sl_node_create(&balancer.options, network.now_ns, &balancer.node, nullptr));
-    ASSERT_EQ(0, sl_pool_create(balancer.node, nullptr, "role=backend", &pool));
+    ASSERT_EQ(0, CreatePool(balancer.node, &pool, "role=backend"));
     std::swap(saved[0], saved[1]);
     EXPECT_EQ(-EINVAL, sl_pool_restore(pool, saved.data(), count));
     std::swap(saved[0], saved[1]);
@@ -241,7 +239,8 @@ TEST_P(Outage, AtARestartBeginsWithTheMembersOfTheLastRunAndJoinsThroughThem)
     EXPECT_EQ(chosen, sl_pool_pick(pool, 7)->id);
     EXPECT_TRUE(sl_pool_is_held(pool));
     EXPECT_EQ(-EALREADY, sl_pool_restore(pool, saved.data(), count));
-    EXPECT_EQ(1u, balancer.Count(SL_EVENT_SELF_JOINED, "")) << "it begins no second cluster";
+    EXPECT_EQ(1u, balancer.Count(SL_EVENT_SELF_JOINED, balancer.name))
+        << "it begins no second cluster";
     network.cut.clear();
     EXPECT_EQ(2u, Run(15000));
     EXPECT_FALSE(sl_pool_is_held(pool));
@@ -250,14 +249,13 @@ TEST_P(Outage, AtARestartBeginsWithTheMembersOfTheLastRunAndJoinsThroughThem)
 TEST_P(Outage, AtARestartKeepsTheMembersWhileTheNodeJoins)
 {
     Begin(3);
-    unsigned count;
-    const struct sl_pool_member *members = sl_pool_members(pool, &count);
-    const std::vector<struct sl_pool_member> saved(members, members + count);
+    const std::vector<struct sl_pool_member> saved = MembersOf(pool);
+    const auto count = (unsigned)saved.size();
     sl_pool_destroy(pool);
     balancer.Kill();
     balancer.options.unix_time_ns += 100000000000;
     balancer.Start({backends[0].get()});
-    ASSERT_EQ(0, sl_pool_create(balancer.node, nullptr, "role=backend", &pool));
+    ASSERT_EQ(0, CreatePool(balancer.node, &pool, "role=backend"));
     ASSERT_EQ(0, sl_pool_restore(pool, saved.data(), count));
     EXPECT_EQ(3u, Run(2000));
     EXPECT_FALSE(sl_pool_is_held(pool));
@@ -290,9 +288,9 @@ TEST(EmbeddedNeighbours, AreChosenByNameAndProbedAsOftenAsTheOptionsSay)
     static const char *const names[] = {"b", nullptr};
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
-    a.options.neighbours = names;
-    a.options.neighbour_interval_ns = 5000000;
-    a.options.neighbour_multiplier = 2;
+    a.options.fast_probe_members = names;
+    a.options.fast_probe_interval_ns = 5000000;
+    a.options.fast_probe_multiplier = 2;
     a.Start();
     b.Start({&a});
     c.Start({&a});

@@ -21,9 +21,9 @@ const uint64_t MS = 1000000;
 inline const char KEYS[] =
     "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n";
 
-inline sl_owner_witnesses List(uint32_t version, const std::string &letters)
+inline sl_owner_voters List(uint32_t version, const std::string &letters)
 {
-    sl_owner_witnesses list = {version, 0, {}};
+    sl_owner_voters list = {version, 0, {}};
     for (char letter : letters)
         list.names[list.count++][0] = letter;
     return list;
@@ -32,7 +32,8 @@ inline sl_owner_witnesses List(uint32_t version, const std::string &letters)
 /* v4 and v6 are the last bytes of its addresses; 0: it has none. */
 inline sl_owner_group Group(const std::string &name, uint8_t v4 = 0, uint8_t v6 = 0)
 {
-    sl_owner_group group = {"", SL_PREFER_ONE, 0, 0, 2, {{"d", 200}, {"e", 100}}, {}, {}, {}};
+    sl_owner_group group = {
+        sizeof(group), "", SL_QUORUM_REQUIRED, 0, 0, 2, {{"d", 200}, {"e", 100}}, {}, {}};
     name.copy(group.name, SL_NAME_BYTES_MAX);
     group.address4[3] = v4;
     group.address6[15] = v6;
@@ -45,7 +46,7 @@ struct Member : Host {
           credentials(name, (uint8_t)letter, 1800000000)
     {
         group = Group("vip", 1, 1);
-        config = {0, List(1, "abc"), &group, 1, this, nullptr, nullptr, {}};
+        config = {sizeof(config), 0, List(1, "abc"), &group, 1, this, nullptr, nullptr};
         config.read_clock = [](void *self) { return static_cast<Member *>(self)->network.now_ns; };
         config.set_deadline = [](void *self, uint32_t, uint64_t until_ns) {
             static_cast<Member *>(self)->fence_ns = until_ns;
@@ -61,9 +62,9 @@ struct Member : Host {
 
     std::string Why() const
     {
-        sl_owner_report report;
+        auto report = Sized<sl_owner_report>();
         EXPECT_EQ(sl_owner_list(node, &report, 1), 1u);
-        return sl_owner_why_name(report.why);
+        return sl_owner_reason_name(report.reason);
     }
 
     std::string Last(sl_event_type type) const
@@ -138,12 +139,12 @@ class Owner : public testing::Test
     }
 
     /* Change the witnesses as the daemon does: repeat the call while replies are missing. */
-    int Reload(Member &member, const sl_owner_witnesses &list)
+    int Reload(Member &member, const sl_owner_voters &list)
     {
-        int result = sl_owner_set_witnesses(member.node, network.now_ns, &list);
+        int result = sl_owner_set_voters(member.node, network.now_ns, &list);
         for (int tries = 0; result == -EHOSTUNREACH && tries < 10; tries++) {
             EXPECT_EQ(Run(10), 0u);
-            result = sl_owner_set_witnesses(member.node, network.now_ns, &list);
+            result = sl_owner_set_voters(member.node, network.now_ns, &list);
         }
         return result;
     }

@@ -15,10 +15,10 @@ TEST_F(Owner, TheBestCandidateServesOnceTheWitnessesHaveWaited)
     EXPECT_FALSE(sl_owner_may_serve(sl_owner_deadline(d.node, 0), network.now_ns + 240 * MS));
     EXPECT_FALSE(sl_owner_may_serve(sl_owner_deadline(e.node, 0), network.now_ns));
     EXPECT_FALSE(sl_owner_may_serve(sl_owner_deadline(d.node, 1), network.now_ns));
-    EXPECT_EQ(d.Last(SL_EVENT_OWNER_TAKEN), "d vip majority");
-    EXPECT_EQ(e.Last(SL_EVENT_OWNER_OTHER), "d vip standby");
-    EXPECT_EQ(a.Last(SL_EVENT_OWNER_OTHER), "d vip standby");
-    EXPECT_EQ(e.Count(SL_EVENT_OWNER_OTHER, "d"), 1u);
+    EXPECT_EQ(d.Last(SL_EVENT_VIP_ACQUIRED), "d vip majority");
+    EXPECT_EQ(e.Last(SL_EVENT_VIP_MOVED), "d vip standby");
+    EXPECT_EQ(a.Last(SL_EVENT_VIP_MOVED), "d vip standby");
+    EXPECT_EQ(e.Count(SL_EVENT_VIP_MOVED, "d"), 1u);
     EXPECT_EQ(a.Why() + " " + d.Why() + " " + e.Why(), "no-candidate majority standby");
 }
 
@@ -39,7 +39,7 @@ TEST_F(Owner, AnOwnerThatIsCutOffStopsBeforeTheNextBeginsAndDoesNotTakeTheGroupB
     Cut(d);
     Until([&] { return e.Serves(); });
     Run(500);
-    EXPECT_EQ(d.Last(SL_EVENT_OWNER_GIVEN), "d vip expired");
+    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip expired");
     EXPECT_EQ(d.Why(), "no-majority");
     network.cut.clear();
     EXPECT_EQ(Run(3000), 0u);
@@ -61,13 +61,13 @@ TEST_F(Owner, OneWitnessMayFailButNotTwo)
 
 TEST_F(Owner, ABetterCandidateTakesTheGroupBackAfterItsTime)
 {
-    d.group.take_back_ns = 1000 * MS;
-    d.group.obstacles = 1u << SL_OWNER_CHECK_FAILED;
+    d.group.preempt_delay_ns = 1000 * MS;
+    d.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
     Start();
     Until([&] { return e.Serves(); });
     Run(2000);
     EXPECT_EQ(d.Why(), "check-failed");
-    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
+    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
     Run(600);
     EXPECT_TRUE(e.Serves());
     EXPECT_LE(Until([&] { return d.Serves(); }), 3u);
@@ -83,7 +83,7 @@ TEST_F(Owner, ASleepingHostLosesItsLeaseThoughTheNodesClockStood)
     EXPECT_FALSE(sl_owner_may_serve(sl_owner_deadline(d.node, 0), network.now_ns));
     Run(500);
     EXPECT_TRUE(e.Serves());
-    EXPECT_EQ(d.Last(SL_EVENT_OWNER_GIVEN), "d vip expired");
+    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip expired");
 }
 
 TEST_F(Owner, AMoveTakesARoundTripAndAHalf)
@@ -91,7 +91,7 @@ TEST_F(Owner, AMoveTakesARoundTripAndAHalf)
     Form();
     ASSERT_EQ(sl_owner_hand_over(b.node, network.now_ns, 0, "e"), 0);
     EXPECT_LE(Until([&] { return e.Serves(); }), 3u);
-    EXPECT_EQ(d.Last(SL_EVENT_OWNER_GIVEN), "d vip moved");
+    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip moved");
     EXPECT_EQ(Run(1000), 0u);
     EXPECT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "e"), -EALREADY);
     EXPECT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "a"), -ENOENT);
@@ -101,10 +101,10 @@ TEST_F(Owner, AMoveTakesARoundTripAndAHalf)
 TEST_F(Owner, AMoveToACandidateThatCannotServeChangesNothing)
 {
     Form();
-    ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_CARRIER, true), 0);
+    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_CARRIER, true), 0);
     ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_EQ(Run(500), 0u);
-    ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_CARRIER, false), 0);
+    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_CARRIER, false), 0);
     network.cut = {{&e, &a}, {&e, &b}};
     Run(500);
     ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
@@ -115,15 +115,15 @@ TEST_F(Owner, AnObstacleMaintenanceAndALeaveEachHandTheGroupOverAtOnce)
 {
     Form();
     const uint32_t groups = SL_OWNER_ALL_GROUPS;
-    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, groups, SL_OWNER_NO_FENCE, true), 0);
+    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, groups, SL_OWNER_NO_FENCE, true), 0);
     EXPECT_LE(Until([&] { return e.Serves(); }), 3u);
-    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, groups, SL_OWNER_NO_FENCE, false), 0);
+    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, groups, SL_OWNER_NO_FENCE, false), 0);
     Run(100);
 
     const sl_service_command away = {100 * MS, SL_SERVICE_MAINTENANCE, 0};
     ASSERT_EQ(sl_service_announce(e.node->engine, network.now_ns, &away, sizeof(away)), 0);
     sl_node_poll(e.node, network.now_ns);
-    EXPECT_EQ(e.Last(SL_EVENT_OWNER_GIVEN), "e vip not-serving");
+    EXPECT_EQ(e.Last(SL_EVENT_VIP_RELEASED), "e vip not-serving");
     EXPECT_LE(Until([&] { return d.Serves(); }), 3u);
     Until([&] { return e.Why() == "standby"; });
 
@@ -147,7 +147,7 @@ TEST_F(Owner, CandidateWithKeyMismatchDoesNotServeUnopposed)
     const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
     a.options.keys = KEYS;
     d.options.keys = other_key.c_str();
-    d.group.prefer = SL_PREFER_ANY;
+    d.group.quorum = SL_QUORUM_OPTIONAL;
     a.Start({&a, &d});
     d.Start({&a, &d});
     EXPECT_FALSE(network.Until([&] { return d.Serves(); }));
@@ -193,13 +193,13 @@ TEST_F(Owner, TheListOfWitnessesChangesByOneNameAtATimeWithoutAGap)
 
 TEST_F(Owner, WitnessesRefuseAnotherListWithTheirVersion)
 {
-    d.config.witnesses = List(1, "abe");
+    d.config.voters = List(1, "abe");
     Start();
     Until([&] { return e.Serves(); });
     EXPECT_EQ(d.Why(), "other-list");
     Run(1000);
-    const sl_owner_witnesses next = List(2, "abce");
-    EXPECT_EQ(sl_owner_set_witnesses(d.node, network.now_ns, &next), -EAGAIN);
+    const sl_owner_voters next = List(2, "abce");
+    EXPECT_EQ(sl_owner_set_voters(d.node, network.now_ns, &next), -EAGAIN);
 }
 
 TEST_F(Owner, AnOwnerSaysThatAWitnessWhichItNeedsHasAnotherList)
@@ -207,7 +207,7 @@ TEST_F(Owner, AnOwnerSaysThatAWitnessWhichItNeedsHasAnotherList)
     Form();
     b.Kill();
     a.Kill();
-    a.config.witnesses = List(1, "ace");
+    a.config.voters = List(1, "ace");
     a.Start({&c});
     Run(1000);
     EXPECT_EQ(d.Why(), "other-list");
@@ -215,14 +215,14 @@ TEST_F(Owner, AnOwnerSaysThatAWitnessWhichItNeedsHasAnotherList)
 
 TEST_F(Owner, AWitnessThatCameByACheckedStepCannotHoldACandidateBack)
 {
-    d.config.witnesses.version = 5;
+    d.config.voters.version = 5;
     Start();
     Until([&] { return e.Serves(); });
     Run(500);
-    const sl_owner_witnesses next = List(2, "abcd");
+    const sl_owner_voters next = List(2, "abcd");
     ASSERT_EQ(Reload(e, next), 0);
     for (bool is_present : {true, false}) {
-        ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
+        ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
                   0);
         Run(400);
     }
@@ -233,7 +233,7 @@ TEST_F(Owner, AnOwnerGivesItsPromisesBackThreeTimes)
 {
     Form();
     const uint64_t *asks = &sl_engine_stats(d.node->engine)->owners_asks, before = *asks;
-    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
+    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
     Run(11);
     EXPECT_EQ(*asks - before, 3u);
 }
@@ -244,7 +244,7 @@ TEST_F(Owner, ACandidateThatGetsAnObstacleStopsRequestingTheGroup)
     network.cut = {{&e, &d}};
     ASSERT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "e"), 0);
     Run(2);
-    ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
+    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
     network.cut.clear();
     EXPECT_EQ(Run(100), 0u);
 }
@@ -256,7 +256,7 @@ TEST_F(Owner, ACandidateThatStartsWithOtherWitnessesDoesNotBecomeASecondOwner)
     for (uint32_t version : {1u, 2u}) {
         for (Member *member : {&c, &e}) {
             member->Kill();
-            member->config.witnesses = List(version, "ace");
+            member->config.voters = List(version, "ace");
             member->Start({&a});
         }
         EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 6000)) << version;
@@ -270,7 +270,7 @@ TEST_F(Owner, AWitnessThatGetsAWrongListLaterDoesNotHoldUpATakeOver)
 {
     Form();
     c.Kill();
-    c.config.witnesses = List(1, "ace");
+    c.config.voters = List(1, "ace");
     c.Start({&a});
     EXPECT_EQ(Run(1000), 0u);
     d.Kill();
@@ -280,20 +280,20 @@ TEST_F(Owner, AWitnessThatGetsAWrongListLaterDoesNotHoldUpATakeOver)
 TEST_F(Owner, AfterASnapshotAWitnessWaitsAndAnOwnerAsksAnew)
 {
     Form();
-    ASSERT_EQ(sl_owner_note_snapshot(a.node, network.now_ns), 0);
+    ASSERT_EQ(sl_owner_report_snapshot(a.node, network.now_ns), 0);
     Run(3999);
     EXPECT_FALSE(Ask(d, 1, 1, true));
     Run(1);
     EXPECT_TRUE(Ask(d, 1, 2, true));
-    ASSERT_EQ(sl_owner_note_snapshot(d.node, network.now_ns), 0);
+    ASSERT_EQ(sl_owner_report_snapshot(d.node, network.now_ns), 0);
     EXPECT_GT(Until([&] { return d.Serves() || e.Serves(); }), 200u);
 }
 
 TEST_F(Owner, TwoNodesThatPreferAnyOwnerBothServeInACutAndTheWorseYieldsAfterIt)
 {
     for (Member *member : {&d, &e}) {
-        member->config.witnesses = List(1, "de");
-        member->group.prefer = SL_PREFER_ANY;
+        member->config.voters = List(1, "de");
+        member->group.quorum = SL_QUORUM_OPTIONAL;
         member->Start({&d});
     }
     Until([&] { return d.Serves(); });
@@ -318,14 +318,14 @@ TEST_F(Owner, AWrongConfigurationIsRefusedWithASentence)
     const sl_owner_group same_v6[] = {Group("x", 1, 1), Group("y", 2, 1)};
     const std::pair<std::function<void()>, std::string> cases[] = {
         {[&] { a.config.read_clock = nullptr; }, "CLOCK_BOOTTIME"},
-        {[&] { a.config.promise_ns = 99 * MS; }, "100 ms to 4 s"},
+        {[&] { a.config.lease_duration_ns = 99 * MS; }, "100 ms to 4 s"},
         {[&] { a.config.group_count = 91; }, "at most 90"},
-        {[&] { a.config.witnesses = List(1, "ab"); }, "needs 3 witnesses"},
-        {[&] { a.config.witnesses = List(1, "aba"); }, "'a' is named twice"},
-        {[&] { a.config.witnesses.version = 0; }, "version"},
-        {[&] { a.config.reserved[7] = 1; }, "reserved"},
-        {[&] { a.group.reserved[0] = 1; }, "reserved"},
-        {[&] { a.group.obstacles = 2u << SL_OWNER_NO_FENCE; }, "obstacle"},
+        {[&] { a.config.voters = List(1, "ab"); }, "needs 3 witnesses"},
+        {[&] { a.config.voters = List(1, "aba"); }, "'a' is named twice"},
+        {[&] { a.config.voters.version = 0; }, "version"},
+        {[&] { a.config.size_bytes = 0; }, "ownership->size_bytes"},
+        {[&] { a.group.size_bytes += 8; }, "groups[0].size_bytes"},
+        {[&] { a.group.blockers = 2u << SL_OWNER_NO_FENCE; }, "blocker"},
         {[&] { a.group.candidate_count = 0; }, "0 candidates"},
         {[&] { a.group.candidates[1].name[0] = 'd'; }, "'d' twice"},
         {[&] { a.config.groups = same_v4, a.config.group_count = 2; },
@@ -334,7 +334,7 @@ TEST_F(Owner, AWrongConfigurationIsRefusedWithASentence)
          "'y' has an address of group 'x'"},
     };
     for (const auto &[spoil, sentence] : cases) {
-        char why[SL_WHY_BYTES] = "";
+        char why[SL_ERRBUF_SIZE] = "";
         const auto good = std::make_pair(a.config, a.group);
         spoil();
         EXPECT_EQ(sl_node_create(&a.options, network.now_ns, &a.node, why), -EINVAL);
@@ -363,7 +363,7 @@ TEST_F(Owner, AGroupIsRenamedAndGetsOtherAddressesNodeByNode)
 TEST_F(Owner, AnOwnerAsksAgainSoonIfTheWitnessesThatAnswerPromiseTooLittle)
 {
     Form();
-    ASSERT_EQ(sl_owner_note_snapshot(c.node, network.now_ns), 0); /* answers without a promise */
+    ASSERT_EQ(sl_owner_report_snapshot(c.node, network.now_ns), 0); /* answers without a promise */
     const uint64_t before_ns = d.fence_ns;
     Until([&] { return d.fence_ns != before_ns; });
     /* The next three regular ASKs are all that the lease has time for. */

@@ -25,7 +25,7 @@ TEST(Planes, AMemberIsUpInThePlaneThatWorks)
     EXPECT_TRUE(sl_node_is_up_in(a.node, id, 0) && sl_node_is_up_in(a.node, id, 1));
     network.is_plane_cut[0] = true;
     network.Run(1000);
-    sl_member member;
+    auto member = Sized<sl_member>();
     ASSERT_TRUE(sl_node_member(a.node, id, &member));
     EXPECT_TRUE(sl_endpoint_equal(&member.second, &b.options.second));
     EXPECT_TRUE(member.is_up && !member.is_up_in[0] && member.is_up_in[1]);
@@ -66,7 +66,7 @@ void StartWithout(unsigned plane, Host &host, const Host &seed, uint64_t now_ns)
     } else {
         host.options.second = StandIn(seed, host);
     }
-    char why[SL_WHY_BYTES] = "";
+    char why[SL_ERRBUF_SIZE] = "";
     ASSERT_EQ(sl_node_create(&host.options, now_ns, &host.node, why), 0) << why;
     ASSERT_EQ(sl_node_set_link(host.node, now_ns, plane, false), 0);
     ASSERT_EQ(sl_node_join(host.node, now_ns, plane ? &seed.endpoint : &seed.options.second, 1), 0);
@@ -85,7 +85,7 @@ TEST(StandIns, ProgramsGetTheAddressOfTheOtherPlane)
     a.Start();
     StartWithout(0, b, a, network.now_ns);
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
-    sl_member member;
+    auto member = Sized<sl_member>();
     ASSERT_TRUE(sl_node_member(a.node, sl_node_member_id(a.node, "b"), &member));
     EXPECT_FALSE(sl_endpoint_is_set(&member.v4));
     EXPECT_TRUE(sl_endpoint_equal(&member.v6, &real));
@@ -104,7 +104,7 @@ TEST(StandIns, AnotherAddressThatBeginsWith240IsARealOne)
     a.Start();
     b.Start({&a});
     network.Run(1000);
-    sl_member member;
+    auto member = Sized<sl_member>();
     ASSERT_TRUE(sl_node_member(a.node, sl_node_member_id(a.node, "b"), &member));
     EXPECT_TRUE(sl_endpoint_equal(&member.v4, &b.endpoint) && member.is_up_in[0]);
 }
@@ -137,10 +137,10 @@ TEST(StandIns, OfTwoNodesWithOneNameTheLaterOneWaits)
     later.options.unix_time_ns += 3000000000;
     StartWithout(0, later, a, network.now_ns);
     network.Run(20000);
-    EXPECT_EQ(later.Count(SL_EVENT_CONFLICT_YIELD, ""), 1u);
-    EXPECT_EQ(later.Count(SL_EVENT_SELF_JOINED, ""), 0u);
+    EXPECT_EQ(later.Count(SL_EVENT_CONFLICT_YIELD, later.name), 1u);
+    EXPECT_EQ(later.Count(SL_EVENT_SELF_JOINED, later.name), 0u);
     const uint64_t id = sl_node_member_id(a.node, "b");
-    sl_member member;
+    auto member = Sized<sl_member>();
     ASSERT_TRUE(sl_node_member(a.node, id, &member));
     EXPECT_TRUE(member.is_up && sl_endpoint_equal(&member.second, &first.options.second));
 
@@ -174,9 +174,9 @@ TEST(StandIns, WithIpv6ANameIsNotTakenFromItsHolderIfOnlyOneOfTheTwoHasAStandIn)
         later.options.unix_time_ns += 3000000000;
         start(later, is_of_later);
         network.Run(20000);
-        EXPECT_EQ(later.Count(SL_EVENT_CONFLICT_YIELD, ""), 1u);
-        EXPECT_EQ(later.Count(SL_EVENT_SELF_JOINED, ""), 0u);
-        sl_member member;
+        EXPECT_EQ(later.Count(SL_EVENT_CONFLICT_YIELD, later.name), 1u);
+        EXPECT_EQ(later.Count(SL_EVENT_SELF_JOINED, later.name), 0u);
+        auto member = Sized<sl_member>();
         ASSERT_TRUE(sl_node_member(a.node, sl_node_member_id(a.node, "b"), &member));
         EXPECT_TRUE(member.is_up && sl_endpoint_equal(&member.second, &first.options.second));
     }
@@ -192,7 +192,8 @@ TEST(StandIns, OfTwoNodesWithOneNameThatStartTogetherOneWaits)
     StartWithout(0, one, a, network.now_ns);
     StartWithout(0, other, a, network.now_ns);
     network.Run(30000);
-    EXPECT_EQ(one.Count(SL_EVENT_CONFLICT_YIELD, "") + other.Count(SL_EVENT_CONFLICT_YIELD, ""),
+    EXPECT_EQ(one.Count(SL_EVENT_CONFLICT_YIELD, one.name) +
+                  other.Count(SL_EVENT_CONFLICT_YIELD, other.name),
               1u);
 }
 
@@ -200,8 +201,8 @@ TEST(StandIns, OfTwoNodesWithOneNameThatStartTogetherOneWaits)
 struct SpareHost : Host {
     explicit SpareHost(Network &network) : Host(network, "a", 1)
     {
-        options.send_spare = [](void *context, const void *, size_t, const sl_endpoint *,
-                                unsigned spare) {
+        options.send_ecmp = [](void *context, const void *, size_t, const sl_endpoint *,
+                               unsigned spare) {
             static_cast<SpareHost *>(static_cast<Host *>(context))->ports.push_back((int)spare);
         };
     }
@@ -234,8 +235,8 @@ TEST(SparePorts, SendCopiesOfTheLaterTriesOfAProbe)
 struct DetourHost : Host {
     explicit DetourHost(Network &network) : Host(network, "a", 1)
     {
-        options.send_spare = [](void *context, const void *frame, size_t bytes,
-                                const sl_endpoint *to, unsigned) {
+        options.send_ecmp = [](void *context, const void *frame, size_t bytes,
+                               const sl_endpoint *to, unsigned) {
             static_cast<DetourHost *>(static_cast<Host *>(context))->Host::Send(frame, bytes, to);
         };
     }

@@ -13,10 +13,36 @@
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"
 
+static sl_pool_options Filter(const char *zone, const char *tag)
+{
+    auto options = Sized<sl_pool_options>();
+    options.zone = zone;
+    options.tag = tag;
+    return options;
+}
+
+static sl_pool_options TableSize(uint32_t size)
+{
+    auto options = Sized<sl_pool_options>();
+    options.table_size = size;
+    return options;
+}
+
+static sl_pool_options IncludeSelf()
+{
+    auto options = Sized<sl_pool_options>();
+    options.include_self = true;
+    return options;
+}
+
 struct Pool {
-    explicit Pool(const Host &host, const char *zone = nullptr, const char *tag = nullptr)
+    Pool(const Host &host, const sl_pool_options &options)
     {
-        EXPECT_EQ(0, sl_pool_create(host.node, zone, tag, &pool));
+        EXPECT_EQ(0, sl_pool_create(host.node, &options, &pool));
+    }
+    explicit Pool(const Host &host, const char *zone = nullptr, const char *tag = nullptr)
+        : Pool(host, Filter(zone, tag))
+    {
     }
     ~Pool()
     {
@@ -25,9 +51,7 @@ struct Pool {
     Pool(const Pool &) = delete;
     unsigned Count() const
     {
-        unsigned count;
-        sl_pool_members(pool, &count);
-        return count;
+        return CountOf(pool);
     }
     uint64_t Pick(uint64_t key) const
     {
@@ -55,10 +79,9 @@ TEST(Pool, PeersThatIncludeThemselvesChooseTheSameMember)
 {
     Network network;
     auto hosts = Cluster(network, 3);
-    Pool one(*hosts[0]), other(*hosts[1]);
+    Pool one(*hosts[0], IncludeSelf()), other(*hosts[1], IncludeSelf());
     unsigned own = 0;
     for (Pool *pool : {&one, &other}) {
-        sl_pool_include_self(pool->pool);
         ASSERT_EQ(1, Refresh(pool->pool));
         EXPECT_EQ(3u, pool->Count());
     }
@@ -79,19 +102,18 @@ TEST(Pool, HasNoMemberThatDrainsNotEvenItsOwnNode)
 {
     Network network;
     auto hosts = Cluster(network, 3);
-    Pool one(*hosts[0]), other(*hosts[1]);
+    Pool one(*hosts[0], IncludeSelf()), other(*hosts[1], IncludeSelf());
     for (Pool *pool : {&one, &other}) {
-        sl_pool_include_self(pool->pool);
         ASSERT_EQ(1, Refresh(pool->pool));
     }
     for (enum sl_service service : {SL_SERVICE_DRAINING, SL_SERVICE_SERVING}) {
-        const uint64_t before[] = {sl_node_generation(hosts[0]->node),
-                                   sl_node_generation(hosts[1]->node)};
+        const uint64_t before[] = {sl_node_view_version(hosts[0]->node),
+                                   sl_node_view_version(hosts[1]->node)};
         const bool is_up = service == SL_SERVICE_SERVING;
         Announce(*hosts[0], network.now_ns, service);
         ASSERT_TRUE(network.Until([&] { return hosts[1]->Sees(*hosts[0]) == is_up; }));
         for (unsigned i = 0; i < 2; i++) {
-            EXPECT_LT(before[i], sl_node_generation(hosts[i]->node)) << i;
+            EXPECT_LT(before[i], sl_node_view_version(hosts[i]->node)) << i;
             EXPECT_EQ(1, Refresh((i == 0 ? one : other).pool)) << i;
             EXPECT_EQ(is_up ? 3u : 2u, (i == 0 ? one : other).Count()) << i;
         }
@@ -179,11 +201,16 @@ TEST(Pool, IsOnlyMadeForTagsAndZonesThatThereMayBe)
     const std::string longest_zone(SL_ZONE_BYTES_MAX, 'z');
     Pool good(*hosts[0], longest_zone.c_str(), longest_tag.c_str());
     struct sl_pool *pool = good.pool;
+    auto create = [&](sl_pool_options options) {
+        return sl_pool_create(hosts[0]->node, &options, &pool);
+    };
+    for (uint32_t size : {1u, 65536u, 257u * 257u, 16777289u, UINT32_MAX})
+        EXPECT_EQ(-EINVAL, create(TableSize(size))) << size;
+    EXPECT_EQ(-EINVAL, create({})) << "no size";
     for (const std::string &tag :
          {std::string("cache"), std::string("=cache"), "k" + longest_tag, longest_tag + "v"})
-        EXPECT_EQ(-EINVAL, sl_pool_create(hosts[0]->node, nullptr, tag.c_str(), &pool)) << tag;
-    EXPECT_EQ(-EINVAL,
-              sl_pool_create(hosts[0]->node, (longest_zone + "z").c_str(), nullptr, &pool));
+        EXPECT_EQ(-EINVAL, create(Filter(nullptr, tag.c_str()))) << tag;
+    EXPECT_EQ(-EINVAL, create(Filter((longest_zone + "z").c_str(), nullptr)));
     EXPECT_EQ(nullptr, pool) << "so that it can be destroyed";
 }
 
@@ -194,9 +221,9 @@ TEST(Pool, ChangesWithATagThatComesLater)
     Pool caches(*hosts[0], nullptr, "role=cache");
     network.Run(2000);
     EXPECT_EQ(0, Refresh(caches.pool));
-    const uint64_t before = sl_node_generation(hosts[0]->node);
+    const uint64_t before = sl_node_view_version(hosts[0]->node);
     ASSERT_EQ(0, sl_node_set(hosts[1]->node, network.now_ns, "tag/role", "cache", 5, 0));
-    ASSERT_TRUE(network.Until([&] { return sl_node_generation(hosts[0]->node) != before; }));
+    ASSERT_TRUE(network.Until([&] { return sl_node_view_version(hosts[0]->node) != before; }));
     EXPECT_EQ(1, Refresh(caches.pool));
     EXPECT_EQ(1u, caches.Count());
 }
@@ -273,16 +300,90 @@ TEST(Pool, TakesAllMembersAndGivesEachOneKeys)
     Host a(network, "a", 1);
     a.options.max_members = 70001;
     a.Start();
-    Pool pool(a);
+    Pool pool(a, TableSize(1048583));
     Fill(a, 1, 70000);
     ASSERT_EQ(1, Refresh(pool.pool));
     ASSERT_EQ(70000u, pool.Count());
     std::vector<char> picked(70000);
     for (uint64_t key = 0; key < 1500000; key++)
-        picked[sl_pool_pick(pool.pool, key)->number] = 1;
+        picked[sl_pool_pick(pool.pool, key)->index] = 1;
     EXPECT_EQ(0, std::count(picked.begin(), picked.end(), 0));
-    const sl_pool_member *last = sl_pool_members(pool.pool, nullptr) + 69999;
-    EXPECT_EQ(last, sl_pool_find(pool.pool, &last->v4));
+    const sl_pool_member last = MembersOf(pool.pool).back();
+    EXPECT_EQ(last.id, sl_pool_find(pool.pool, &last.v4)->id);
+}
+
+TEST(Pool, OutgrowingDefaultTableKeepsMapping)
+{
+    Network network;
+    Host a(network, "a", 1);
+    a.options.max_members = 20000;
+    a.Start();
+    Pool pool(a);
+    Fill(a, 1, 16384);
+    ASSERT_EQ(1, Refresh(pool.pool));
+    EXPECT_FALSE(sl_pool_is_outgrown(pool.pool));
+    std::vector<uint64_t> before;
+    for (uint64_t hash = 0; hash < KEYS; hash++)
+        before.push_back(pool.Pick(hash));
+    Fill(a, 16385, 16385);
+    ASSERT_EQ(1, Refresh(pool.pool));
+    EXPECT_TRUE(sl_pool_is_outgrown(pool.pool));
+    unsigned moved = 0;
+    for (uint64_t hash = 0; hash < KEYS; hash++)
+        moved += pool.Pick(hash) != before[hash];
+    EXPECT_LT(moved, KEYS / 100);
+}
+
+TEST(Pool, CountsAsOutgrownUntilItShrinksOrIsDestroyed)
+{
+    Network network;
+    auto hosts = Cluster(network, 4);
+    const sl_node *node = hosts[0]->node;
+    Pool small(*hosts[0], TableSize(11)), tiny(*hosts[0], TableSize(2));
+    ASSERT_EQ(1, Refresh(small.pool));
+    ASSERT_EQ(1, Refresh(tiny.pool));
+    EXPECT_NE(0u, tiny.Pick(1)) << "more members than slots";
+    EXPECT_EQ(2u, node->outgrown_pools);
+    ASSERT_EQ(0, sl_pool_destroy(tiny.pool));
+    EXPECT_EQ(1u, node->outgrown_pools);
+    hosts[3]->Kill();
+    ASSERT_TRUE(network.Until([&] { return Refresh(small.pool), small.Count() == 2; }));
+    EXPECT_EQ(0u, node->outgrown_pools);
+}
+
+/* Nodes of different versions must agree on the mapping. Never update these values. */
+TEST(Pool, MappingMatchesTestVectors)
+{
+    static const struct {
+        uint32_t table_size, members, max_members;
+        uint64_t replicas[3]; /* IDs for the hash 1 */
+        uint64_t digest;      /* of the IDs for the hashes 0 to 19,999 */
+    } vectors[] = {
+        {0, 10, 64, {1, 5, 2}, 0x3cc1889d48e1b24b},
+        {0, 10, 20000, {1, 5, 2}, 0x3cc1889d48e1b24b},
+        {0, 17000, 20000, {13765, 9090, 143}, 0x5bfad7bc81467503},
+        {251, 10, 64, {8, 5, 2}, 0xaac4ef61057c2277},
+    };
+    for (const auto &v : vectors) {
+        SCOPED_TRACE(&v - vectors);
+        Network network;
+        Host a(network, "a", 1), seed(network, "b", 2);
+        a.options.max_members = v.max_members;
+        a.Start({&seed});
+        Pool pool(a, TableSize(v.table_size));
+        std::vector<sl_pool_member> members(v.members, Sized<sl_pool_member>());
+        for (uint32_t i = 0; i < v.members; i++)
+            members[i].id = i + 1;
+        ASSERT_EQ(0, sl_pool_restore(pool.pool, members.data(), v.members));
+        ASSERT_EQ(1, Refresh(pool.pool));
+        ASSERT_EQ(3u, sl_pool_pick_many(pool.pool, 1, members.data(), 3));
+        for (unsigned i = 0; i < 3; i++)
+            EXPECT_EQ(v.replicas[i], members[i].id);
+        uint64_t digest = 0;
+        for (uint64_t hash = 0; hash < 20000; hash++)
+            digest = 31 * digest + pool.Pick(hash);
+        EXPECT_EQ(v.digest, digest);
+    }
 }
 
 TEST(Pool, HasItsOwnNodeOnlyOnceThatHasJoinedAndWhileItDoesNotDrain)
@@ -290,8 +391,7 @@ TEST(Pool, HasItsOwnNodeOnlyOnceThatHasJoinedAndWhileItDoesNotDrain)
     Network network;
     Host a(network, "a", 1), seed(network, "b", 2);
     a.Start({&seed});
-    Pool pool(a);
-    sl_pool_include_self(pool.pool);
+    Pool pool(a, IncludeSelf());
     auto count = [&] { return Refresh(pool.pool), pool.Count(); };
     EXPECT_FALSE(network.Until([&] { return count() > 0; }, 2000));
     seed.Start();
@@ -324,7 +424,7 @@ TEST(Pool, LooksAtRestoredMembersInStepsToo)
 {
     Network network;
     Host a(network, "a", 1), seed(network, "b", 2);
-    std::vector<struct sl_pool_member> saved(6400);
+    std::vector<struct sl_pool_member> saved(6400, Sized<sl_pool_member>());
     for (unsigned i = 0; i < saved.size(); i++)
         saved[i].id = i + 1;
     a.Start({&seed});

@@ -3,6 +3,9 @@
 #include <starling/pool.h>
 
 #include <cerrno>
+#include <vector>
+
+#include "tests/embed/sized_struct.h"
 
 /* Does all steps of a refresh, and returns the result of the last one. */
 inline int Refresh(struct sl_pool *pool)
@@ -15,7 +18,20 @@ inline int Refresh(struct sl_pool *pool)
 
 inline unsigned CountOf(const struct sl_pool *pool)
 {
-    unsigned count;
-    sl_pool_members(pool, &count);
-    return count;
+    return sl_pool_members(pool, nullptr, 0);
+}
+
+inline std::vector<sl_pool_member> MembersOf(const struct sl_pool *pool)
+{
+    std::vector<sl_pool_member> members(CountOf(pool), Sized<sl_pool_member>());
+    sl_pool_members(pool, members.data(), (unsigned)members.size());
+    return members;
+}
+
+inline int CreatePool(sl_node *node, sl_pool **pool, const char *tag, bool include_self = false)
+{
+    auto options = Sized<sl_pool_options>();
+    options.tag = tag;
+    options.include_self = include_self;
+    return sl_pool_create(node, &options, pool);
 }

@@ -50,16 +50,16 @@ TEST(EmbeddedRace, OtherThreadsAskWhileMembersComeAndGo)
     };
     a.Start({others[0].get()});
     struct sl_pool *pool;
-    ASSERT_EQ(0, sl_pool_create(a.node, nullptr, nullptr, &pool));
+    ASSERT_EQ(0, sl_pool_create(a.node, nullptr, &pool));
     uint64_t found = 0;
     std::thread reader([&] {
-        struct sl_member members[8];
+        sl_member members[8] = {Sized<sl_member>()};
         const uint64_t id = sl_node_member_id(a.node, "b");
         while (!own.must_end.load()) {
             int64_t value = 0;
             const struct sl_pool_member *member = sl_pool_pick(pool, found);
             found += sl_node_is_up(a.node, id) + sl_node_members(a.node, 0, members, 8) +
-                     sl_node_generation(a.node) % 2;
+                     sl_node_view_version(a.node) % 2;
             found += member != nullptr && sl_node_is_up(a.node, member->id);
             found += sl_node_get_number(a.node, id, "load", &value) == 0;
             found += sl_node_counters(a.node, nullptr, 0) > 0;

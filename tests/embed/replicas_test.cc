@@ -14,9 +14,9 @@ static const unsigned KEYS = 20000;
 
 static std::vector<uint64_t> PickThree(const struct sl_pool *pool, uint64_t key)
 {
-    const struct sl_pool_member *members[3];
+    sl_pool_member members[3] = {Sized<sl_pool_member>()};
     EXPECT_EQ(3u, sl_pool_pick_many(pool, key, members, 3));
-    return {members[0]->id, members[1]->id, members[2]->id};
+    return {members[0].id, members[1].id, members[2].id};
 }
 
 TEST(Pool, PicksSeveralMembersForAKeyOfWhichTheOthersStayWhenOneGoes)
@@ -24,15 +24,18 @@ TEST(Pool, PicksSeveralMembersForAKeyOfWhichTheOthersStayWhenOneGoes)
     Network network;
     auto hosts = Cluster(network, 8);
     struct sl_pool *pool;
-    ASSERT_EQ(0, sl_pool_create(hosts[0]->node, nullptr, nullptr, &pool));
-    const struct sl_pool_member *all[10];
+    ASSERT_EQ(0, sl_pool_create(hosts[0]->node, nullptr, &pool));
+    sl_pool_member all[10] = {Sized<sl_pool_member>()};
     EXPECT_EQ(0u, sl_pool_pick_many(pool, 1, all, 10)) << "it is empty";
     ASSERT_EQ(1, Refresh(pool));
     EXPECT_EQ(0u, sl_pool_pick_many(pool, 1, all, 0));
     EXPECT_EQ(1u, sl_pool_pick_many(pool, 1, all, 1));
-    EXPECT_EQ(sl_pool_pick(pool, 1), all[0]);
+    EXPECT_EQ(sl_pool_pick(pool, 1)->id, all[0].id);
     EXPECT_EQ(7u, sl_pool_pick_many(pool, 1, all, 10));
-    EXPECT_EQ(7u, std::set<const struct sl_pool_member *>(all, all + 7).size());
+    std::set<uint64_t> ids;
+    for (unsigned i = 0; i < 7; i++)
+        ids.insert(all[i].id);
+    EXPECT_EQ(7u, ids.size());
     std::vector<std::vector<uint64_t>> before;
     std::map<uint64_t, unsigned> picked;
     for (uint64_t key = 0; key < KEYS; key++) {

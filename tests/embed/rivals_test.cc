@@ -10,21 +10,21 @@ namespace
 class Rivals : public Owner
 {
   protected:
-    void SetObstacle(Member &member, sl_owner_why why, bool is_present)
+    void SetObstacle(Member &member, sl_owner_reason why, bool is_present)
     {
-        ASSERT_EQ(sl_owner_set_obstacle(member.node, network.now_ns, 0, why, is_present), 0);
+        ASSERT_EQ(sl_owner_set_blocker(member.node, network.now_ns, 0, why, is_present), 0);
     }
     void PreferAny()
     {
         for (Member *member : all)
-            member->group.prefer = SL_PREFER_ANY;
+            member->group.quorum = SL_QUORUM_OPTIONAL;
     }
     /* e's witnesses share no name with d's. */
     void StartApart()
     {
         all.insert(all.end(), {&f, &g});
         for (Member *member : {&e, &f, &g})
-            member->config.witnesses = List(1, "efg");
+            member->config.voters = List(1, "efg");
         Start();
         Until([&] { return d.Serves() || e.Serves(); });
     }
@@ -112,9 +112,9 @@ TEST_F(Rivals, RepliesFromBeforeAWitnessChangeDoNotCount)
 TEST_F(Rivals, RepliesToAnEarlierWitnessChangeDoNotCount)
 {
     Form();
-    const sl_owner_witnesses next = List(2, "abcf");
+    const sl_owner_voters next = List(2, "abcf");
     for (Member *member : {&d, &e})
-        ASSERT_EQ(sl_owner_set_witnesses(member->node, network.now_ns, &next), -EHOSTUNREACH);
+        ASSERT_EQ(sl_owner_set_voters(member->node, network.now_ns, &next), -EHOSTUNREACH);
     Run(10);
     c.Kill();
     EXPECT_EQ(sl_ownership_propose_witnesses(d.node->engine, network.now_ns, &next, sizeof(next)),
@@ -128,11 +128,11 @@ TEST_F(Rivals, ADeadWitnessIsReplacedOnlyOnceTheNewOneVotes)
     Form();
     c.Kill();
     Run(1000);
-    f.config.witnesses = List(2, "abcf");
-    EXPECT_EQ(Reload(d, f.config.witnesses), -EHOSTUNREACH);
+    f.config.voters = List(2, "abcf");
+    EXPECT_EQ(Reload(d, f.config.voters), -EHOSTUNREACH);
     f.Start({&a});
     for (Member *member : {&d, &e, &a, &b}) {
-        for (int tries = 0; Reload(*member, f.config.witnesses) != 0; tries++)
+        for (int tries = 0; Reload(*member, f.config.voters) != 0; tries++)
             ASSERT_TRUE(Run(100) == 0 && tries < 50);
     }
     EXPECT_EQ(Run(6000), 0u);
@@ -149,20 +149,20 @@ TEST_F(Rivals, AfterAPauseOfTheSwitchTheLastOwnerStaysIfAnyIsPreferred)
 {
     PreferAny();
     for (Member *member : all)
-        member->config.witnesses = List(1, "de");
+        member->config.voters = List(1, "de");
     ExpectPausesToMoveNothing();
 }
 
 TEST_F(Rivals, TakeBacksEndIfEachFileCallsItsOwnNodeTheBetter)
 {
-    d.group.take_back_ns = e.group.take_back_ns = 20 * MS;
+    d.group.preempt_delay_ns = e.group.preempt_delay_ns = 20 * MS;
     e.group.candidates[1].priority = 300;
     Start();
     Run(19000);
-    const unsigned taken = d.Count(SL_EVENT_OWNER_TAKEN, "d");
+    const unsigned taken = d.Count(SL_EVENT_VIP_ACQUIRED, "d");
     EXPECT_GT(taken, 1u);
     EXPECT_EQ(Run(19000), 0u);
-    EXPECT_EQ(d.Count(SL_EVENT_OWNER_TAKEN, "d"), taken);
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), taken);
 }
 
 TEST_F(Rivals, ASilentGatewayMovesTheGroupOnlyToACandidateWhoseGatewayAnswers)
@@ -181,9 +181,9 @@ TEST_F(Rivals, ASilentGatewayMovesTheGroupOnlyToACandidateWhoseGatewayAnswers)
 TEST_F(Rivals, TheOwnerKnowsWhetherAnotherCandidateCanServe)
 {
     Form();
-    for (sl_owner_why why : {SL_OWNER_CHECK_FAILED, SL_OWNER_NO_PLANE}) {
+    for (sl_owner_reason why : {SL_OWNER_CHECK_FAILED, SL_OWNER_NO_PLANE}) {
         for (bool has_failed : {true, false}) {
-            sl_owner_report report;
+            auto report = Sized<sl_owner_report>();
             SetObstacle(e, why, has_failed);
             Run(100);
             sl_owner_list(d.node, &report, 1);

@@ -66,7 +66,7 @@ TEST(EmbeddedState, TakesTheLongestValuesAndEmptyOnes)
     auto hosts = Cluster(network, 2);
     struct sl_node *node = hosts[0]->node;
     /* The default frame size leaves 1,082 bytes for the key and the value. */
-    const std::string key(SL_KEY_BYTES_MAX, 'k'), value(1082 - SL_KEY_BYTES_MAX, 'v');
+    const std::string key(SL_VALUE_NAME_BYTES_MAX, 'k'), value(1082 - SL_VALUE_NAME_BYTES_MAX, 'v');
     EXPECT_EQ(-EMSGSIZE,
               sl_node_set(node, network.now_ns, key.c_str(), value.c_str(), value.size() + 1, 0));
     EXPECT_EQ(0, sl_node_set(node, network.now_ns, key.c_str(), value.data(), value.size(), 0));
@@ -80,7 +80,8 @@ TEST(EmbeddedState, RefusesMalformedKeys)
     Network network;
     auto hosts = Cluster(network, 1);
     struct sl_node *node = hosts[0]->node;
-    const std::string long_key(SL_KEY_BYTES_MAX + 1, 'k'), long_value(SL_VALUE_BYTES_MAX + 1, 'v');
+    const std::string long_key(SL_VALUE_NAME_BYTES_MAX + 1, 'k'),
+        long_value(SL_VALUE_BYTES_MAX + 1, 'v');
     EXPECT_EQ(-EINVAL, sl_node_set(node, network.now_ns, "", "x", 1, 0));
     EXPECT_EQ(-EINVAL, sl_node_set(node, network.now_ns, long_key.c_str(), "x", 1, 0));
     EXPECT_EQ(-EINVAL,
@@ -100,7 +101,7 @@ TEST(EmbeddedState, EventsOfAMemberReachEachOtherOnce)
 {
     Network network;
     auto hosts = Cluster(network, 4);
-    ASSERT_EQ(0, sl_node_announce(hosts[1]->node, network.now_ns, "deploy", "v2", 2));
+    ASSERT_EQ(0, sl_node_send_event(hosts[1]->node, network.now_ns, "deploy", "v2", 2));
     network.Run(2000);
     for (const auto &host : hosts) {
         unsigned count = 0;
@@ -109,7 +110,7 @@ TEST(EmbeddedState, EventsOfAMemberReachEachOtherOnce)
                      seen.payload == "v2";
         EXPECT_EQ(1u, count) << host->name;
     }
-    EXPECT_EQ(-EINVAL, sl_node_announce(hosts[1]->node, network.now_ns, "", "v2", 2));
+    EXPECT_EQ(-EINVAL, sl_node_send_event(hosts[1]->node, network.now_ns, "", "v2", 2));
 }
 
 TEST(EmbeddedState, EventsMayBeAsLongAsTheHeaderSays)
@@ -119,7 +120,7 @@ TEST(EmbeddedState, EventsMayBeAsLongAsTheHeaderSays)
     struct sl_node *node = hosts[0]->node;
     const std::string name(SL_NAME_BYTES_MAX, 'n'), payload(SL_USER_EVENT_BYTES_MAX, 'p');
     auto announce = [&](const std::string &as, const std::string &what) {
-        return sl_node_announce(node, network.now_ns, as.c_str(), what.data(), what.size());
+        return sl_node_send_event(node, network.now_ns, as.c_str(), what.data(), what.size());
     };
     EXPECT_EQ(0, announce(name, payload));
     ASSERT_TRUE(network.Until([&] { return hosts[1]->Count(SL_EVENT_USER, "a") == 1; }));
@@ -127,14 +128,14 @@ TEST(EmbeddedState, EventsMayBeAsLongAsTheHeaderSays)
     EXPECT_EQ(payload, hosts[1]->events.back().payload);
     EXPECT_EQ(-EINVAL, announce(name + "n", payload));
     EXPECT_EQ(-EINVAL, announce(name, payload + "p"));
-    EXPECT_EQ(0, sl_node_announce(node, network.now_ns, "empty", nullptr, 0));
+    EXPECT_EQ(0, sl_node_send_event(node, network.now_ns, "empty", nullptr, 0));
 }
 
 TEST(EmbeddedState, WatchedKeysAreEventsWhenTheyAreSetAndWhenTheyExpire)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
-    char keys[1][SL_KEY_BYTES_MAX + 1];
+    char keys[1][SL_VALUE_NAME_BYTES_MAX + 1];
     a.options.watch = "tag/";
     a.Start();
     b.Start({&a});
@@ -144,10 +145,10 @@ TEST(EmbeddedState, WatchedKeysAreEventsWhenTheyAreSetAndWhenTheyExpire)
     ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "tag/role", "x", 1, 2000000000));
     network.Run(1000);
     EXPECT_EQ(1u, a.Count(SL_EVENT_VALUE, "b"));
-    EXPECT_EQ(2u, sl_node_list_keys(a.node, id, keys, 1));
+    EXPECT_EQ(2u, sl_node_list_values(a.node, id, keys, 1));
     network.Run(5000);
     EXPECT_EQ(2u, a.Count(SL_EVENT_VALUE, "b"));
     EXPECT_EQ(0u, b.Count(SL_EVENT_VALUE, "b"));
-    ASSERT_EQ(1u, sl_node_list_keys(a.node, id, keys, 1));
+    ASSERT_EQ(1u, sl_node_list_values(a.node, id, keys, 1));
     EXPECT_STREQ("load", keys[0]);
 }

@@ -56,7 +56,7 @@ TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhereAndNoPoolHoldsIt)
     c.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && a.Sees(c) && b.Sees(c); }));
     struct sl_pool *pool;
-    ASSERT_EQ(0, sl_pool_create(b.node, nullptr, nullptr, &pool));
+    ASSERT_EQ(0, sl_pool_create(b.node, nullptr, &pool));
     ASSERT_EQ(1, Refresh(pool));
     const sl_cluster cluster = sl_cluster_from_name("test");
     const uint64_t id = sl_node_member_id(b.node, "c");
@@ -67,13 +67,13 @@ TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhereAndNoPoolHoldsIt)
     ASSERT_TRUE(sl_fact_sign(&fact, &cluster, &a.credentials.authority_key));
     uint8_t record[SL_STATE_BYTES_MAX];
     const uint32_t bytes = sl_fact_write(record, sizeof(record), &cluster, &fact);
-    EXPECT_FALSE(sl_node_is_denied(b.node, id));
+    EXPECT_FALSE(sl_node_is_revoked(b.node, id));
     /* A starlingd that reads the authority's store does this. */
     ASSERT_EQ(0, sl_facts_put(a.node->engine, network.now_ns, record, bytes));
-    ASSERT_TRUE(network.Until([&] { return sl_node_is_denied(b.node, id); }));
+    ASSERT_TRUE(network.Until([&] { return sl_node_is_revoked(b.node, id); }));
     EXPECT_FALSE(b.Sees(c));
-    struct sl_member member;
-    EXPECT_TRUE(sl_node_member(b.node, id, &member) && member.is_denied);
+    auto member = Sized<sl_member>();
+    EXPECT_TRUE(sl_node_member(b.node, id, &member) && member.is_revoked);
     EXPECT_EQ(1u, b.Count(SL_EVENT_REVOKED, "c"));
     a.Kill();
     network.Run(3000);
@@ -91,17 +91,17 @@ TEST(EmbeddedTrust, SaysWhichCredentialIsWrong)
     };
     const Wrong wrongs[] = {
         {"options.node_key: ", [](Certified &h) { h.options.node_key = "nonsense"; }},
-        {"options.authority: this text is of kind 'node key', not 'authority'",
-         [](Certified &h) { h.options.authority = h.options.node_key; }},
+        {"options.authority_key: this text is of kind 'node key', not 'authority'",
+         [](Certified &h) { h.options.authority_key = h.options.node_key; }},
         {"options.certificate also needs", [](Certified &h) { h.options.node_key = nullptr; }},
-        {"options.certificate also needs", [](Certified &h) { h.options.authority = nullptr; }},
+        {"options.certificate also needs", [](Certified &h) { h.options.authority_key = nullptr; }},
         {"certificate is for name 'a', and this node has 'z'",
          [](Certified &h) { h.options.name = "z"; }},
     };
     Network network;
     for (const Wrong &wrong : wrongs) {
         Certified host(network, "a", 1);
-        char why[SL_WHY_BYTES] = "";
+        char why[SL_ERRBUF_SIZE] = "";
         wrong.change(host);
         EXPECT_EQ(-EINVAL, sl_node_create(&host.options, 1, &host.node, why));
         EXPECT_NE(std::string::npos, std::string(why).find(wrong.why)) << why;

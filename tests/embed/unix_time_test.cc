@@ -20,6 +20,6 @@ TEST(EmbeddedClock, IsSetLater)
     EXPECT_TRUE(network.Until([&] { return sl_node_get_number(a.node, id, "load", &load) == 0; }));
     const uint64_t unix_time_ns = b.options.unix_time_ns + network.now_ns;
     ASSERT_EQ(0, sl_node_set_unix_time(a.node, network.now_ns, unix_time_ns));
-    ASSERT_EQ(0, sl_node_announce(a.node, network.now_ns, "now", "", 0));
+    ASSERT_EQ(0, sl_node_send_event(a.node, network.now_ns, "now", "", 0));
     EXPECT_EQ(unix_time_ns / 1000000000, a.events.back().time_ns / 1000000000);
 }

@@ -105,7 +105,7 @@ TEST_F(Owner, AMemberThatIsNoCandidateGetsNoAddressOfAGroupUnderAnotherName)
     EXPECT_FALSE(Ask(b, 1, 1, true, Group("x", 1)));
     EXPECT_FALSE(Ask(b, 2, 1, true, Group("x", 0, 1)));
     EXPECT_TRUE(Ask(d, 1, 1, true, Group("x", 1, 1)));
-    sl_owner_report report;
+    auto report = Sized<sl_owner_report>();
     sl_owner_list(a.node, &report, 1);
     EXPECT_EQ(report.owner_id, sl_node_member_id(a.node, "d"));
 }
@@ -118,7 +118,7 @@ TEST_F(Owner, APromiseFromBeforeAHandoverDoesNotCountWhenItComesLate)
     network.cut = {{&a, &d}, {&b, &d}, {&c, &d}};
     Until([&] { return lease->number == number; });
     for (bool is_present : {true, false})
-        ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
+        ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
                   0);
     ASSERT_TRUE(lease->groups[0].is_wanted);
     sl_grant late = {lease->life, number, 1, 0, 0, {}, {}, 0, {}};
@@ -150,7 +150,7 @@ TEST_F(Owner, AnOwnerThatReceivesInOnlyOneOfTwoPlanesKeepsItsGroup)
     for (unsigned plane : {0, 1}) {
         network.deaf = {{&d, plane}};
         EXPECT_EQ(Run(5000), 0u) << plane;
-        EXPECT_EQ(d.Count(SL_EVENT_OWNER_GIVEN, "d"), 0u) << plane;
+        EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u) << plane;
     }
 }
 

@@ -7,36 +7,38 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/embed/sized_struct.h"
+
 /* The node and the pool are NULL, or have ended. */
 inline void ExpectAllRefused(struct sl_node *node, struct sl_pool *pool)
 {
     const uint8_t ip[4] = {192, 0, 2, 9};
     const struct sl_endpoint at = sl_endpoint_v4(ip, SL_UDP_PORT);
-    const struct sl_pool_member *picked;
+    auto picked = Sized<sl_pool_member>();
+    auto event = Sized<sl_node_event>();
     struct sl_pool *made;
-    struct sl_member member;
-    struct sl_counter counter;
+    auto member = Sized<sl_member>();
+    auto counter = Sized<sl_counter>();
     uint8_t frame[SL_FRAME_BYTES] = {};
     int64_t number;
-    unsigned count = 1;
     sl_node_receive(node, 0, frame, 100, sizeof(frame), &at);
-    sl_pool_include_self(pool);
     for (int rc :
          {sl_node_join(node, 0, &at, 1), sl_node_leave(node, 0), sl_node_set_unix_time(node, 0, 0),
           sl_node_set_keys(node, "", nullptr), sl_node_set(node, 0, "k", "v", 1, 0),
           sl_node_set_number(node, 0, "k", 1, 0), sl_node_unset(node, 0, "k"),
           sl_node_get(node, 1, "k", frame, 1), sl_node_get_number(node, 1, "k", &number),
-          sl_node_announce(node, 0, "e", "", 0), sl_pool_create(node, nullptr, nullptr, &made),
-          sl_pool_refresh(pool), sl_pool_restore(pool, nullptr, 0)})
+          sl_node_send_event(node, 0, "e", "", 0), sl_pool_create(node, nullptr, &made),
+          sl_pool_refresh(pool), sl_node_next_event(node, &event),
+          sl_pool_restore(pool, nullptr, 0)})
         EXPECT_EQ(-EBADF, rc);
     EXPECT_EQ(UINT64_MAX, sl_node_poll(node, 0) & sl_node_deadline(node));
-    EXPECT_FALSE(sl_node_is_up(node, 1) || sl_node_is_denied(node, 1) ||
+    EXPECT_FALSE(sl_node_is_up(node, 1) || sl_node_is_revoked(node, 1) ||
                  sl_node_member(node, 1, &member) || sl_node_members(node, 0, &member, 1) ||
-                 sl_node_member_id(node, "a") || sl_node_generation(node) ||
-                 sl_node_counters(node, &counter, 1) || sl_node_next_event(node));
+                 sl_node_member_id(node, "a") || sl_node_view_version(node) ||
+                 sl_node_counters(node, &counter, 1));
     EXPECT_FALSE(sl_pool_pick(pool, 1) || sl_pool_pick_many(pool, 1, &picked, 1) ||
-                 sl_pool_find(pool, &at) || sl_pool_members(pool, &count) || count ||
-                 sl_pool_is_held(pool));
+                 sl_pool_find(pool, &at) || sl_pool_members(pool, &picked, 1) ||
+                 sl_pool_pick_id(pool, 1) || sl_pool_is_outgrown(pool) || sl_pool_is_held(pool));
     EXPECT_EQ(pool == nullptr ? 0 : -EBADF, sl_pool_destroy(pool));
     EXPECT_EQ(node == nullptr ? 0 : -EBADF, sl_node_destroy(node));
 }
@@ -56,13 +58,13 @@ inline void ExpectNullRefused(struct sl_node *node, struct sl_pool *pool, uint64
           sl_node_set(node, 0, "k", nullptr, 1, 0), sl_node_set_number(node, 0, nullptr, 1, 0),
           sl_node_unset(node, 0, nullptr), sl_node_get(node, id, nullptr, frame, 1),
           sl_node_get(node, id, "k", nullptr, 1), sl_node_get_number(node, id, nullptr, &number),
-          sl_node_get_number(node, id, "k", nullptr), sl_node_announce(node, 0, nullptr, "", 0),
-          sl_node_announce(node, 0, "e", nullptr, 1),
-          sl_pool_create(node, nullptr, nullptr, nullptr), sl_pool_restore(pool, nullptr, 1)})
+          sl_node_get_number(node, id, "k", nullptr), sl_node_send_event(node, 0, nullptr, "", 0),
+          sl_node_send_event(node, 0, "e", nullptr, 1), sl_pool_create(node, nullptr, nullptr),
+          sl_pool_restore(pool, nullptr, 1)})
         EXPECT_EQ(-EINVAL, rc);
     EXPECT_FALSE(sl_node_member(node, id, nullptr) || sl_node_members(node, 0, nullptr, 1) ||
                  sl_node_member_id(node, nullptr) || sl_pool_pick_many(pool, 1, nullptr, 1) ||
                  sl_pool_find(pool, nullptr));
     EXPECT_GT(sl_node_counters(node, nullptr, 1), 0u);
-    EXPECT_EQ(id, sl_pool_members(pool, nullptr)->id);
+    EXPECT_EQ(id, sl_pool_pick_id(pool, 1));
 }

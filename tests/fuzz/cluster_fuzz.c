@@ -87,17 +87,18 @@ static struct {
 
 static const char *const names[NODES] = {"a", "b", "c", "d"};
 static const struct sl_owner_group groups[] = {
-    {.name = "one",
+    {.size_bytes = sizeof(struct sl_owner_group),
+     .name = "one",
      .candidate_count = 3,
      .candidates = {{"a", 3}, {"b", 2}, {"d", 1}},
      .address4 = {192, 0, 2, 100}},
     {.name = "back",
-     .take_back_ns = 500 * MS,
+     .preempt_delay_ns = 500 * MS,
      .candidate_count = 2,
      .candidates = {{"d", 2}, {"c", 1}},
      .address6 = {0xfd}},
     {.name = "any",
-     .prefer = SL_PREFER_ANY,
+     .quorum = SL_QUORUM_OPTIONAL,
      .candidate_count = 2,
      .candidates = {{"a", 1}, {"b", 1}}},
 };
@@ -283,7 +284,8 @@ static void on_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
     (void)context;
     (void)until_ns;
-    SL_ASSERT((run.mode & LIAR) || groups[group].prefer == SL_PREFER_ANY || owners_of(group) <= 1);
+    SL_ASSERT((run.mode & LIAR) || groups[group].quorum == SL_QUORUM_OPTIONAL ||
+              owners_of(group) <= 1);
 }
 
 struct credentials {
@@ -311,8 +313,8 @@ static void give_credentials(struct sl_node_options *o, uint32_t number, struct 
     sl_credential_print(&authority, texts->authority, SL_CREDENTIAL_BYTES);
     sl_credential_print(&certificate, texts->certificate, SL_CREDENTIAL_BYTES);
     o->node_key = run.mode & SIGNED ? texts->node_key : NULL;
-    o->authority = run.mode & AUTHORITY ? texts->authority : NULL;
-    o->certificate = o->node_key != NULL && o->authority != NULL ? texts->certificate : NULL;
+    o->authority_key = run.mode & AUTHORITY ? texts->authority : NULL;
+    o->certificate = o->node_key != NULL && o->authority_key != NULL ? texts->certificate : NULL;
 }
 
 static struct sl_node_options options_of(struct host *h)
@@ -336,10 +338,10 @@ static struct sl_node_options options_of(struct host *h)
         .random = draw_bytes,
         .context = h,
         .send = on_send,
-        .send_spare = on_spare,
+        .send_ecmp = on_spare,
         .failed = on_failure,
-        .neighbour_tag = run.mode & NEIGHBOURS ? "k0=v" : NULL,
-        .neighbour_interval_ns = 50 * MS,
+        .fast_probe_tag = run.mode & NEIGHBOURS ? "k0=v" : NULL,
+        .fast_probe_interval_ns = 50 * MS,
         .ownership = &h->ownership,
     };
 }
@@ -358,11 +360,12 @@ static void start(struct host *h, uint64_t mistake)
 {
     struct sl_node_options o = options_of(h);
     struct credentials texts;
-    char why[SL_WHY_BYTES];
+    char why[SL_ERRBUF_SIZE];
     const struct sl_endpoint seeds[] = {address_of(0, 0, false), address_of(1, 0, false),
                                         address_of(1, 0, true)};
-    h->ownership = (struct sl_ownership_config){.promise_ns = 300 * MS,
-                                                .witnesses = {1, 3, {"a", "b", "c"}},
+    h->ownership = (struct sl_ownership_config){.size_bytes = sizeof(h->ownership),
+                                                .lease_duration_ns = 300 * MS,
+                                                .voters = {1, 3, {"a", "b", "c"}},
                                                 .groups = groups,
                                                 .group_count = SL_COUNT_OF(groups),
                                                 .context = h,
@@ -541,10 +544,10 @@ static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key
 static void announce(struct host *h, uint64_t how)
 {
     static const char *const keys[] = {"starling/service", "starling/want/k0", "tag/k0", "\xff"};
-    sl_node_announce(h->node, run.now_ns, "e", value, how * 3);
-    struct sl_member to;
+    sl_node_send_event(h->node, run.now_ns, "e", value, how * 3);
+    struct sl_member to = {.size_bytes = sizeof(to)};
     if (sl_node_members(h->node, how << 56, &to, 1) == 1)
-        sl_node_send(h->node, run.now_ns, to.id, value, how * 3);
+        sl_node_send(h->node, run.now_ns, to.id, value, how * 3, 0);
     if (run.mode & LIAR) {
         sl_node_run(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)how);
         sl_node_run(h->node, run.now_ns, write_unchecked, keys[how % SL_COUNT_OF(keys)],
@@ -581,7 +584,7 @@ static void hand_over(struct host *h, uint64_t how)
 
 static void set_obstacle(struct host *h, uint64_t how)
 {
-    sl_owner_set_obstacle(h->node, run.now_ns, (uint32_t)how % 4, SL_OWNER_NO_CARRIER, how & 4);
+    sl_owner_set_blocker(h->node, run.now_ns, (uint32_t)how % 4, SL_OWNER_NO_CARRIER, how & 4);
 }
 
 static int note_stall(struct sl_engine *engine, uint64_t now_ns, const void *argument,
@@ -596,7 +599,7 @@ static int note_stall(struct sl_engine *engine, uint64_t now_ns, const void *arg
 static void note_alarm(struct host *h, uint64_t how)
 {
     if (how % 4 == 0)
-        sl_owner_note_snapshot(h->node, run.now_ns);
+        sl_owner_report_snapshot(h->node, run.now_ns);
     else if (how % 4 == 1)
         sl_node_set_link(h->node, run.now_ns, how / 4 % 2, how & 8);
     else
@@ -615,9 +618,9 @@ static void remove_member(struct host *h, uint64_t how)
 
 static void read_members(struct host *h, uint64_t how)
 {
-    struct sl_member members[MEMBERS_MAX];
-    struct sl_owner_report reports[SL_COUNT_OF(groups)];
-    struct sl_counter counters[16];
+    struct sl_member members[MEMBERS_MAX] = {{.size_bytes = sizeof(members[0])}};
+    struct sl_owner_report reports[SL_COUNT_OF(groups)] = {{.size_bytes = sizeof(reports[0])}};
+    struct sl_counter counters[16] = {{.size_bytes = sizeof(counters[0])}};
     struct sl_fastprobe_figures neighbours[SL_FASTPROBE_MAX];
     sl_node_members(h->node, 0, members, MEMBERS_MAX);
     sl_node_member(h->node, id_of(how), members);
@@ -626,7 +629,8 @@ static void read_members(struct host *h, uint64_t how)
     sl_fastprobe_list(h->node->engine, neighbours);
     sl_engine_contact(h->node->engine);
     sl_engine_path(h->node->engine, id_of(how), how / 4 % 2);
-    while (sl_node_next_event(h->node) != NULL)
+    struct sl_node_event event = {.size_bytes = sizeof(event)};
+    while (sl_node_next_event(h->node, &event) == 0)
         continue;
 }
 
@@ -649,13 +653,14 @@ static void read_state(struct host *h, uint64_t how)
 
 static void use_pool(struct host *h, uint64_t how)
 {
-    const struct sl_pool_member *picked[NODES];
+    struct sl_pool_member picked[NODES] = {{.size_bytes = sizeof(picked[0])}};
+    const struct sl_pool_options options = {.size_bytes = sizeof(options),
+                                            .zone = how & 4 ? "far" : NULL,
+                                            .tag = how & 8 ? "k0=v" : NULL,
+                                            .include_self = how & 16};
     const struct sl_endpoint address = address_of((uint32_t)how % NODES, 0, false);
     if (h->pool == NULL)
-        SL_ASSERT(sl_pool_create(h->node, how & 4 ? "far" : NULL, how & 8 ? "k0=v" : NULL,
-                                 &h->pool) == 0);
-    if (how & 16)
-        sl_pool_include_self(h->pool);
+        SL_ASSERT(sl_pool_create(h->node, &options, &h->pool) == 0);
     for (uint64_t steps = 2 * how; steps > 0 && sl_pool_refresh(h->pool) < 0; steps--)
         continue;
     sl_pool_pick_many(h->pool, how, picked, NODES);
@@ -688,7 +693,7 @@ static void put_fact(struct host *h, uint64_t how)
 /* What may rightly leave a group without an owner, or with two. */
 static void make_mistake(struct host *h, uint64_t how)
 {
-    const struct sl_owner_witnesses next = {2, 4, {"a", "b", "c", "d"}};
+    const struct sl_owner_voters next = {2, 4, {"a", "b", "c", "d"}};
     if ((run.mode & LIAR) == 0)
         return;
     if (how % 4 == 0)
@@ -696,7 +701,7 @@ static void make_mistake(struct host *h, uint64_t how)
     else if (how % 4 == 1)
         sl_node_set_unix_time(h->node, run.now_ns, UNIX_S * 1000ull * MS + (take(4) << how / 8));
     else if (how % 4 == 2)
-        sl_owner_set_witnesses(h->node, run.now_ns, &next);
+        sl_owner_set_voters(h->node, run.now_ns, &next);
     else
         sl_node_leave(h->node, run.now_ns);
 }
@@ -743,7 +748,7 @@ static void heal(void)
     run.cuts = run.loss_sixteenths = run.copy_sixteenths = 0;
     run.delay_ns = 0;
     for (struct host *h = run.hosts; h < run.hosts + NODES; h++) {
-        sl_owner_set_obstacle(h->node, run.now_ns, SL_OWNER_ALL_GROUPS, SL_OWNER_NO_CARRIER, false);
+        sl_owner_set_blocker(h->node, run.now_ns, SL_OWNER_ALL_GROUPS, SL_OWNER_NO_CARRIER, false);
         for (uint32_t plane = 0; plane < SL_PLANES; plane++)
             sl_node_set_link(h->node, run.now_ns, plane, true);
     }

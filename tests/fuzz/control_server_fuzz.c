@@ -8,12 +8,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "lib/api/word.h"
 #include "lib/base/assert.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/fastprobe/fast_neighbours.h"
-#include "lib/starling/word.h"
 #include "ports/control/server.h"
 #include "ports/os/log.h"
 #include "tests/fuzz/fuzz.h"
@@ -79,7 +79,7 @@ static uint64_t changes(void *context, uint64_t since, bool slices[SL_SLICES])
     return since;
 }
 
-static int event(void *context, struct sl_event_cursor *cursor, struct sl_node_event *out)
+static int event(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out)
 {
     (void)context;
     if (cursor->sequence >= EVENTS)

@@ -23,17 +23,17 @@
 
 static const char *const names[MEMBERS] = {"merlin", "kestrel", "hobby", "saker"};
 static const struct sl_owner_group groups[] = {
-    {"one",
-     SL_PREFER_ONE,
-     0,
-     PROMISE_NS,
-     3,
-     {{"merlin", 2}, {"kestrel", 1}, {"hobby", 3}},
-     {192, 0, 2, 100},
-     {0},
-     {0}},
-    {"any", SL_PREFER_ANY, 0, 0, 2, {{"merlin", 1}, {"saker", 1}}, {0}, {0xfd}, {0}},
-    {"theirs", SL_PREFER_ONE, 0, 0, 1, {{"hobby", 1}}, {0}, {0}, {0}},
+    {.name = "one",
+     .preempt_delay_ns = PROMISE_NS,
+     .candidate_count = 3,
+     .candidates = {{"merlin", 2}, {"kestrel", 1}, {"hobby", 3}},
+     .address4 = {192, 0, 2, 100}},
+    {.name = "any",
+     .quorum = SL_QUORUM_OPTIONAL,
+     .candidate_count = 2,
+     .candidates = {{"merlin", 1}, {"saker", 1}},
+     .address6 = {0xfd}},
+    {.name = "theirs", .candidate_count = 1, .candidates = {{"hobby", 1}}},
 };
 
 struct run {
@@ -182,7 +182,7 @@ static void command(struct run *r, uint64_t which)
     const uint32_t number = (uint32_t)take(r, 1);
     const struct sl_owner_obstacle obstacle = {number % 4, number / 8, number / 4 % 2};
     struct sl_owner_move move = {.group = number % 4};
-    struct sl_owner_witnesses list = {.version = r->asked.version + 1u};
+    struct sl_owner_voters list = {.version = r->asked.version + 1u};
     strcpy(move.to, names[number / 4 % MEMBERS]);
     for (uint32_t i = 0; i < MEMBERS; i++) {
         if (number >> i & 1)
@@ -237,12 +237,16 @@ static void *create(struct run *r, const struct sl_ownership_config *ownership)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct run r = {.at = data, .end = data + size, .now_ns = SL_SECOND_NS};
-    const struct sl_ownership_config ownership = {
-        PROMISE_NS, {1, 3, {"merlin", "kestrel", "hobby"}}, groups, 3, &r, read_clock, set_deadline,
-        {0}};
+    const struct sl_ownership_config ownership = {.lease_duration_ns = PROMISE_NS,
+                                                  .voters = {1, 3, {"merlin", "kestrel", "hobby"}},
+                                                  .groups = groups,
+                                                  .group_count = 3,
+                                                  .context = &r,
+                                                  .read_clock = read_clock,
+                                                  .set_deadline = set_deadline};
     void *memory = create(&r, &ownership);
     step(&r, NULL);
-    r.now_ns += SL_OWNER_PROMISE_NS_MAX;
+    r.now_ns += SL_OWNER_LEASE_NS_MAX;
     step(&r, NULL);
     while (r.at < r.end) {
         const uint64_t what = take(&r, 1) % 4, how = take(&r, 1);

@@ -5,8 +5,8 @@
 #include <stdint.h>
 
 #include "lib/api/fast.h"
+#include "lib/api/ip_address.h"
 #include "lib/fastpath/lane.h"
-#include "lib/starling/endpoint.h"
 #include "lib/wire/input.h"
 
 #ifdef __cplusplus

@@ -8,7 +8,7 @@ package main
 #cgo pkg-config: starling
 #include <starling/agent.h>
 static void nothing(void) {}
-static void pick_often(void *agent, int times) { while (times-- > 0) sl_agent_pick(agent, 0, times); }
+static void pick_often(void *pool, int times) { while (times-- > 0) sl_pool_pick_id(pool, times); }
 */
 import "C"
 
@@ -39,7 +39,7 @@ func main() {
 		}
 	}
 	pool, _ := node.NewPool(starling.PoolConfig{})
-	agent := reflect.ValueOf(node).Elem().FieldByName("agent").UnsafePointer()
+	handle := reflect.ValueOf(pool).Elem().FieldByName("handle").UnsafePointer()
 	const rounds, calls = 100, 100000
 	var empty, inC, inGo time.Duration
 	for round := 0; round < rounds; round++ {
@@ -48,7 +48,7 @@ func main() {
 			C.nothing()
 		}
 		second := time.Now()
-		C.pick_often(agent, calls)
+		C.pick_often(handle, calls)
 		third := time.Now()
 		for i := uint64(0); i < calls; i++ {
 			pool.Pick(i)

@@ -18,6 +18,7 @@
 #include "lib/crypto/seal/key_ring.h"
 #include "lib/starling/node.h"
 #include "lib/starling/socket.h"
+#include "tests/embed/sized_struct.h"
 #include "tests/lab/fixture/node.h"
 #include "tests/unit/crypto/seal_fixture.h"
 
@@ -140,7 +141,7 @@ class Embedded
         : name("e" + std::to_string(number)), socket(lab, number)
     {
         sl_node_options options = {};
-        char why[SL_WHY_BYTES] = "";
+        char why[SL_ERRBUF_SIZE] = "";
         const sl_endpoint seed = endpoint_of(1);
         options.size_bytes = sizeof(options);
         options.cluster = "demo";
@@ -185,8 +186,8 @@ class Embedded
             if (bytes > 0)
                 sl_node_receive(node, now_ns(), frame, bytes, sizeof(frame), &from);
             sl_node_poll(node, now_ns());
-            for (const sl_node_event *event; (event = sl_node_next_event(node)) != nullptr;)
-                suspicions += event->type == SL_EVENT_MEMBER_SUSPECT;
+            for (auto event = Sized<sl_node_event>(); sl_node_next_event(node, &event) == 0;)
+                suspicions += event.type == SL_EVENT_MEMBER_SUSPECT;
         }
     }
 

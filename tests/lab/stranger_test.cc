@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "lib/api/limits.h"
+#include "lib/api/word.h"
 #include "lib/base/hash.h"
-#include "lib/starling/word.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/record.h"
 #include "tests/lab/fixture/node.h"

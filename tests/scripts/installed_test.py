@@ -74,13 +74,17 @@ class Installed(unittest.TestCase):
 
     def test_members_over_udp_see_one_come_and_die(self):
         shared = self.compile("member.c", ["gcc"], *self.flags("--libs"))
-        static = self.compile("member.c", ["gcc"], self.libraries / "libstarling.a", *self.flags("--static", "--libs")[2:])
+        static = self.compile("member.c", ["gcc", "-static"], *self.flags("--static", "--libs"))
         first = self.start(shared, "first", "127.74.1.1:7947", self.keys)
         second = self.start(static, "second", "127.74.1.2:7947", self.keys, "127.74.1.1")
         self.await_line(first, "^alive second")
         self.await_line(second, "^joined")
         second.send_signal(signal.SIGKILL)
         self.await_line(first, "^dead second")
+
+    def test_static_flags_select_the_archive(self):
+        program = self.compile("member.c", ["clang"], *self.flags("--static", "--libs"))
+        self.assertNotIn("libstarling", run("readelf", "--dynamic", program))
 
     def with_go(self, folder, *command):
         if shutil.which("go") is None or not os.path.isdir("/usr/share/gocode/src/github.com/hashicorp/memberlist"):
@@ -121,6 +125,10 @@ class Installed(unittest.TestCase):
         self.start(picker, "second", "127.74.3.2", "127.74.3.1")
         self.await_line(first, "^next job: to member 0, where [0-9]+ wait")
 
+    def test_header_version_matches_release(self):
+        parts = re.findall(r"#define SL_VERSION_\w+ +(\d+)", (self.headers / "version.h").read_text())
+        self.assertEqual([".".join(parts)], self.flags("--modversion"))
+
     def test_each_header_stands_alone(self):
         program = self.top / "alone.c"
         program.write_text("extern int nothing;\n")
@@ -156,7 +164,6 @@ class Installed(unittest.TestCase):
     def test_the_libraries_have_the_functions_of_their_headers_and_no_others(self):
         text = "".join(re.sub(r"/\*.*?\*/", "", header.read_text(), flags=re.S) for header in self.headers.iterdir())
         all_declared = set(re.findall(r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\);", text, re.M))
-        all_declared |= set(re.findall(r"^SL_INLINE .*?(\w+)\(", text, re.M))
         declared = {name for name in all_declared if not name.startswith("sl_dpdk_")}
         for library, names in (("libstarling.so", declared), ("libstarling-dpdk.so", all_declared)):
             with self.subTest(library=library):

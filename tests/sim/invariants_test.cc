@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 
 namespace
 {

@@ -19,10 +19,10 @@
 #include "lib/api/engine.h"
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
+#include "lib/api/word.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/crypto/sign/ed25519.h"
 #include "lib/fastpath/lane.h"
-#include "lib/starling/word.h"
 #include "lib/store/view/published.h"
 #include "lib/store/view/view.h"
 

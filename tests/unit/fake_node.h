@@ -19,11 +19,11 @@
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"
+#include "lib/api/word.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/fastprobe/fast_neighbours.h"
-#include "lib/starling/word.h"
 #include "ports/os/loop.h"
 #include "tests/unit/fake_soft.h"
 
@@ -54,7 +54,7 @@ class FakeNode
             std::fill_n(slices, SL_SLICES, true);
             return since + 1;
         };
-        node_.event = [](void *c, struct sl_event_cursor *cursor, struct sl_node_event *out) {
+        node_.event = [](void *c, struct sl_event_cursor *cursor, struct sl_feed_event *out) {
             return self(c)->read_event(cursor, out);
         };
         node_.join = [](void *c, const char *const *seeds, uint32_t count) {
@@ -201,7 +201,7 @@ class FakeNode
     void add_event(enum sl_event_type type, const char *name)
     {
         std::lock_guard<std::mutex> lock(mutex_);
-        struct sl_node_event e = {};
+        struct sl_feed_event e = {};
         e.sequence = ++last_sequence_;
         e.time_ns = 1700000000123456789;
         e.type = type;
@@ -223,7 +223,7 @@ class FakeNode
     }
 
     // Adds an event as it is, except its sequence.
-    void add_event(struct sl_node_event e)
+    void add_event(struct sl_feed_event e)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         e.sequence = ++last_sequence_;
@@ -290,7 +290,7 @@ class FakeNode
         return count;
     }
 
-    void push(const struct sl_node_event &e)
+    void push(const struct sl_feed_event &e)
     {
         events_.push_back(e);
         if (events_.size() > event_room)
@@ -448,10 +448,10 @@ class FakeNode
         return members_status != 0 ? members_status.load() : (int)copied;
     }
 
-    int read_event(struct sl_event_cursor *cursor, struct sl_node_event *out)
+    int read_event(struct sl_event_cursor *cursor, struct sl_feed_event *out)
     {
         std::lock_guard<std::mutex> lock(mutex_);
-        for (const struct sl_node_event &e : events_) {
+        for (const struct sl_feed_event &e : events_) {
             if (e.sequence <= cursor->sequence)
                 continue;
             cursor->lost = e.sequence - cursor->sequence - 1;
@@ -470,7 +470,7 @@ class FakeNode
 
     struct sl_node_access node_ = {};
     std::mutex mutex_;
-    std::deque<struct sl_node_event> events_;
+    std::deque<struct sl_feed_event> events_;
     std::deque<std::function<void(int)>> results_; // of commands, not yet delivered
     size_t packets_sent_ = 0;
     std::vector<uint8_t> packet_; // the one that was sent last

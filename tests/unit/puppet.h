@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "lib/wire/record.h"
 #include "tests/unit/cluster.h"
 

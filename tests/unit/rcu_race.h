@@ -7,7 +7,7 @@
 #include <atomic>
 #include <cstddef>
 
-#include "lib/starling/retire.h"
+#include "lib/api/grace_period.h"
 
 #if defined(__SANITIZE_THREAD__)
 #include <sanitizer/tsan_interface.h>

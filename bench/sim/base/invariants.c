@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "lib/api/limits.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "lib/wire/state_record.h"
 
 const char *sim_rule_text(enum sim_rule rule)

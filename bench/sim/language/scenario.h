@@ -7,8 +7,8 @@
 #include "bench/sim/language/pick.h"
 #include "bench/sim/network/sealing.h"
 #include "dataplane/config/options.h"
+#include "lib/api/word.h"
 #include "lib/modules/lease/ownership.h"
-#include "lib/starling/word.h"
 
 __BEGIN_DECLS
 
@@ -214,8 +214,8 @@ struct sim_bfd {
 struct sim_owners {
     uint64_t promise_ns;
     uint32_t list_count, group_count;
-    struct sl_owner_witnesses lists[SIM_LISTS_MAX];
-    uint32_t witnesses[SIM_LISTS_MAX][SL_OWNER_WITNESSES_MAX];
+    struct sl_owner_voters lists[SIM_LISTS_MAX];
+    uint32_t witnesses[SIM_LISTS_MAX][SL_OWNER_VOTERS_MAX];
     struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
     uint32_t candidates[SL_OWNER_GROUPS_MAX][SL_OWNER_CANDIDATES_MAX];
     bool is_changing[SL_OWNER_GROUPS_MAX]; /* nodes differ in its name and addresses */

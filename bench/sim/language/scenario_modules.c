@@ -116,8 +116,8 @@ static uint32_t take_nodes(struct sim_words *w, const struct sim_scenario *s, ui
 struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *s, uint32_t list)
 {
     const struct sim_owners *o = &s->owners;
-    return (struct sl_ownership_config){.promise_ns = o->promise_ns,
-                                        .witnesses = o->lists[list],
+    return (struct sl_ownership_config){.lease_duration_ns = o->promise_ns,
+                                        .voters = o->lists[list],
                                         .groups = o->groups,
                                         .group_count = o->group_count};
 }
@@ -135,10 +135,10 @@ bool sim_parse_witnesses(struct sim_words *w, struct sim_scenario *s)
     struct sim_owners *o = &s->owners;
     if (o->list_count == SIM_LISTS_MAX)
         return sim_refuse(w, "one list of witnesses more, expected at most %d", SIM_LISTS_MAX);
-    struct sl_owner_witnesses *list = &o->lists[o->list_count];
+    struct sl_owner_voters *list = &o->lists[o->list_count];
     uint32_t *nodes = o->witnesses[o->list_count];
     list->version = ++o->list_count;
-    list->count = take_nodes(w, s, SL_OWNER_WITNESSES_MAX, nodes);
+    list->count = take_nodes(w, s, SL_OWNER_VOTERS_MAX, nodes);
     for (uint32_t i = 0; i < list->count; i++)
         snprintf(list->names[i], sizeof(list->names[i]), "n%u", nodes[i] + 1);
     return list->count > 0 && (!sim_accept(w, "promise") || sim_take_duration(w, &o->promise_ns)) &&
@@ -170,7 +170,7 @@ static bool add_groups(struct sim_words *w, struct sim_owners *o, const char *na
 
 bool sim_parse_group(struct sim_words *w, struct sim_scenario *s)
 {
-    struct sl_owner_group group = {.prefer = SL_PREFER_ONE};
+    struct sl_owner_group group = {.quorum = SL_QUORUM_REQUIRED};
     uint32_t nodes[SL_OWNER_CANDIDATES_MAX] = {0};
     if (s->owners.list_count == 0)
         return sim_refuse(w, "a group, expected a line 'witnesses' before");
@@ -183,11 +183,11 @@ bool sim_parse_group(struct sim_words *w, struct sim_scenario *s)
         group.candidates[i].priority = SL_OWNER_CANDIDATES_MAX - i;
     }
     if (sim_accept(w, "any"))
-        group.prefer = SL_PREFER_ANY;
+        group.quorum = SL_QUORUM_OPTIONAL;
     const bool is_changing = sim_accept(w, "changing");
     for (uint32_t i = s->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++)
         s->owners.is_changing[i] = is_changing;
     return group.candidate_count > 0 &&
-           (!sim_accept(w, "back") || sim_take_duration(w, &group.take_back_ns)) &&
+           (!sim_accept(w, "back") || sim_take_duration(w, &group.preempt_delay_ns)) &&
            add_groups(w, &s->owners, name, &group, nodes) && is_allowed(w, s);
 }

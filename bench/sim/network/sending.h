@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "bench/sim/network/network.h"
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -407,9 +407,9 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
     case SL_EVENT_ALLOWED:
         saw_decision(w, viewer, find_member(w, event->id), event);
         return;
-    case SL_EVENT_NEIGHBOUR_UP:
-    case SL_EVENT_NEIGHBOUR_DOWN:
-    case SL_EVENT_NEIGHBOUR_DEGRADED:
+    case SL_EVENT_NEIGHBOR_UP:
+    case SL_EVENT_NEIGHBOR_DOWN:
+    case SL_EVENT_NEIGHBOR_DEGRADED:
         sim_fastprobe_event(w, viewer, find_member(w, event->id), event);
         return;
     case SL_EVENT_PLANE_DOWN:

@@ -8,6 +8,7 @@
 #include "lib/api/macros.h"
 #include "lib/base/random.h"
 #include "lib/embed/node_options.h"
+#include "lib/embed/sized.h"
 #include "ports/modules/bfd/bfd.h"
 #include "ports/os/allocate.h"
 
@@ -16,7 +17,7 @@
 #define INTERVAL_NS_MAX (10 * SL_SECOND_NS)
 #define MULTIPLIER      3
 
-static int check(const struct sl_dpdk_options *o, char *why)
+static int load_peers(const struct sl_dpdk_options *o, struct sl_dpdk_bfd_peer *peers, char *why)
 {
     if (o->bfd_peer_count > SL_DPDK_BFD_PEERS_MAX || o->bfd_peers == NULL)
         return sl_node_refuse(why, "options.bfd_peers is NULL, or has more than 64 routers");
@@ -26,7 +27,9 @@ static int check(const struct sl_dpdk_options *o, char *why)
         (o->bfd_interval_ns < INTERVAL_NS_MIN || o->bfd_interval_ns > INTERVAL_NS_MAX))
         return sl_node_refuse(why, "options.bfd_interval_ns is not within 1 ms and 10 s");
     for (uint32_t i = 0; i < o->bfd_peer_count; i++) {
-        if (o->bfd_peers[i].name == NULL)
+        if (!SL_SIZED_LOAD(&peers[i], o->bfd_peers, i, address))
+            return sl_node_refuse(why, SL_SIZE_ERROR("options.bfd_peers[0].", "sl_dpdk_bfd_peer"));
+        if (peers[i].name == NULL)
             return sl_node_refuse(why, "options.bfd_peers has a router without a name");
     }
     return 0;
@@ -34,7 +37,8 @@ static int check(const struct sl_dpdk_options *o, char *why)
 
 /* The lowest bits of a discriminator are the router's index. The others are random, so that nobody
  * who does not see the packets can guess them (RFC 5880, 6.8.1). */
-static struct sl_bfd_config session(const struct sl_dpdk_options *o, uint32_t i,
+static struct sl_bfd_config session(const struct sl_dpdk_options *o,
+                                    const struct sl_dpdk_bfd_peer *peers, uint32_t i,
                                     struct sl_random *random)
 {
     const uint32_t interval_us =
@@ -46,9 +50,9 @@ static struct sl_bfd_config session(const struct sl_dpdk_options *o, uint32_t i,
         .detect_multiplier = (uint8_t)(o->bfd_multiplier != 0 ? o->bfd_multiplier : MULTIPLIER),
         .min_ttl = SL_BFD_TTL_DIRECT,
     };
-    memcpy(config.path.remote, o->bfd_peers[i].address.ip, sizeof(config.path.remote));
+    memcpy(config.path.remote, peers[i].address.ip, sizeof(config.path.remote));
     if (o->second != NULL)
-        config.path.interface = sl_net_bfd_interface(o->bfd_peers[i].address.plane != 0);
+        config.path.interface = sl_net_bfd_interface(peers[i].address.plane != 0);
     return config;
 }
 
@@ -57,7 +61,8 @@ int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
 {
     struct sl_random random = {.key = secret};
     struct sl_arena arena = sl_arena_dry();
-    int rc = o->bfd_peer_count > 0 ? check(o, why) : 0;
+    struct sl_dpdk_bfd_peer peers[SL_DPDK_BFD_PEERS_MAX];
+    int rc = o->bfd_peer_count > 0 ? load_peers(o, peers, why) : 0;
     if (rc != 0 || o->bfd_peer_count == 0)
         return rc;
     (void)sl_bfd_board_create(&arena, o->bfd_peer_count, NULL);
@@ -66,8 +71,8 @@ int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
     if (p->board == NULL)
         return -ENOMEM;
     for (; p->count < o->bfd_peer_count && rc == 0; p->count++) {
-        const struct sl_bfd_config config = session(o, p->count, &random);
-        const char *name = o->bfd_peers[p->count].name;
+        const struct sl_bfd_config config = session(o, peers, p->count, &random);
+        const char *name = peers[p->count].name;
         p->ids[p->count] = sl_member_id(cluster, name, strlen(name));
         rc = sl_bfd_board_set(p->board, &config);
     }

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "dataplane/config/option_value.h"
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 #include "ports/os/plain_text.h"
 
 #define V4_BITS 32

@@ -32,7 +32,7 @@ struct comparison {
     struct sl_cluster cluster;
     struct settings own;
     uint32_t seen_count, differing;
-    uint64_t seen[SL_OWNER_WITNESSES_MAX + SL_OWNER_GROUPS_MAX * SL_OWNER_CANDIDATES_MAX];
+    uint64_t seen[SL_OWNER_VOTERS_MAX + SL_OWNER_GROUPS_MAX * SL_OWNER_CANDIDATES_MAX];
 };
 
 static uint32_t hash(const struct comparison *c, const void *bytes, size_t count, uint64_t salt)
@@ -44,7 +44,7 @@ static uint32_t hash(const struct comparison *c, const void *bytes, size_t count
 static void describe(struct comparison *c)
 {
     const struct sl_options *o = c->keeper->options;
-    const struct sl_owner_witnesses *w = &c->keeper->witnesses;
+    const struct sl_owner_voters *w = &c->keeper->witnesses;
     c->own.count = 1 + o->ownership.group_count;
     for (uint32_t i = 0; i < w->count; i++)
         c->own.rows[0][1] ^= hash(c, w->names[i], strlen(w->names[i]), 0);
@@ -56,8 +56,8 @@ static void describe(struct comparison *c)
         for (const struct sl_owner_candidate *one = g->candidates;
              one < g->candidates + g->candidate_count; one++)
             row[1] ^= hash(c, one->name, strlen(one->name), one->priority);
-        row[2] = htobe32(g->prefer);
-        row[3] = htobe32((uint32_t)(g->take_back_ns / 1000000));
+        row[2] = htobe32(g->quorum);
+        row[3] = htobe32((uint32_t)(g->preempt_delay_ns / 1000000));
         row[4] = hash(c, g->address4, sizeof(g->address4), o->groups[i].v4.prefix_bits);
         row[5] = hash(c, g->address6, sizeof(g->address6), o->groups[i].v6.prefix_bits);
     }

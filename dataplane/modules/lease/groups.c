@@ -60,8 +60,8 @@ static int parse_uplinks(const char *text, void *field, char *why, size_t why_by
 
 static int parse_witnesses(const char *text, void *field, char *why, size_t why_bytes)
 {
-    struct sl_owner_witnesses *w = field;
-    return sl_option_parse_names(text, w->names, &w->count, SL_OWNER_WITNESSES_MAX, why, why_bytes);
+    struct sl_owner_voters *w = field;
+    return sl_option_parse_names(text, w->names, &w->count, SL_OWNER_VOTERS_MAX, why, why_bytes);
 }
 
 static bool are_candidates_equal(const void *one, const void *other)
@@ -77,7 +77,7 @@ static bool are_uplinks_equal(const void *one, const void *other)
 
 static bool are_witnesses_equal(const void *one, const void *other)
 {
-    const struct sl_owner_witnesses *a = one, *b = other;
+    const struct sl_owner_voters *a = one, *b = other;
     return memcmp(a->names, b->names, sizeof(a->names)) == 0;
 }
 
@@ -89,17 +89,16 @@ static const struct sl_option_list witnesses = {parse_witnesses, are_witnesses_e
 
 static const struct sl_option options[] = {
     SL_OPTION_OF_LIST(
-        "owners", "witnesses", witnesses, ownership.witnesses, "", NULL,
+        "owners", "witnesses", witnesses, ownership.voters, "", NULL,
         "Names of three or five members that promise each group, [owner NAME], to one of its "
         "candidates at a time. All candidates and witnesses need the same list. Empty: this node "
         "is neither."),
     SL_OPTION(
-        "owners", "witnesses_version", NUMBER, ownership.witnesses.version, 1, 65535, NULL, "1",
-        NULL,
+        "owners", "witnesses_version", NUMBER, ownership.voters.version, 1, 65535, NULL, "1", NULL,
         "Version of the list of witnesses. Raise it by 1 with each name that you add or remove; "
         "see OWNERS in starlingd(8)."),
     SL_OPTION(
-        "owners", "promise", DURATION, ownership.promise_ns, 0, UINT64_MAX, NULL, "0", NULL,
+        "owners", "promise", DURATION, ownership.lease_duration_ns, 0, UINT64_MAX, NULL, "0", NULL,
         "How long a witness's promise lasts, 100ms to 4s. Another candidate serves this long after "
         "the owner's loss, and an owner survives a pause of half this time. 0: 300ms in the "
         "profile edge, 1s in lan, 4s in wan."),
@@ -112,11 +111,11 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
         "Members that may own the group, the best one first; or each as NAME:PRIORITY, where the "
         "greatest priority is the best."),
     SL_OPTION(
-        "owner", "prefer", CHOICE, leases[0].prefer, 0, 0, "one|any", "one", NULL,
+        "owner", "prefer", CHOICE, leases[0].quorum, 0, 0, "one|any", "one", NULL,
         "one: there are never two owners, and there is none without a majority of the witnesses. "
         "any: there is always an owner, and one on each side of a cut, as with VRRP."),
     SL_OPTION(
-        "owner", "take_back", DURATION, leases[0].take_back_ns, 0, UINT64_MAX, NULL, "0", NULL,
+        "owner", "take_back", DURATION, leases[0].preempt_delay_ns, 0, UINT64_MAX, NULL, "0", NULL,
         "Time after which a better candidate that has returned takes the group back. 0: never."),
     SL_OPTION(
         "owner", "address", PREFIX4, groups[0].v4, 0, 0, NULL, "", NULL,
@@ -391,7 +390,7 @@ static int check_group(const struct check *c)
     const struct sl_options_group *g = &o->groups[c->group];
     if (o->leases[c->group].candidate_count == 0)
         return refuse(c, "candidates", "name the members that may own the group, such as one, two");
-    if (o->ownership.witnesses.count == 0)
+    if (o->ownership.voters.count == 0)
         return refuse(c, "candidates",
                       "a group needs witnesses; name three or five members in [owners] witnesses");
     if (g->check_interval_ns < CHECK_INTERVAL_NS_MIN ||
@@ -431,7 +430,7 @@ static int check(const struct sl_option_check *all)
         copy_addresses(&o->leases[c.group], &o->groups[c.group]);
         error = check_group(&c);
     }
-    if (error != 0 || o->ownership.witnesses.count == 0)
+    if (error != 0 || o->ownership.voters.count == 0)
         return error;
     o->ownership.groups = o->leases;
     o->config.ownership = &o->ownership;

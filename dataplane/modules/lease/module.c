@@ -138,7 +138,7 @@ static void finish_witnesses(void *context, uint64_t token, int result)
         return;
     }
     if (result == 0) {
-        keeper.witnesses = r->fresh->ownership.witnesses;
+        keeper.witnesses = r->fresh->ownership.voters;
         sl_reload_name_key(r->result.taken, "owners", "witnesses");
     } else {
         snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not taken over: %s",
@@ -150,7 +150,7 @@ static void finish_witnesses(void *context, uint64_t token, int result)
 
 static void submit_witnesses(struct sl_reload *r, sl_command_run_fn run)
 {
-    const struct sl_owner_witnesses *fresh = &r->fresh->ownership.witnesses;
+    const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
     const struct sl_command command = {.run = run,
                                        .arguments = fresh,
                                        .bytes = sizeof(*fresh),
@@ -164,7 +164,7 @@ static void submit_witnesses(struct sl_reload *r, sl_command_run_fn run)
 
 static void reload(struct sl_reload *r)
 {
-    const struct sl_owner_witnesses *fresh = &r->fresh->ownership.witnesses;
+    const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
     if (!sl_groups_are_equal(r->options, r->fresh))
         sl_reload_name_key(r->result.waiting, "owner", "*");
     if (!has_witnesses(r) || memcmp(fresh, &keeper.witnesses, sizeof(*fresh)) == 0) {

@@ -267,12 +267,12 @@ int sl_owner_keeper_open(struct sl_owner_keeper *k, struct sl_options *o)
                                   .lock.fd = -1,
                                   .mover.socket = -1,
                                   .vm_clock = -1,
-                                  .witnesses = o->ownership.witnesses};
+                                  .witnesses = o->ownership.voters};
     int error = lock_groups(k);
     if (error == 0 && o->config.ownership != NULL)
         error = sl_mover_start(&k->mover, o);
     for (uint32_t i = 0; i < o->ownership.group_count && error == 0; i++) {
-        o->leases[i].obstacles = k->obstacles[i] = obstacles_of(k, i, false);
+        o->leases[i].blockers = k->obstacles[i] = obstacles_of(k, i, false);
         add_served(k, i);
     }
     o->ownership.context = k;
@@ -334,8 +334,8 @@ static void describe(const struct sl_owner_keeper *k, uint32_t group,
     *out = (struct sl_node_owner){.for_ns = now_ns > since_ns ? now_ns - since_ns : 0,
                                   .left_ns = r->until_ns > now_ns ? r->until_ns - now_ns : 0,
                                   .changes = r->changes,
-                                  .why = (uint32_t)r->why,
-                                  .prefer = lease->prefer,
+                                  .why = (uint32_t)r->reason,
+                                  .prefer = lease->quorum,
                                   .votes = (uint32_t)r->votes,
                                   .witnesses = k->witnesses.count,
                                   .serves = until_ns > now_ns};
@@ -369,7 +369,7 @@ void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info
         snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'", blocker->name);
     if (info->phase == SL_PHASE_JOINING) /* the join's progress says more */
         return;
-    if (is_witness(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_PROMISE_NS_MAX)
+    if (is_witness(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_LEASE_NS_MAX)
         strcpy(info->waits_for, "a witness promises nothing in its first 4 s");
     for (uint32_t i = 0; i < count; i++) {
         if ((obstacles_of(k, i, false) & 1u << SL_OWNER_CHECK_FAILED) != 0 &&
@@ -399,7 +399,7 @@ int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_m
 /* ---- alarms. Each names only its first group, because all may have the same cause. ---- */
 
 /* Longer than the silence of a witness that has started, and than the pause between two ASKs. */
-#define PATIENCE_NS (2 * SL_OWNER_PROMISE_NS_MAX)
+#define PATIENCE_NS (2 * SL_OWNER_LEASE_NS_MAX)
 #define OUTAGE_NS   3000000000ull /* longer than the gap of any move */
 #define OUTAGES_MAX 3             /* more would leave no room for the alarms that say why */
 
@@ -449,7 +449,7 @@ static void report_fence(const struct sl_owner_keeper *k)
 }
 
 static const struct {
-    enum sl_owner_why why;
+    enum sl_owner_reason why;
     const char *text, *advice;
 } OBSTACLES[] = {
     {SL_OWNER_NO_CARRIER, "its interface is missing or has no carrier",
@@ -463,7 +463,7 @@ static const struct {
 };
 
 /* A check that has no result yet raises no alarm, nor does a standby's single lost ping. */
-static bool suffers(const struct sl_owner_keeper *k, uint32_t group, enum sl_owner_why why)
+static bool suffers(const struct sl_owner_keeper *k, uint32_t group, enum sl_owner_reason why)
 {
     const struct sl_mover_board *board = k->mover.board;
     if (why == SL_OWNER_NO_GATEWAY)
@@ -476,13 +476,13 @@ static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
 {
     const uint32_t count = k->options->ownership.group_count;
     for (size_t i = 0; i < SL_COUNT_OF(OBSTACLES); i++) {
-        const enum sl_owner_why why = OBSTACLES[i].why;
-        const char *subject = sl_owner_why_name(why);
+        const enum sl_owner_reason why = OBSTACLES[i].why;
+        const char *subject = sl_owner_reason_name(why);
         char failure[SL_MOVER_FAILURE_BYTES] = "";
         uint32_t group = 0;
         while (group < count && !suffers(k, group, why))
             group++;
-        if (group == count || now_ns < k->started_ns + SL_OWNER_PROMISE_NS_MAX) {
+        if (group == count || now_ns < k->started_ns + SL_OWNER_LEASE_NS_MAX) {
             sl_alarms_clear(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
             continue;
         }
@@ -498,7 +498,7 @@ static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
 
 static bool is_stuck(uint64_t why)
 {
-    return why == SL_OWNER_NO_MAJORITY || why == SL_OWNER_OTHER_LIST || why == SL_OWNER_WAITING;
+    return why == SL_OWNER_NO_QUORUM || why == SL_OWNER_VOTER_MISMATCH || why == SL_OWNER_WAITING;
 }
 
 /* Returns whether this node asks the witnesses for any group. */
@@ -509,8 +509,8 @@ static bool report_majority(struct sl_owner_keeper *k, uint64_t now_ns)
     uint32_t group = 0;
     bool asks = false;
     for (uint32_t i = 0; i < count; i++)
-        asks |= reports[i].why < SL_OWNER_NO_CANDIDATE;
-    while (group < count && !is_stuck(reports[group].why))
+        asks |= reports[i].reason < SL_OWNER_NO_CANDIDATE;
+    while (group < count && !is_stuck(reports[group].reason))
         group++;
     k->stuck_ns = group == count ? 0 : k->stuck_ns != 0 ? k->stuck_ns : now_ns;
     if (k->stuck_ns == 0 || now_ns < k->stuck_ns + PATIENCE_NS)
@@ -519,13 +519,14 @@ static bool report_majority(struct sl_owner_keeper *k, uint64_t now_ns)
         sl_alarms_raise(k->alarms, SL_ALARM_NO_MAJORITY, "", 0,
                         "see whether the witnesses run, and whether all have the same [owners]",
                         "this node cannot get group '%s' from a majority of the witnesses (%s)",
-                        k->options->leases[group].name, sl_owner_why_name(reports[group].why));
+                        k->options->leases[group].name,
+                        sl_owner_reason_name(reports[group].reason));
     return asks;
 }
 
 static void report_witnesses(struct sl_owner_keeper *k, bool asks, uint64_t now_ns)
 {
-    struct sl_owner_witness_report reports[SL_OWNER_WITNESSES_MAX];
+    struct sl_owner_witness_report reports[SL_OWNER_VOTERS_MAX];
     const uint32_t count = sl_ownership_witnesses(k->runtime->loop.engine, reports);
     uint32_t i = 0;
     if (!asks || k->asks_ns == 0)

@@ -21,7 +21,7 @@ struct sl_owner_keeper {
     struct sl_mover mover;
     bool has_mover_ended;
     struct sl_source source;
-    struct sl_owner_witnesses witnesses;     /* the list that the engine uses */
+    struct sl_owner_voters witnesses;        /* the list that the engine uses */
     uint32_t obstacles[SL_OWNER_GROUPS_MAX]; /* as the engine has them */
     uint32_t commands;                       /* commands that the engine has not taken yet */
     uint64_t started_ns;                     /* CLOCK_BOOTTIME, like the next two fields */

@@ -5,13 +5,13 @@
  * two machines continue from one snapshot. Each sign of that begins a new life with another boot
  * salt, so its keys have sealed nothing yet. These functions decide what is a sign. Any thread.
  */
+#include "lib/api/word.h"
 #include "lib/crypto/seal/seal.h"
-#include "lib/starling/word.h"
 
 __BEGIN_DECLS
 
 /* The life of a node that starts at this time, in seconds since 1970. Others refuse a start that is
- * much later than their own time, as with words (lib/starling/word.h). */
+ * much later than their own time, as with words (lib/api/word.h). */
 static inline struct sl_life sl_life_at(uint64_t wall_s)
 {
     const uint64_t from = wall_s < SL_GENERATION_START_MAX ? wall_s : SL_GENERATION_START_MAX;

@@ -6,7 +6,7 @@
  * far as lib/gossip/node/silent_addresses.h allows, and relays the PING after the answer. With two
  * planes, it also repeats in the other plane each PING that a worker has relayed. One thread.
  */
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 #include "lib/wire/frame.h"
 
 __BEGIN_DECLS

@@ -6,8 +6,8 @@
 #include <stdint.h>
 
 #include "lib/api/arena.h"
+#include "lib/api/ip_address.h"
 #include "lib/base/timers.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

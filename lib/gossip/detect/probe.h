@@ -4,12 +4,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
 #include "lib/base/timers.h"
 #include "lib/gossip/detect/bridges.h"
 #include "lib/gossip/detect/probe_plan.h"
 #include "lib/gossip/node/round_trip.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

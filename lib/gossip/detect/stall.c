@@ -156,7 +156,7 @@ bool sl_engine_is_cut_off(const struct sl_engine *e, uint64_t since_ns)
 static void publish_cut_off(struct sl_engine *e, bool is_cut_off)
 {
     __atomic_store_n(&e->stats.cut_off, is_cut_off, __ATOMIC_RELAXED);
-    sl_member_notify(e, is_cut_off ? SL_EVENT_CUT_OFF : SL_EVENT_IN_REACH, SL_SLOT_NONE,
+    sl_member_notify(e, is_cut_off ? SL_EVENT_ISOLATED : SL_EVENT_RECONNECTED, SL_SLOT_NONE,
                      e->self_word, 0, 0);
 }
 

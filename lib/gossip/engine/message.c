@@ -50,7 +50,9 @@ static void report(struct sl_engine *e, uint32_t sender_slot, const void *payloa
         .id = sl_view_slot_id(e->view, sender_slot),
         .word = sl_view_slot_word(e->view, sender_slot),
         .cold = sl_view_cold(e->view, sender_slot),
-        .user = {.payload = payload, .payload_bytes = (uint16_t)bytes},
+        .user = {.payload = payload,
+                 .payload_bytes = (uint16_t)bytes,
+                 .is_pair_key_required = e->evidence.is_signed},
     };
     e->host.event(e->host.context, &event);
 }

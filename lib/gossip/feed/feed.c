@@ -14,6 +14,7 @@ struct packed {
     struct sl_endpoint endpoint;
     uint16_t type, payload_bytes;
     uint8_t name_bytes, accuser_bytes, user_bytes;
+    bool is_pair_key_required;
     char text[3 * SL_NAME_BYTES_MAX +
               SL_USER_EVENT_BYTES_MAX]; /* the names of member and accuser; for a user event, its
                                            name and payload */
@@ -58,6 +59,7 @@ static size_t pack_user(struct packed *p, const struct sl_event_of_user *user)
     SL_ASSERT(user->name_bytes <= SL_NAME_BYTES_MAX &&
               user->payload_bytes <= SL_USER_EVENT_BYTES_MAX);
     p->lamport_time = user->lamport_time;
+    p->is_pair_key_required = user->is_pair_key_required;
     p->user_bytes = user->name_bytes;
     p->payload_bytes = user->payload_bytes;
     sl_copy_short(text, user->name, user->name_bytes);
@@ -97,7 +99,7 @@ static bool next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor
 }
 
 bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor,
-                  struct sl_node_event *out)
+                  struct sl_feed_event *out)
 {
     struct packed p;
     if (!next(feed, cursor, &p))
@@ -115,6 +117,7 @@ bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *curso
     memcpy(out->name, p.text, p.name_bytes);
     memcpy(out->accuser, p.text + p.name_bytes, p.accuser_bytes);
     const char *user = p.text + p.name_bytes + p.accuser_bytes;
+    out->is_pair_key_required = p.is_pair_key_required;
     out->lamport_time = p.lamport_time;
     out->payload_bytes = p.payload_bytes;
     memcpy(out->detail, user, p.user_bytes);
@@ -123,9 +126,9 @@ bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *curso
 }
 
 bool sl_feed_read(const struct sl_broadcast *feed, struct sl_feed_reader *reader,
-                  struct sl_node_event *out)
+                  struct sl_feed_event *out)
 {
-    struct sl_node_event event; /* `out` must not change if there is nothing to read */
+    struct sl_feed_event event; /* `out` must not change if there is nothing to read */
     bool found = false;
     while (!found && sl_feed_next(feed, &reader->events, &event)) {
         reader->sequence += reader->events.lost;

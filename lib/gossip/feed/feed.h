@@ -22,7 +22,7 @@ void sl_feed_add(struct sl_broadcast *feed, const struct sl_event *event, uint64
 
 /* Any thread: the event after the cursor; false: there is none yet. */
 bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor,
-                  struct sl_node_event *out);
+                  struct sl_feed_event *out);
 
 /** The position of a reader that gets all other events before messages. Initially all zero. */
 struct sl_feed_reader {
@@ -40,6 +40,6 @@ struct sl_feed_reader {
  *   False if there is nothing to read.
  */
 bool sl_feed_read(const struct sl_broadcast *feed, struct sl_feed_reader *reader,
-                  struct sl_node_event *out);
+                  struct sl_feed_event *out);
 
 __END_DECLS

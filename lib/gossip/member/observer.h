@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 
 __BEGIN_DECLS
 

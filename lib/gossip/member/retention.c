@@ -15,7 +15,7 @@ void sl_retention_note(struct sl_engine *e)
 void sl_retention_forget(struct sl_engine *e, uint32_t slot)
 {
     uint64_t word = sl_view_slot_word(e->view, slot);
-    sl_member_notify(e, SL_EVENT_MEMBER_FORGOTTEN, slot, word, word, 0);
+    sl_member_notify(e, SL_EVENT_MEMBER_REAPED, slot, word, word, 0);
     sl_rumours_remove(&e->spread->rumours, slot);
     sl_member_observe(e, slot, 0, word);
     if (sl_word_is_live(word)) {

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "lib/wire/identity.h"
 
 __BEGIN_DECLS

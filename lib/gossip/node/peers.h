@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "lib/api/arena.h"
+#include "lib/api/ip_address.h"
 #include "lib/base/random.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
-#include "lib/starling/endpoint.h"
 
 struct sl_up_events {
     uint8_t *is_up;                      /* by member slot: what the last event said */

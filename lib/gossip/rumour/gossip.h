@@ -5,9 +5,9 @@
 #include <stdint.h>
 
 #include "lib/api/counters.h"
+#include "lib/api/grace_period.h"
+#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
-#include "lib/starling/endpoint.h"
-#include "lib/starling/retire.h"
 #include "lib/store/view/published.h"
 
 __BEGIN_DECLS

@@ -5,9 +5,9 @@
 #include <stdint.h>
 #include <sys/cdefs.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
 #include "lib/base/timers.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

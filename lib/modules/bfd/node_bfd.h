@@ -3,7 +3,7 @@
 /* A BFD session, as its node reports it. */
 #include <stdint.h>
 
-#include "lib/starling/endpoint.h"
+#include "lib/api/ip_address.h"
 
 struct sl_node_bfd {
     struct sl_endpoint remote; /* with the port that BFD has there */

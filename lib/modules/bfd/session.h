@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/modules/bfd/packet.h"
-#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 

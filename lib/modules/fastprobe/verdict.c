@@ -121,7 +121,7 @@ static void go_down(struct sl_engine *e, struct sl_fastprobe_peer *p)
     publish(&figures->flaps, figures->flaps + 1);
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_DOWN);
     SL_STAT(e, fastprobe_downs);
-    notify(e, p, SL_EVENT_NEIGHBOUR_DOWN, NULL);
+    notify(e, p, SL_EVENT_NEIGHBOR_DOWN, NULL);
 }
 
 static void go_up(struct sl_engine *e, struct sl_fastprobe_peer *p)
@@ -129,7 +129,7 @@ static void go_up(struct sl_engine *e, struct sl_fastprobe_peer *p)
     p->up_ns = e->now_ns;
     sl_quality_skip(&p->quality);
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_UP);
-    notify(e, p, SL_EVENT_NEIGHBOUR_UP, NULL);
+    notify(e, p, SL_EVENT_NEIGHBOR_UP, NULL);
 }
 
 void sl_fastprobe_gone(struct sl_engine *e, struct sl_fastprobe_peer *p)
@@ -146,9 +146,9 @@ static void compare_quality(struct sl_engine *e, struct sl_fastprobe_peer *p)
         return;
     sl_fastprobe_set_state(e, p, is_bad ? SL_FASTPROBE_DEGRADED : SL_FASTPROBE_UP);
     if (is_bad)
-        notify(e, p, SL_EVENT_NEIGHBOUR_DEGRADED, q->is_lossy ? "loss" : "round trip");
+        notify(e, p, SL_EVENT_NEIGHBOR_DEGRADED, q->is_lossy ? "loss" : "round trip");
     else
-        notify(e, p, SL_EVENT_NEIGHBOUR_OK, NULL);
+        notify(e, p, SL_EVENT_NEIGHBOR_OK, NULL);
 }
 
 /* ---- answers and silence ---- */

@@ -39,7 +39,7 @@ static bool was_ask_enough(const struct sl_lease *l)
     const uint64_t renewed_ns = sl_lease_asked_ns(l) + sl_lease_length_ns(l);
     uint32_t answers = 0;
     for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
-        if (g->until_ns != 0 && g->until_ns < renewed_ns && g->config->prefer == SL_PREFER_ONE)
+        if (g->until_ns != 0 && g->until_ns < renewed_ns && g->config->quorum == SL_QUORUM_REQUIRED)
             return false;
     }
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
@@ -279,7 +279,7 @@ static void accept_invitation(struct sl_engine *e, struct sl_group *g)
     struct sl_lease *l = e->lease;
     const bool is_short = sl_lease_has_been_short(l, l->step_ns);
     if (!g->is_wanted && !sl_group_is_impaired(g) &&
-        (!is_short || g->config->prefer == SL_PREFER_ANY))
+        (!is_short || g->config->quorum == SL_QUORUM_OPTIONAL))
         handover_note(l, g, SL_HANDOVER_REQUEST, SL_LEASE_NOBODY);
 }
 
@@ -288,7 +288,7 @@ static void hand_over(struct sl_engine *e, struct sl_group *g, uint32_t to)
     struct sl_lease *l = e->lease;
     sl_group_give(e, g, SL_OWNER_MOVED);
     g->rest_ns = l->now_ns + REST_STEPS * l->step_ns;
-    g->take_back_ns = l->now_ns + g->config->take_back_ns;
+    g->take_back_ns = l->now_ns + g->config->preempt_delay_ns;
     g->offer_ns = l->now_ns + OFFER_AGAIN_NS;
     handover_note(l, g, SL_HANDOVER_YOURS, to);
 }
@@ -373,7 +373,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
 static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
                          const struct sl_votes *votes)
 {
-    if (g->config->prefer != SL_PREFER_ANY || l->now_ns - l->started_ns < SL_LEASE_WAIT_NS)
+    if (g->config->quorum != SL_QUORUM_OPTIONAL || l->now_ns - l->started_ns < SL_LEASE_WAIT_NS)
         return false;
     if (votes->answers == 0)
         return sl_lease_is_cut_off(l);
@@ -393,7 +393,7 @@ static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
 }
 
 /* The deadline still follows the ASKs, so that the fence closes if this node hangs. */
-static void serve_on(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why)
+static void serve_on(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why)
 {
     sl_group_serve(e, g, sl_lease_asked_ns(e->lease) + sl_lease_length_ns(e->lease), why);
 }
@@ -404,7 +404,7 @@ static void serve_on(struct sl_engine *e, struct sl_group *g, enum sl_owner_why 
 static void give_votes_back(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
-    sl_group_give(e, g, SL_OWNER_OTHER);
+    sl_group_give(e, g, SL_OWNER_STANDBY);
     g->rest_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
 }
 
@@ -429,7 +429,7 @@ static void count_lease(struct sl_engine *e, struct sl_group *g, const struct sl
     struct sl_lease *l = e->lease;
     uint32_t promises;
     const uint64_t promised_ns = sl_voters_promised_ns(l, sl_lease_index(l, g), &promises);
-    const bool serves_anyway = g->until_ns != 0 && g->config->prefer == SL_PREFER_ANY;
+    const bool serves_anyway = g->until_ns != 0 && g->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_over = g->until_ns == 0 && l->now_ns >= try_end_ns(g, rivalry);
     const bool has_asked = l->now_ns - sl_lease_asked_ns(l) < sl_lease_length_ns(l);
     if (g->until_ns != 0 ? rivalry->must_stop : !rivalry->may_begin) {
@@ -462,30 +462,30 @@ static bool is_list_refused(const struct sl_lease *l)
 
 /* Reports another owner, and returns why this node does not serve. While answers are on their way,
  * or one of them was lost, the last owner stays. */
-static enum sl_owner_why observe(struct sl_engine *e, struct sl_group *g,
-                                 const struct sl_votes *votes, const struct sl_rivalry *rivalry)
+static enum sl_owner_reason observe(struct sl_engine *e, struct sl_group *g,
+                                    const struct sl_votes *votes, const struct sl_rivalry *rivalry)
 {
     const struct sl_lease *l = e->lease;
     const uint32_t majority = sl_lease_majority(l);
     const uint64_t known_id = g->report.owner_id;
     const bool is_short = sl_lease_is_cut_off(l);
-    const uint32_t least = g->config->prefer == SL_PREFER_ANY && !g->is_wanted ? 1 : majority;
+    const uint32_t least = g->config->quorum == SL_QUORUM_OPTIONAL && !g->is_wanted ? 1 : majority;
     const uint32_t possible =
         l->voter_count - votes->answers + (votes->rival_id == known_id ? votes->rival_votes : 0);
     if (votes->rival_votes >= least) {
         sl_report_owner(e, g, votes->rival_id, votes->rival_votes, votes->rival_ns);
-        return SL_OWNER_OTHER;
+        return SL_OWNER_STANDBY;
     }
     if (rivalry->owner_id != 0) {
         sl_report_owner(e, g, rivalry->owner_id, votes->rival_votes, rivalry->owner_ns);
-        return SL_OWNER_OTHER;
+        return SL_OWNER_STANDBY;
     }
     if (!is_short && known_id != 0 && possible >= majority)
-        return SL_OWNER_OTHER;
+        return SL_OWNER_STANDBY;
     sl_report_owner(e, g, 0, 0, 0);
     if (is_short)
-        return is_list_refused(l) ? SL_OWNER_OTHER_LIST : SL_OWNER_NO_MAJORITY;
-    return votes->answers - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_ASKING;
+        return is_list_refused(l) ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
+    return votes->answers - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
 }
 
 /* Has `times` the wait passed that the failed take-backs have earned? */
@@ -493,14 +493,14 @@ static bool has_backed_off(const struct sl_lease *l, const struct sl_group *g, u
 {
     return g->take_backs == 0 || (l->now_ns - g->taken_back_ns) >>
                                      TAKE_BACK_SHIFT * g->take_backs >=
-                                     times * g->config->take_back_ns;
+                                     times * g->config->preempt_delay_ns;
 }
 
 static void take_back(struct sl_lease *l, struct sl_group *g)
 {
     const struct sl_owner_candidate *all = g->config->candidates;
     const uint32_t owner = (uint32_t)g->report.owner;
-    if (g->config->take_back_ns == 0 || l->now_ns < g->take_back_ns || l->short_ns != 0 ||
+    if (g->config->preempt_delay_ns == 0 || l->now_ns < g->take_back_ns || l->short_ns != 0 ||
         owner == SL_LEASE_NOBODY || all[owner].priority >= all[g->self].priority)
         return;
     if (g->take_backs == TAKE_BACKS_MAX || !has_backed_off(l, g, 1))
@@ -519,7 +519,7 @@ static void stand_by(struct sl_engine *e, struct sl_group *g, const struct sl_vo
     const bool is_free = votes->free >= sl_lease_majority(l) && !asking_is_unanswered(l);
     /* The fault may have hit the last owner, too. It asks every P / 4, and comes first, so that its
      * connections live on. */
-    if (g->config->prefer == SL_PREFER_ONE && sl_lease_has_been_short(l, l->promise_ns / 4) &&
+    if (g->config->quorum == SL_QUORUM_REQUIRED && sl_lease_has_been_short(l, l->promise_ns / 4) &&
         g->last_owner_id != 0 && g->last_owner_id != e->self_id)
         g->rest_ns = l->now_ns + l->promise_ns / 2;
     if (rivalry->owner_id != 0 || rivalry->is_silent)
@@ -532,7 +532,7 @@ static void stand_by(struct sl_engine *e, struct sl_group *g, const struct sl_vo
         take_back(l, g);
 }
 
-static void step_aside(struct sl_engine *e, struct sl_group *g, enum sl_owner_why obstacle)
+static void step_aside(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason obstacle)
 {
     /* A node that drains during a try may hold votes that a third candidate is waiting for. */
     if (g->until_ns != 0 || (g->is_wanted && sl_drain_is_pending(e->lease)))
@@ -578,7 +578,7 @@ static void plan(const struct sl_lease *l, const struct sl_group *g, const struc
     } else if (votes->free_ns != 0) { /* an answer that would show the group free is missing */
         lower(&due->ask_ns, soonest_ns + l->step_ns);
     }
-    if (!g->is_wanted && g->config->prefer == SL_PREFER_ANY &&
+    if (!g->is_wanted && g->config->quorum == SL_QUORUM_OPTIONAL &&
         votes->rival_ns > sl_lease_asked_ns(l))
         lower(&due->ask_ns, sl_lease_most(votes->rival_ns, soonest_ns));
 }
@@ -587,10 +587,10 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
 {
     struct sl_lease *l = e->lease;
     const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
-    const enum sl_owner_why obstacle = sl_group_obstacle(e, g);
+    const enum sl_owner_reason obstacle = sl_group_obstacle(e, g);
     const bool is_eligible = obstacle == SL_LEASE_ELIGIBLE;
     if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_cut_off(l))
-        g->take_back_ns = l->now_ns + g->config->take_back_ns;
+        g->take_back_ns = l->now_ns + g->config->preempt_delay_ns;
     if (!is_eligible)
         step_aside(e, g, obstacle);
     note_expiry(e, g);
@@ -602,9 +602,9 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
         g->take_backs = 0;
     offer(l, g);
     if (g->until_ns == 0) {
-        const enum sl_owner_why why = observe(e, g, &votes, &rivalry);
-        const enum sl_owner_why own =
-            sl_group_is_impaired(g) ? (enum sl_owner_why)__builtin_ctz(g->obstacles) : why;
+        const enum sl_owner_reason why = observe(e, g, &votes, &rivalry);
+        const enum sl_owner_reason own =
+            sl_group_is_impaired(g) ? (enum sl_owner_reason)__builtin_ctz(g->obstacles) : why;
         sl_report_why(g, is_eligible ? own : obstacle);
     }
     if (is_eligible && !g->is_wanted)

@@ -13,7 +13,7 @@
 uint64_t sl_ownership_usual_promise_ns(uint64_t max_pause_ns)
 {
     const uint64_t twice_ns = 2 * max_pause_ns / SL_LEASE_MS * SL_LEASE_MS;
-    return sl_lease_least(sl_lease_most(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_PROMISE_NS_MAX);
+    return sl_lease_least(sl_lease_most(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_LEASE_NS_MAX);
 }
 
 static bool is_name(const char name[SL_NAME_BYTES_MAX + 1])
@@ -22,18 +22,11 @@ static bool is_name(const char name[SL_NAME_BYTES_MAX + 1])
     return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && sl_name_is_valid(name, bytes);
 }
 
-/* A field of a later version must not be ignored. */
-static bool is_zero(const uint64_t reserved[8])
+static int check_witnesses(const struct sl_owner_voters *w, char *why, size_t why_bytes)
 {
-    static const uint64_t zeros[8];
-    return memcmp(reserved, zeros, sizeof(zeros)) == 0;
-}
-
-static int check_witnesses(const struct sl_owner_witnesses *w, char *why, size_t why_bytes)
-{
-    if (w->count == 0 || w->count > SL_OWNER_WITNESSES_MAX)
+    if (w->count == 0 || w->count > SL_OWNER_VOTERS_MAX)
         return sl_refuse(EINVAL, why, why_bytes, "%u witnesses are named, must be 1 to %d",
-                         w->count, SL_OWNER_WITNESSES_MAX);
+                         w->count, SL_OWNER_VOTERS_MAX);
     if (w->version == 0 || w->version > UINT16_MAX)
         return sl_refuse(EINVAL, why, why_bytes,
                          "the version of the list of witnesses is %u, must be 1 to 65535",
@@ -88,11 +81,10 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
             return sl_refuse(EINVAL, why, why_bytes, "group '%s' has an address of group '%s'",
                              g->name, c->groups[k].name);
     }
-    if (g->prefer > SL_PREFER_ANY || (g->obstacles & ~HOST_OBSTACLES) != 0 || !is_zero(g->reserved))
-        return sl_refuse(EINVAL, why, why_bytes,
-                         "group '%s' has an unknown preference, obstacle or reserved field",
+    if (g->quorum > SL_QUORUM_OPTIONAL || (g->blockers & ~HOST_OBSTACLES) != 0)
+        return sl_refuse(EINVAL, why, why_bytes, "group '%s' has an unknown quorum mode or blocker",
                          g->name);
-    if (g->prefer == SL_PREFER_ONE && c->witnesses.count < WITNESSES_FOR_ONE)
+    if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < WITNESSES_FOR_ONE)
         return sl_refuse(EINVAL, why, why_bytes,
                          "group '%s' prefers one owner, which needs 3 witnesses or more, so that "
                          "one may fail: name a third member, or set prefer to any",
@@ -106,11 +98,9 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
     const uint64_t ask_bytes = SL_HEADER_BYTES + SL_ASK_BYTES +
                                (uint64_t)SL_GROUP_ID_BYTES * c->group_count +
                                SL_FRAME_RESERVE_BYTES;
-    if (!is_zero(c->reserved))
-        return sl_refuse(EINVAL, why, why_bytes, "the reserved fields must be zero");
-    if (c->promise_ns != 0 &&
-        (c->promise_ns < SL_OWNER_PROMISE_NS_MIN || c->promise_ns > SL_OWNER_PROMISE_NS_MAX ||
-         c->promise_ns % SL_LEASE_MS != 0))
+    if (c->lease_duration_ns != 0 &&
+        (c->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
+         c->lease_duration_ns > SL_OWNER_LEASE_NS_MAX || c->lease_duration_ns % SL_LEASE_MS != 0))
         return sl_refuse(EINVAL, why, why_bytes, "promise must be 100 ms to 4 s, in whole ms");
     if (c->group_count > SL_OWNER_GROUPS_MAX)
         return sl_refuse(EINVAL, why, why_bytes, "there are %u groups, must be at most %d",
@@ -121,7 +111,7 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
         return sl_refuse(EINVAL, why, why_bytes,
                          "frame_bytes is %u, must be at least %u for %u groups", frame_bytes,
                          (uint32_t)ask_bytes, c->group_count);
-    int error = check_witnesses(&c->witnesses, why, why_bytes);
+    int error = check_witnesses(&c->voters, why, why_bytes);
     for (uint32_t i = 0; error == 0 && i < c->group_count; i++)
         error = check_group(c, i, why, why_bytes);
     return error;

@@ -20,7 +20,7 @@
 #define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
 /* ASKs that exceed the sender's share are dropped, and they also carry the renewals. */
 #define ASKS_PER_PROMISE    16
-#define ASK_INTERVAL_NS_MIN (SL_OWNER_PROMISE_NS_MIN / 4)
+#define ASK_INTERVAL_NS_MIN (SL_OWNER_LEASE_NS_MIN / 4)
 
 /* How well other candidates cover a group, from worst to best. */
 enum coverage { COVERAGE_NONE, COVERAGE_UNKNOWN, COVERAGE_STANDBY, COVERAGE_SERVED };

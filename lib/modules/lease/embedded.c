@@ -23,13 +23,18 @@ unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, 
     struct sl_owner_report all[SL_OWNER_GROUPS_MAX];
     const struct sl_engine *engine = sl_node_engine(node);
     const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;
-    for (unsigned i = 0; out != NULL && i < count && i < groups; i++)
-        out[i] = all[i];
+    if (out == NULL || count == 0)
+        return groups;
+    const size_t size = SL_SIZE_OF(out, standbys);
+    if (size == 0)
+        return 0;
+    for (unsigned i = 0; i < count && i < groups; i++)
+        sl_sized_store(out, size, i, &all[i]);
     return groups;
 }
 
-int sl_owner_set_obstacle(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t why,
-                          bool is_present)
+int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t why,
+                         bool is_present)
 {
     const struct sl_owner_obstacle obstacle = {group, why, is_present};
     return sl_node_run(node, now_ns, sl_ownership_set_obstacle, &obstacle, sizeof(obstacle));
@@ -45,15 +50,15 @@ int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, co
     return sl_node_run(node, now_ns, sl_ownership_move, &move, sizeof(move));
 }
 
-int sl_owner_set_witnesses(struct sl_node *node, uint64_t now_ns,
-                           const struct sl_owner_witnesses *witnesses)
+int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns,
+                        const struct sl_owner_voters *witnesses)
 {
     if (witnesses == NULL)
         return -EINVAL;
     return sl_node_run(node, now_ns, sl_ownership_set_witnesses, witnesses, sizeof(*witnesses));
 }
 
-int sl_owner_note_snapshot(struct sl_node *node, uint64_t now_ns)
+int sl_owner_report_snapshot(struct sl_node *node, uint64_t now_ns)
 {
     return sl_node_run(node, now_ns, sl_ownership_note_snapshot, NULL, 0);
 }

@@ -19,11 +19,11 @@ static uint64_t get(const uint64_t *field)
 }
 
 static void report_event(struct sl_engine *e, const struct sl_group *g, enum sl_event_type type,
-                         uint64_t id, enum sl_owner_why why)
+                         uint64_t id, enum sl_owner_reason why)
 {
     uint64_t word = 0;
     const uint32_t slot = sl_view_find(e->view, id, &word), candidate = sl_group_candidate(g, id);
-    const char *text = sl_owner_why_name(why);
+    const char *text = sl_owner_reason_name(why);
     const struct sl_event event = {
         .type = type,
         .id = id,
@@ -53,12 +53,12 @@ void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
     if (owner_id != 0)
         g->last_owner_id = owner_id;
     if (owner_id != 0 && owner_id != e->self_id)
-        report_event(e, g, SL_EVENT_OWNER_OTHER, owner_id, SL_OWNER_OTHER);
+        report_event(e, g, SL_EVENT_VIP_MOVED, owner_id, SL_OWNER_STANDBY);
 }
 
-void sl_report_why(struct sl_group *g, enum sl_owner_why why)
+void sl_report_why(struct sl_group *g, enum sl_owner_reason why)
 {
-    put(&g->report.why, why);
+    put(&g->report.reason, why);
 }
 
 void sl_report_voters(struct sl_lease *l)
@@ -80,7 +80,7 @@ uint32_t sl_ownership_list(const struct sl_engine *e,
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_owner_report *r = &e->lease->groups[i].report;
         out[i] = (struct sl_owner_report){
-            .why = get(&r->why),
+            .reason = get(&r->reason),
             .owner_id = get(&r->owner_id),
             .owner = get(&r->owner),
             .since_ns = get(&r->since_ns),
@@ -94,7 +94,7 @@ uint32_t sl_ownership_list(const struct sl_engine *e,
 }
 
 uint32_t sl_ownership_witnesses(const struct sl_engine *e,
-                                struct sl_owner_witness_report out[SL_OWNER_WITNESSES_MAX])
+                                struct sl_owner_witness_report out[SL_OWNER_VOTERS_MAX])
 {
     const uint32_t count =
         e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
@@ -125,10 +125,10 @@ static void group_start(struct sl_engine *e, struct sl_group *g,
     }
     g->self = sl_group_candidate(g, e->self_id);
     sl_rivals_add(e->lease, g);
-    g->obstacles = config->obstacles;
-    g->take_back_ns = e->lease->now_ns + config->take_back_ns;
+    g->obstacles = config->blockers;
+    g->take_back_ns = e->lease->now_ns + config->preempt_delay_ns;
     g->report = (struct sl_owner_report){
-        .why = g->self == SL_LEASE_NOBODY ? SL_OWNER_NO_CANDIDATE : SL_OWNER_WAITING,
+        .reason = g->self == SL_LEASE_NOBODY ? SL_OWNER_NO_CANDIDATE : SL_OWNER_WAITING,
         .owner = SL_LEASE_NOBODY,
         .since_ns = e->lease->now_ns,
     };
@@ -162,7 +162,7 @@ void sl_group_plan_try(struct sl_engine *e, struct sl_group *g)
     g->try_ns = sl_lease_most(l->now_ns, g->rest_ns) + rank * l->step_ns;
 }
 
-enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g)
+enum sl_owner_reason sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return SL_OWNER_LEAVING;
@@ -176,10 +176,10 @@ enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_g
         e->lease->drain.phase == SL_DRAIN_RELEASED)
         return SL_OWNER_NOT_SERVING;
     if ((g->obstacles & ~SL_LEASE_IMPAIRMENTS) != 0)
-        return (enum sl_owner_why)__builtin_ctz(g->obstacles & ~SL_LEASE_IMPAIRMENTS);
-    if (g->until_ns == 0 && g->config->prefer == SL_PREFER_ONE &&
+        return (enum sl_owner_reason)__builtin_ctz(g->obstacles & ~SL_LEASE_IMPAIRMENTS);
+    if (g->until_ns == 0 && g->config->quorum == SL_QUORUM_REQUIRED &&
         sl_voters_object(e->lease, sl_lease_index(e->lease, g)))
-        return SL_OWNER_OTHER_LIST;
+        return SL_OWNER_VOTER_MISMATCH;
     return SL_LEASE_ELIGIBLE;
 }
 
@@ -203,7 +203,7 @@ static void set_deadline(struct sl_lease *l, struct sl_group *g, uint64_t until_
 }
 
 void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
-                    enum sl_owner_why why)
+                    enum sl_owner_reason why)
 {
     const bool is_new = g->until_ns == 0;
     if (until_ns > g->until_ns)
@@ -215,22 +215,22 @@ void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
     SL_STAT(e, owners_taken);
     SL_STAT(e, owners_held);
     sl_report_owner(e, g, e->self_id, 0, until_ns);
-    report_event(e, g, SL_EVENT_OWNER_TAKEN, e->self_id, why);
+    report_event(e, g, SL_EVENT_VIP_ACQUIRED, e->self_id, why);
 }
 
-void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why)
+void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why)
 {
     if (g->until_ns == 0)
         return;
     set_deadline(e->lease, g, 0);
     __atomic_store_n(&e->stats.owners_held, e->stats.owners_held - 1, __ATOMIC_RELAXED);
     sl_count(&e->stats.owners_expired, why == SL_OWNER_EXPIRED);
-    sl_report_why(g, SL_OWNER_ASKING);
+    sl_report_why(g, SL_OWNER_REQUESTING);
     sl_report_owner(e, g, 0, 0, 0);
-    report_event(e, g, SL_EVENT_OWNER_GIVEN, e->self_id, why);
+    report_event(e, g, SL_EVENT_VIP_RELEASED, e->self_id, why);
 }
 
-void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why)
+void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why)
 {
     struct sl_lease *l = e->lease;
     sl_group_close(e, g, why);
@@ -268,10 +268,11 @@ static void start(struct sl_engine *e)
     const struct sl_ownership_config *c = l->config = e->config.ownership;
     SL_ASSERT(c->read_clock != NULL && c->group_count <= SL_OWNER_GROUPS_MAX);
     sl_lease_read_clock(l);
-    l->promise_ns =
-        c->promise_ns != 0 ? c->promise_ns : sl_ownership_usual_promise_ns(e->config.max_pause_ns);
+    l->promise_ns = c->lease_duration_ns != 0
+                        ? c->lease_duration_ns
+                        : sl_ownership_usual_promise_ns(e->config.max_pause_ns);
     begin_life(e);
-    sl_voters_set(e, &c->witnesses);
+    sl_voters_set(e, &c->voters);
     for (uint32_t i = 0; i < c->group_count; i++) {
         group_start(e, &l->groups[i], &c->groups[i]);
         l->is_candidate |= l->groups[i].self != SL_LEASE_NOBODY;
@@ -385,7 +386,8 @@ int sl_ownership_repeat_taken(struct sl_engine *e, uint64_t now_ns, const void *
     const struct sl_group *g = &e->lease->groups[*index];
     e->now_ns = now_ns;
     if (g->until_ns != 0)
-        report_event(e, g, SL_EVENT_OWNER_TAKEN, e->self_id, (enum sl_owner_why)g->report.why);
+        report_event(e, g, SL_EVENT_VIP_ACQUIRED, e->self_id,
+                     (enum sl_owner_reason)g->report.reason);
     return 0;
 }
 

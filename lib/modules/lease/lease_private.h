@@ -16,7 +16,7 @@ __BEGIN_DECLS
 #define SL_LEASE_NOBODY   SL_OWNER_CANDIDATES_MAX
 #define SL_LEASE_ELIGIBLE SL_OWNER_MAJORITY /* in the place of an obstacle: there is none */
 /* No promise of an earlier life or list lasts longer. */
-#define SL_LEASE_WAIT_NS  SL_OWNER_PROMISE_NS_MAX
+#define SL_LEASE_WAIT_NS  SL_OWNER_LEASE_NS_MAX
 
 /* ---- this node as a witness ---- */
 
@@ -139,7 +139,7 @@ struct sl_proposal {
     uint64_t next_ask_ns;
     uint32_t last_stale_number; /* the last ASK before the proposal */
     uint32_t count;
-    uint64_t ids[SL_OWNER_WITNESSES_MAX];
+    uint64_t ids[SL_OWNER_VOTERS_MAX];
     uint32_t replied; /* bit mask over `ids` */
 };
 
@@ -152,11 +152,11 @@ struct sl_lease {
     uint64_t witnesses_hash;
     uint64_t list_ns; /* since when this node has the list */
     uint32_t voter_count;
-    struct sl_voter voters[SL_OWNER_WITNESSES_MAX];
+    struct sl_voter voters[SL_OWNER_VOTERS_MAX];
     struct sl_rival newcomer; /* the witness that `proposal` adds, if any */
     struct sl_proposal proposal;
     uint32_t report_count; /* any thread loads it */
-    struct sl_owner_witness_report reports[SL_OWNER_WITNESSES_MAX];
+    struct sl_owner_witness_report reports[SL_OWNER_VOTERS_MAX];
 
     struct sl_group groups[SL_OWNER_GROUPS_MAX];
     bool is_candidate, is_witness;
@@ -277,19 +277,19 @@ bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t t
 /* Plans a try for this node's turn: each better candidate that is up asks one step earlier. */
 void sl_group_plan_try(struct sl_engine *e, struct sl_group *g);
 /* Why this node is not eligible; SL_LEASE_ELIGIBLE: it is. */
-enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g);
+enum sl_owner_reason sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g);
 void sl_group_want(struct sl_lease *l, struct sl_group *g);
 /* Opens the host's fence until until_ns, unless it is open for longer. */
 void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
-                    enum sl_owner_why why);
+                    enum sl_owner_reason why);
 /* Closes the host's fence. */
-void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
+void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why);
 /* Closes the fence, and then gives the witnesses' promises back. */
-void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
+void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why);
 
 void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
                      uint64_t until_ns);
-void sl_report_why(struct sl_group *g, enum sl_owner_why why);
+void sl_report_why(struct sl_group *g, enum sl_owner_reason why);
 void sl_report_voters(struct sl_lease *l);
 
 /* witness.c */
@@ -306,7 +306,7 @@ void sl_witness_sum_up(struct sl_grant *grant);
 const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t group,
                                          const struct sl_asker *except);
 
-void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list);
+void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
 /* NULL: the member is no witness. */
 struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id);
 /* Count a reply toward the proposed list of witnesses. */

@@ -53,8 +53,8 @@ bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
     out->promise_ms = sl_be16_load(at + 26);
     out->witnesses_hash = sl_be64_load(at + 28);
     memcpy(&out->wanted, at + 36, sizeof(out->wanted));
-    return out->promise_ms >= SL_OWNER_PROMISE_NS_MIN / NS_PER_MS &&
-           out->promise_ms <= SL_OWNER_PROMISE_NS_MAX / NS_PER_MS &&
+    return out->promise_ms >= SL_OWNER_LEASE_NS_MIN / NS_PER_MS &&
+           out->promise_ms <= SL_OWNER_LEASE_NS_MAX / NS_PER_MS &&
            read_ids(at + SL_ASK_BYTES, bytes - SL_ASK_BYTES, &out->groups);
 }
 

@@ -13,8 +13,8 @@ struct sl_node_owner {
     uint64_t for_ns;    /* time since the owner, or the lack of one, became known */
     uint64_t left_ns;   /* time until the lease, or the promises to the owner, end */
     uint64_t changes;   /* times that the owner has changed */
-    uint32_t why;       /* enum sl_owner_why */
-    uint32_t prefer;    /* enum sl_owner_prefer */
+    uint32_t why;       /* enum sl_owner_reason */
+    uint32_t prefer;    /* enum sl_owner_quorum */
     uint32_t votes;     /* witnesses that have promised the group to the owner */
     uint32_t witnesses; /* witnesses in the list */
     uint32_t serves;    /* 1: this node may serve the group now */

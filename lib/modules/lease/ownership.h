@@ -30,7 +30,7 @@ struct sl_owner_obstacle {
     uint32_t is_present; /* 0: the obstacle is gone */
 };
 
-/* Does sl_owner_set_obstacle(), with a struct sl_owner_obstacle. A leave, draining and maintenance
+/* Does sl_owner_set_blocker(), with a struct sl_owner_obstacle. A leave, draining and maintenance
  * are obstacles by themselves. */
 int sl_ownership_set_obstacle(struct sl_engine *engine, uint64_t now_ns, const void *obstacle,
                               uint32_t bytes);
@@ -46,7 +46,7 @@ struct sl_owner_move {
  * -EHOSTUNREACH: `to` is not alive; -EPERM: this node is neither candidate nor witness. */
 int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *move, uint32_t bytes);
 
-/* Does sl_owner_set_witnesses(), with a struct sl_owner_witnesses. 0 also for the list in use. */
+/* Does sl_owner_set_voters(), with a struct sl_owner_voters. 0 also for the list in use. */
 int sl_ownership_set_witnesses(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
                                uint32_t bytes);
 
@@ -59,7 +59,7 @@ int sl_ownership_propose_witnesses(struct sl_engine *engine, uint64_t now_ns, co
 int sl_ownership_note_snapshot(struct sl_engine *engine, uint64_t now_ns, const void *none,
                                uint32_t bytes);
 
-/* Repeats the event OWNER_TAKEN if this node serves the group, whose index is the uint32_t. 0. */
+/* Repeats the event VIP_ACQUIRED if this node serves the group, whose index is the uint32_t. 0. */
 int sl_ownership_repeat_taken(struct sl_engine *engine, uint64_t now_ns, const void *group,
                               uint32_t bytes);
 
@@ -78,7 +78,7 @@ struct sl_owner_witness_report {
 
 /* Writes the reports of the witnesses, in the order of the list in use, and returns how many. */
 uint32_t sl_ownership_witnesses(const struct sl_engine *engine,
-                                struct sl_owner_witness_report out[SL_OWNER_WITNESSES_MAX]);
+                                struct sl_owner_witness_report out[SL_OWNER_VOTERS_MAX]);
 
 /** Return the group that the latest guarded drain waited for last, or NULL if there was none. */
 const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *engine);

@@ -12,7 +12,7 @@
 static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
 {
     const struct sl_lease *l = e->lease;
-    if (g->until_ns > l->now_ns && g->report.why == SL_OWNER_MAJORITY)
+    if (g->until_ns > l->now_ns && g->report.reason == SL_OWNER_MAJORITY)
         return SL_ROLE_ELECTED;
     if (g->until_ns > l->now_ns)
         return g->was_elected ? SL_ROLE_SERVES_ON : SL_ROLE_SERVES;
@@ -21,7 +21,7 @@ static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
         return SL_ROLE_WANTS;
     const bool is_sound = sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE &&
                           !sl_group_is_impaired(g) && !sl_drain_is_pending(l) &&
-                          (g->config->prefer == SL_PREFER_ANY || !sl_lease_is_cut_off(l));
+                          (g->config->quorum == SL_QUORUM_OPTIONAL || !sl_lease_is_cut_off(l));
     return is_sound ? SL_ROLE_STANDBY : SL_ROLE_NONE;
 }
 
@@ -120,7 +120,7 @@ static bool may_compete(const struct sl_lease *l, const struct sl_rival *r,
     if (r == NULL)
         return false;
     if (r->same_list_ns != 0 && l->now_ns >= r->same_list_ns)
-        return g->config->prefer == SL_PREFER_ANY &&
+        return g->config->quorum == SL_QUORUM_OPTIONAL &&
                l->now_ns < r->asked_ns + sl_lease_length_ns(l);
     return r->silent_ns == 0 || l->now_ns < r->silent_ns + l->promise_ns ||
            l->now_ns < l->started_ns + SL_LEASE_WAIT_NS;

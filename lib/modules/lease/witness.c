@@ -322,12 +322,12 @@ struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id)
     return NULL;
 }
 
-static uint64_t id_at(const struct sl_engine *e, const struct sl_owner_witnesses *list, uint32_t i)
+static uint64_t id_at(const struct sl_engine *e, const struct sl_owner_voters *list, uint32_t i)
 {
     return sl_member_id(&e->cluster, list->names[i], strlen(list->names[i]));
 }
 
-static bool is_listed(const struct sl_engine *e, const struct sl_owner_witnesses *list, uint64_t id)
+static bool is_listed(const struct sl_engine *e, const struct sl_owner_voters *list, uint64_t id)
 {
     bool is_found = false;
     for (uint32_t i = 0; i < list->count; i++)
@@ -336,7 +336,7 @@ static bool is_listed(const struct sl_engine *e, const struct sl_owner_witnesses
 }
 
 /* Witnesses that stay keep their promises, so an owner serves on. */
-void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list)
+void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
 {
     struct sl_lease *l = e->lease;
     for (uint32_t i = l->voter_count; i-- > 0;) {
@@ -415,7 +415,7 @@ void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_g
 }
 
 /* Start a proposal, unless one for this list is still running. */
-static void propose(struct sl_engine *e, const struct sl_owner_witnesses *list)
+static void propose(struct sl_engine *e, const struct sl_owner_voters *list)
 {
     struct sl_lease *l = e->lease;
     struct sl_proposal next = {.expires_ns = l->now_ns + PROPOSAL_LIFETIME_NS,
@@ -456,11 +456,11 @@ int sl_ownership_set_witnesses(struct sl_engine *e, uint64_t now_ns, const void 
         return -ENOTSUP;
     struct sl_lease *l = e->lease;
     struct sl_ownership_config next = *l->config;
-    const struct sl_owner_witnesses *list = &next.witnesses;
+    const struct sl_owner_voters *list = &next.voters;
     char why[1];
     if (bytes != sizeof(*list))
         return -EINVAL;
-    memcpy(&next.witnesses, arguments, bytes);
+    memcpy(&next.voters, arguments, bytes);
     if (sl_ownership_check(&next, e->config.frame_bytes, why, sizeof(why)) != 0)
         return -EINVAL;
     uint32_t kept = 0;
@@ -545,7 +545,7 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
 {
     const struct sl_lease *l = e->lease;
     struct sl_votes votes = {.free_ns = SL_LEASE_NEVER};
-    uint64_t ends_ns[SL_OWNER_WITNESSES_MAX], ids[SL_OWNER_WITNESSES_MAX];
+    uint64_t ends_ns[SL_OWNER_VOTERS_MAX], ids[SL_OWNER_VOTERS_MAX];
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
         if (!is_answering(l, v))
             continue;
@@ -572,7 +572,7 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
 
 uint64_t sl_voters_promised_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes)
 {
-    uint64_t ends_ns[SL_OWNER_WITNESSES_MAX] = {0};
+    uint64_t ends_ns[SL_OWNER_VOTERS_MAX] = {0};
     *votes = 0;
     for (uint32_t i = 0; i < l->voter_count; i++) {
         insert(ends_ns, i, l->voters[i].valid_ns[group]);

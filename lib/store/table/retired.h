@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/starling/retire.h"
+#include "lib/api/grace_period.h"
 #include "lib/store/table/cold_pool.h"
 #include "lib/store/table/kind.h"
 #include "lib/store/table/table.h"

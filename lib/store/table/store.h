@@ -19,8 +19,8 @@
 #include <stdint.h>
 
 #include "lib/api/arena.h"
+#include "lib/api/grace_period.h"
 #include "lib/base/hash.h"
-#include "lib/starling/retire.h"
 #include "lib/store/table/cold_pool.h"
 #include "lib/store/table/hash_tree.h"
 #include "lib/store/table/kind.h"

@@ -4,10 +4,10 @@
  * read. */
 #include <stdint.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
 #include "lib/base/bytes.h"
 #include "lib/base/mix.h"
-#include "lib/starling/endpoint.h"
 #include "lib/store/view/denied.h"
 #include "lib/store/view/view.h"
 

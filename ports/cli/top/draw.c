@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "lib/api/macros.h"
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "ports/cli/member.h"
 #include "ports/cli/text.h"
 #include "ports/cli/top/figures.h"

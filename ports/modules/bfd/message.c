@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
-#include "lib/starling/endpoint.h"
 
 #define HEAD_BYTES     8
 #define VERSION_MAX    2

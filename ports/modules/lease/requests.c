@@ -15,14 +15,15 @@ static json_t *to_json(const struct sl_node_owner *o)
         json_array_append_new(candidates, sl_text_json_bytes(at, bytes));
         at += bytes;
     }
-    return json_pack(
-        "{s:o, s:o, s:b, s:s, s:o, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
-        sl_text_json(o->name), "owner", sl_text_json_or_null(o->owner), "serves", o->serves != 0,
-        "why", sl_owner_why_name(o->why), "address4", sl_text_json_or_null(o->address4), "address6",
-        sl_text_json_or_null(o->address6), "prefer", o->prefer == SL_PREFER_ANY ? "any" : "one",
-        "candidates", candidates, "votes", (json_int_t)o->votes, "witnesses",
-        (json_int_t)o->witnesses, "for_ns", (json_int_t)o->for_ns, "left_ns",
-        (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
+    return json_pack("{s:o, s:o, s:b, s:s, s:o, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
+                     sl_text_json(o->name), "owner", sl_text_json_or_null(o->owner), "serves",
+                     o->serves != 0, "why", sl_owner_reason_name(o->why), "address4",
+                     sl_text_json_or_null(o->address4), "address6",
+                     sl_text_json_or_null(o->address6), "prefer",
+                     o->prefer == SL_QUORUM_OPTIONAL ? "any" : "one", "candidates", candidates,
+                     "votes", (json_int_t)o->votes, "witnesses", (json_int_t)o->witnesses, "for_ns",
+                     (json_int_t)o->for_ns, "left_ns", (json_int_t)o->left_ns, "changes",
+                     (json_int_t)o->changes);
 }
 
 static int owners(struct sl_call *call)

@@ -38,7 +38,7 @@ function fromRow(row) {
   return { id, name, zone, address, generation: +generation, refutations: +refutations, version, tags_text, status: "alive" };
 }
 
-/** Greater than 0 if the event is newer. A member's greater state wins, as in the nodes (lib/starling/word.h). */
+/** Greater than 0 if the event is newer. A member's greater state wins, as in the nodes (lib/api/word.h). */
 function compare(event, member) {
   return (
     event.generation - member.generation ||

@@ -80,7 +80,7 @@ static void serve(struct sl_dpdk *dpdk, struct sl_pool *backends, in_addr_t serv
 
 int main(int count, char **arguments)
 {
-    char keys[4096] = "", why[SL_WHY_BYTES] = "no port";
+    char keys[4096] = "", why[SL_ERRBUF_SIZE] = "no port";
     int used = rte_eal_init(count, arguments);
     if (used < 0 || count - used < 6)
         return fprintf(stderr,
@@ -101,9 +101,10 @@ int main(int count, char **arguments)
     options.packets = open_port();
     const struct sl_endpoint seed = endpoint_of(arguments[3]);
     struct sl_dpdk *dpdk;
+    const struct sl_pool_options filter = {.size_bytes = sizeof(filter), .tag = "role=backend"};
     struct sl_pool *backends;
     if (options.packets == NULL || sl_dpdk_attach(&options, &dpdk, why) != 0 ||
-        sl_pool_create(sl_dpdk_node(dpdk), NULL, "role=backend", &backends) != 0)
+        sl_pool_create(sl_dpdk_node(dpdk), &filter, &backends) != 0)
         return fprintf(stderr, "forwarder: %s\n", why), 1;
     signal(SIGINT, end);
     signal(SIGTERM, end);

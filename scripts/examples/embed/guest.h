@@ -58,7 +58,7 @@ static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
         .profile = "edge",
         .keys = getenv("STARLING_KEYS"),
         .is_insecure = getenv("STARLING_INSECURE") != NULL,
-        .neighbour_tag = getenv("STARLING_FAST") != NULL ? "role=hop" : NULL,
+        .fast_probe_tag = getenv("STARLING_FAST") != NULL ? "role=hop" : NULL,
     };
     const struct sl_dpdk_options options = {
         .size_bytes = sizeof(options),
@@ -72,11 +72,12 @@ static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
         .log = guest_log,
     };
     const struct sl_endpoint seed = guest_endpoint("STARLING_SEED");
+    const struct sl_pool_options filter = {.size_bytes = sizeof(filter), .tag = "role=hop"};
     struct sl_pool_member saved[64];
-    char why[SL_WHY_BYTES];
+    char why[SL_ERRBUF_SIZE];
     if (sl_dpdk_attach(&options, &guest.dpdk, why) != 0)
         fprintf(stderr, "starling: %s\n", why);
-    sl_pool_create(sl_dpdk_node(guest.dpdk), NULL, "role=hop", &guest.hops);
+    sl_pool_create(sl_dpdk_node(guest.dpdk), &filter, &guest.hops);
     FILE *file = guest_file("rb");
     if (file != NULL) {
         sl_pool_restore(guest.hops, saved, (unsigned)fread(saved, sizeof(*saved), 64, file));
@@ -115,19 +116,20 @@ static inline void guest_next_hop(uint64_t key, uint8_t mac[6])
 
 static inline bool guest_has_left(void)
 {
-    const struct sl_node_event *event = sl_node_next_event(sl_dpdk_node(guest.dpdk));
-    return event != NULL && event->type == SL_EVENT_SELF_LEFT;
+    struct sl_node_event event = {.size_bytes = sizeof(event)};
+    return sl_node_next_event(sl_dpdk_node(guest.dpdk), &event) == 0 &&
+           event.type == SL_EVENT_SELF_LEFT;
 }
 
 /* Leaves the cluster, so that the others need not find this node dead. */
 static inline void guest_close(void)
 {
     struct rte_mbuf *packets[GUEST_BURST];
-    unsigned count;
-    const struct sl_pool_member *hops = sl_pool_members(guest.hops, &count);
+    struct sl_pool_member hops[64] = {{.size_bytes = sizeof(hops[0])}};
+    const unsigned count = sl_pool_members(guest.hops, hops, 64);
     FILE *file = count > 0 ? guest_file("wb") : NULL;
     if (file != NULL) {
-        fwrite(hops, sizeof(*hops), count, file);
+        fwrite(hops, sizeof(*hops), RTE_MIN(count, 64u), file);
         fclose(file);
     }
     const uint64_t end = rte_rdtsc() + 2 * rte_get_tsc_hz();

@@ -11,7 +11,8 @@ using Node = std::unique_ptr<sl_node, decltype(&sl_node_destroy)>;
 
 static void print(const sl_node *node)
 {
-    sl_member members[64];
+    sl_member members[64] = {};
+    members[0].size_bytes = sizeof(members[0]);
     uint64_t last_id = 0;
     for (unsigned found = 64; found == 64;) {
         found = sl_node_members(node, last_id, members, 64);
@@ -40,7 +41,7 @@ int main(int count, char **arguments)
     options.context = &fd;
     options.send = udp_send;
     sl_node *made = nullptr;
-    char why[SL_WHY_BYTES] = "the address is in use";
+    char why[SL_ERRBUF_SIZE] = "the address is in use";
     if (fd < 0 || sl_node_create(&options, udp_now_ns(), &made, why) != 0) {
         std::cerr << why << "\n";
         return 1;
@@ -48,9 +49,9 @@ int main(int count, char **arguments)
     Node node(made, sl_node_destroy);
     sl_node_join(node.get(), udp_now_ns(), &seed, count > 3);
     for (uint64_t printed = 0;; udp_serve(fd, node.get(), udp_now_ns() + 100000000)) {
-        if (sl_node_generation(node.get()) == printed)
+        if (sl_node_view_version(node.get()) == printed)
             continue;
-        printed = sl_node_generation(node.get());
+        printed = sl_node_view_version(node.get());
         print(node.get());
     }
 }

@@ -42,11 +42,11 @@ int main(int count, char **arguments)
                                       .send = udp_send};
     struct sl_node *node;
     struct sl_pool *pool;
-    char why[SL_WHY_BYTES] = "there is no memory for the pool";
+    char why[SL_ERRBUF_SIZE] = "there is no memory for the pool";
     if (fd < 0)
         return perror(arguments[2]), 1;
     if (sl_node_create(&options, udp_now_ns(), &node, why) != 0 ||
-        sl_pool_create(node, NULL, NULL, &pool) != 0)
+        sl_pool_create(node, NULL, &pool) != 0)
         return fprintf(stderr, "%s\n", why), 1;
     sl_node_join(node, udp_now_ns(), &seed, count > 3);
     for (int64_t jobs = 0;; jobs = random() % 100) {
@@ -56,7 +56,7 @@ int main(int count, char **arguments)
             continue;
         const struct sl_pool_member *member = pick(node, pool);
         if (member != NULL)
-            printf("next job: to member %u, where %lld wait\n", member->number,
+            printf("next job: to member %u, where %lld wait\n", member->index,
                    (long long)waiting(node, member));
         fflush(stdout);
     }

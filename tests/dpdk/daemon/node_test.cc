@@ -91,7 +91,7 @@ class Traffic : public Node
     unsigned events()
     {
         unsigned found = 0;
-        sl_node_event event;
+        sl_feed_event event;
         sl_engine_loop_commands(&node->runtime.loop, sl_clock_now(&node->runtime.clock));
         while (asked.event(asked.context, &cursor_, &event) > 0)
             found += event.type == SL_EVENT_TRAFFIC;

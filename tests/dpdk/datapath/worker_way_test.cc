@@ -403,7 +403,7 @@ TEST_F(WorkerWay, EventsBearTheDateOfTheirTurn)
     event.type = SL_EVENT_LINK_UP;
     sl_engine_host_notify(&node.runtime.host, &event);
     sl_event_cursor cursor = {};
-    sl_node_event last = {};
+    sl_feed_event last = {};
     while (sl_feed_next(node.runtime.feed, &cursor, &last)) {
     }
     EXPECT_EQ(last.type, SL_EVENT_LINK_UP);

@@ -11,6 +11,7 @@
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/embed/crossed_ports.h"
 #include "tests/dpdk/frames.h"
+#include "tests/embed/sized_struct.h"
 
 namespace attach_test
 {
@@ -69,7 +70,7 @@ class Attach : public testing::Test
 
     void start(int i)
     {
-        char why[SL_WHY_BYTES] = "";
+        char why[SL_ERRBUF_SIZE] = "";
         ASSERT_EQ(sl_dpdk_attach(&options[i], &dpdk[i], why), 0) << why;
         ASSERT_EQ(sl_dpdk_begin(dpdk[i], 0), 0);
     }

@@ -37,7 +37,7 @@ TEST_F(AttachGuest, RefusesNull)
     EXPECT_EQ(sl_dpdk_detach(nullptr), 0);
     meet();
     sl_node *a = sl_dpdk_node(dpdk[0]);
-    ASSERT_EQ(sl_pool_create(a, nullptr, nullptr, &all), 0);
+    ASSERT_EQ(sl_pool_create(a, nullptr, &all), 0);
     ASSERT_EQ(Refresh(all), 1);
     ExpectNullRefused(a, all, sl_node_member_id(a, "b"));
     EXPECT_FALSE(sl_dpdk_mac(dpdk[0], nullptr, mac) || sl_dpdk_mac(dpdk[0], &endpoint[1], nullptr));
@@ -48,7 +48,7 @@ TEST_F(AttachGuest, RefusesCallsAfterItsEnd)
 {
     sl_pool *all;
     meet();
-    ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[0]), nullptr, nullptr, &all), 0);
+    ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[0]), nullptr, &all), 0);
     ASSERT_EQ(Refresh(all), 1);
     EXPECT_EQ(sl_dpdk_detach(dpdk[0]), 0) << "it ends this thread's worker itself";
     EXPECT_EQ(sl_pool_refresh(all), -EBADF);
@@ -66,8 +66,7 @@ TEST_F(AttachGuest, RefusesWorkersThatAreNotThisThread)
     EXPECT_EQ(sl_dpdk_control(dpdk[0], 0), -EINVAL);
     std::thread([&] { /* liburcu does not know this thread */
                       sl_pool *own;
-                      ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[0]), nullptr, nullptr, &own), 0);
-                      sl_pool_include_self(own);
+                      ASSERT_EQ(CreatePool(sl_dpdk_node(dpdk[0]), &own, nullptr, true), 0);
                       EXPECT_EQ(Refresh(own), 1);
                       kept = own;
     })
@@ -227,7 +226,7 @@ TEST_F(AttachGuest, SendsThroughItsFirstQueueAndLeavesTheOthersToOtherThreads)
             EXPECT_EQ(rte_eth_tx_burst(options[0].port_id, queue, &m, 1), 1);
         }).join();
     };
-    char why[SL_WHY_BYTES];
+    char why[SL_ERRBUF_SIZE];
     options[0].first_queue = 2;
     EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -EINVAL);
     EXPECT_NE(strstr(why, "first_queue"), nullptr);
@@ -272,7 +271,8 @@ TEST_F(AttachGuest, ResolvesAnAddressThatOnlyTheProgramSendsTo)
 
 TEST_F(AttachGuest, SaysByTheSameCallWhetherARouterWithBfdIsUp)
 {
-    const sl_dpdk_bfd_peer peers[2] = {{"router", endpoint[1]}, {"router", endpoint[0]}};
+    const sl_dpdk_bfd_peer peers[2] = {{sizeof(peers[0]), "router", endpoint[1], {}},
+                                       {sizeof(peers[0]), "router", endpoint[0], {}}};
     for (int i = 0; i < 2; i++) {
         options[i].bfd_peers = &peers[i];
         options[i].bfd_peer_count = 1;
@@ -288,10 +288,10 @@ TEST_F(AttachGuest, SaysByTheSameCallWhetherARouterWithBfdIsUp)
     EXPECT_FALSE(sees(0, "router"));
     ASSERT_TRUE(until([&] { return sees(0, "router"); }));
     EXPECT_FALSE(sees(0, "another"));
-    const uint64_t before = sl_node_generation(sl_dpdk_node(dpdk[0]));
+    const uint64_t before = sl_node_view_version(sl_dpdk_node(dpdk[0]));
     rests[1] = true;
     EXPECT_TRUE(until([&] { return !sees(0, "router"); }));
-    EXPECT_GT(sl_node_generation(sl_dpdk_node(dpdk[0])), before);
+    EXPECT_GT(sl_node_view_version(sl_dpdk_node(dpdk[0])), before);
 }
 
 TEST_F(AttachGuest, GivesTelemetryToOneNodeAtATime)

@@ -121,7 +121,7 @@ TEST_P(AttachOperator, GetsAnEventWhenOtherMembersMayGetTraffic)
     meet();
     sl_event_cursor cursor = {};
     const auto has_come = [&](const char *text) {
-        sl_node_event event;
+        sl_feed_event event;
         if (GetParam())
             sl_dpdk_control(dpdk[0], 0);
         return sl_feed_next(dpdk[0]->runtime.feed, &cursor, &event) &&
@@ -213,7 +213,7 @@ TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)
 
 TEST_P(AttachOperator, SocketThatCannotBeMadeFailsTheAttachWithItsReason)
 {
-    char why[SL_WHY_BYTES] = "";
+    char why[SL_ERRBUF_SIZE] = "";
     start(0);
     options[1].control_socket = path.c_str();
     testing::internal::CaptureStderr();

@@ -113,13 +113,13 @@ TEST_F(Attach, CanBeDetachedWhenEalHasEnded)
 
 TEST_F(AttachPort, TakesFramesAsLongAsItsMtuAllows)
 {
-    node[0].frame_bytes = 1472;
+    node[0].max_udp_payload = 1472;
     start(0);
 }
 
 TEST_F(AttachPort, SaysThatMemoryIsMissingAndPrintsNothing)
 {
-    char why[SL_WHY_BYTES] = "";
+    char why[SL_ERRBUF_SIZE] = "";
     void *taken = rte_malloc(nullptr, 160 << 20, 0); /* of EAL's 256 MB */
     ASSERT_NE(taken, nullptr);
     node[0].max_members = 1000000;
@@ -146,12 +146,12 @@ TEST_F(AttachPort, SaysWhichOptionIsWrong)
         {"workers", [&] { options[0].workers = 0; }},
         {"workers", [&] { options[0].workers = 33; }},
         {"packets is NULL", [&] { options[0].packets = nullptr; }},
-        {"no room for a frame", [&] { node[0].frame_bytes = 8000; }},
+        {"no room for a frame", [&] { node[0].max_udp_payload = 8000; }},
         {"no room for a frame", [&] { options[0].packets = small.get(); }},
-        {"the port's MTU", [&] { node[0].frame_bytes = 1473; }},
+        {"the port's MTU", [&] { node[0].max_udp_payload = 1473; }},
         {"the port's MTU",
          [&] {
-             node[0].frame_bytes = 1453;
+             node[0].max_udp_payload = 1453;
              node[0].v6 = v6;
              options[0].v6.prefix_bits = 64;
          }},
@@ -175,7 +175,7 @@ TEST_F(AttachPort, SaysWhichOptionIsWrong)
         {"options.cluster", [&] { node[0].cluster = nullptr; }},
     };
     for (const Wrong &wrong : wrongs) {
-        char why[SL_WHY_BYTES] = "";
+        char why[SL_ERRBUF_SIZE] = "";
         options[0] = good;
         node[0] = good_node;
         queue.rx_offloads = queue.tx_offloads = 0;

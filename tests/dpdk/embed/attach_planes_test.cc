@@ -24,6 +24,7 @@ class AttachPlanes : public SecondPorts, public Attach
         for (int i = 0; i < 2; i++) {
             node[i].second = frames::endpoint(i == 0 ? "10.1.0.1" : "10.1.0.2", SL_UDP_PORT);
             node[i].max_pause_ns = 10000000000; /* this thread may stand still */
+            second[i].size_bytes = sizeof(second[i]);
             second[i].route.prefix_bits = 24;
             second[i].packets = second_pool.get();
             second[i].port_id = second_ports.port[i].ethdev_id;
@@ -137,7 +138,7 @@ TEST_F(AttachPlanes, ALaterTryLeavesFromTheUsualPortAndThenFromASpareOne)
 
 TEST_F(AttachPlanes, TheSecondAddressAndPortNeedEachOther)
 {
-    char why[SL_WHY_BYTES] = "";
+    char why[SL_ERRBUF_SIZE] = "";
     second[0].route.prefix_bits = 0;
     EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -EINVAL);
     EXPECT_STREQ(why, "for options.second: options.v4.prefix_bits is not within 1 and 32");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Threads that read what nodes replace, and programs that use liburcu themselves. */
 #include <starling/pool.h>
+#include <starling/state.h>
 
 #include <atomic>
 #include <thread>
@@ -50,12 +51,13 @@ TEST_F(Attach, ARefreshNeverWaitsForReaders)
 {
     meet();
     sl_pool *pool_of_b;
-    ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[1]), nullptr, nullptr, &pool_of_b), 0);
+    ASSERT_EQ(CreatePool(sl_dpdk_node(dpdk[1]), &pool_of_b, nullptr, true), 0);
     SlowReader reader;
     EXPECT_EQ(Refresh(pool_of_b), 1);
     const sl_pool_member *held = sl_pool_pick(pool_of_b, 1);
-    sl_pool_include_self(pool_of_b);
-    EXPECT_EQ(Refresh(pool_of_b), -EAGAIN) << "the reader may hold the one before";
+    ASSERT_EQ(sl_node_drain(sl_dpdk_node(dpdk[1]), 0, true), 0);
+    EXPECT_TRUE(until([&] { return Refresh(pool_of_b) == -EAGAIN; }))
+        << "the reader may hold the one before";
     EXPECT_EQ(sl_pool_pick(pool_of_b, 1), held);
     reader.end();
     EXPECT_TRUE(until([&] { return Refresh(pool_of_b) == 1; }));
@@ -68,7 +70,7 @@ TEST_F(Attach, APoolMayEndRightAfterARefresh)
     meet();
     for (int i = 0; i < 10; i++) {
         sl_pool *pool_of_b;
-        ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[1]), nullptr, nullptr, &pool_of_b), 0);
+        ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[1]), nullptr, &pool_of_b), 0);
         EXPECT_EQ(Refresh(pool_of_b), 1);
         sl_pool_destroy(pool_of_b);
     }

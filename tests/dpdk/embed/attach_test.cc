@@ -24,7 +24,7 @@ TEST_F(Attach, NodesOfTwoProgramsFindEachOther)
     meet();
     for (const Bytes &packet : left[0])
         EXPECT_EQ(packet[13], 0x06) << "what is left is news of others' addresses (ARP)";
-    sl_member member;
+    auto member = Sized<sl_member>();
     ASSERT_TRUE(sl_node_member(sl_dpdk_node(dpdk[0]), sl_node_member_id(sl_dpdk_node(dpdk[0]), "b"),
                                &member));
     EXPECT_TRUE(sl_endpoint_equal(&member.v4, &endpoint[1]));
@@ -73,7 +73,7 @@ TEST_F(Attach, KeysChangeAndCountersAreReadAsInOtherNodes)
     node[0].keys = node[1].keys = OLD_KEY;
     meet();
     auto counter = [&](const std::string &name) {
-        sl_counter all[512];
+        sl_counter all[512] = {Sized<sl_counter>()};
         const unsigned count = sl_node_counters(sl_dpdk_node(dpdk[0]), all, 512);
         for (unsigned i = 0; i < count; i++) {
             if (name == all[i].name)
@@ -101,18 +101,18 @@ TEST_F(Attach, StateAndPoolsWorkAsInOtherNodes)
     ASSERT_TRUE(until([&] { return sl_node_get_number(b, id, "load", &load) == 0; }));
     EXPECT_EQ(load, 42);
     sl_pool *all;
-    ASSERT_EQ(sl_pool_create(b, nullptr, nullptr, &all), 0);
+    ASSERT_EQ(sl_pool_create(b, nullptr, &all), 0);
     EXPECT_EQ(Refresh(all), 1);
     ASSERT_NE(sl_pool_pick(all, 1), nullptr);
     EXPECT_EQ(sl_pool_pick(all, 1)->id, id);
     sl_pool_destroy(all);
-    const uint64_t before = sl_node_generation(b);
+    const uint64_t before = sl_node_view_version(b);
     ASSERT_EQ(sl_node_leave(a, 0), 0);
     ASSERT_TRUE(until([&] { return !sees(1, "a"); }));
-    EXPECT_NE(sl_node_generation(b), before);
+    EXPECT_NE(sl_node_view_version(b), before);
     bool has_left = false;
-    while (const sl_node_event *event = sl_node_next_event(b))
-        has_left |= event->type == SL_EVENT_MEMBER_LEFT && std::string("a") == event->name;
+    for (auto event = Sized<sl_node_event>(); sl_node_next_event(b, &event) == 0;)
+        has_left |= event.type == SL_EVENT_MEMBER_LEFT && std::string("a") == event.name;
     EXPECT_TRUE(has_left);
 }
 

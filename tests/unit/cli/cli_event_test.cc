@@ -17,7 +17,7 @@ class CliEvent : public Cli
     }
     void come(uint64_t lamport_time, const std::string &name, const std::string &payload)
     {
-        struct sl_node_event e = {};
+        struct sl_feed_event e = {};
         e.type = SL_EVENT_USER;
         e.time_ns = 1700000000123456789;
         e.lamport_time = lamport_time;

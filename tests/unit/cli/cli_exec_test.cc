@@ -55,7 +55,7 @@ TEST_F(CliExec, LearnsWhetherTrafficMayGoToTheMember)
     fake_.members.back().status = SL_STATUS_DRAINING;
     fake_.add_member("next", SL_ALIVE, 4);
     for (uint64_t id : {1, 2, 3, 5}) { // the node has forgotten 3 and 5
-        sl_node_event event = {};
+        sl_feed_event event = {};
         event.type = SL_EVENT_MEMBER_ALIVE;
         event.id = id;
         event.word = sl_word(1700000000, 0, SL_ALIVE);
@@ -71,7 +71,7 @@ TEST_F(CliExec, WhetherAMemberIsUpIsLeftOpenWhileTheNodeJoins)
     fake_.add_member("n1", SL_ALIVE, 1);
     fake_.add_member("n2", SL_ALIVE, 2);
     fake_.phase = SL_PHASE_JOINING;
-    sl_node_event event = {};
+    sl_feed_event event = {};
     event.type = SL_EVENT_MEMBER_ALIVE;
     event.id = 2;
     event.word = sl_word(1700000000, 0, SL_ALIVE);

@@ -118,7 +118,7 @@ TEST_F(Cli, AnAccuserWithTheShortestNameIsNamed)
 TEST_F(Cli, AJoinShowsItsAddressAsThatOfTheSeed)
 {
     const uint8_t seed[4] = {192, 0, 2, 2};
-    struct sl_node_event joined = {};
+    struct sl_feed_event joined = {};
     joined.type = SL_EVENT_SELF_JOINED;
     joined.endpoint = sl_endpoint_v4(seed, 7947);
     fake_.add_event(joined);

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "ports/cli/top/figures.h"
 #include "ports/cli/top/roster.h"
 #include "ports/cli/top/view.h"
@@ -53,7 +53,7 @@ class Top : public testing::Test
 
     void happens(uint64_t id, uint8_t from, uint8_t to, uint64_t time_ns)
     {
-        sl_node_event event = {};
+        sl_feed_event event = {};
         event.id = id;
         event.previous_word = from != UINT8_MAX ? sl_word(1, 0, (enum sl_status)from) : 0;
         event.word = sl_word(1, 0, (enum sl_status)to);

@@ -76,8 +76,8 @@ TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
     EXPECT_GT(c->groups[0].candidates[0].priority, c->groups[0].candidates[1].priority);
     EXPECT_STREQ(c->groups[1].candidates[0].name, "a");
     EXPECT_EQ(c->groups[1].candidates[0].priority, 7u);
-    EXPECT_EQ(c->groups[0].prefer, SL_PREFER_ONE);
-    EXPECT_EQ(c->groups[1].prefer, SL_PREFER_ANY);
+    EXPECT_EQ(c->groups[0].quorum, SL_QUORUM_REQUIRED);
+    EXPECT_EQ(c->groups[1].quorum, SL_QUORUM_OPTIONAL);
     EXPECT_FALSE(o_->groups[0].v6.set);
     EXPECT_TRUE(o_->groups[1].v6.set);
     EXPECT_EQ(o_->groups[1].check_failures, 3u);

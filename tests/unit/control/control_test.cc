@@ -300,7 +300,7 @@ TEST_F(Control, OnlyAdministratorsReadMessagePayloads)
 {
     if (geteuid() != 0)
         GTEST_SKIP() << "only root can become other users";
-    sl_node_event message = {};
+    sl_feed_event message = {};
     message.type = SL_EVENT_MESSAGE;
     message.payload_bytes = 6;
     memcpy(message.payload, "secret", 6);

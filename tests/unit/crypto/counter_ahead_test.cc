@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Somebody who has the cluster's key seals frames in a member's name, with counters that the member
  * cannot have reached. */
+#include "lib/api/word.h"
 #include "lib/crypto/seal/life.h"
-#include "lib/starling/word.h"
 #include "tests/unit/crypto/seal_fixture.h"
 
 namespace

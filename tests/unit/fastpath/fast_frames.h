@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/record.h"
 

@@ -23,7 +23,7 @@ class Reporter : public CapturedLog
     void event(enum sl_event_type type, const char *name, uint64_t previous = 0,
                const char *accuser = "")
     {
-        struct sl_node_event e = {};
+        struct sl_feed_event e = {};
         e.type = type;
         e.word = sl_word(1700000000, 1, SL_ALIVE);
         e.previous_word = previous;

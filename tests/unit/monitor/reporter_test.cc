@@ -122,7 +122,7 @@ TEST_F(Reporter, MemberThatIsBackIsAliveAfterTheLineThatNamesItsDeath)
 TEST_F(Reporter, LinesOfOneMemberKeepTheirOrder)
 {
     auto of = [&](enum sl_event_type type, const char *name, uint64_t id) {
-        struct sl_node_event e = {};
+        struct sl_feed_event e = {};
         e.type = type;
         e.id = id;
         snprintf(e.name, sizeof(e.name), "%s", name);
@@ -251,7 +251,7 @@ TEST_F(Reporter, BfdSessionThatGoesDownSaysWhy)
 
 TEST_F(Reporter, RivalOfAnotherHostsAddressIsALineThatOfTheOwnIsThePortsToTell)
 {
-    struct sl_node_event e = {};
+    struct sl_feed_event e = {};
     const uint8_t address[4] = {10, 0, 0, 9};
     e.type = SL_EVENT_ADDRESS_CONFLICT;
     e.endpoint = sl_endpoint_v4(address, 7947);

@@ -265,7 +265,7 @@ TEST_F(Followed, EventsComeAsTheyHappenAndGoOnAfterTheLastOne)
 
 TEST_F(Followed, MessagePayloadsAreOmitted)
 {
-    sl_node_event message = {};
+    sl_feed_event message = {};
     message.type = SL_EVENT_MESSAGE;
     message.payload_bytes = 6;
     memcpy(message.payload, "secret", 6);

@@ -93,12 +93,12 @@ static void saw_down(struct sim_world *w, const struct sim_node *viewer,
 void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,
                          const struct sim_node *member, const struct sl_event *event)
 {
-    if (event->type == SL_EVENT_NEIGHBOUR_UP) {
+    if (event->type == SL_EVENT_NEIGHBOR_UP) {
         saw_up(w, viewer, member);
-    } else if (event->type == SL_EVENT_NEIGHBOUR_DOWN) {
+    } else if (event->type == SL_EVENT_NEIGHBOR_DOWN) {
         hold_down(w, viewer, flaps_of(w, viewer, member));
         saw_down(w, viewer, member);
-    } else if (event->type == SL_EVENT_NEIGHBOUR_DEGRADED) {
+    } else if (event->type == SL_EVENT_NEIGHBOR_DEGRADED) {
         sim_world_count(w, SIM_METRIC_neighbours_degraded, 1);
         sim_times_add(&w->fastprobe.degraded, sim_world_ns(w) - w->watch.last_action_ns);
     }

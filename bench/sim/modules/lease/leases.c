@@ -81,7 +81,7 @@ static bool counts(const struct sim_world *w, uint32_t group, uint32_t candidate
 static void check_alone(struct sim_world *w, uint32_t group, uint32_t candidate)
 {
     const struct sl_owner_group *config = &w->scenario->owners.groups[group];
-    if (config->prefer != SL_PREFER_ONE || !counts(w, group, candidate))
+    if (config->quorum != SL_QUORUM_REQUIRED || !counts(w, group, candidate))
         return;
     for (uint32_t i = 0; i < config->candidate_count; i++) {
         if (i != candidate)
@@ -277,7 +277,7 @@ void sim_leases_hand(struct sim_node *node, uint32_t to)
 static void submit_list(struct sim_node *node, sl_command_run_fn run)
 {
     struct sim_leases *l = &node->leases;
-    const struct sl_owner_witnesses *list = &node->world->scenario->owners.lists[l->reload_list];
+    const struct sl_owner_voters *list = &node->world->scenario->owners.lists[l->reload_list];
     const int result = run(node->engine, sim_node_now_ns(node), list, sizeof(*list));
     if (result != -EHOSTUNREACH)
         l->reload_until_ns = 0;

@@ -17,7 +17,7 @@
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= SL_FENCE_DEADLINES,
                "the fence has a deadline for each group");
-_Static_assert(SL_OWNER_PROMISE_NS_MAX < SL_FENCE_AHEAD_NS, "the fence accepts each true deadline");
+_Static_assert(SL_OWNER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS, "the fence accepts each true deadline");
 
 bool sl_mover_is_candidate(const struct sl_options *o, uint32_t group)
 {

@@ -17,8 +17,8 @@
 
 #include <linux/ip.h>
 
+#include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
-#include "lib/starling/endpoint.h"
 #include "ports/os/netlink.h"
 
 #define OUR_PROTOCOL 83 /* the value of IFA_PROTO; the kernel's own are below 4 */

@@ -90,7 +90,7 @@ class BfdKeeper : public testing::Test
     /* The next event of a BFD session, and its cause. */
     std::string event()
     {
-        sl_node_event next;
+        sl_feed_event next;
         while (sl_command_run_next(&node->runtime.commands, node->runtime.loop.engine,
                                    sl_clock_now(&node->runtime.clock)))
             continue;

@@ -220,16 +220,16 @@ TEST(CutOff, NodeThatHearsNobodyAtAllSaysSoAsSoonAsOthersFindADeath)
         form(cluster, size);
         cluster.run(10 * kS);
         ClusterNode &alone = cluster.node(1);
-        EXPECT_EQ(alone.count_events(SL_EVENT_CUT_OFF), 0u) << "before, " << size;
+        EXPECT_EQ(alone.count_events(SL_EVENT_ISOLATED), 0u) << "before, " << size;
         cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
         EXPECT_TRUE(cluster.run_until([&] { return alone.stats().cut_off == 1; }, 3 * kS)) << size;
         EXPECT_EQ(alone.live_count(), (size_t)size) << "no member's word has changed";
         cluster.run(5 * kS);
-        EXPECT_EQ(alone.count_events(SL_EVENT_CUT_OFF), 1u);
-        EXPECT_EQ(alone.count_events(SL_EVENT_IN_REACH), 0u);
+        EXPECT_EQ(alone.count_events(SL_EVENT_ISOLATED), 1u);
+        EXPECT_EQ(alone.count_events(SL_EVENT_RECONNECTED), 0u);
         cluster.reachable = [](int, int) { return true; };
         EXPECT_TRUE(cluster.run_until([&] { return alone.stats().cut_off == 0; }, 30 * kS));
-        EXPECT_EQ(alone.count_events(SL_EVENT_IN_REACH), 1u);
+        EXPECT_EQ(alone.count_events(SL_EVENT_RECONNECTED), 1u);
     }
 }
 
@@ -241,7 +241,7 @@ TEST(CutOff, NodeWhoseClusterMostlyDiesIsNotCutOff)
         cluster.kill(i);
     cluster.run(60 * kS);
     for (int i = 1; i <= 3; i++)
-        EXPECT_EQ(cluster.node(i).count_events(SL_EVENT_CUT_OFF), 0u) << i;
+        EXPECT_EQ(cluster.node(i).count_events(SL_EVENT_ISOLATED), 0u) << i;
 }
 
 // Acts as a host that finds that only members' machines are silent.
@@ -266,7 +266,7 @@ TEST(CutOff, NodeWhoseLinkWorksFindsAllOthersDeadAsSoonAsOneDeath)
             cluster.kill(i);
         run_with_host(cluster, alone, 3 * kS);
         EXPECT_EQ(alone.live_count(), 1u) << size;
-        EXPECT_EQ(alone.count_events(SL_EVENT_CUT_OFF), 0u) << size;
+        EXPECT_EQ(alone.count_events(SL_EVENT_ISOLATED), 0u) << size;
     }
 }
 

@@ -389,7 +389,7 @@ TEST(Engine, DeadMembersAreForgottenAfterTheRetention)
     cluster.run(60 * kS);
     for (auto &[number, n] : cluster.nodes) {
         EXPECT_EQ(n->word_of("n4"), 0u);
-        EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_FORGOTTEN, "n4"), 1u);
+        EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_REAPED, "n4"), 1u);
     }
 }
 

@@ -26,7 +26,7 @@ TEST(FeedRace, ReadersBesideTheWriterSeeWholeEventsOrKnowWhatTheyLost)
         readers.emplace_back([&] {
             sl_event_cursor cursor = {};
             for (uint64_t seen = 0, before = 0; seen < 5000;) {
-                sl_node_event e;
+                sl_feed_event e;
                 if (!sl_feed_next(memory.ring, &cursor, &e))
                     continue;
                 seen++;

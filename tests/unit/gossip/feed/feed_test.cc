@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/starling/word.h"
+#include "lib/api/word.h"
 #include "lib/store/view/cold.h"
 #include "tests/unit/gossip/feed/feed_fixture.h"
 
@@ -122,11 +122,11 @@ class Cold
 class Feed : public testing::Test
 {
   protected:
-    std::vector<sl_node_event> read_all()
+    std::vector<sl_feed_event> read_all()
     {
-        std::vector<sl_node_event> all;
+        std::vector<sl_feed_event> all;
         sl_event_cursor cursor = {};
-        for (sl_node_event event; sl_feed_next(memory_.ring, &cursor, &event);)
+        for (sl_feed_event event; sl_feed_next(memory_.ring, &cursor, &event);)
             all.push_back(event);
         return all;
     }

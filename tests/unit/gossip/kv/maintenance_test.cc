@@ -167,8 +167,8 @@ TEST_F(Maintenance, AStepForgetsABoundedNumber)
     uint32_t forgotten = 0;
     for (int i = 0; i < 1000 && forgotten < kMembers; i++, now_ns += 100 * kMs) {
         step();
-        EXPECT_LE(events[SL_EVENT_MEMBER_FORGOTTEN], (uint32_t)SL_STEP_RECORDS_MAX);
-        forgotten += events[SL_EVENT_MEMBER_FORGOTTEN];
+        EXPECT_LE(events[SL_EVENT_MEMBER_REAPED], (uint32_t)SL_STEP_RECORDS_MAX);
+        forgotten += events[SL_EVENT_MEMBER_REAPED];
         step_on();
         grace_period_ends();
     }

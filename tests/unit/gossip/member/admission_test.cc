@@ -229,7 +229,7 @@ TEST_F(Admission, InATableFullOfMembersThatAnswerNobodyGivesWay)
         there.back().introduce(*node);
     }
     EXPECT_FALSE(comes_in(joiner, 20 * kS));
-    EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_FORGOTTEN), 0u);
+    EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_REAPED), 0u);
     EXPECT_GE(node->count_events(SL_EVENT_MEMBERS_FULL), 1u);
 }
 

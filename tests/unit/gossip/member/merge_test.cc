@@ -8,9 +8,9 @@
 
 #include "lib/api/counters.h"
 #include "lib/api/limits.h"
+#include "lib/api/word.h"
 #include "lib/base/hash.h"
 #include "lib/gossip/detect/detect_state.h"
-#include "lib/starling/word.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
 #include "tests/unit/puppet.h"

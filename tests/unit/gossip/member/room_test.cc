@@ -101,7 +101,7 @@ TEST_F(Room, WhereNobodyLeftTheDeadGiveWay)
         claim(i);
     ASSERT_TRUE(cluster.run_until([&] { return node->live_count() == 2; }, 300 * kS));
     ASSERT_TRUE(comes_in(8));
-    EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_FORGOTTEN), 1u);
+    EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_REAPED), 1u);
     EXPECT_NE(node->word_of("puppet"), 0u);
 }
 

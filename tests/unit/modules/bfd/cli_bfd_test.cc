@@ -86,7 +86,7 @@ TEST_F(CliBfd, AllPagesAreOneList)
 
 TEST_F(CliBfd, EventsSayWhoWhyAndHowLongItWasOtherwise)
 {
-    struct sl_node_event event = {};
+    struct sl_feed_event event = {};
     event.type = SL_EVENT_BFD_DOWN;
     event.endpoint = session(9).remote;
     event.lasted_ns = 90000000000;

@@ -50,8 +50,8 @@ TEST_F(CliNeighbours, ANodeWithoutAnySaysHowToHaveSome)
 
 TEST_F(CliNeighbours, TheEventOfABadPathSaysWhatIsWrong)
 {
-    struct sl_node_event event = {};
-    event.type = SL_EVENT_NEIGHBOUR_DEGRADED;
+    struct sl_feed_event event = {};
+    event.type = SL_EVENT_NEIGHBOR_DEGRADED;
     event.word = sl_word(1700000000, 1, SL_ALIVE);
     snprintf(event.name, sizeof(event.name), "n2");
     snprintf(event.detail, sizeof(event.detail), "loss");

@@ -87,7 +87,7 @@ TEST_F(Fastprobe, OnlyTheNamedMembersAreNeighbours)
     Form();
     EXPECT_EQ(State("n2"), SL_FASTPROBE_UP);
     EXPECT_EQ(State("n3"), SL_FASTPROBE_NONE);
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_UP), 1u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_UP), 1u);
     EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 1u);
 }
 
@@ -197,7 +197,7 @@ TEST_F(Fastprobe, ANodeWhoseOwnPathWasCutForAMomentAccusesNobody)
         cluster.reachable = [](int, int) { return true; };
         cluster.run(500 * kMs + (uint64_t)i * 200000);
     }
-    EXPECT_GT(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
+    EXPECT_GT(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
     EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
@@ -211,7 +211,7 @@ TEST_F(Fastprobe, TheSuspicionOfACrashedNeighbourBeginsAtOnce)
     cluster.run(1 * kMs);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_SUSPECT);
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n2", SL_DEAD); }, 5 * kS));
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN, "n2"), 1u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN, "n2"), 1u);
 }
 
 TEST_F(Fastprobe, APauseOfTwoIntervalsBringsNobodyDown)
@@ -225,8 +225,8 @@ TEST_F(Fastprobe, APauseOfTwoIntervalsBringsNobodyDown)
         cluster.resume(2);
         cluster.run(30 * kMs + (uint64_t)i * 100000);
     }
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DEGRADED), 0u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DEGRADED), 0u);
 }
 
 TEST_F(Fastprobe, ANeighbourThatPausesForLessThanMaxPauseIsNotDeclaredDead)
@@ -259,7 +259,7 @@ TEST_F(Fastprobe, ANodeThatStoodStillBlamesNobody)
             cluster.run(50 * kMs + (uint64_t)i * 700000);
         }
     }
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
 }
 
 TEST_F(Fastprobe, WhileThisNodeLosesFramesSilenceCountsAnewButNotForEver)
@@ -291,7 +291,7 @@ TEST_F(Fastprobe, ASingleAnswerBringsNobodyUp)
         cluster.reachable = [](int, int) { return true; };
         cluster.run(9 * kMs);
     }
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_UP), 1u) << "at the start";
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_UP), 1u) << "at the start";
 }
 
 TEST_F(Fastprobe, AFlappingNeighbourIsUpLaterEachTime)
@@ -320,13 +320,13 @@ TEST_F(Fastprobe, LossesByChanceBringNobodyDownButAreReported)
     Form();
     cluster.loss_percent = 2;
     cluster.run(120 * kS);
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DEGRADED), 1u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DEGRADED), 1u);
     EXPECT_EQ(State("n2"), SL_FASTPROBE_DEGRADED);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
     cluster.loss_percent = 0;
     EXPECT_LE(Until("n2", SL_FASTPROBE_UP, 60 * kS), 40 * kS);
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_OK), 1u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_OK), 1u);
 }
 
 TEST_F(Fastprobe, APathThatBecomesSlowIsReportedWithinASecond)
@@ -353,7 +353,7 @@ TEST_F(Fastprobe, AZoneAndATagMakeNeighbours)
     ASSERT_EQ(sl_tags_replace(cluster.node(4).engine, cluster.now(), tags, 3), 0);
     cluster.node(4).step(nullptr);
     Until("n4", SL_FASTPROBE_NONE);
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
 }
 
 TEST_F(Fastprobe, ATagThatExpiresMakesNoNeighbourAnyMore)
@@ -370,7 +370,7 @@ TEST_F(Fastprobe, ATagThatExpiresMakesNoNeighbourAnyMore)
     cluster.node(2).step(nullptr);
     Until("n2", SL_FASTPROBE_UP);
     Until("n2", SL_FASTPROBE_NONE);
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
 }
 
 TEST_F(Fastprobe, AMemberThatLeavesIsNoNeighbourAnyMore)
@@ -380,7 +380,7 @@ TEST_F(Fastprobe, AMemberThatLeavesIsNoNeighbourAnyMore)
     ASSERT_EQ(sl_engine_leave(cluster.node(2).engine, cluster.now()), 0);
     cluster.node(2).step(nullptr);
     Until("n2", SL_FASTPROBE_NONE);
-    EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 1u);
+    EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 1u);
     EXPECT_EQ(cluster.node(1).stats().fastprobe_down, 0u);
 }
 

@@ -16,8 +16,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include <starling/inline.h>
-
 enum sl_status {
     SL_ALIVE = 0,
     SL_SUSPECT = 1,
@@ -34,59 +32,59 @@ enum sl_status {
 
 /* generation: start time in seconds since 1970, or one more than an earlier life's if the clock
  * went backwards. */
-SL_INLINE uint64_t sl_word(uint64_t generation, uint32_t refutations, enum sl_status status)
+static inline uint64_t sl_word(uint64_t generation, uint32_t refutations, enum sl_status status)
 {
     return generation << (SL_REFUTATION_BITS + 2) | (uint64_t)refutations << 2 | (uint64_t)status;
 }
 
-SL_INLINE enum sl_status sl_word_status(uint64_t word)
+static inline enum sl_status sl_word_status(uint64_t word)
 {
     return (enum sl_status)(word & 3);
 }
 
 /* The word without its status. Only the member itself may raise it. */
-SL_INLINE uint64_t sl_word_incarnation(uint64_t word)
+static inline uint64_t sl_word_incarnation(uint64_t word)
 {
     return word >> 2;
 }
 
-SL_INLINE uint64_t sl_word_generation(uint64_t word)
+static inline uint64_t sl_word_generation(uint64_t word)
 {
     return word >> (SL_REFUTATION_BITS + 2);
 }
 
-SL_INLINE uint32_t sl_word_refutations(uint64_t word)
+static inline uint32_t sl_word_refutations(uint64_t word)
 {
     return (uint32_t)(word >> 2) & SL_REFUTATION_MAX;
 }
 
-SL_INLINE uint64_t sl_word_with_status(uint64_t word, enum sl_status status)
+static inline uint64_t sl_word_with_status(uint64_t word, enum sl_status status)
 {
     return (word & ~3ull) | (uint64_t)status;
 }
 
 /* ALIVE and SUSPECT members count as live: they are probed, gossiped to, and part of the view hash.
  */
-SL_INLINE bool sl_word_is_live(uint64_t word)
+static inline bool sl_word_is_live(uint64_t word)
 {
     return word != 0 && sl_word_status(word) <= SL_SUSPECT;
 }
 
 /* Is `word` a death of an earlier incarnation of the life that `held` shows as live? */
-SL_INLINE bool sl_word_is_refuted_death(uint64_t word, uint64_t held)
+static inline bool sl_word_is_refuted_death(uint64_t word, uint64_t held)
 {
     return sl_word_status(word) == SL_DEAD && word < held && sl_word_is_live(held) &&
            sl_word_generation(word) == sl_word_generation(held);
 }
 
-SL_INLINE bool sl_word_is_accusation(uint64_t word)
+static inline bool sl_word_is_accusation(uint64_t word)
 {
     return ((word ^ word >> 1) & 1) != 0;
 }
 
 /* Valid on the wire: generation 1..SL_GENERATION_MAX. A word that others may have invented (all but
    ALIVE) must leave room for its refutation, which must be acceptable itself. */
-SL_INLINE bool sl_word_is_acceptable(uint64_t word)
+static inline bool sl_word_is_acceptable(uint64_t word)
 {
     uint64_t least = 1ull << SL_REFUTATION_BITS;
     uint64_t most = SL_GENERATION_MAX << SL_REFUTATION_BITS | SL_REFUTATION_MAX;
@@ -107,7 +105,7 @@ SL_INLINE bool sl_word_is_acceptable(uint64_t word)
 #define SL_GENERATION_START_MAX (SL_GENERATION_EPOCH_S + SL_GENERATION_AHEAD_S - (1ull << 20))
 
 /* The greatest word that is accepted at this time (seconds since 1970, by this node's clock). */
-SL_INLINE uint64_t sl_word_most(uint64_t wall_s)
+static inline uint64_t sl_word_most(uint64_t wall_s)
 {
     uint64_t now_s = wall_s > SL_GENERATION_EPOCH_S ? wall_s : SL_GENERATION_EPOCH_S;
     uint64_t most = now_s + SL_GENERATION_AHEAD_S;
@@ -116,18 +114,18 @@ SL_INLINE uint64_t sl_word_most(uint64_t wall_s)
     return sl_word(most, SL_REFUTATION_MAX, SL_LEFT);
 }
 
-SL_INLINE uint64_t sl_word_merge(uint64_t a, uint64_t b)
+static inline uint64_t sl_word_merge(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
 }
 
 /* A member's refutation of an accusation: one incarnation above it, ALIVE. */
-SL_INLINE uint64_t sl_word_refute(uint64_t accused)
+static inline uint64_t sl_word_refute(uint64_t accused)
 {
     return sl_word_with_status((sl_word_incarnation(accused) + 1) << 2, SL_ALIVE);
 }
 
-SL_INLINE const char *sl_status_name(enum sl_status status)
+static inline const char *sl_status_name(enum sl_status status)
 {
     static const char *const names[] = {"alive", "suspect", "dead", "left"};
     return names[status & 3];

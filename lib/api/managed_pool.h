@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Pools that an agent refreshes (lib/embed/pool.c). The caller holds the node's lock. */
+#include "lib/starling/pool.h"
+
+/** Do one step of a refresh. Returns like sl_pool_refresh() for an unmanaged pool. */
+int sl_pool_step(struct sl_pool *pool);
+
+/** Add a pool to its node's list. sl_pool_destroy() removes it. */
+void sl_pool_link(struct sl_pool *pool);
+
+/** Get the next pool in the node's list, or NULL. */
+struct sl_pool *sl_pool_next(const struct sl_pool *pool);

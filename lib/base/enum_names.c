@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Names of the public enumerators. The daemon's logs and control protocol use them too. */
+#include "lib/api/event_types.h"
+#include "lib/api/macros.h"
+#include "lib/starling/owner.h"
+
+static const char *find_name(const char *const *names, size_t count, uint64_t value)
+{
+    return value < count && names[value] != NULL ? names[value] : "unknown";
+}
+
+const char *sl_event_name(uint32_t type)
+{
+    static const char *const names[SL_EVENT_COUNT] = {
+#define EVENT_NAME(name, text) [SL_EVENT_##name] = text,
+        SL_EVENTS(EVENT_NAME)
+#undef EVENT_NAME
+    };
+    return find_name(names, SL_COUNT_OF(names), type);
+}
+
+const char *sl_liveness_name(uint32_t status)
+{
+    static const char *const names[] = {
+        [SL_MEMBER_ALIVE] = "alive",
+        [SL_MEMBER_SUSPECT] = "suspect",
+        [SL_MEMBER_DEAD] = "dead",
+        [SL_MEMBER_LEFT] = "left",
+    };
+    return find_name(names, SL_COUNT_OF(names), status);
+}
+
+const char *sl_owner_reason_name(uint64_t reason)
+{
+    static const char *const names[] = {
+        [SL_OWNER_MAJORITY] = "majority",
+        [SL_OWNER_UNOPPOSED] = "unopposed",
+        [SL_OWNER_STANDBY] = "standby",
+        [SL_OWNER_REQUESTING] = "asking",
+        [SL_OWNER_WAITING] = "witnesses-wait",
+        [SL_OWNER_NO_QUORUM] = "no-majority",
+        [SL_OWNER_VOTER_MISMATCH] = "other-list",
+        [SL_OWNER_NO_CANDIDATE] = "no-candidate",
+        [SL_OWNER_MOVED] = "moved",
+        [SL_OWNER_EXPIRED] = "expired",
+        [SL_OWNER_LEAVING] = "leaving",
+        [SL_OWNER_NOT_SERVING] = "not-serving",
+        [SL_OWNER_REVOKED] = "revoked",
+        [SL_OWNER_CERT_EXPIRED] = "cert-expired",
+        [SL_OWNER_KEY_MISMATCH] = "key-mismatch",
+        [SL_OWNER_UNREACHABLE] = "unreachable",
+        [SL_OWNER_NO_CARRIER] = "no-carrier",
+        [SL_OWNER_NO_GATEWAY] = "no-gateway",
+        [SL_OWNER_CHECK_FAILED] = "check-failed",
+        [SL_OWNER_NO_PLANE] = "no-plane",
+        [SL_OWNER_NOT_ASSIGNED] = "not-assigned",
+        [SL_OWNER_NO_FENCE] = "no-fence",
+    };
+    return find_name(names, SL_COUNT_OF(names), reason);
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Converts the feed's events to the public type, which has no state words. */
+#include "lib/embed/events.h"
+
+#include <errno.h>
+
+#include "lib/embed/embedded.h"
+#include "lib/gossip/node/core.h"
+
+static bool is_sender_verified(const struct sl_node *node, const struct sl_feed_event *event)
+{
+    const bool has_pair_keys = node->sealing != NULL && node->sealing->node.pairs != NULL;
+    return event->type == SL_EVENT_MESSAGE &&
+           (event->id == node->engine->self_id || (has_pair_keys && event->is_pair_key_required));
+}
+
+static void convert_event(const struct sl_node *node, const struct sl_feed_event *in,
+                          struct sl_node_event *out)
+{
+    *out = (struct sl_node_event){
+        .sequence = in->sequence,
+        .time_ns = in->time_ns,
+        .id = in->id,
+        .generation = sl_word_generation(in->word),
+        .accuser_id = in->accuser_id,
+        .lasted_ns = in->lasted_ns,
+        .lamport_time = in->lamport_time,
+        .type = in->type,
+        .status = sl_word_liveness(in->word),
+        .previous_status = sl_word_liveness(in->previous_word),
+        .endpoint = in->endpoint,
+        .payload_bytes = in->payload_bytes,
+        .is_self = in->id == node->engine->self_id,
+        .is_sender_verified = is_sender_verified(node, in),
+    };
+    strcpy(out->name, out->is_self && in->name[0] == '\0' ? node->engine->config.name : in->name);
+    strcpy(out->accuser, in->accuser);
+    strcpy(out->detail, in->detail);
+    memcpy(out->payload, in->payload, in->payload_bytes);
+}
+
+int sl_node_read_event(const struct sl_node *node, struct sl_feed_reader *reader,
+                       struct sl_node_event *out)
+{
+    const size_t size = SL_SIZE_OF(out, payload);
+    struct sl_feed_event queued;
+    struct sl_node_event event;
+    if (size == 0)
+        return -EINVAL;
+    if (!sl_feed_read(node->feed, reader, &queued))
+        return -EAGAIN;
+    convert_event(node, &queued, &event);
+    sl_sized_store(out, size, 0, &event);
+    return 0;
+}
+
+int sl_node_next_event(struct sl_node *node, struct sl_node_event *event)
+{
+    return sl_node_engine(node) != NULL ? sl_node_read_event(node, &node->cursor, event) : -EBADF;
+}
