@@ -30,4 +30,6 @@ test('examples', find_program('python3'), args: files('examples_test.py'), suite
 test('installed', find_program('python3'), args: [files('installed_test.py'), meson.project_build_root()], suite: 'tools',
   depends: libraries, timeout: 400)
 test('subproject', find_program('python3'), args: files('subproject_test.py'), suite: 'tools')
+test('abi-growth', find_program('python3'), args: [files('abi_growth_test.py'), meson.project_build_root()], suite: 'tools',
+  depends: libraries, timeout: 300)
 test('abi', find_program('python3'), args: meson.project_source_root() / 'scripts/dev/abi', suite: 'tools')
