@@ -340,7 +340,6 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
     d.signals = signals;
     if (sl_sandbox_prepare(&d.sandbox, options) != 0)
         return SL_EXIT_OPTIONS;
-    sl_firewall_report_start(&d.firewall, options);
     sl_hook_start(&d.hook, options->hook_program, (enum sl_hook_events)options->hook_events,
                   options->control_socket);
     if (sl_opener_jobs_start(&d) != 0)

@@ -14,7 +14,6 @@
 #include "dataplane/monitor/seed_watch.h"
 #include "dataplane/monitor/service_report.h"
 #include "dataplane/platform/address_keeper.h"
-#include "dataplane/platform/firewall_report.h"
 #include "dataplane/platform/platform.h"
 #include "dataplane/platform/port_keeper.h"
 #include "dataplane/platform/sandbox.h"
@@ -58,7 +57,6 @@ struct sl_daemon {
     struct sl_reporter reporter;
     struct sl_service_report service;
     struct sl_hook hook;
-    struct sl_firewall_report firewall;
 };
 
 /* Returns nanoseconds since 1970; 0 if the clock shows an earlier time. */

@@ -170,11 +170,6 @@ static void look_at_hook(struct sl_daemon *d)
         sl_hook_poll(&d->hook, &d->reporter.alarms);
 }
 
-static void look_at_firewall(struct sl_daemon *d)
-{
-    sl_firewall_report_poll(&d->firewall, &d->reporter);
-}
-
 static void report(struct sl_daemon *d)
 {
     sl_reporter_poll(&d->reporter, sl_loop_now_ns(), sl_daemon_realtime_ns());
@@ -247,7 +242,6 @@ static const struct sl_task last_tasks[] = {
     {.every_ms = 1000, .run = look_at_hook},
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = report},
     {.every_ms = SL_DAEMON_TICK_MS, .run = inform_service_manager},
-    {.every_ms = 1000, .run = look_at_firewall},
     {.open = open_joiner},
     {.every_ms = 1000, .run = look_at_seeds},
     {.open = open_control},

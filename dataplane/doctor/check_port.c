@@ -11,7 +11,6 @@
 
 #include "dataplane/config/machine_address.h"
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/platform/firewall.h"
 #include "dataplane/platform/machine.h"
 #include "ports/device/host_guard.h"
 #include "ports/device/interface.h"
@@ -129,18 +128,6 @@ void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
                        address);
     else if (sl_host_guard_check(&o->port, errbuf, sizeof(errbuf)) != 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
-}
-
-/* Ports that poll an interface get their frames before the kernel filters any. */
-void sl_check_firewall(const struct sl_doctor *d, struct sl_findings *f)
-{
-    const struct sl_options *o = &d->options;
-    const struct sl_firewall_ports ports = {o->udp_port, o->udp_port + o->workers, o->v4.set,
-                                            o->v6.set};
-    struct sl_firewall_drop drop;
-    if (o->port.kind == SL_PORT_UDP && sl_firewall_drops(d->firewall, &ports, &drop))
-        sl_finding_add(f, SL_LOG_ERROR, "nftables drops other members' frames to %s; %s", drop.what,
-                       drop.advice);
 }
 
 /* The file has a line of headings and a line for each CPU. Column 13 counts in hexadecimal how

@@ -22,7 +22,7 @@ sl_doctor_check_fn sl_check_configuration, sl_check_key_file, sl_check_credentia
 
 /* check_port.c */
 sl_doctor_check_fn sl_check_port, sl_check_iommu, sl_check_link, sl_check_mtu, sl_check_address,
-    sl_check_firewall, sl_check_arp_table, sl_check_kernel_drops;
+    sl_check_arp_table, sl_check_kernel_drops;
 sl_doctor_check_fn sl_check_routes, sl_check_arp_answers, sl_check_shared_subnet;
 
 /* check_fence.c */

@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "dataplane/doctor/doctor.h"
-#include "dataplane/platform/firewall.h"
 #include "dataplane/platform/machine.h"
 #include "lib/api/word.h"
 #include "ports/cli/cli.h"
@@ -201,7 +200,6 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
         d->has |= SL_HAS_ITS_USER;
     if (has_its_network(d))
         d->has |= SL_HAS_ITS_NETWORK;
-    d->firewall = sl_firewall_read();
     d->find_usable_cpus = sl_cpus_usable;
     d->gets_huge_pages = sl_huge_pages_are_free;
     d->clock_is_alone = adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) != 0;

@@ -31,7 +31,6 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"routes", NETWORK | RUNNING, sl_check_routes},
     {"arp-answers", NETWORK | SL_HAS_PORT, sl_check_arp_answers},
     {"shared-subnet", NETWORK, sl_check_shared_subnet},
-    {"firewall", NETWORK | SL_HAS_PORT, sl_check_firewall},
     {"fence", NETWORK, sl_check_fence},
     {"vip-gateway", CONFIGURED, sl_check_vip_gateway},
     {"arp-table", NETWORK, sl_check_arp_table},

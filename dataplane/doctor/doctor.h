@@ -52,7 +52,6 @@ struct sl_doctor {
     } neighbours;
     struct json_t *verdict;    /* its answer to `problems` */
     uint64_t received, missed; /* frames since its start, and packets that its port lost */
-    char *firewall;            /* `nft -j list ruleset`; NULL: not known */
     bool is_embedded;    /* the node runs inside another program, so it has no configuration file */
     bool clock_is_alone; /* nothing synchronises the kernel's clock */
     /* These ask the kernel what it allows this process, as a start does. NULL: not known. */

@@ -24,7 +24,6 @@ __BEGIN_DECLS
     X(KERNEL_ADDRESS, "kernel-address", ERROR) /* the kernel answers on the port's interface */    \
     X(ADDRESS_CONFLICT, "address-conflict", ERROR) /* another host claims this node's address */   \
     X(UNREACHED, "unreached", ERROR)               /* nobody can open a flow to this node */       \
-    X(FIREWALL, "port-closed", WARNING)            /* a rule of this machine drops its frames */   \
     X(ZONE, "zone-unreachable", ERROR)             /* nobody in a zone answers */                  \
     X(PLANE, "plane-down", WARNING)            /* one of two planes has no link, or is silent */   \
     X(SWAPPED, "planes-swapped", ERROR)        /* its plane a is the members' plane b */           \

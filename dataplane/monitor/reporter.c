@@ -196,14 +196,16 @@ static void report_reachability(struct sl_reporter *r, const struct sl_node_stat
         return;
     }
     const struct sl_endpoint *at = sl_endpoint_is_set(&self->v4) ? &self->v4 : &self->v6;
-    sl_alarms_raise(
-        &r->alarms, SL_ALARM_UNREACHED, "", 0,
-        "behind address translation, set port.advertise to the address that others see, and "
-        "forward its UDP port to this node; else open the firewall for incoming UDP: `starling "
-        "doctor` as root names the rule",
-        "members answer this node, but none of their probes reaches it at %s: they "
-        "see another address, or a firewall blocks incoming UDP",
-        sl_endpoint_text(at).text);
+    char advice[sizeof(r->alarms.list[0].shown.advice)];
+    snprintf(advice, sizeof(advice),
+             "allow inbound UDP port %u in the firewall, and the next N ports if workers.count is "
+             "N; behind NAT, set port.advertise to the public address and forward its port to "
+             "this node",
+             at->port);
+    sl_alarms_raise(&r->alarms, SL_ALARM_UNREACHED, "", 0, advice,
+                    "members answer this node, but none of their probes reaches it at %s: they "
+                    "see another address, or a firewall blocks incoming UDP",
+                    sl_endpoint_text(at).text);
 }
 
 static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)

@@ -136,8 +136,8 @@ static void raise_silent(const struct sl_seed_watch *w, struct sl_alarms *t,
         snprintf(key, sizeof(key), "the same key file (key %04x)", w->key_id);
     snprintf(advice, sizeof(advice),
              "see whether starlingd runs there, with cluster.name = %.63s and %.30s, and whether "
-             "VLAN, route and firewall let UDP through",
-             w->options->config.cluster_name, key);
+             "VLAN, route and firewall let UDP port %u through",
+             w->options->config.cluster_name, key, at->port);
     sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0, advice, "'%.100s' does not answer at %s%s",
                     s->text, sl_endpoint_text(at).text,
                     w->gets_own_frames ? ", or leads to this node itself" : "");

@@ -222,7 +222,6 @@ static const struct row {
     /* The process's identity, and facts about the system. */
     {ANY, "getpid gettid getppid getuid geteuid getgid getegid getresuid getresgid uname sysinfo",
      ALWAYS},
-    {PORT(UDP), "wait4", ALWAYS},         /* the child that reads the firewall's rules */
     {ANY, "prlimit64", 2, UINT64_MAX, 0}, /* reads limits */
 
     /* The port: its state, and all that opens it again on an interface that was made anew. The

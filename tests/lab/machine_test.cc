@@ -207,21 +207,18 @@ TEST_F(Machine, HasATemporaryIpv6AddressAndItsNodeTakesTheStableOne)
     EXPECT_TRUE(is_at(node, "n1", "[fd77::1]"));
 }
 
-TEST_F(Machine, DropsTheNodesPortAndItsNodeNamesTheRule)
+TEST_F(Machine, BlockedInboundTrafficRaisesAlarmThatNamesThePort)
 {
     Node first(net(), 1, "udp"), closed(net(), 2, "udp");
-    net().bash("ip netns exec \"${LAB}2\" nft -f - <<END\n"
-               "table inet x { chain i { type filter hook input priority 0;\n"
-               "udp dport > 1023 drop; }; }\nEND");
+    const std::string nft = "ip netns exec \"${LAB}2\" nft ";
+    net().bash(nft + "'add table inet x; add chain inet x i { type filter hook input priority 0; "
+                     "udp dport > 1023 drop; }'");
     first.start();
     closed.start();
-    ASSERT_TRUE(closed.suffers("port-closed"));
-    const std::string said = closed.alarm("port-closed");
-    EXPECT_NE(said.find("chain i of table inet x, by the rule with handle 2"), std::string::npos)
-        << said;
-    const size_t command = said.find('`') + 1;
-    net().bash("ip netns exec \"${LAB}2\" " + said.substr(command, said.rfind('`') - command));
-    EXPECT_TRUE(closed.recovers("port-closed"));
+    ASSERT_TRUE(closed.suffers("seed"));
+    EXPECT_NE(closed.alarm("seed").find("UDP port 7947"), std::string::npos);
+    net().bash(nft + "insert rule inet x i udp dport 7947 accept");
+    EXPECT_TRUE(closed.recovers("seed"));
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 

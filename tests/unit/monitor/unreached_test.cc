@@ -32,6 +32,7 @@ TEST_F(UnreachedReporter, IsToldOnceWithItsAddressUntilAProbeArrives)
                            "it at 10.0.0.1:7947"),
               std::string::npos)
         << said[1];
+    EXPECT_NE(said[1].find("allow inbound UDP port 7947"), std::string::npos);
     EXPECT_NE(said[1].find("port.advertise"), std::string::npos);
     event(SL_EVENT_SELF_ACCUSED, "me");
     EXPECT_TRUE(turn(15 * S).empty());
