@@ -1,7 +1,6 @@
 # The packet path and what it uses.
 packet_sources = files(
   'base/assert.c',
-  'base/base64.c',
   'base/bounds.c',
   'base/cpu_budget.c',
   'base/enum_names.c',

@@ -2,13 +2,14 @@
 #include "ports/control/json.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/api/limits.h"
-#include "lib/base/base64.h"
 #include "ports/os/plain_text.h"
 
 /* ---- writing ---- */
@@ -66,18 +67,43 @@ bool sl_json_is_text(const void *bytes, size_t count)
     return true;
 }
 
+json_t *sl_json_encode_base64(const void *bytes, size_t count)
+{
+    const size_t size = sodium_base64_encoded_len(count, sodium_base64_VARIANT_ORIGINAL);
+    char *text = malloc(size);
+    if (text == NULL)
+        return NULL;
+    json_t *string =
+        json_string(sodium_bin2base64(text, size, bytes, count, sodium_base64_VARIANT_ORIGINAL));
+    free(text);
+    return string;
+}
+
 void sl_json_set_bytes(json_t *object, const char *name, const void *bytes, size_t count)
 {
-    char text[(SL_VALUE_BYTES_MAX + 2) / 3 * 4];
     const bool is_text = sl_json_is_text(bytes, count);
-    if (!is_text)
-        sl_base64_encode(bytes, count, text);
     json_object_set_new(object, name, is_text ? json_stringn(bytes, count) : json_null());
     json_object_set_new(object, "base64",
-                        is_text ? json_null() : json_stringn(text, sl_base64_length(count)));
+                        is_text ? json_null() : sl_json_encode_base64(bytes, count));
 }
 
 /* ---- reading ---- */
+
+ssize_t sl_json_decode_base64(const json_t *string, void *out, size_t size)
+{
+    const char *text = json_string_value(string);
+    const size_t length = json_string_length(string);
+    size_t count;
+    /* libsodium 1.0.18 decodes non-ASCII bytes as '/' where char is signed. */
+    for (size_t i = 0; i < length; i++) {
+        if (!isascii(text[i]))
+            return -EINVAL;
+    }
+    if (text == NULL || sodium_base642bin(out, size, text, length, NULL, &count, NULL,
+                                          sodium_base64_VARIANT_ORIGINAL) != 0)
+        return -EINVAL;
+    return (ssize_t)count;
+}
 
 ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t room)
 {
@@ -88,10 +114,8 @@ ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t 
         return 0;
     if (!json_is_string(string) || (has_text && (is_encoded || length > room)))
         return -EINVAL;
-    if (is_encoded) {
-        const ssize_t count = sl_base64_decode(json_string_value(string), length, out, room);
-        return count < 0 ? -EINVAL : count;
-    }
+    if (is_encoded)
+        return sl_json_decode_base64(string, out, room);
     memcpy(out, json_string_value(string), length);
     return (ssize_t)length;
 }

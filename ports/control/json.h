@@ -24,6 +24,17 @@ json_t *sl_text_json_endpoint(const struct sl_endpoint *e); /* null if it is not
  * must follow them. */
 bool sl_json_is_text(const void *bytes, size_t count);
 
+/** Encode bytes as a JSON string in padded base64 (RFC 4648). Return NULL if out of memory. */
+json_t *sl_json_encode_base64(const void *bytes, size_t count);
+
+/**
+ * Decode a JSON string in canonical, padded base64.
+ *
+ * @return
+ *   The number of bytes written, or -EINVAL if `string` is malformed or the result exceeds `size`.
+ */
+ssize_t sl_json_decode_base64(const json_t *string, void *out, size_t size);
+
 /* Adds up to SL_VALUE_BYTES_MAX bytes to an object: text as the field `name`, other bytes as the
  * field "base64". The other field is null. A zero must follow the bytes. */
 void sl_json_set_bytes(json_t *object, const char *name, const void *bytes, size_t count);

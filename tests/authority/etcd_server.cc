@@ -10,7 +10,7 @@
 #include <chrono>
 #include <filesystem>
 
-#include "lib/base/base64.h"
+#include "ports/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
 #include "tests/unit/give_up.h"
 
@@ -166,8 +166,9 @@ std::string Etcd::call(const std::string &method, const std::string &body, size_
 
 std::string base64(const std::string &bytes)
 {
-    std::string text(sl_base64_length(bytes.size()), '\0');
-    sl_base64_encode((const uint8_t *)bytes.data(), bytes.size(), text.data());
+    json_t *string = sl_json_encode_base64(bytes.data(), bytes.size());
+    std::string text = json_string_value(string);
+    json_decref(string);
     return text;
 }
 

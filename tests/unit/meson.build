@@ -1,5 +1,4 @@
 unit_sources = files(
-  'base/base64_test.cc',
   'gossip/detect/answers_test.cc',
   'gossip/member/admission_test.cc',
   'fastpath/reflection_test.cc',
@@ -165,7 +164,7 @@ endforeach
 control_tests = executable('control-tests',
   files('device/address_lock_test.cc', 'modules/authority/authority_watch_test.cc', 'modules/aggregate/cli_aggregate_test.cc', 'modules/bfd/cli_bfd_test.cc', 'cli/cli_capture_test.cc', 'cli/cli_cert_test.cc', 'cli/cli_event_test.cc', 'cli/cli_exec_test.cc', 'modules/authority/cli_facts_test.cc', 'cli/cli_keys_test.cc', 'cli/cli_members_test.cc', 'modules/fastprobe/cli_neighbours_test.cc', 'cli/cli_reload_test.cc', 'datapath/clock_rate_test.cc', 'cli/cli_show_test.cc', 'cli/cli_state_test.cc', 'cli/cli_stats_test.cc', 'cli/cli_test.cc', 'cli/cli_top_test.cc', 'config/completion_test.cc',
     'config/config_file_test.cc', 'os/credential_test.cc', 'control/control_socket_test.cc',
-    'keys/certificate_watch_test.cc', 'control/control_answers_test.cc', 'control/control_client_test.cc', 'control/control_command_test.cc', 'control/control_problems_test.cc', 'control/control_state_test.cc', 'control/control_test.cc', 'os/key_file_test.cc', 'keys/key_watch_test.cc', 'os/lock_file_test.cc', 'os/log_event_test.cc', 'os/log_test.cc', 'os/loop_test.cc', 'os/netlink_test.cc', 'config/machine_address_test.cc', 'config/options_error_test.cc', 'config/options_planes_test.cc', 'config/options_test.cc', 'os/packet_opener_test.cc', 'monitor/reporter_test.cc', 'monitor/unreached_test.cc', 'monitor/seed_watch_test.cc', 'monitor/service_report_test.cc', 'control/service_test.cc', 'monitor/setup_watch_test.cc', 'keys/signing_watch_test.cc', 'os/socket_file_test.cc', 'monitor/alarms_test.cc', 'platform/vm_clock_test.cc'),
+    'keys/certificate_watch_test.cc', 'control/base64_test.cc', 'control/control_answers_test.cc', 'control/control_client_test.cc', 'control/control_command_test.cc', 'control/control_problems_test.cc', 'control/control_state_test.cc', 'control/control_test.cc', 'os/key_file_test.cc', 'keys/key_watch_test.cc', 'os/lock_file_test.cc', 'os/log_event_test.cc', 'os/log_test.cc', 'os/loop_test.cc', 'os/netlink_test.cc', 'config/machine_address_test.cc', 'config/options_error_test.cc', 'config/options_planes_test.cc', 'config/options_test.cc', 'os/packet_opener_test.cc', 'monitor/reporter_test.cc', 'monitor/unreached_test.cc', 'monitor/seed_watch_test.cc', 'monitor/service_report_test.cc', 'control/service_test.cc', 'monitor/setup_watch_test.cc', 'keys/signing_watch_test.cc', 'os/socket_file_test.cc', 'monitor/alarms_test.cc', 'platform/vm_clock_test.cc'),
   dependencies: [dep_options, dep_jansson, gtest], kwargs: test_program)
 test('control', control_tests, depends: [starling_cli, bash_completion, zsh_completion], protocol: 'gtest', suite: 'unit', timeout: 300)
 

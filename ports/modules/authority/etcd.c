@@ -8,6 +8,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/base/random.h"
+#include "ports/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
 
 #define SL_ETCD_NEVER UINT64_MAX
@@ -183,7 +184,7 @@ static void beat(struct sl_etcd *e)
     if (!sl_etcd_call_is_busy(&e->beat)) {
         e->beat_since = e->read_revision;
         sl_etcd_call_begin(&e->beat, e->http, sl_etcd_server(e), "/v3/kv/range", e->token,
-                           json_pack("{s:o}", "key", sl_etcd_bytes(key, strlen(key))));
+                           json_pack("{s:o}", "key", sl_json_encode_base64(key, strlen(key))));
     }
     watch_check(e);
 }
@@ -331,8 +332,8 @@ static json_t *etcd_range(const struct sl_etcd *e, const char *from)
     last[strlen(last) - 1]++; /* the character behind '/': no key of the store is greater */
     if (from == NULL)
         from = first;
-    return json_pack("{s:o, s:o}", "key", sl_etcd_bytes(from, strlen(from)), "range_end",
-                     sl_etcd_bytes(last, strlen(last)));
+    return json_pack("{s:o, s:o}", "key", sl_json_encode_base64(from, strlen(from)), "range_end",
+                     sl_json_encode_base64(last, strlen(last)));
 }
 
 /* The first page is a linearizable read, which proves that the store is up to date. */

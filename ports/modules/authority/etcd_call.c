@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/base/base64.h"
+#include "ports/control/json.h"
 #include "ports/os/opener.h"
 
 #define CALL_TIMEOUT_MS 3000l
@@ -160,25 +160,13 @@ void sl_etcd_call_cancel(struct sl_etcd_call *call)
 
 /* ---- values ---- */
 
-json_t *sl_etcd_bytes(const char *bytes, size_t count)
-{
-    size_t length = sl_base64_length(count);
-    char *text = malloc(length + 1);
-    if (text == NULL)
-        return NULL;
-    sl_base64_encode((const uint8_t *)bytes, count, text);
-    json_t *encoded = json_stringn(text, length);
-    free(text);
-    return encoded;
-}
-
 char *sl_etcd_text(const json_t *encoded, size_t *count)
 {
     size_t length = json_string_length(encoded);
     char *text = json_is_string(encoded) ? malloc(length + 1) : NULL;
     if (text == NULL)
         return NULL;
-    ptrdiff_t bytes = sl_base64_decode(json_string_value(encoded), length, (uint8_t *)text, length);
+    ssize_t bytes = sl_json_decode_base64(encoded, text, length);
     if (bytes < 0) {
         free(text);
         return NULL;

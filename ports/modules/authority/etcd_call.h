@@ -52,9 +52,6 @@ static inline bool sl_etcd_call_is_busy(const struct sl_etcd_call *call)
 
 /* ---- values ---- */
 
-/* Encodes bytes as etcd encodes keys and values: in base64. */
-json_t *sl_etcd_bytes(const char *bytes, size_t count);
-
 /* Decodes a key or value and appends a zero. The caller frees it. NULL: malformed, or no memory. */
 char *sl_etcd_text(const json_t *encoded, size_t *count);
 

@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/base/base64.h"
 #include "lib/base/refuse.h"
 #include "lib/modules/authority/fact.h"
+#include "ports/control/json.h"
 #include "ports/os/opener.h"
 
 json_t *sl_fact_file_read(const char *path, int *error, char *why, size_t why_bytes)
@@ -79,13 +79,6 @@ const char *sl_fact_operation_name(uint8_t operation)
 
 /* ---- writing ---- */
 
-static json_t *to_base64(const uint8_t *bytes, size_t count)
-{
-    char text[(SL_FACT_VALUE_BYTES_MAX + 2) / 3 * 4];
-    sl_base64_encode(bytes, count, text);
-    return json_stringn(text, sl_base64_length(count));
-}
-
 /* Only text can be a JSON string, and C programs stop reading at a zero byte. */
 static json_t *to_text(const struct sl_fact *fact)
 {
@@ -98,13 +91,13 @@ json_t *sl_fact_to_json(const struct sl_fact *fact)
     json_t *value = to_text(fact);
     const char *name = value != NULL ? "value" : "value_base64";
     if (value == NULL)
-        value = to_base64(fact->value, fact->value_bytes);
+        value = sl_json_encode_base64(fact->value, fact->value_bytes);
     return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o, s:o, s:o}", "key", fact->key, "operation",
                      sl_fact_operation_name(fact->operation), "revision",
                      (json_int_t)fact->revision, "from", (json_int_t)fact->from_s, "until",
                      (json_int_t)fact->until_s, name, value, "signer",
                      json_sprintf("%04x", fact->signer_id), "signature",
-                     to_base64(fact->signature, sizeof(fact->signature)));
+                     sl_json_encode_base64(fact->signature, sizeof(fact->signature)));
 }
 
 /* ---- reading ---- */
@@ -149,14 +142,6 @@ static bool take_signer(const json_t *json, struct sl_fact *out)
     return true;
 }
 
-/* Returns the bytes, or a negative number. */
-static ptrdiff_t take_base64(const json_t *text, uint8_t *out, size_t size)
-{
-    if (!json_is_string(text))
-        return -EBADMSG;
-    return sl_base64_decode(json_string_value(text), json_string_length(text), out, size);
-}
-
 static bool take_value(const json_t *json, struct sl_fact *out)
 {
     const json_t *text = json_object_get(json, "value");
@@ -166,7 +151,8 @@ static bool take_value(const json_t *json, struct sl_fact *out)
         return false;
     if (text != NULL)
         memcpy(out->value, json_string_value(text), bytes);
-    ptrdiff_t decoded = encoded != NULL ? take_base64(encoded, out->value, sizeof(out->value)) : 0;
+    ptrdiff_t decoded =
+        encoded != NULL ? sl_json_decode_base64(encoded, out->value, sizeof(out->value)) : 0;
     out->value_bytes = (uint16_t)(encoded != NULL ? (size_t)decoded : bytes);
     return decoded >= 0;
 }
@@ -195,8 +181,8 @@ int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t
         return sl_refuse(EBADMSG, why, why_bytes, "it has no \"signer\" of 4 hexadecimal digits");
     out->from_s = (uint32_t)from_s;
     out->until_s = (uint32_t)until_s;
-    if (take_base64(json_object_get(json, "signature"), out->signature, SL_SIGNATURE_BYTES) !=
-        SL_SIGNATURE_BYTES)
+    if (sl_json_decode_base64(json_object_get(json, "signature"), out->signature,
+                              SL_SIGNATURE_BYTES) != SL_SIGNATURE_BYTES)
         return sl_refuse(EBADMSG, why, why_bytes, "it has no \"signature\" of %d bytes in base64",
                          SL_SIGNATURE_BYTES);
     return 0;

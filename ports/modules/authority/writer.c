@@ -14,6 +14,7 @@
 #include <jansson.h>
 
 #include "lib/api/macros.h"
+#include "ports/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
 #include "ports/modules/authority/fact_file.h"
 #include "ports/os/lock_file.h"
@@ -421,7 +422,7 @@ static json_t *key_of(const struct sl_authority_store *store, const char *name)
 {
     char key[SL_ETCD_KEY_BYTES];
     sl_store_key(store, name, key);
-    return sl_etcd_bytes(key, strlen(key));
+    return sl_json_encode_base64(key, strlen(key));
 }
 
 static json_t *key_of_fact(const struct sl_authority_store *store, const char *key)
@@ -477,8 +478,9 @@ static json_t *sample_of(const struct sl_authority_store *store)
     sl_store_key(store, SL_ETCD_FACTS, last);
     last[strlen(last) - 1]++; /* no key of a fact is greater */
     return json_pack("{s:{s:o, s:o, s:s, s:s, s:i}}", "request_range", "key",
-                     key_of(store, SL_ETCD_FACTS), "range_end", sl_etcd_bytes(last, strlen(last)),
-                     "sort_order", "DESCEND", "sort_target", "MOD", "limit", HELD_SAMPLE);
+                     key_of(store, SL_ETCD_FACTS), "range_end",
+                     sl_json_encode_base64(last, strlen(last)), "sort_order", "DESCEND",
+                     "sort_target", "MOD", "limit", HELD_SAMPLE);
 }
 
 static json_t *reads_of(const struct sl_writer *writer, const char *key)
@@ -524,9 +526,9 @@ static int commit_etcd(struct sl_writer *writer, void *context, const struct hel
                                "compare", "key", key_of(writer->store, SL_ETCD_REVISION), "target",
                                "MOD", "mod_revision", sl_etcd_from_number(held->as_of), "success",
                                "request_put", "key", key_of(writer->store, SL_ETCD_REVISION),
-                               "value", sl_etcd_bytes(number, strlen(number)), "request_put", "key",
-                               key_of_fact(writer->store, fact->key), "value",
-                               sl_etcd_bytes(text, strlen(text)));
+                               "value", sl_json_encode_base64(number, strlen(number)),
+                               "request_put", "key", key_of_fact(writer->store, fact->key), "value",
+                               sl_json_encode_base64(text, strlen(text)));
     free(text);
     share_time(s, 1);
     if (!run(s, writes))

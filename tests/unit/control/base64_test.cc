@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/base/base64.h"
+#include "ports/control/json.h"
 
 #include <gtest/gtest.h>
 
@@ -8,16 +8,18 @@
 
 static std::string encode(const std::string &bytes)
 {
-    std::string text(sl_base64_length(bytes.size()), '?');
-    sl_base64_encode(reinterpret_cast<const uint8_t *>(bytes.data()), bytes.size(), text.data());
+    json_t *string = sl_json_encode_base64(bytes.data(), bytes.size());
+    std::string text = json_string_value(string);
+    json_decref(string);
     return text;
 }
 
 static ptrdiff_t decode(const std::string &text, std::string &bytes, size_t size = 256)
 {
     bytes.assign(size, '?');
-    ptrdiff_t n =
-        sl_base64_decode(text.data(), text.size(), reinterpret_cast<uint8_t *>(bytes.data()), size);
+    json_t *string = json_stringn_nocheck(text.data(), text.size());
+    ptrdiff_t n = sl_json_decode_base64(string, bytes.data(), size);
+    json_decref(string);
     bytes.resize(n < 0 ? 0 : static_cast<size_t>(n));
     return n;
 }
@@ -54,12 +56,12 @@ TEST(Base64, MalformedTextIsRefused)
     std::string back;
     for (const char *text : {"A", "AA", "AAA", "A===", "====", "AA=A", "AB==", "AAB=", "AA==AAAA",
                              "AA A", "AA\n=", "AA-_", "\xff\xff\xff\xff"})
-        EXPECT_EQ(decode(text, back), -EBADMSG) << text;
+        EXPECT_EQ(decode(text, back), -EINVAL) << text;
 }
 
 TEST(Base64, NothingIsWrittenPastTheBuffer)
 {
     std::string back;
-    EXPECT_EQ(decode("Zm9vYmFy", back, 5), -ENOSPC);
+    EXPECT_EQ(decode("Zm9vYmFy", back, 5), -EINVAL);
     EXPECT_EQ(decode("Zm9vYmE=", back, 5), 5);
 }
