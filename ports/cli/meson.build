@@ -22,8 +22,8 @@ cli_sources = files(
   'text.c',
 )
 libsl_cli = static_library('sl_cli', cli_sources, module_commands, include_directories: root_inc,
-  dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_zlib])
+  dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_smartcols, dep_zlib])
 dep_cli = declare_dependency(link_with: libsl_cli, include_directories: root_inc,
-  dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_zlib, cc.find_library('m')])
+  dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_smartcols, dep_zlib, cc.find_library('m')])
 # Beside the library, because commands of other rooms are among them.
 cli_commands = files('commands.c')

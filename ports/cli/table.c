@@ -2,6 +2,7 @@
 #include "ports/cli/table.h"
 
 #include <inttypes.h>
+#include <libsmartcols.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -13,33 +14,36 @@
 
 #define TEXT_BYTES 1088 /* room for the longest value of soft state, and more */
 #define CELL_BYTES 8192 /* a sanitized text, even if all of it is escaped */
-#define GAP        2
-
-struct cell {
-    const char *colour;
-    char *text;
-};
+#define SEPARATOR  "  "
+#define WIDTH_MIN  4 /* columns are never truncated below this width */
 
 struct sl_cli_table {
-    const char *const *headings;
-    uint32_t columns, right;
+    struct libscols_table *scols;
+    struct libscols_line *line; /* the row being filled */
+    uint32_t columns, next_column;
     uint32_t width[SL_CLI_TABLE_COLUMNS_MAX];
-    struct cell *cells;
-    size_t count, room;
-    bool dry; /* out of memory: further cells are left out, with a message */
+    bool out_of_memory;
 };
 
 struct sl_cli_table *sl_cli_table_create(const char *const *headings, uint32_t right)
 {
     struct sl_cli_table *table = calloc(1, sizeof(*table));
-    if (table == NULL)
+    if (table == NULL || (table->scols = scols_new_table()) == NULL) {
+        free(table);
         return NULL;
-    table->headings = headings;
-    table->right = right;
-    while (headings[table->columns] != NULL) {
-        table->width[table->columns] = sl_text_width(headings[table->columns]);
-        table->columns++;
     }
+    scols_table_enable_colors(table->scols, true);
+    scols_table_enable_noencoding(table->scols, true); /* cells are already sanitized */
+    scols_table_set_termforce(table->scols, SCOLS_TERMFORCE_NEVER); /* see truncate_cell() */
+    scols_table_set_column_separator(table->scols, SEPARATOR);
+    /* The headings are an ordinary row, because the library omits them from an empty table. */
+    scols_table_enable_noheadings(table->scols, true);
+    for (; headings[table->columns] != NULL; table->columns++) {
+        const int flags = (right >> table->columns & 1) != 0 ? SCOLS_FL_RIGHT : 0;
+        table->out_of_memory |= scols_table_new_column(table->scols, "", 0, flags) == NULL;
+    }
+    for (uint32_t i = 0; i < table->columns; i++)
+        sl_cli_table_add(table, NULL, "%s", headings[i]);
     return table;
 }
 
@@ -47,31 +51,20 @@ void sl_cli_table_add(struct sl_cli_table *table, const char *colour, const char
 {
     char text[TEXT_BYTES], clean[CELL_BYTES];
     va_list arguments;
-    if (table->count == table->room && !table->dry) {
-        size_t room = table->room != 0 ? 2 * table->room : 64;
-        struct cell *grown = realloc(table->cells, room * sizeof(*grown));
-        table->dry = grown == NULL;
-        if (grown != NULL) {
-            table->cells = grown;
-            table->room = room;
-        }
-    }
-    if (table->dry)
-        return;
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    uint32_t column = (uint32_t)(table->count % table->columns);
     sl_text_sanitize(clean, sizeof(clean), text);
-    struct cell *cell = &table->cells[table->count];
-    *cell = (struct cell){.colour = colour, .text = strdup(clean)};
-    table->dry = cell->text == NULL;
-    if (table->dry)
-        return;
-    table->count++;
-    uint32_t width = sl_text_width(clean);
+
+    const uint32_t column = table->next_column, width = sl_text_width(clean);
+    table->next_column = (column + 1) % table->columns;
     if (width > table->width[column])
         table->width[column] = width;
+    if (column == 0)
+        table->line = scols_table_new_line(table->scols, NULL);
+    struct libscols_cell *cell = scols_line_get_cell(table->line, column);
+    table->out_of_memory |=
+        scols_cell_set_data(cell, clean) != 0 || scols_cell_set_color(cell, colour) != 0;
 }
 
 void sl_cli_table_add_field(struct sl_cli_table *table, const json_t *object, const char *name)
@@ -85,38 +78,27 @@ void sl_cli_table_add_field(struct sl_cli_table *table, const json_t *object, co
 static void fit(struct sl_cli_table *table, uint32_t room)
 {
     for (;;) {
-        uint32_t total = GAP * (table->columns - 1), widest = 0;
+        uint32_t total = (uint32_t)strlen(SEPARATOR) * (table->columns - 1), widest = 0;
         for (uint32_t i = 0; i < table->columns; i++) {
             total += table->width[i];
             if (table->width[i] > table->width[widest])
                 widest = i;
         }
-        if (room == 0 || total <= room || table->width[widest] <= 4)
+        if (room == 0 || total <= room || table->width[widest] <= WIDTH_MIN)
             return;
         table->width[widest]--;
     }
 }
 
-static void print_cell(const struct sl_cli_table *table, uint32_t column, const char *text,
-                       const char *colour)
+/* libsmartcols truncates without an ellipsis, which would turn one address or name into another. */
+static void truncate_cell(struct libscols_cell *cell, uint32_t width)
 {
-    uint32_t room = table->width[column], width = sl_text_width(text);
-    bool right = (table->right >> column & 1) != 0, last = column + 1 == table->columns;
-    bool cut = width > room;
-    size_t bytes = cut ? sl_text_head(text, room - 1, &width) : strlen(text);
-    int padding = (int)(room - width - cut);
-
-    if (right)
-        printf("%*s", padding, "");
-    fputs(colour != NULL ? colour : "", stdout);
-    fwrite(text, 1, bytes, stdout);
-    fputs(cut ? "\xe2\x80\xa6" : "", stdout); /* … */
-    fputs(colour != NULL ? "\033[0m" : "", stdout);
-    if (!right && !last)
-        printf("%*s", padding, "");
-    printf("%*s", last ? 0 : GAP, "");
-    if (last)
-        putchar('\n');
+    const char *text = scols_cell_get_data(cell);
+    char head[CELL_BYTES];
+    if (text == NULL || sl_text_width(text) <= width)
+        return;
+    snprintf(head, sizeof(head), "%.*s\u2026", (int)sl_text_head(text, width - 1, &width), text);
+    scols_cell_set_data(cell, head);
 }
 
 void sl_cli_table_limit(struct sl_cli_table *table, uint32_t column, uint32_t width)
@@ -127,17 +109,17 @@ void sl_cli_table_limit(struct sl_cli_table *table, uint32_t column, uint32_t wi
 
 void sl_cli_table_print(struct sl_cli_table *table)
 {
+    struct libscols_iter *rows = scols_new_iter(SCOLS_ITER_FORWARD);
+    struct libscols_line *line;
     fit(table, sl_text_columns());
-    for (uint32_t i = 0; i < table->columns; i++)
-        print_cell(table, i, table->headings[i], NULL);
-    for (size_t i = 0; i < table->count; i++) {
-        print_cell(table, (uint32_t)(i % table->columns), table->cells[i].text,
-                   table->cells[i].colour);
-        free(table->cells[i].text);
+    while (scols_table_next_line(table->scols, rows, &line) == 0) {
+        for (uint32_t i = 0; i < table->columns; i++)
+            truncate_cell(scols_line_get_cell(line, i), table->width[i]);
     }
-    if (table->dry)
-        fputs("starling: no memory for the rest of the table\n", stderr);
-    free(table->cells);
+    if (scols_print_table(table->scols) != 0 || table->out_of_memory)
+        fputs("starling: out of memory: the table is incomplete\n", stderr);
+    scols_free_iter(rows);
+    scols_unref_table(table->scols);
     free(table);
 }
 

@@ -2,7 +2,6 @@
 #include "ports/control/listen.h"
 
 #include <ctype.h>
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -10,14 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/acl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <sys/xattr.h>
 #include <unistd.h>
-
-#include <linux/posix_acl.h>
-#include <linux/posix_acl_xattr.h>
 
 #include "ports/os/local_peer.h"
 #include "ports/os/lock_file.h"
@@ -124,25 +120,24 @@ int sl_control_place_check(const struct sl_control_place *place)
  * default. A second group needs an access control list: see acl(5). */
 static void admit_readers(const struct sl_control_place *place, const char *name)
 {
+    static const char *const permissions[] = {"---", "--x", "-w-", "-wx",
+                                              "r--", "r-x", "rw-", "rwx"};
     const struct group *readers = getgrnam(READ_GROUP);
-    const uint16_t of_group = htole16(place->mode >> 3 & 7);
+    const char *group = permissions[place->mode >> 3 & 7];
+    char text[64];
     if (readers == NULL)
         return;
-    const struct {
-        struct posix_acl_xattr_header header;
-        struct posix_acl_xattr_entry entries[5];
-    } list = {{htole32(POSIX_ACL_XATTR_VERSION)},
-              {{htole16(ACL_USER_OBJ), htole16(place->mode >> 6 & 7), 0},
-               {htole16(ACL_GROUP_OBJ), of_group, 0},
-               {htole16(ACL_GROUP), of_group, htole32(readers->gr_gid)},
-               {htole16(ACL_MASK), of_group, 0},
-               {htole16(ACL_OTHER), htole16(place->mode & 7), 0}}};
-    if (setxattr(name, "system.posix_acl_access", &list, sizeof(list), 0) != 0)
+    snprintf(text, sizeof(text), "u::%s,g::%s,g:%u:%s,m::%s,o::%s",
+             permissions[place->mode >> 6 & 7], group, readers->gr_gid, group, group,
+             permissions[place->mode & 7]);
+    acl_t acl = acl_from_text(text);
+    if (acl == NULL || acl_set_file(name, ACL_TYPE_ACCESS, acl) != 0)
         SL_LOG(
             SL_LOG_NOTICE,
             "control socket %s: cannot admit the group " READ_GROUP
             ": %s; if starling-web is to read it, set [control] socket to a file system with ACLs",
             place->path, strerror(errno));
+    acl_free(acl);
 }
 
 /* Gives its group, and the bits that the umask has taken, to the file that `fd` has found. The

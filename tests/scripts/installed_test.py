@@ -144,7 +144,7 @@ class Installed(unittest.TestCase):
         run("gcc", *WARNINGS, EXAMPLES / "forwarder.c", "-o", self.top / "forwarder", *flags)
 
     def test_the_forwarder_can_have_the_node_inside(self):
-        private = {"-lurcu-qsbr", "-ljansson", "-lmnl", "-lnettle", "-lsodium", "-lm", "-lIPSec_MB"}
+        private = {"-lurcu-qsbr", "-ljansson", "-lacl", "-lmnl", "-lnettle", "-lsodium", "-lm", "-lIPSec_MB"}
         flags = self.flags("--cflags", "--libs", package="libdpdk")
         flags += [flag for flag in self.flags("--static", "--libs", package="starling-dpdk") if flag in private]
         run("gcc", *WARNINGS, EXAMPLES / "forwarder.c", "-o", self.top / "forwarder-static", f"-I{self.headers.parent}",

@@ -2,6 +2,8 @@
 // `starling members`.
 #include <pty.h>
 
+#include <algorithm>
+
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace
@@ -117,6 +119,8 @@ TEST_F(Cli, ATableFitsTheTerminalAndIsColoured)
         longest = std::max(longest, line.size() - 1); // the terminal's \r
     }
     EXPECT_EQ(longest, 40u) << plain;
+    // Whether the color includes the padding is up to libsmartcols.
+    coloured.erase(std::remove(coloured.begin(), coloured.end(), ' '), coloured.end());
     EXPECT_NE(coloured.find("\033[31mdead\033[0m"), std::string::npos) << coloured;
 }
 
