@@ -2,11 +2,17 @@
 #include "bench/command_line.h"
 
 #include <ctype.h>
+#include <err.h>
 #include <errno.h>
-#include <stdbool.h>
+#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "lib/base/assert.h"
+
+#define OPTIONS_MAX 64
+#define FIRST_CODE  256 /* getopt_long() returns this plus an option's index */
 
 static void describe(const struct bench_option *option, FILE *out)
 {
@@ -24,25 +30,34 @@ static void describe(const struct bench_option *option, FILE *out)
     case BENCH_OPTION_TEXT:
         fprintf(out, "a text");
         break;
+    case BENCH_OPTION_U64:
+        fprintf(out, "a whole number");
+        break;
     }
 }
 
-static int refuse(const struct bench_option *option, const char *given)
+static _Noreturn void refuse(const struct bench_option *option, const char *given)
 {
     fprintf(stderr, "%s: --%s%s%s: expected ", program_invocation_short_name, option->name,
             given != NULL ? " " : "", given != NULL ? given : "");
     describe(option, stderr);
     fputc('\n', stderr);
-    return -1;
+    exit(2);
 }
 
 static bool read_number(const struct bench_option *option, const char *given)
 {
     char *end;
-    unsigned long long value = strtoull(given, &end, 10);
+    errno = 0;
+    const uint64_t value = strtoull(given, &end, 10);
+    if (!isdigit((unsigned char)*given) || *end != '\0' || errno != 0)
+        return false;
+    if (option->kind == BENCH_OPTION_U64) {
+        *(struct bench_u64 *)option->value = (struct bench_u64){value, true};
+        return true;
+    }
     *(uint32_t *)option->value = (uint32_t)value;
-    return isdigit((unsigned char)*given) && *end == '\0' && value >= option->min &&
-           value <= option->max;
+    return value >= option->min && value <= option->max;
 }
 
 static bool read_word(const struct bench_option *option, const char *given)
@@ -60,8 +75,10 @@ static bool read_value(const struct bench_option *option, const char *given)
 {
     switch (option->kind) {
     case BENCH_OPTION_FLAG:
-        return false;
+        *(bool *)option->value = true;
+        return true;
     case BENCH_OPTION_NUMBER:
+    case BENCH_OPTION_U64:
         return read_number(option, given);
     case BENCH_OPTION_WORD:
         return read_word(option, given);
@@ -72,61 +89,43 @@ static bool read_value(const struct bench_option *option, const char *given)
     return false;
 }
 
-static const struct bench_option *find(const struct bench_option *options, const char *name,
-                                       size_t length)
+static _Noreturn void print_help(const struct bench_option *options, const char *usage)
 {
-    for (; options->name != NULL; options++)
-        if (strlen(options->name) == length && strncmp(options->name, name, length) == 0)
-            return options;
-    return NULL;
-}
-
-/* argv[*at] begins with two dashes; its value may follow an equals sign or be the next word. */
-static int read_option(char **argv, int argc, int *at, const struct bench_option *options)
-{
-    const char *name = argv[*at] + 2, *equals = strchr(name, '=');
-    size_t length = equals != NULL ? (size_t)(equals - name) : strlen(name);
-    const struct bench_option *option = find(options, name, length);
-    if (option == NULL) {
-        fprintf(stderr, "%s: --%.*s: no such option; expected one of",
-                program_invocation_short_name, (int)length, name);
-        for (; options->name != NULL; options++)
-            fprintf(stderr, " --%s", options->name);
-        fputc('\n', stderr);
-        return -1;
-    }
-    if (option->kind == BENCH_OPTION_FLAG && equals == NULL) {
-        *(bool *)option->value = true;
-        return 0;
-    }
-    const char *given = equals != NULL ? equals + 1 : *at + 1 < argc ? argv[++*at] : NULL;
-    return given != NULL && read_value(option, given) ? 0 : refuse(option, given);
-}
-
-int bench_options_read(int argc, char **argv, const struct bench_option *options)
-{
-    for (int at = 0; at < argc; at++) {
-        if (strncmp(argv[at], "--", 2) == 0) {
-            if (read_option(argv, argc, &at, options) != 0)
-                return -1;
-        } else {
-            fprintf(stderr, "%s: %s: unexpected; expected an option, as --%s\n",
-                    program_invocation_short_name, argv[at], options[0].name);
-            return -1;
-        }
-    }
-    return 0;
-}
-
-void bench_options_print(const struct bench_option *options)
-{
+    puts(usage);
     for (; options->name != NULL; options++) {
         printf("  --%-16s %s", options->name, options->help);
-        if (options->kind != BENCH_OPTION_FLAG && options->kind != BENCH_OPTION_TEXT) {
+        if (options->kind == BENCH_OPTION_NUMBER || options->kind == BENCH_OPTION_WORD) {
             printf(" (");
             describe(options, stdout);
             putchar(')');
         }
         putchar('\n');
     }
+    exit(0);
+}
+
+int bench_options_read(int argc, char **argv, const struct bench_option *options, const char *usage,
+                       int max_operands)
+{
+    struct option table[OPTIONS_MAX + 2] = {{"help", no_argument, NULL, 'h'}};
+    for (int i = 0; options[i].name != NULL; i++) {
+        const int has_arg = options[i].kind == BENCH_OPTION_FLAG ? no_argument : required_argument;
+        SL_ASSERT(i < OPTIONS_MAX);
+        table[i + 1] = (struct option){options[i].name, has_arg, NULL, FIRST_CODE + i};
+    }
+    for (int code; (code = getopt_long(argc, argv, ":h", table, NULL)) != -1;) {
+        if (code == 'h')
+            print_help(options, usage);
+        if (code < FIRST_CODE && optopt >= FIRST_CODE) /* a missing or unexpected value */
+            refuse(&options[optopt - FIRST_CODE], NULL);
+        if (code < FIRST_CODE && optopt != 0)
+            errx(2, "-%c: no such option; see --help", optopt);
+        if (code < FIRST_CODE)
+            errx(2, "%s: no such option; see --help", argv[optind - 1]);
+        if (!read_value(&options[code - FIRST_CODE], optarg))
+            refuse(&options[code - FIRST_CODE], optarg);
+    }
+    if (argc - optind > max_operands)
+        errx(2, "unexpected argument '%s'; see --help", argv[optind + max_operands]);
+    return optind;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The options of a program, as a table that ends with a nameless entry. */
+#include <stdbool.h>
 #include <stdint.h>
 
 enum bench_option_kind {
@@ -8,6 +9,13 @@ enum bench_option_kind {
     BENCH_OPTION_NUMBER, /* uint32_t, min..max */
     BENCH_OPTION_WORD,   /* uint32_t: index into `words` */
     BENCH_OPTION_TEXT,   /* const char * into argv */
+    BENCH_OPTION_U64,    /* struct bench_u64 */
+};
+
+/** A number for which every value is valid, such as a seed. */
+struct bench_u64 {
+    uint64_t value;
+    bool is_set;
 };
 
 /* A row of a command's table, which says what is allowed, what it means, and what errors print. */
@@ -20,8 +28,17 @@ struct bench_option {
     const char *help;
 };
 
-/* Reads all of argv. Returns 0, or -1 after printing what was given and what was expected. */
-int bench_options_read(int argc, char **argv, const struct bench_option *options);
-
-/* Prints one line per option, with its range or its words. */
-void bench_options_print(const struct bench_option *options);
+/**
+ * Parse a command line. Exit with 0 after --help, or with 2 after a one-line error message.
+ *
+ * @param argv
+ *   The command's name, followed by its arguments. Operands are moved to the end.
+ * @param usage
+ *   The text that --help prints above the list of options.
+ * @param max_operands
+ *   The maximum number of arguments that are not options.
+ * @return
+ *   The index of the first operand, or `argc` if there is none.
+ */
+int bench_options_read(int argc, char **argv, const struct bench_option *options, const char *usage,
+                       int max_operands);

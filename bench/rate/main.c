@@ -29,15 +29,6 @@ static bool is_help(const char *argument)
     return strcmp(argument, "--help") == 0 || strcmp(argument, "-h") == 0;
 }
 
-/* Accepts --help after other options too, because people append it. */
-static bool asks_help(int argc, char **argv)
-{
-    for (int i = 2; i < argc; i++)
-        if (is_help(argv[i]))
-            return true;
-    return false;
-}
-
 int main(int argc, char **argv)
 {
     sl_standard_files_fill();
@@ -54,13 +45,11 @@ int main(int argc, char **argv)
         const struct bench_command *command = commands[i];
         if (strcmp(argv[1], command->name) != 0)
             continue;
-        if (asks_help(argc, argv)) {
-            printf("usage: starling-bench %s [OPTION...]\n%s\n\n", command->name, command->about);
-            bench_options_print(command->options);
-            return 0;
-        }
-        return bench_options_read(argc - 2, argv + 2, command->options) == 0 ? command->run(argv)
-                                                                             : 2;
+        char help[512];
+        snprintf(help, sizeof(help), "usage: starling-bench %s [OPTION...]\n%s\n", command->name,
+                 command->about);
+        bench_options_read(argc - 1, argv + 1, command->options, help, 0);
+        return command->run(argv);
     }
     if (argc >= 2)
         fprintf(stderr, "starling-bench: %s: no such command\n", argv[1]);

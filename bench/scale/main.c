@@ -419,14 +419,10 @@ static bool play(void)
 int main(int argc, char **argv)
 {
     bench_output_guard();
-    if (argc == 2 && strcmp(argv[1], "--help") == 0) {
-        puts("usage: starling-scale [OPTION...]\nplays crashes in a large cluster, until 99 % of "
-             "the deaths are known\n");
-        bench_options_print(options);
-        return 0;
-    }
-    if (bench_options_read(argc - 1, argv + 1, options) != 0)
-        return 2;
+    bench_options_read(argc, argv, options,
+                       "usage: starling-scale [OPTION...]\n"
+                       "plays crashes in a large cluster, until 99 % of the deaths are known\n",
+                       0);
     const bool is_whole = engine_count == 0;
     engine_count = is_whole ? member_count : engine_count;
     if (member_count % engine_count != 0)

@@ -5,8 +5,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "bench/command_line.h"
 #include "bench/output.h"
-#include "bench/sim/base/arguments.h"
+#include "bench/sim/base/wall_clock.h"
 #include "bench/sim/node/footprint.h"
 #include "bench/sim/report/plot.h"
 #include "bench/sim/report/report.h"
@@ -22,19 +23,15 @@ static const char usage[] =
     "       starling-sim --version\n"
     "\n"
     "  run        runs the scenario; exits with 0 if every expectation and invariant held, 1 if\n"
-    "             one did not, 2 for a bad scenario or wrong usage\n"
-    "\n"
-    "  --seed N   replaces the scenario's seed: same seed, same run\n"
-    "  --json     one JSON object\n"
-    "  --capture  writes what the last node receives, as pcap, for Wireshark\n";
+    "             one did not, 2 for a bad scenario or wrong usage\n";
 
 #define STEP_NS        SL_SECOND_NS
 #define SHOWN_EVERY_MS 500
 
 struct request {
     const char *path, *capture;
-    uint64_t seed;
-    bool has_seed, json;
+    struct bench_u64 seed;
+    bool json;
 };
 
 static uint64_t resident_mb(void)
@@ -83,7 +80,7 @@ static bool play_and_report(const struct sim_scenario *s, const struct request *
     struct sim_cost cost;
     uint64_t began_ms = sim_wall_ms();
     sim_footprint_require(s);
-    if (sim_world_create(&w, s, r->has_seed ? r->seed : s->seed) != 0)
+    if (sim_world_create(&w, s, r->seed.is_set ? r->seed.value : s->seed) != 0)
         errx(2, "%s: not enough memory for %u nodes", s->path, s->node_count);
     cost.build_ms = sim_wall_ms() - began_ms;
     if (r->capture != NULL)
@@ -101,26 +98,17 @@ static bool play_and_report(const struct sim_scenario *s, const struct request *
 
 static void parse(int argc, char **argv, struct request *r)
 {
-    sim_argument_help(argc, argv, usage);
-    *r = (struct request){.seed = 0};
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--json") == 0) {
-            r->json = true;
-        } else if (strcmp(argv[i], "--seed") == 0) {
-            r->seed = sim_argument_number(argv[i], i + 1 < argc ? argv[i + 1] : NULL);
-            r->has_seed = true;
-            i++;
-        } else if (strcmp(argv[i], "--capture") == 0 && i + 1 < argc) {
-            r->capture = argv[++i];
-        } else if (argv[i][0] == '-' || r->path != NULL) {
-            sim_argument_refuse(
-                "run", "'%s', expected one file, --seed N, --json or --capture FILE", argv[i]);
-        } else {
-            r->path = argv[i];
-        }
-    }
+    const struct bench_option options[] = {
+        {"seed", BENCH_OPTION_U64, &r->seed, .help = "overrides the scenario's seed"},
+        {"json", BENCH_OPTION_FLAG, &r->json, .help = "prints one JSON object"},
+        {"capture", BENCH_OPTION_TEXT, &r->capture,
+         .help = "pcap file for the packets that the last node receives"},
+        {.name = NULL},
+    };
+    *r = (struct request){.path = NULL};
+    r->path = argv[bench_options_read(argc, argv, options, usage, 1)];
     if (r->path == NULL)
-        sim_argument_refuse("run", "no scenario file");
+        errx(2, "no scenario file; see --help");
 }
 
 static int run(int argc, char **argv)
@@ -147,7 +135,8 @@ int main(int argc, char **argv)
         return sim_plot_main(argc - 1, argv + 1);
     if (strcmp(command, "swarm") == 0)
         return sim_swarm_main(argc - 1, argv + 1, argv[0]);
-    sim_argument_help(argc, argv, usage);
+    if (strcmp(command, "--help") == 0 || strcmp(command, "-h") == 0)
+        return run(argc, argv); /* its help covers all commands */
     if (strcmp(command, "--version") == 0 || strcmp(command, "-V") == 0) {
         printf("starling-sim %s\n", sl_build_version);
         return 0;

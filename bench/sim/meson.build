@@ -1,5 +1,5 @@
 sim_sources = files(
-  'base/arguments.c',
+  '../command_line.c',
   'base/invariants.c',
   'base/lives.c',
   'base/metrics.c',

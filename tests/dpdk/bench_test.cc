@@ -169,12 +169,12 @@ TEST(Bench, AFrameTooSmallForItsCaseIsRefusedWithTheLeastSize)
     EXPECT_TRUE(has(run, "takes 142 bytes or more")) << run.output;
 }
 
-TEST(Bench, AnUnknownOptionIsRefusedWithTheKnownOnes)
+TEST(Bench, UnknownOptionIsRejectedWithPointerToHelp)
 {
     Outcome run = bench("packet --bogus");
     EXPECT_EQ(run.code, 2);
     EXPECT_TRUE(has(run, "--bogus: no such option")) << run.output;
-    EXPECT_TRUE(has(run, "--in-flight")) << run.output;
+    EXPECT_TRUE(has(run, "see --help")) << run.output;
 }
 
 TEST(Bench, ComparesWithTheFloorAndAKernelSocketInOneRun)

@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "bench/sim/base/arguments.h"
+#include "bench/command_line.h"
 #include "bench/sim/node/footprint.h"
 #include "bench/sim/report/figures.h"
 #include "lib/api/macros.h"
@@ -228,32 +228,25 @@ extern char **environ;
 
 struct request {
     const char *folder;
-    uint64_t seed;
-    bool has_seed;
+    struct bench_u64 seed;
     char **files;
     int file_count;
 };
 
 static void parse(int argc, char **argv, struct request *r)
 {
-    sim_argument_help(argc, argv, usage);
-    *r = (struct request){.folder = ".", .files = argv + 1};
-    for (int i = 1; i < argc; i++) {
-        const char *value = i + 1 < argc ? argv[i + 1] : NULL;
-        if (strcmp(argv[i], "--seed") == 0) {
-            r->seed = sim_argument_number(argv[i++], value);
-            r->has_seed = true;
-        } else if (strcmp(argv[i], "--out") == 0 && value != NULL) {
-            r->folder = value;
-            i++;
-        } else if (argv[i][0] == '-') {
-            sim_argument_refuse("plot", "'%s', expected a file, --seed N or --out DIR", argv[i]);
-        } else {
-            r->files[r->file_count++] = argv[i]; /* never overtakes i */
-        }
-    }
+    const struct bench_option options[] = {
+        {"seed", BENCH_OPTION_U64, &r->seed, .help = "overrides the scenario's seed"},
+        {"out", BENCH_OPTION_TEXT, &r->folder,
+         .help = "output directory (default: the current one)"},
+        {.name = NULL},
+    };
+    *r = (struct request){.folder = "."};
+    const int first = bench_options_read(argc, argv, options, usage, argc);
+    r->files = argv + first;
+    r->file_count = argc - first;
     if (r->file_count == 0)
-        sim_argument_refuse("plot", "no scenario file");
+        errx(2, "no scenario file; see --help");
 }
 
 /* Runs gnuplot on the folder's script. Returns false after a line about what went wrong. */
@@ -350,7 +343,7 @@ static bool plot(const struct request *r, const char *path)
     if (sim_scenario_read(&scenario, path, why, sizeof(why)) != 0)
         errx(2, "%s", why);
     sim_footprint_require(&scenario);
-    if (sim_world_create(&w, &scenario, r->has_seed ? r->seed : scenario.seed) != 0)
+    if (sim_world_create(&w, &scenario, r->seed.is_set ? r->seed.value : scenario.seed) != 0)
         errx(2, "%s: not enough memory for %u nodes", path, scenario.node_count);
     w.samples_equality = true;
     sim_world_run(&w, scenario.run_ns);
@@ -365,7 +358,8 @@ int sim_plot_main(int argc, char **argv)
     struct request r;
     bool drawn = true;
     parse(argc, argv, &r);
-    sim_argument_check_folder(r.folder);
+    if (access(r.folder, W_OK) != 0)
+        err(2, "--out %s", r.folder);
     for (int i = 0; i < r.file_count; i++)
         drawn &= plot(&r, r.files[i]);
     return drawn ? 0 : 1;

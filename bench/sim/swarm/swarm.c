@@ -16,7 +16,8 @@
 
 #include <jansson.h>
 
-#include "bench/sim/base/arguments.h"
+#include "bench/command_line.h"
+#include "bench/sim/base/wall_clock.h"
 #include "bench/sim/base/watch.h"
 #include "bench/sim/report/figures.h"
 #include "bench/sim/world/world.h"
@@ -447,22 +448,19 @@ static const char usage[] =
     "  the first of its kind made small. Exits with 0 if all held, 1 if one did not, 2 for wrong\n"
     "  usage. Ctrl-C ends it with what it has found.\n"
     "\n"
-    "  --seconds S  of real time, in which to begin seeds\n"
-    "  --seeds N    as many seeds\n"
-    "  --seed N     the first (1)\n"
-    "  --liar KIND  20 members, of which one sends any frame with any content. signed: members "
-    "sign,\n"
-    "               with an authority; key: they have the cluster's key alone; silent: the\n"
-    "               scenarios of signed without the lies, to compare times\n"
-    "  --operations run only each seed's second scenario: restarts, stalls and operator mistakes\n"
-    "               in a small cluster, with a deadline for each recovery\n"
-    "  --json       one JSON object at the end\n";
+    "  With --liar, one of 20 members sends arbitrary packets. signed: members sign, with an\n"
+    "  authority; key: they have only the cluster key; silent: the scenarios of signed without\n"
+    "  the forgeries, to compare times.\n"
+    "\n"
+    "  Each seed has a second scenario of operations: restarts, stalls and operator mistakes in a\n"
+    "  small cluster, with a deadline for each recovery.\n";
 
 /* A small case is worth some waiting, but this is enough: a large one is still useful. */
 #define SHRINK_MS 60000
 
 struct request {
-    uint64_t seconds, seeds, seed;
+    uint32_t seconds, seeds;
+    struct bench_u64 seed;
     const char *folder;
     enum sim_draft_liar liar;
     bool json;
@@ -477,51 +475,30 @@ static void stop(int signal)
     stopped = 1;
 }
 
-static enum sim_draft_liar parse_liar(const char *value)
-{
-    static const char *const kinds[] = {"signed", "key", "silent"}; /* enum sim_draft_liar */
-    for (uint32_t i = 0; value != NULL && i < SL_COUNT_OF(kinds); i++) {
-        if (strcmp(value, kinds[i]) == 0)
-            return (enum sim_draft_liar)(SIM_LIAR_SIGNED + i);
-    }
-    sim_argument_refuse("swarm", "--liar: expected signed, key or silent");
-}
-
 static void parse(int argc, char **argv, struct request *r)
 {
-    sim_argument_help(argc, argv, usage);
-    *r = (struct request){.seed = 1, .folder = "."};
-    for (int i = 1; i < argc; i++) {
-        const char *value = i + 1 < argc ? argv[i + 1] : NULL;
-        if (strcmp(argv[i], "--json") == 0) {
-            r->json = true;
-            continue;
-        }
-        if (strcmp(argv[i], "--operations") == 0) {
-            r->only_operations = true;
-            continue;
-        }
-        if (strcmp(argv[i], "--seconds") == 0)
-            r->seconds = sim_argument_number(argv[i], value);
-        else if (strcmp(argv[i], "--seeds") == 0)
-            r->seeds = sim_argument_number(argv[i], value);
-        else if (strcmp(argv[i], "--seed") == 0)
-            r->seed = sim_argument_number(argv[i], value);
-        else if (strcmp(argv[i], "--liar") == 0)
-            r->liar = parse_liar(value);
-        else if (strcmp(argv[i], "--out") == 0 && value != NULL)
-            r->folder = value;
-        else
-            sim_argument_refuse("swarm",
-                                "'%s', expected --seconds S, --seeds N, --seed N, --liar KIND, "
-                                "--operations, --out DIR or --json",
-                                argv[i]);
-        i++;
-    }
+    /* Indexed by enum sim_draft_liar. */
+    static const char *const liars[] = {"none", "signed", "key", "silent", NULL};
+    uint32_t liar = SIM_LIAR_NONE;
+    const struct bench_option options[] = {
+        {"seconds", BENCH_OPTION_NUMBER, &r->seconds, 1, UINT32_MAX,
+         .help = "real time in which to start seeds"},
+        {"seeds", BENCH_OPTION_NUMBER, &r->seeds, 1, UINT32_MAX, .help = "seeds to run"},
+        {"seed", BENCH_OPTION_U64, &r->seed, .help = "the first seed (default: 1)"},
+        {"liar", BENCH_OPTION_WORD, &liar, .words = liars, .help = "the kind of adversary"},
+        {"operations", BENCH_OPTION_FLAG, &r->only_operations,
+         .help = "runs only the scenarios of operations"},
+        {"out", BENCH_OPTION_TEXT, &r->folder, .help = "directory for failed scenarios"},
+        {"json", BENCH_OPTION_FLAG, &r->json, .help = "prints one JSON object at the end"},
+        {.name = NULL},
+    };
+    *r = (struct request){.seed.value = 1, .folder = "."};
+    bench_options_read(argc, argv, options, usage, 0);
+    r->liar = (enum sim_draft_liar)liar;
     if (r->only_operations && r->liar != SIM_LIAR_NONE)
-        sim_argument_refuse("swarm", "--operations and --liar cannot be combined");
+        errx(2, "--operations and --liar cannot be combined");
     if ((r->seconds == 0) == (r->seeds == 0))
-        sim_argument_refuse("swarm", "expected an end, --seconds S or --seeds N");
+        errx(2, "expected either --seconds S or --seeds N");
 }
 
 static void write_case(const struct sim_draft *draft, const struct sim_verdict *v, const char *file)
@@ -638,19 +615,20 @@ int sim_swarm_main(int argc, char **argv, const char *program)
     static struct sim_swarm swarm;
     struct request r;
     parse(argc, argv, &r);
-    sim_argument_check_folder(r.folder);
+    if (access(r.folder, W_OK) != 0)
+        err(2, "--out %s", r.folder);
     const struct sigaction on_stop = {.sa_handler = stop}; /* waiting for a case ends, too */
     sigaction(SIGINT, &on_stop, NULL);
     sigaction(SIGTERM, &on_stop, NULL);
     swarm.program = program;
-    swarm.first_seed = r.seed;
+    swarm.first_seed = r.seed.value;
     fprintf(stderr, "swarm: from seed %" PRIu64 "; Ctrl-C ends it with what it has found\n",
-            r.seed);
+            r.seed.value);
     bool watched = isatty(STDERR_FILENO) != 0;
     uint64_t began_ms = sim_wall_ms();
     while (!stopped && !ferror(stdout) && (r.seeds == 0 || swarm.seeds < r.seeds) &&
-           (r.seconds == 0 || sim_wall_ms() - began_ms < r.seconds * 1000)) {
-        try_seed(&swarm, &r, r.seed + swarm.seeds);
+           (r.seconds == 0 || sim_wall_ms() - began_ms < r.seconds * 1000ull)) {
+        try_seed(&swarm, &r, r.seed.value + swarm.seeds);
         if (watched)
             fprintf(stderr, "\r%" PRIu64 " seeds, %" PRIu64 " failed \r", swarm.seeds,
                     swarm.failures);
