@@ -83,13 +83,13 @@ starling_web = executable('starling-web', 'ports/web/main.c', dependencies: dep_
 starling_kube = executable('starling-kube', kube_sources, dependencies: [dep_ports_plain, dep_curl, dep_microhttpd], pie: true, install: true)
 starling_cli = executable('starling', 'ports/cli/main.c', cli_commands, dependencies: [dep_cli, dep_doctor, dep_top], pie: true, install: true)
 starlingd = executable('starlingd', starlingd_sources, dependencies: dep_dataplane, pie: true, install: true,
-  install_dir: get_option('sbindir'))
+  install_dir: get_option('sbindir'), kwargs: dpdk_program)
 starling_trial = configure_file(input: 'scripts/dist/starling-trial', output: 'starling-trial', copy: true,
   install_dir: get_option('bindir'))
 install_man('scripts/dist/starling-trial.1')
 subdir('dataplane/config/completion')
 subdir('bench')
-starling_bench = executable('starling-bench', bench_sources, include_directories: root_inc,
+starling_bench = executable('starling-bench', bench_sources, dpdk_overrides, include_directories: root_inc, kwargs: dpdk_program,
   c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_dataplane, dep_cli], install: true)
 starling_sim = executable('starling-sim', sim_main, dependencies: dep_sim, install: true)
 programs = [starlingd, starling_cli, starling_web, starling_kube, starling_bench, starling_sim, bench_memberlist, libraries]

@@ -52,12 +52,8 @@ dep_ports_plain = declare_dependency(link_with: libsl_ports_plain, dependencies:
 dep_net_ring = cc.find_library('rte_net_ring')
 
 ports_sources = files(
-  'device/doorbell.c',
-  'device/driver_socket.c',
   'device/interface_changes.c',
-  'device/kernel_missed.c',
   'device/link_watch.c',
-  'device/memif_guard.c',
   'device/port.c',
   'device/port_fault.c',
   'device/port_read.c',
@@ -68,6 +64,11 @@ ports_sources = files(
   'device/share.c',
   'device/spread.c',
   'device/udp_socket.c',
+  'device/workarounds/doorbell.c',
+  'device/workarounds/driver_filter.c',
+  'device/workarounds/driver_socket.c',
+  'device/workarounds/kernel_missed.c',
+  'device/workarounds/memif_guard.c',
   'telemetry/answers.c',
   'telemetry/telemetry.c',
 )
@@ -98,6 +99,8 @@ dep_ports = declare_dependency(link_with: [libsl_ports, libsl_net],
 if meson.is_subproject()
   subdir_done()
 endif
+
+subdir('device/workarounds')
 
 # Programs load libcurl when they need it.
 authority_sources = files(

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/platform/eal.h"
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -18,50 +17,8 @@
 
 #include "dataplane/platform/machine.h"
 #include "lib/base/assert.h"
+#include "ports/device/workarounds/driver_filter.h"
 #include "ports/os/log.h"
-
-/* ---- drivers ---- */
-
-#define LIBRARY_PREFIX "/librte_"
-
-/* The ports whose drivers are loaded, up to a NULL; NULL: all drivers. It changes only while the
- * process has one thread that loads libraries. */
-static const struct sl_port_spec *const *limited_to;
-
-/* `file` is a library's file name without the prefix, such as "net_memif.so.23.0". */
-static bool is_driver(const char *file, const char *driver)
-{
-    return driver != NULL && strncmp(file, driver, strlen(driver)) == 0 &&
-           file[strlen(driver)] == '.';
-}
-
-/* Only DPDK knows which driver fits a PCI card. A driver's bus is loaded with the driver. */
-static bool is_needed(const char *path)
-{
-    const char *name = strrchr(path, '/');
-    if (limited_to == NULL || name == NULL ||
-        strncmp(name, LIBRARY_PREFIX, strlen(LIBRARY_PREFIX)) != 0)
-        return true;
-    name += strlen(LIBRARY_PREFIX);
-    for (const struct sl_port_spec *const *spec = limited_to; *spec != NULL; spec++) {
-        if ((*spec)->kind == SL_PORT_PCI || is_driver(name, sl_port_spec_driver(*spec)))
-            return true;
-    }
-    return is_driver(name, "mempool_ring");
-}
-
-/* Keeps DPDK from loading drivers that the port does not need. rte_eal_init() loads every driver
- * that is installed, some 200, and has no option against that. They cost memory and time at each
- * start, and their code runs before the sandbox closes. DPDK calls this function instead of the C
- * library's. For a driver that is not needed it gets the handle of the program itself, because it
- * would take NULL for a fatal error. */
-void *dlopen(const char *path, int flags)
-{
-    void *(*next)(const char *, int) = dlsym(RTLD_NEXT, "dlopen");
-    return next(path != NULL && is_needed(path) ? path : NULL, flags);
-}
-
-/* ---- arguments, start and stop ---- */
 
 #define ARGUMENTS_MAX  18
 #define ARGUMENT_BYTES 4096
@@ -288,9 +245,9 @@ int sl_eal_start(const struct sl_eal_config *config)
     bool huge = false;
     int rc = prepare(a, config, &huge);
     if (rc == 0) {
-        limited_to = config->specs;
+        sl_driver_filter_set(config->specs);
         rc = initialise(a, capture);
-        limited_to = NULL;
+        sl_driver_filter_set(NULL);
         fflush(capture);
         remove_runtime_directory();
         if (rc != 0 && huge && config->huge == SL_HUGE_AUTO) {

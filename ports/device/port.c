@@ -9,14 +9,14 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "ports/device/doorbell.h"
 #include "ports/device/interface.h"
-#include "ports/device/memif_guard.h"
 #include "ports/device/port_fault.h"
 #include "ports/device/port_ring.h"
 #include "ports/device/port_udp.h"
 #include "ports/device/rx_filter.h"
 #include "ports/device/spread.h"
+#include "ports/device/workarounds/doorbell.h"
+#include "ports/device/workarounds/memif_guard.h"
 #include "ports/device/xdp_program.h"
 #include "ports/os/log.h"
 

@@ -9,10 +9,10 @@
 
 #include "lib/api/limits.h"
 #include "ports/device/interface_changes.h"
-#include "ports/device/kernel_missed.h"
 #include "ports/device/spec.h"
 #include "ports/device/spread.h"
 #include "ports/device/udp_socket.h"
+#include "ports/device/workarounds/kernel_missed.h"
 
 __BEGIN_DECLS
 

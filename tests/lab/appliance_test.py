@@ -19,6 +19,7 @@ sys.dont_write_bytecode = True
 from web_cluster import AWAIT_SECONDS, enter_namespace, run, wait_for  # noqa: E402
 
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+STARLINGD = os.environ.get("STARLINGD", BUILD / "starlingd")
 CPUS = sorted(os.sched_getaffinity(0))
 
 
@@ -52,7 +53,7 @@ class Appliance(unittest.TestCase):
     def begin(self, number, port, *options, cpus=CPUS):
         with open(self.path / f"{number}.log", "wb") as log:
             node = subprocess.Popen(
-                [BUILD / "starlingd", "--cluster.name=lab", f"--node.name=n{number}", f"--port.spec={port}",
+                [STARLINGD, "--cluster.name=lab", f"--node.name=n{number}", f"--port.spec={port}",
                  f"--port.address=10.77.0.{number}/24", f"--security.keys={self.path}/keys", "--eal.huge=no",
                  f"--control.socket={self.path}/{number}.sock", "--eal.memory_mb=128", *options],
                 stderr=log, env={**os.environ, "RUNTIME_DIRECTORY": str(self.path)},

@@ -80,6 +80,14 @@ test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), 
 test('appliance', find_program('python3'), args: [files('appliance_test.py'), meson.project_build_root()],
   depends: [starlingd, starling_cli], suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
 
+# The memif workarounds hook into a static DPDK in a different way.
+starlingd_static = executable('starlingd-static', starlingd_sources, dependencies: dep_dataplane, pie: true,
+  kwargs: static_dpdk_program, build_by_default: false)
+test('static-dpdk', find_program('python3'),
+  args: [files('appliance_test.py'), meson.project_build_root(), '-k', 'memif_client_may_end', '-k', 'handshake'],
+  env: {'STARLINGD': starlingd_static.full_path()}, depends: [starlingd_static, starling_cli], suite: ['lab', 'tools'],
+  timeout: 600, is_parallel: false, priority: 1)
+
 # The traffic generator against real nodes, and the scripts that README and docs/performance.md begin with.
 test('rate', find_program('python3'), args: [files('rate_test.py'), meson.project_build_root()],
   depends: [starlingd, starling_cli, starling_bench], suite: ['lab', 'tools'], timeout: 600, is_parallel: false, priority: 1)

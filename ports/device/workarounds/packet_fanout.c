@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * DPDK's af_packet driver puts the sockets of its queues into a group, among which the kernel
- * spreads frames. It numbers the group by its process and interface, and these numbers repeat in
- * containers: two nodes then receive each other's frames, or the kernel refuses the second one. The
- * driver takes no other number, so starlingd has a setsockopt() of its own, which the linker
- * prefers to the C library's. It lets the kernel choose a number that is free.
+ * Defect (DPDK 22.11 to at least 26.07; since 25.03 only with several queues): net_af_packet
+ * derives its fanout group ID from the PID and the interface index, which repeat across containers.
+ * Two nodes then receive each other's packets, or the kernel rejects the second. No devarg sets the
+ * ID, so this setsockopt() lets the kernel choose a free one. All other socket options pass
+ * through.
  */
 #include <linux/if_packet.h>
 #include <stdint.h>

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/kernel_missed.h"
+/* Defect (DPDK before 25.03): net_af_packet does not report ring overflows in `imissed`. */
+#include "ports/device/workarounds/kernel_missed.h"
 
 #include <linux/if_packet.h>
+#include <rte_version.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include "ports/device/driver_socket.h"
+#include "ports/device/workarounds/driver_socket.h"
 
 static uint64_t packet_take(int fd)
 {
@@ -17,7 +19,7 @@ static uint64_t packet_take(int fd)
 void sl_kernel_missed_start(struct sl_kernel_missed *m, const struct sl_port_spec *spec)
 {
     memset(m, 0, sizeof(*m));
-    if (spec->kind == SL_PORT_AF_PACKET)
+    if (spec->kind == SL_PORT_AF_PACKET && RTE_VERSION < RTE_VERSION_NUM(25, 3, 0, 0))
         m->count = sl_driver_sockets_find(spec, m->fd, SL_WORKERS_MAX);
 }
 

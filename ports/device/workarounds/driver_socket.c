@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/driver_socket.h"
+/*
+ * Defect (DPDK 22.11 to at least 26.07): net_af_packet and net_af_xdp neither support RX interrupts
+ * nor expose their sockets, so an idle worker has nothing to wait on.
+ */
+#include "ports/device/workarounds/driver_socket.h"
 
 #include <dirent.h>
 #include <linux/if_packet.h>
@@ -27,13 +31,14 @@ static bool receives(int fd, const struct sl_port_spec *spec)
 {
     if (spec->kind == SL_PORT_AF_XDP)
         return is_of_family(fd, AF_XDP);
-    return spec->kind == SL_PORT_AF_PACKET && is_of_family(fd, AF_PACKET) &&
-           is_bound_to(fd, spec->device);
+    return is_of_family(fd, AF_PACKET) && is_bound_to(fd, spec->device);
 }
 
 unsigned sl_driver_sockets_find(const struct sl_port_spec *spec, int *fds, unsigned most)
 {
     unsigned found = 0;
+    if (spec->kind != SL_PORT_AF_PACKET && spec->kind != SL_PORT_AF_XDP)
+        return 0;
     DIR *open_files = opendir("/proc/self/fd");
     if (open_files == NULL)
         return 0;

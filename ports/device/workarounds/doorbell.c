@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/doorbell.h"
+#include "ports/device/workarounds/doorbell.h"
 
-#include "ports/device/driver_socket.h"
+#include "ports/device/workarounds/driver_socket.h"
 
 int sl_doorbell_of_other(const struct sl_port_spec *spec)
 {

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Defect (shared builds of DPDK 22.11 to at least 26.07): eal_plugins_init() loads every installed
+ * driver, about 200, and no option prevents it. They cost memory and startup time, and their
+ * constructors run before the sandbox is in place.
+ */
+#include "ports/device/workarounds/driver_filter.h"
+
+#include <dlfcn.h>
+#include <string.h>
+
+#define LIBRARY_PREFIX "/librte_"
+
+/* The ports whose drivers are loaded, up to a NULL; NULL: all drivers. It changes only while the
+ * process has one thread that loads libraries. */
+static const struct sl_port_spec *const *limited_to;
+
+/* `file` is a library's file name without the prefix, such as "net_memif.so.23.0". */
+static bool is_driver(const char *file, const char *driver)
+{
+    return driver != NULL && strncmp(file, driver, strlen(driver)) == 0 &&
+           file[strlen(driver)] == '.';
+}
+
+/* Only DPDK knows which driver fits a PCI card. A driver's bus is loaded with the driver. */
+static bool is_needed(const char *path)
+{
+    const char *name = strrchr(path, '/');
+    if (limited_to == NULL || name == NULL ||
+        strncmp(name, LIBRARY_PREFIX, strlen(LIBRARY_PREFIX)) != 0)
+        return true;
+    name += strlen(LIBRARY_PREFIX);
+    for (const struct sl_port_spec *const *spec = limited_to; *spec != NULL; spec++) {
+        if ((*spec)->kind == SL_PORT_PCI || is_driver(name, sl_port_spec_driver(*spec)))
+            return true;
+    }
+    return is_driver(name, "mempool_ring");
+}
+
+void sl_driver_filter_set(const struct sl_port_spec *const *specs)
+{
+    limited_to = specs;
+}
+
+/* DPDK treats NULL as fatal, so an unneeded driver gets the handle of the program itself. */
+void *dlopen(const char *path, int flags)
+{
+    void *(*next)(const char *, int) = dlsym(RTLD_NEXT, "dlopen");
+    return next(path != NULL && is_needed(path) ? path : NULL, flags);
+}

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Intercepts the calls of net_memif's control channel, for memif_guard.c and for two defects:
+ *
+ * - If memif_listener_handler() cannot send HELLO, it frees the channel but leaves its callback
+ *   registered (DPDK 22.11 to at least 26.07).
+ * - An aborted handshake leaks the descriptors that the client has sent (verified on 22.11 only).
+ */
+#include <dlfcn.h>
+#include <errno.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <rte_common.h>
+#include <rte_interrupts.h>
+
+#include "ports/device/workarounds/memif_guard.h"
+
+/* A later driver may close the descriptors itself, and a double close is worse than a leak. */
+#define DRIVER_LEAKS_FDS (RTE_VER_YEAR == 22)
+
+enum { MESSAGE_CONNECT = 6, MESSAGE_DISCONNECT = 8 }; /* a message's first byte */
+
+/* A client's descriptors that the driver would never close if the handshake ended now: those of
+ * regions, and that of a ring which it refuses. Only DPDK's interrupt thread has any. */
+static __thread struct {
+    int connection, fd;
+} loose[64];
+static __thread unsigned loose_count;
+
+static void note_message(int connection, uint8_t type)
+{
+    for (unsigned i = loose_count; i-- > 0;) {
+        if (loose[i].connection != connection)
+            continue;
+        if (type == MESSAGE_DISCONNECT)
+            close(loose[i].fd);
+        if (type == MESSAGE_DISCONNECT || type == MESSAGE_CONNECT)
+            loose[i] = loose[--loose_count];
+    }
+}
+
+/* Identifies net_memif by its SOCK_SEQPACKET sockets on DPDK's interrupt thread. */
+static bool is_memif_channel(int fd)
+{
+    int type;
+    socklen_t size = sizeof(type);
+    return rte_thread_is_intr() && getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &size) == 0 &&
+           type == SOCK_SEQPACKET;
+}
+
+/* DPDK's header reserves rte_intr_fd_set() for drivers, so it needs other names in C. */
+#ifdef SL_STATIC_DPDK
+int sl_memif_intercept_fd_set(void *handle, int fd) __asm__("__wrap_rte_intr_fd_set");
+int real_fd_set(void *handle, int fd) __asm__("__real_rte_intr_fd_set");
+#else
+int sl_memif_intercept_fd_set(void *handle, int fd) __asm__("rte_intr_fd_set");
+
+static int real_fd_set(void *handle, int fd)
+{
+    int (*next)(void *, int) = dlsym(RTLD_NEXT, "rte_intr_fd_set");
+    return next(handle, fd);
+}
+#endif
+
+int sl_memif_intercept_fd_set(void *handle, int fd)
+{
+    if (loose_count > 0 && loose[loose_count - 1].fd == fd) /* the ring is accepted */
+        loose_count--;
+    sl_memif_guard_set_fd(handle, fd);
+    return real_fd_set(handle, fd);
+}
+
+/* Reports a message to a closed channel as sent. The driver then sees the EOF when it reads. */
+ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
+{
+    if (!is_memif_channel(fd))
+        return syscall(SYS_sendmsg, fd, message, flags);
+    note_message(fd, *(const uint8_t *)message->msg_iov[0].iov_base);
+    const ssize_t bytes = syscall(SYS_sendmsg, fd, message, flags);
+    const bool is_closed = bytes < 0 && (errno == EPIPE || errno == ECONNRESET);
+    return is_closed ? (ssize_t)message->msg_iov[0].iov_len : bytes;
+}
+
+#if DRIVER_LEAKS_FDS
+ssize_t recvmsg(int fd, struct msghdr *message, int flags)
+{
+    const ssize_t bytes = syscall(SYS_recvmsg, fd, message, flags);
+    if (!is_memif_channel(fd))
+        return bytes;
+    for (struct cmsghdr *c = CMSG_FIRSTHDR(message); bytes > 0 && c != NULL;
+         c = CMSG_NXTHDR(message, c)) {
+        if (c->cmsg_level == SOL_SOCKET && c->cmsg_type == SCM_RIGHTS &&
+            loose_count < RTE_DIM(loose)) {
+            loose[loose_count].connection = fd;
+            memcpy(&loose[loose_count++].fd, CMSG_DATA(c), sizeof(int));
+        }
+    }
+    note_message(fd, bytes > 0 ? *(uint8_t *)message->msg_iov[0].iov_base : MESSAGE_DISCONNECT);
+    return bytes;
+}
+#endif
