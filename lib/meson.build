@@ -15,6 +15,7 @@ packet_sources = files(
   'base/sum.c',
   'base/timers.c',
   'crypto/aead/aead.c',
+  'crypto/aead/key_size.c',
   'crypto/aead/nettle.c',
   'crypto/seal/associations.c',
   'crypto/seal/envelope.c',

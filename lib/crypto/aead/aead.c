@@ -8,6 +8,7 @@
 #include <nettle/hmac.h>
 
 #include "lib/base/assert.h"
+#include "lib/crypto/aead/key_size.h"
 #include "lib/crypto/aead/libraries.h"
 
 #define LIBRARIES_MAX 2
@@ -94,21 +95,14 @@ static bool passes_test(const struct sl_aead *aead, const struct suite *suite)
     return !one.is_good;
 }
 
-/* A library's struct has room for the tables of its widest instructions, but on most CPUs it uses
- * a third of that. Prepares a key over two different fillings: what differs was not written. */
-static uint32_t measure_key(const struct sl_aead *aead)
+/* The versions of intel-ipsec-mb on which trimmed keys have been tested. */
+static bool is_trimming_tested(void)
 {
-    _Alignas(64) uint8_t keys[2][SL_AEAD_PREPARED_BYTES_MAX];
-    uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
-    uint32_t bytes = aead->library->struct_bytes;
-    count_up(raw, sizeof(raw), KEY_FROM);
-    for (int i = 0; i < 2; i++) {
-        memset(keys[i], i, sizeof(keys[i]));
-        sl_aead_key_set(aead, (struct sl_aead_key *)(void *)keys[i], raw);
-    }
-    while (aead->library->has_spare_room && keys[0][bytes - 1] != keys[1][bytes - 1])
-        bytes--;
-    return (bytes + 63) & ~63u;
+#ifdef SL_IPSEC_MB
+    return imb_get_version() == IMB_VERSION(1, 3, 0);
+#else
+    return false;
+#endif
 }
 
 /* ---- the interface ---- */
@@ -139,7 +133,9 @@ int sl_aead_init(struct sl_aead *aead, enum sl_suite suite, void *memory)
         SL_ASSERT(library->struct_bytes <= SL_AEAD_PREPARED_BYTES_MAX);
         *aead = (struct sl_aead){library, suite, memory, MANAGER_BYTES, library->struct_bytes};
         if (library->init(aead) && passes_test(aead, &suites[suite])) {
-            aead->prepared_bytes = measure_key(aead);
+            if (library->has_spare_room && is_trimming_tested())
+                aead->prepared_bytes = sl_aead_trimmed_key_bytes(aead);
+            aead->prepared_bytes = (aead->prepared_bytes + 63) & ~63u;
             return 0;
         }
     }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "lib/crypto/aead/key_size.h"
 #include "lib/crypto/aead/libraries.h"
 
 namespace
@@ -152,6 +153,28 @@ TEST(Aead, ChoosesALibraryThatKnowsTheAnswers)
 }
 
 /* Keys lie side by side, so what follows one is another's. */
+// A library that writes 128 bytes of its 1,024-byte struct, and reads at Offset for long texts.
+template <size_t Offset> uint32_t trimmed_size_if_library_reads()
+{
+    const auto expand = [](const sl_aead *, sl_aead_key *key, const uint8_t *) {
+        memset(key, 7, 128);
+    };
+    const auto crypt = [](const sl_aead *, sl_aead_text *text, uint32_t) {
+        if (text->text_bytes > 1000)
+            text->tag[0] = reinterpret_cast<const uint8_t *>(text->key)[Offset];
+    };
+    const sl_aead_library library = {"fake", 1024, true, nullptr, expand, crypt, crypt};
+    sl_aead aead{};
+    aead.library = &library;
+    return sl_aead_trimmed_key_bytes(&aead);
+}
+
+TEST(Aead, KeyIsTrimmedOnlyIfGuardPageStaysUntouched)
+{
+    EXPECT_EQ(trimmed_size_if_library_reads<127>(), 128u);
+    EXPECT_EQ(trimmed_size_if_library_reads<128>(), 1024u);
+}
+
 TEST(Aead, AKeyNeedsNoByteBeyondItsMeasuredSize)
 {
     std::unique_ptr<uint8_t, decltype(&free)> memory(

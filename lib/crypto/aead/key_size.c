@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/crypto/aead/key_size.h"
+
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "lib/base/secret_memory.h"
+
+/* The library picks its code path by length. These lengths cover every block count up to several
+ * rounds of its widest loop (48 blocks), and every size of a partial block. */
+#define TEXT_BYTES_MAX  2560
+#define TEXT_BYTES_STEP 15
+
+static const uint8_t test_key[SL_AEAD_KEY_BYTES_MAX] = {1};
+
+/* Expands a key over two different fill patterns. Bytes that still differ were not written. */
+static uint32_t measure_written_bytes(const struct sl_aead *aead)
+{
+    _Alignas(64) uint8_t keys[2][SL_AEAD_PREPARED_BYTES_MAX];
+    uint32_t bytes = aead->library->struct_bytes;
+    for (int i = 0; i < 2; i++) {
+        memset(keys[i], i, sizeof(keys[i]));
+        sl_aead_key_set(aead, (struct sl_aead_key *)(void *)keys[i], test_key);
+    }
+    while (keys[0][bytes - 1] != keys[1][bytes - 1])
+        bytes--;
+    return (bytes + 63) & ~63u;
+}
+
+static void exercise_key(const struct sl_aead *aead, struct sl_aead_key *key)
+{
+    static const uint8_t zeros[TEXT_BYTES_MAX];
+    uint8_t text[TEXT_BYTES_MAX] = {0}, tag[SL_AEAD_TAG_BYTES];
+    sl_aead_key_set(aead, key, test_key);
+    for (uint32_t bytes = 0; bytes <= TEXT_BYTES_MAX; bytes += TEXT_BYTES_STEP) {
+        struct sl_aead_text one = {key, zeros, zeros, text, tag, bytes, bytes, false};
+        sl_aead_seal_n(aead, &one, 1);
+        sl_aead_open_n(aead, &one, 1);
+    }
+}
+
+/* Only the first access to a fresh page faults. PROT_NONE would need a SIGSEGV handler, which a
+ * library must not install, and systemd's usual syscall filter forbids mincore(). */
+static __attribute__((noinline)) bool is_page_untouched(const volatile uint8_t *page)
+{
+    struct rusage before = {0}, after = {0};
+    getrusage(RUSAGE_THREAD, &before);
+    (void)*page;
+    getrusage(RUSAGE_THREAD, &after);
+    return after.ru_minflt > before.ru_minflt;
+}
+
+uint32_t sl_aead_trimmed_key_bytes(const struct sl_aead *aead)
+{
+    const uint32_t full = aead->library->struct_bytes, trimmed = measure_written_bytes(aead);
+    const size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+    struct sl_secret_memory pages;
+    if (trimmed >= full || full > page_bytes || sl_secret_memory_take(&pages, 2 * page_bytes) != 0)
+        return full;
+    madvise(pages.at, pages.bytes, MADV_NOHUGEPAGE); /* so that each page faults on its own */
+    uint8_t *guard = (uint8_t *)pages.at + page_bytes;
+    exercise_key(aead, (struct sl_aead_key *)(void *)(guard - trimmed));
+    (void)is_page_untouched(guard - 1); /* faults in the check's own code and stack */
+    const bool is_safe = is_page_untouched(guard);
+    sl_secret_memory_free(&pages);
+    return is_safe ? trimmed : full;
+}
