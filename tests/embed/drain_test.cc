@@ -51,6 +51,34 @@ TEST_F(Drain, OwnerDrainsOnlyOnceTheStandbyServes)
     EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip not-serving");
 }
 
+TEST_F(Drain, WaitsUntilTheSuccessorConfirmsTheAddress)
+{
+    Form();
+    sl_ownership_require_confirmation(e.node->engine, [](void *, uint32_t) { return false; });
+    ASSERT_EQ(Request(d), -EINPROGRESS);
+    Run(3700);
+    EXPECT_EQ(Request(d), -EINPROGRESS);
+    sl_ownership_require_confirmation(e.node->engine, [](void *, uint32_t) { return true; });
+    EXPECT_EQ(Complete(d), 0);
+}
+
+TEST_F(Drain, OwnerRegainsTheGroupIfTheSuccessorCannotAddTheAddress)
+{
+    Form();
+    sl_ownership_require_confirmation(e.node->engine, [](void *, uint32_t) { return false; });
+    EXPECT_EQ(Complete(d), -EBUSY);
+    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
+    EXPECT_LE(Until([&] { return d.Serves(); }), 50u);
+}
+
+TEST_F(Drain, ImpairedStandbyTakesOver)
+{
+    Form();
+    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_PLANE, true), 0);
+    EXPECT_EQ(Complete(d), 0);
+    EXPECT_TRUE(e.Serves());
+}
+
 TEST_F(Drain, OwnerIsRefusedRightAfterTheStandbyDrained)
 {
     Form();

@@ -84,7 +84,7 @@ TEST_F(Rivals, AMemberThatTheFileDoesNotNameStopsNobody)
 {
     Form();
     const sl_lease *lease = d.node->engine->lease;
-    const sl_grant grant = {lease->life, lease->number, 1, 0, 0, {}, {}, 1, {UINT8_MAX}};
+    const sl_grant grant = {lease->life, lease->number, 1, 0, 0, {}, {}, 1, {UINT8_MAX}, {}};
     uint8_t record[SL_GRANT_BYTES_MAX];
     Give(d, f, record, sl_grant_write(record, &grant));
     EXPECT_EQ(Run(500), 0u);
@@ -178,6 +178,19 @@ TEST_F(Rivals, ASilentGatewayMovesTheGroupOnlyToACandidateWhoseGatewayAnswers)
     Until([&] { return d.Serves(); });
 }
 
+TEST_F(Rivals, OperatorMovesTheGroupBetweenImpairedCandidates)
+{
+    Form();
+    SetObstacle(e, SL_OWNER_NO_PLANE, true);
+    SetObstacle(d, SL_OWNER_NO_PLANE, true);
+    for (Member *requester : {&d, &d, &a}) {
+        Member &to = d.Serves() ? e : d;
+        ASSERT_EQ(sl_owner_hand_over(requester->node, network.now_ns, 0, to.name.c_str()), 0);
+        EXPECT_LT(Run(1000), 10u);
+        EXPECT_TRUE(to.Serves());
+    }
+}
+
 TEST_F(Rivals, TheOwnerKnowsWhetherAnotherCandidateCanServe)
 {
     Form();
@@ -187,7 +200,7 @@ TEST_F(Rivals, TheOwnerKnowsWhetherAnotherCandidateCanServe)
             SetObstacle(e, why, has_failed);
             Run(100);
             sl_owner_list(d.node, &report, 1);
-            EXPECT_EQ(report.standbys, !has_failed);
+            EXPECT_EQ(report.standbys, !has_failed || why == SL_OWNER_NO_PLANE);
         }
     }
 }

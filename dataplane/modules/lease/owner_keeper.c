@@ -67,6 +67,12 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
         announce(k, group);
 }
 
+static bool is_confirmed(void *context, uint32_t group)
+{
+    const struct sl_owner_keeper *k = context;
+    return sl_mover_is_confirmed(&k->mover, group) || !sl_mover_has_group(k->options, group);
+}
+
 /* ---- the control thread ---- */
 
 /* Whether the mover has ended, or has not run for some seconds. */
@@ -291,6 +297,7 @@ int sl_owner_keeper_serve(struct sl_owner_keeper *k, struct sl_runtime *runtime,
     k->started_ns = read_clock(k);
     k->vm_clock = sl_vm_clock_open(SL_VM_CLOCK_PATH);
     k->vm_generation = sl_vm_clock_generation(k->vm_clock);
+    sl_ownership_require_confirmation(runtime->loop.engine, is_confirmed);
     runtime->net.served = k->served.count > 0 ? &k->served : NULL;
     k->source =
         (struct sl_source){.fd = k->mover.socket, .events = POLLIN, .run = run, .context = k};

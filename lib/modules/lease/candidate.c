@@ -278,8 +278,7 @@ static void accept_invitation(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
     const bool is_short = sl_lease_has_been_short(l, l->step_ns);
-    if (!g->is_wanted && !sl_group_is_impaired(g) &&
-        (!is_short || g->config->quorum == SL_QUORUM_OPTIONAL))
+    if (!g->is_wanted && (!is_short || g->config->quorum == SL_QUORUM_OPTIONAL))
         handover_note(l, g, SL_HANDOVER_REQUEST, SL_LEASE_NOBODY);
 }
 
@@ -305,13 +304,17 @@ static void count_take_back(const struct sl_lease *l, struct sl_group *g)
 static void take_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint8_t step)
 {
     const uint32_t from = sl_group_candidate(g, id);
-    if (from != SL_LEASE_NOBODY && step >= SL_HANDOVER_YOURS) /* its sender has stopped serving */
+    const bool has_released = step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE;
+    if (from != SL_LEASE_NOBODY && has_released)
         g->rivals[from]->roles[sl_lease_index(e->lease, g)] = SL_ROLE_WANTS;
     if (step == SL_HANDOVER_INVITE) {
         if (from != SL_LEASE_NOBODY || sl_voters_find(e->lease, id) != NULL)
             accept_invitation(e, g);
     } else if (from == SL_LEASE_NOBODY) {
         sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
+    } else if (step == SL_HANDOVER_OFFER) {
+        if (!sl_group_is_impaired(g))
+            accept_invitation(e, g);
     } else if (step == SL_HANDOVER_REQUEST) {
         if (g->until_ns != 0)
             hand_over(e, g, from);
@@ -553,7 +556,7 @@ static void offer(struct sl_lease *l, struct sl_group *g)
         g->offer_ns = 0;
     } else if (g->until_ns != 0 && l->now_ns >= g->offer_ns) {
         g->offer_ns = l->now_ns + l->promise_ns / 2;
-        handover_note(l, g, SL_HANDOVER_INVITE, SL_LEASE_NOBODY);
+        handover_note(l, g, SL_HANDOVER_OFFER, SL_LEASE_NOBODY);
     }
 }
 

@@ -16,6 +16,9 @@
 
 /* Both phases together must end within the CLI's timeout of 5 s. */
 #define PHASE_TIMEOUT_NS    (2 * SL_SECOND_NS)
+/* Replaces that timeout, and counts from the start of the drain, while a successor is adding the
+ * address. With its default timers, keepalived needs up to 4 s. */
+#define CONFIRM_TIMEOUT_NS  (4500 * SL_LEASE_MS)
 /* A request that the caller has not repeated for this long is abandoned. */
 #define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
 /* ASKs that exceed the sender's share are dropped, and they also carry the renewals. */
@@ -23,7 +26,13 @@
 #define ASK_INTERVAL_NS_MIN (SL_OWNER_LEASE_NS_MIN / 4)
 
 /* How well other candidates cover a group, from worst to best. */
-enum coverage { COVERAGE_NONE, COVERAGE_UNKNOWN, COVERAGE_STANDBY, COVERAGE_SERVED };
+enum coverage {
+    COVERAGE_NONE,
+    COVERAGE_UNKNOWN,
+    COVERAGE_STANDBY,
+    COVERAGE_LEASED,
+    COVERAGE_SERVED,
+};
 
 static enum coverage rival_coverage(const struct sl_engine *e, const struct sl_rival *r,
                                     uint32_t group)
@@ -43,7 +52,7 @@ static enum coverage rival_coverage(const struct sl_engine *e, const struct sl_r
     case SL_ROLE_WANTS: /* also the role of any node that has just started, eligible or not */
         return COVERAGE_UNKNOWN;
     default:
-        return COVERAGE_SERVED;
+        return sl_group_bits_has(&r->unconfirmed, group) ? COVERAGE_LEASED : COVERAGE_SERVED;
     }
 }
 
@@ -86,7 +95,10 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
         return;
 
     const enum coverage coverage = evaluate_coverage(e);
-    const bool is_overdue = coverage != COVERAGE_SERVED && l->now_ns >= l->drain.deadline_ns;
+    const uint64_t deadline_ns = coverage == COVERAGE_LEASED
+                                     ? l->drain.started_ns + CONFIRM_TIMEOUT_NS
+                                     : l->drain.deadline_ns;
+    const bool is_overdue = coverage != COVERAGE_SERVED && l->now_ns >= deadline_ns;
     if (l->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
         /* A standby that misses the HANDOVER finds the group free within one promise. */
         enter_phase(l, SL_DRAIN_RELEASED, sl_lease_least(2 * l->promise_ns, PHASE_TIMEOUT_NS));
@@ -104,6 +116,7 @@ static bool start_drain(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     bool is_needed = false;
+    l->drain.started_ns = l->now_ns;
     l->drain.phase = SL_DRAIN_IDLE;
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         g->needs_successor =
@@ -145,6 +158,11 @@ int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
         sl_timer_set(&e->timers, &l->timer, e->now_ns);
     }
     return result;
+}
+
+void sl_ownership_require_confirmation(struct sl_engine *e, sl_owner_confirm_fn is_confirmed)
+{
+    e->lease->is_confirmed = is_confirmed;
 }
 
 const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *e)

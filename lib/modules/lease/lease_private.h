@@ -65,6 +65,7 @@ struct sl_rival {
     uint32_t number;    /* of that ASK */
     uint64_t round_trip_ns;
     uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, by group */
+    struct sl_group_bits unconfirmed;   /* as in struct sl_grant */
 };
 
 /* What this node knows of one witness. */
@@ -128,6 +129,7 @@ struct sl_drain {
     enum sl_drain_phase phase;
     uint32_t last_stale_number;           /* the last ASK before this phase */
     uint64_t deadline_ns;                 /* of this phase */
+    uint64_t started_ns;                  /* the caller's first call */
     uint64_t requested_ns;                /* the caller's latest call */
     const struct sl_owner_group *blocker; /* written by the engine, read by any thread */
 };
@@ -145,6 +147,7 @@ struct sl_proposal {
 
 struct sl_lease {
     const struct sl_ownership_config *config;
+    sl_owner_confirm_fn is_confirmed; /* NULL if the lease alone makes the host serve */
     struct sl_timer timer;
     uint64_t now_ns, started_ns, promise_ns, life;
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/lease/lease_record.h"
 
-#define NS_PER_MS 1000000u
-#define HAS_ROLES 0x10 /* flag of a GRANT: a count and the roles stand in front of the holders */
+#define NS_PER_MS        1000000u
+#define HAS_ROLES        0x10 /* flag of a GRANT: a count and the roles stand in front of the holders */
+#define ROLE_UNCONFIRMED 0x80 /* flag in a role's byte */
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
 _Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
@@ -83,7 +84,12 @@ bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
         (bytes - holders_at) % SL_HOLDER_BYTES != 0 ||
         bytes > holders_at + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
         return false;
-    memcpy(out->roles, at + holders_at - out->role_count, out->role_count);
+    for (uint32_t i = 0; i < out->role_count; i++) {
+        const uint8_t role = at[SL_GRANT_BYTES + 1 + i];
+        out->roles[i] = role & (ROLE_UNCONFIRMED - 1);
+        if (role & ROLE_UNCONFIRMED)
+            sl_group_bits_add(&out->unconfirmed, i);
+    }
     out->flags = at[1] & (SL_GRANT_NO_PROMISE | SL_GRANT_SAME_LIST);
     out->life = sl_be64_load(at + 4);
     out->number = sl_be32_load(at + 12);
@@ -109,8 +115,9 @@ uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant)
     memcpy(out + 18, &grant->granted, sizeof(grant->granted));
     if (grant->role_count > 0) {
         out[bytes++] = grant->role_count;
-        memcpy(out + bytes, grant->roles, grant->role_count);
-        bytes += grant->role_count;
+        for (uint32_t i = 0; i < grant->role_count; i++)
+            out[bytes++] = grant->roles[i] |
+                           (sl_group_bits_has(&grant->unconfirmed, i) ? ROLE_UNCONFIRMED : 0);
     }
     for (uint32_t i = 0; i < grant->holder_count; i++, bytes += SL_HOLDER_BYTES) {
         const struct sl_holder *holder = &grant->holders[i];
@@ -129,7 +136,7 @@ bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out
     const uint32_t step = sl_be32_load(at + 12);
     out->candidate_id = sl_be64_load(at + 4);
     out->step = (uint8_t)step;
-    return step >= SL_HANDOVER_INVITE && step <= SL_HANDOVER_FREE &&
+    return step >= SL_HANDOVER_INVITE && step <= SL_HANDOVER_OFFER &&
            read_ids(at + SL_HANDOVER_BYTES, bytes - SL_HANDOVER_BYTES, &out->groups);
 }
 

@@ -85,6 +85,7 @@ struct sl_grant {
     struct sl_holder holders[SL_HOLDERS_MAX];
     uint8_t role_count;                 /* the other roles are SL_ROLE_NONE */
     uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, by place in the asker's list */
+    struct sl_group_bits unconfirmed;   /* it has the lease, but its host does not serve yet */
 };
 
 enum sl_handover_step {
@@ -92,6 +93,7 @@ enum sl_handover_step {
     SL_HANDOVER_REQUEST,    /* to the owner: give them to the sender */
     SL_HANDOVER_YOURS,      /* to the requester: ask for them now */
     SL_HANDOVER_FREE,       /* to all other candidates: ask for them in your turn */
+    SL_HANDOVER_OFFER,      /* to all other candidates: like INVITE, unless you are impaired */
 };
 
 struct sl_handover {

@@ -22,6 +22,19 @@ uint64_t sl_ownership_usual_promise_ns(uint64_t max_pause_ns);
 int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *why,
                        size_t why_bytes);
 
+/** Return true if the host has set up the group, such as its address, for the current lease. */
+typedef bool (*sl_owner_confirm_fn)(void *context, uint32_t group);
+
+/**
+ * Make the drains of other candidates wait until this host confirms each group that it acquires.
+ *
+ * @param engine
+ *   An engine with `ownership` that no other thread is running.
+ * @param is_confirmed
+ *   Called on the engine's thread with the `context` of `ownership`. It must not block.
+ */
+void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confirm_fn is_confirmed);
+
 /* ---- commands (command.h); each returns -ENOTSUP if the node has no `ownership` ---- */
 
 struct sl_owner_obstacle {

@@ -19,8 +19,7 @@ static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
     /* The fence of a life that has crashed may still be open. */
     if (g->is_wanted || l->now_ns - l->started_ns < l->promise_ns)
         return SL_ROLE_WANTS;
-    const bool is_sound = sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE &&
-                          !sl_group_is_impaired(g) && !sl_drain_is_pending(l) &&
+    const bool is_sound = sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(l) &&
                           (g->config->quorum == SL_QUORUM_OPTIONAL || !sl_lease_is_cut_off(l));
     return is_sound ? SL_ROLE_STANDBY : SL_ROLE_NONE;
 }
@@ -31,11 +30,14 @@ void sl_rivals_write_roles(const struct sl_engine *e, const struct sl_asker *ask
     const struct sl_lease *l = e->lease;
     for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         const enum sl_role role = g->self == SL_LEASE_NOBODY ? SL_ROLE_NONE : role_in(e, g);
+        const bool is_unconfirmed = role >= SL_ROLE_SERVES && l->is_confirmed != NULL &&
+                                    !l->is_confirmed(l->config->context, sl_lease_index(l, g));
         for (uint32_t place = 0; role != SL_ROLE_NONE && place < asker->count; place++) {
-            if (role <= grant->roles[place] ||
-                !sl_group_ids_overlap(&g->id, &l->promises.all[asker->promises[place]].group_id))
+            if (!sl_group_ids_overlap(&g->id, &l->promises.all[asker->promises[place]].group_id))
                 continue;
-            grant->roles[place] = (uint8_t)role;
+            if (is_unconfirmed)
+                sl_group_bits_add(&grant->unconfirmed, place);
+            grant->roles[place] = (uint8_t)sl_lease_most(grant->roles[place], role);
             grant->role_count = (uint8_t)sl_lease_most(grant->role_count, place + 1);
         }
     }
@@ -87,6 +89,7 @@ void sl_rival_take(const struct sl_lease *l, struct sl_rival *r, const struct sl
     r->number = grant->number;
     r->round_trip_ns = l->now_ns - asked_ns;
     memcpy(r->roles, grant->roles, sizeof(r->roles));
+    r->unconfirmed = grant->unconfirmed;
 }
 
 /* A rival that starts may have another list, and has not been silent in this life. */

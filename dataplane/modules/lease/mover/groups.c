@@ -22,6 +22,8 @@
  * because keepalived adds them only at an owner. Both double with each failure in a row. */
 #define ASSIGN_NS            (10 * SL_MOVER_TICK_NS)
 #define ASSIGN_DOUBLINGS_MAX 2
+/* Interval of the checks for a missing address, on which a drain may be waiting. */
+#define ASSIGN_POLL_NS       (SL_MOVER_TICK_NS / 5)
 
 /* Pauses after each announcement, because any one may be lost. The last pause repeats, because
  * a host that was cut off during a move may keep the old MAC address for hours. */
@@ -172,7 +174,7 @@ static bool set_addresses(const struct sl_mover_process *p, struct sl_mover_grou
         note(p, g, SL_MOVER_ADDRESS_REFUSED, result);
         is_added |= result > 0;
     }
-    g->renew_ns = p->now_ns + RENEW_NS;
+    g->renew_ns = p->now_ns + (g->options->assign ? RENEW_NS : ASSIGN_POLL_NS);
     return is_added;
 }
 
@@ -193,7 +195,7 @@ static void look_for_addresses(const struct sl_mover_process *p, struct sl_mover
         g->doublings += g->doublings < ASSIGN_DOUBLINGS_MAX;
     }
     /* The kernel's news of a removal bring the next look forward. */
-    g->renew_ns = is_missing ? p->now_ns + SL_MOVER_TICK_NS : UINT64_MAX;
+    g->renew_ns = is_missing ? p->now_ns + ASSIGN_POLL_NS : UINT64_MAX;
 }
 
 static void announce(const struct sl_mover_process *p, struct sl_mover_group *g)

@@ -166,6 +166,13 @@ bool sl_mover_set_deadline(const struct sl_mover *m, uint32_t group, uint64_t un
     return opens;
 }
 
+bool sl_mover_is_confirmed(const struct sl_mover *m, uint32_t group)
+{
+    const uint64_t confirmed = __atomic_load_n(&m->board->confirmed[group], __ATOMIC_ACQUIRE);
+    return confirmed != 0 &&
+           confirmed == __atomic_load_n(&m->board->openings[group], __ATOMIC_RELAXED);
+}
+
 bool sl_mover_take_news(const struct sl_mover *m)
 {
     char bytes[256];

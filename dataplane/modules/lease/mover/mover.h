@@ -45,6 +45,7 @@ struct sl_mover_board {
     /* The mover writes these. */
     uint64_t alive_ns; /* CLOCK_MONOTONIC */
     union sl_mover_state groups[SL_OWNER_GROUPS_MAX];
+    uint64_t confirmed[SL_OWNER_GROUPS_MAX];    /* the value of `openings` that is set up, or 0 */
     uint64_t conflicts[SL_OWNER_GROUPS_MAX];    /* MAC address of another host that answers, or 0 */
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a lost address was put back */
     bool lacks_gateway[SL_OWNER_GROUPS_MAX];    /* by the rule for an owner, also at a standby */
@@ -86,6 +87,9 @@ int sl_mover_start(struct sl_mover *mover, const struct sl_options *options);
 /* Sets a group's deadline. It makes a system call only if the group opens or closes. Engine's
  * thread. Returns true if the group was closed, and is open now. */
 bool sl_mover_set_deadline(const struct sl_mover *mover, uint32_t group, uint64_t until_ns);
+
+/** Return true if the group's addresses and file are in place for its current lease. */
+bool sl_mover_is_confirmed(const struct sl_mover *mover, uint32_t group);
 
 /* Reads what has woken the node. Returns false if the process has ended. */
 bool sl_mover_take_news(const struct sl_mover *mover);

@@ -57,6 +57,12 @@ static void begin_turn(struct sl_mover_process *p)
     p->next_ns = p->now_ns + SL_MOVER_TICK_NS;
 }
 
+static bool is_set_up(const struct sl_mover_process *p, const struct sl_mover_group *g)
+{
+    return g->serves && (g->options->assign || g->missed_ns == 0) &&
+           (sl_mover_group_state(p, g).obstacles & ~(1u << SL_OWNER_NO_GATEWAY)) == 0;
+}
+
 /* Returns whether a group's state has changed. */
 static bool publish(const struct sl_mover_process *p)
 {
@@ -72,6 +78,7 @@ static bool publish(const struct sl_mover_process *p)
             lacks_gateway |=
                 g->checks[n]->command == NULL && sl_mover_check_fails(g->checks[n], true);
         __atomic_store_n(&board->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
+        __atomic_store_n(&board->confirmed[i], is_set_up(p, g) ? g->openings : 0, __ATOMIC_RELEASE);
         const uint64_t word = sl_mover_group_state(p, g).word;
         is_news |= __atomic_exchange_n(&board->groups[i].word, word, __ATOMIC_RELEASE) != word;
     }

@@ -489,6 +489,16 @@ TEST_F(Owners, TheLastCandidateThatCanServeDrainsOnlyByForce)
     EXPECT_TRUE(cluster[1]->says({"owners"}, "not-serving"));
 }
 
+TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
+{
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+    const pid_t mover = mover_of(*cluster[1]);
+    kill(mover, SIGSTOP);
+    EXPECT_NE(cluster[0]->ask({"health", "draining"})->ends(), 0);
+    EXPECT_TRUE(serves(1));
+    kill(mover, SIGCONT);
+}
+
 TEST_F(Owners, ANodeThatStopsWaitsForItsHook)
 {
     const std::string hook = folder() + "/hook";
