@@ -150,12 +150,21 @@ static int daemon_serve(struct sl_daemon *d)
     return rc;
 }
 
+/* A leave that the daemon did not start itself was requested through the control socket. Unlike a
+ * stop, it is meant to outlast a restart. */
+static void handle_explicit_leave(struct sl_daemon *d)
+{
+    if (d->leave_until_ns == 0 && sl_node_phase(&d->runtime) >= SL_PHASE_LEAVING)
+        sl_self_saver_forget_members(&d->self_saver);
+}
+
 void sl_daemon_leave(struct sl_daemon *d)
 {
     static const struct sl_log_event ending = {.id = SL_LOG_ID_ENDING};
     const struct sl_command leave = {.run = sl_command_leave};
     if (d->leave_until_ns != 0)
         return;
+    handle_explicit_leave(d);
     if (d->signals_seen > 0)
         sl_log_event_line(SL_LOG_NOTICE, &ending,
                           "signal to end: leaving the cluster; a second signal ends at once");
@@ -183,6 +192,7 @@ void sl_daemon_look_at_end(struct sl_daemon *d)
         sl_daemon_lose_child(d, "opener");
     bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
+    handle_explicit_leave(d);
     d->has_ended |=
         d->signals_seen > 1 ||
         ((has_left || late) && !sl_hook_delays_end(&d->hook, &d->node, sl_loop_now_ns()));

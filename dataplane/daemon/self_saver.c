@@ -386,8 +386,18 @@ static bool renew_members(struct sl_self_saver *s)
 
 void sl_self_saver_poll(struct sl_self_saver *s)
 {
-    if (sl_loop_now_ns() >= s->due_ns && (renew_members(s) || s->error != 0))
+    if (!s->has_forgotten && sl_loop_now_ns() >= s->due_ns && (renew_members(s) || s->error != 0))
         save(s);
+}
+
+void sl_self_saver_forget_members(struct sl_self_saver *s)
+{
+    if (s->has_forgotten)
+        return;
+    s->has_forgotten = true;
+    s->kept.had_peers = false;
+    s->kept.member_count = 0;
+    save(s);
 }
 
 /* ---- start and end ---- */

@@ -47,6 +47,7 @@ struct sl_self_saver {
     int fd;                             /* or -errno */
     int error;                          /* error of the last write */
     struct sl_self_kept kept, saved;    /* what is to be in the file, and what is in it */
+    bool has_forgotten;                 /* no members are saved any more */
     bool has_v4, has_v6;                /* this node's addresses */
     uint64_t member_ids[SL_FORMER_MAX]; /* 0: known from the last life only */
     uint64_t due_ns;                    /* before this time, only announcements are saved */
@@ -71,6 +72,9 @@ int sl_self_saver_announce(struct sl_self_saver *saver, const struct sl_service_
 /* Call it once a second. It saves members' addresses if better ones are known, and what could not
  * be saved before. */
 void sl_self_saver_poll(struct sl_self_saver *saver);
+
+/** Erase the saved members and save no others, so that the next start joins only through seeds. */
+void sl_self_saver_forget_members(struct sl_self_saver *saver);
 
 /* Takes the result of a write, and answers those who wait for it. Call it after each wake, and
  * several times a second. */

@@ -175,6 +175,11 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
 
 enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass)
 {
+    if ((pass->body.sync.most_bytes & SL_SYNC_SKIP_STANDALONE) != 0 &&
+        !__atomic_load_n(&pass->fast->has_cluster, __ATOMIC_RELAXED))
+        return SL_VERDICT_DONE;
+    pass->body.sync.most_bytes &= ~SL_SYNC_SKIP_STANDALONE;
+
     bool validated = sl_pass_sender_is_validated(pass);
     uint32_t limit = length_limit(pass);
     uint32_t sixteenths = validated ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_UNVALIDATED;

@@ -113,6 +113,9 @@ struct sl_sync_body {
     uint8_t kind;        /* the store: not 0 in STATE_REQUEST and STATE; else 0, the view */
 };
 
+/* Flag in `most_bytes` of a SYNC_REQUEST: a standalone receiver must not reply. */
+#define SL_SYNC_SKIP_STANDALONE (1u << 31)
+
 /* Body of OLD_COUNTER. */
 struct sl_old_counter_body {
     uint64_t member_id;    /* the sender of the refused frame */

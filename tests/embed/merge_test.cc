@@ -96,6 +96,33 @@ TEST_P(Merge, MemberThatLeftAndRestartsWithoutSeedsStaysOut)
     EXPECT_EQ(PoolSize(3), 1u);
 }
 
+TEST_P(Merge, NodeThatWasDownDuringLeaveDoesNotPullSavedMemberBackIn)
+{
+    Form(3, {1});
+    At(2).Kill();
+    ASSERT_EQ(0, sl_node_leave(At(3).node, network.now_ns));
+    network.Run(2000);
+    Start(3, {});
+    Start(2, {1}, {3, 1});
+    network.Run(30000);
+    EXPECT_EQ(PoolSize(2), 2u);
+    EXPECT_EQ(PoolSize(3), 1u);
+
+    Start(2, {1, 3}, {3, 1});
+    EXPECT_TRUE(MergesWithin(8000)) << "a seed is always pulled in";
+}
+
+TEST_P(Merge, StoppedNodeRejoinsThroughSavedMemberThatHasNoSeeds)
+{
+    Start(1, {});
+    Start(2, {1});
+    ASSERT_TRUE(MergesWithin(5000));
+    ASSERT_EQ(0, sl_node_leave(At(2).node, network.now_ns));
+    network.Run(2000);
+    Start(2, {}, {1});
+    EXPECT_TRUE(MergesWithin(2000));
+}
+
 TEST_P(Merge, SeedQueriesEverySeedBeforeItBootstraps)
 {
     for (int attempt = 0; attempt < 8; attempt++) {
@@ -126,7 +153,7 @@ TEST_P(Merge, BootstrappedNodeRetriesSavedMembersAtMostOncePerSecond)
     network.filter = [&](const auto &, const auto &) { return ++packets > 0; };
     network.Run(20000);
     EXPECT_LE(packets, 20u);
-    Start(2, {});
+    Start(2, {2});
     EXPECT_TRUE(MergesWithin(7000));
 }
 

@@ -128,6 +128,29 @@ TEST_F(Membership, ANodeThatLeavesHasLeftAndIsNeverDead)
     }
 }
 
+TEST_F(Membership, RestartWithoutSeedsRejoinsAfterStopButNotAfterLeave)
+{
+    Cluster cluster = five();
+    Node &node = *cluster[4];
+    Flags no_seeds = PATIENT;
+    no_seeds.push_back("--join.seeds=");
+    ASSERT_TRUE(await("n5 has saved members", [&] {
+        return !net().bash("grep -s '^member ' \"$RUN\"/*.n5.saved || :").empty();
+    }));
+    node.process().signal(SIGTERM);
+    node.expect_clean_end();
+    node.start(no_seeds);
+    ASSERT_TRUE(formed(cluster));
+
+    EXPECT_EQ(node.ask({"leave"})->ends(), 0);
+    node.expect_clean_end();
+    for (size_t i = 0; i < 4; i++)
+        ASSERT_TRUE(await("n5 has left", [&] { return cluster[i]->status_of("n5") == "left"; }));
+    node.start(no_seeds);
+    ASSERT_TRUE(await("n5 is ready", [&] { return node.phase() == "member"; }));
+    EXPECT_TRUE(node.alive({"n5"}));
+}
+
 class Split : public Membership, public testing::WithParamInterface<std::set<int>>
 {
 };

@@ -213,10 +213,18 @@ static void note_former(struct sl_engine *e, struct sl_join *join, uint32_t slot
         join->former_seen |= (uint32_t)seed_is_of(e, &join->former[i], slot) << i;
 }
 
+static void end_standalone(struct sl_engine *e)
+{
+    if (!e->fast.has_cluster) /* workers share the cache line */
+        __atomic_store_n(&e->fast.has_cluster, true, __ATOMIC_RELAXED);
+}
+
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
     struct sl_join *join = &e->sync->join;
+    if (slot != e->self_slot)
+        end_standalone(e);
     if (e->phase < SL_PHASE_MEMBER && join->former_count > 0 && sl_word_is_live(word))
         note_former(e, join, slot);
     if (join->seed_count > 0 && word != 0 && sl_word_status(word) == SL_ALIVE)
@@ -231,6 +239,7 @@ int sl_engine_recall(struct sl_engine *e, uint64_t now_ns, const void *endpoints
     (void)now_ns;
     if (count > SL_FORMER_MAX)
         return -EINVAL;
+    end_standalone(e);
     join->had_peers = true;
     join->former_count = 0;
     join->former_seen = join->former_left = join->next_former = 0;
@@ -271,6 +280,8 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     e->now_ns = now_ns;
     struct sl_join *join = &e->sync->join;
     take_seeds(e, seeds, seed_count);
+    if (seed_count > 0)
+        end_standalone(e);
     /* Joiners start at different seeds. */
     join->next_seed = join->seed_count ? sl_random_below(&e->random, join->seed_count) : 0;
     if (e->phase == SL_PHASE_MEMBER || e->has_view)
@@ -282,11 +293,38 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     return 0;
 }
 
+static bool is_listed(const struct sl_endpoint *list, uint32_t count,
+                      const struct sl_endpoint *endpoint)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (sl_ip_and_port_equal(&list[i], endpoint))
+            return true;
+    }
+    return false;
+}
+
+void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t id, uint32_t number,
+                   uint32_t pad_to_bytes)
+{
+    const struct sl_join *join = &e->sync->join;
+    const bool is_only_saved = is_listed(join->former, join->former_count, to) &&
+                               !is_listed(join->seeds, join->seed_count, to);
+    const struct sl_sync_body body = {
+        .first_id = id,
+        .last_id = id,
+        .live_count = sl_view_summary(e->view)->live_count,
+        .most_bytes = sl_pmtu_least_bytes(e) | (is_only_saved ? SL_SYNC_SKIP_STANDALONE : 0),
+    };
+    struct sl_buffer buffer;
+    const uint32_t length = sl_request_begin(e, &buffer, number, &body, false);
+    if (length != 0)
+        (void)sl_request_send(e, &buffer, length, pad_to_bytes, to);
+}
+
 static void ask_one(struct sl_engine *e, const struct sl_endpoint *at)
 {
     if (sl_endpoint_is_set(at))
-        sl_request_range(e, at, e->self_id, e->self_id, e->sync->join.ask_number, false,
-                         SL_CLAIM_QUESTION_BYTES);
+        sl_join_query(e, at, e->self_id, e->sync->join.ask_number, SL_CLAIM_QUESTION_BYTES);
 }
 
 static void query_contact(struct sl_engine *e, const struct sl_endpoint *list, uint32_t count,

@@ -51,6 +51,15 @@ bool sl_join_may_end(const struct sl_engine *e);
 /* Return true if the node that last replied at this seed's address is a live member. */
 bool sl_join_seed_is_live(const struct sl_engine *e, uint32_t index);
 
+/**
+ * Request the record of one ID from a seed, a saved member or a member.
+ *
+ * A saved member may have left since it was saved. Unless it is also a seed, the request therefore
+ * gets no reply from a node that is running standalone.
+ */
+void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t id, uint32_t number,
+                   uint32_t pad_to_bytes);
+
 /* Direct a joiner's next session to an established member, if its last one only met joiners.
  * Return false to leave the choice to the caller. */
 bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync);

@@ -112,7 +112,7 @@ static void send_hellos(struct sl_engine *e)
         const struct sl_endpoint *contact = missing_contact(e, --r->contacts_left);
         if (contact == NULL || !sl_engine_has_room(e, HELLO_BYTES))
             continue;
-        (void)sl_request_range(e, contact, HELLO_ID, HELLO_ID, 0, false, 0);
+        sl_join_query(e, contact, HELLO_ID, 0, 0);
         sent++;
     }
 }

@@ -24,7 +24,7 @@ struct sl_paths; /* paths.h */
 
 /* The fast path's knowledge of its node. Written by the engine; everything except `block`,
  * `denied`, `birth_word`, `pmtu_bytes`, `pmtu_bytes_least`, `byte_cap`, `word_most`,
- * `soft_sixteenths`, `seed_*` and `unreachable_*` is fixed after creation. */
+ * `soft_sixteenths`, `seed_*`, `has_cluster` and `unreachable_*` is fixed after creation. */
 struct sl_fast {
     const struct sl_view *view;
     const struct sl_store
@@ -57,6 +57,9 @@ struct sl_fast {
     /* The seeds to monitor for a key mismatch, by sl_seed_hash(). Load relaxed. */
     uint32_t seed_count;
     uint32_t seed_hashes[SL_SEEDS_MAX];
+    /* False while this node is standalone: it has had no seeds, saved members or peers since it
+     * started. Load relaxed. */
+    bool has_cluster;
 };
 
 /* Hash the IP address only, because a node sends from several UDP ports. */
