@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Requests that read, write and watch soft state, and that send a user's event. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/api/message.h"
@@ -80,12 +81,68 @@ static int get(struct sl_call *call)
     return error != 0 ? error : sl_call_answer(call, item_json(&item));
 }
 
+/* The versions that a watch has listed, sorted by ID. Changes are queued during the listing, so
+ * they can be older than these. It is kept in call->memory until the queue is empty. */
+struct listing {
+    size_t count, capacity;
+    struct listed_item {
+        uint64_t id, version;
+    } items[];
+};
+
+static void free_listing(struct sl_call *call)
+{
+    free(call->memory);
+    call->memory = NULL;
+}
+
+static int record_listed(struct sl_call *call, const struct sl_soft_item *item)
+{
+    struct listing *listing = call->memory;
+    const size_t count = listing != NULL ? listing->count : 0;
+    if (listing == NULL || count == listing->capacity) {
+        const size_t capacity = 2 * count + SL_CALL_ITEMS;
+        listing = realloc(listing, sizeof(*listing) + capacity * sizeof(listing->items[0]));
+        if (listing == NULL)
+            return -ENOMEM;
+        listing->capacity = capacity;
+        call->memory = listing;
+    }
+    listing->items[count] = (struct listed_item){item->id, item->version};
+    listing->count = count + 1;
+    return 0;
+}
+
+static int compare_listed(const void *key, const void *element)
+{
+    const uint64_t *id = key;
+    const struct listed_item *item = element;
+    return (*id > item->id) - (*id < item->id);
+}
+
+/* Return true if the listing has already shown a later version than this change has. */
+static bool skip_if_stale(struct listing *listing, const struct sl_soft_item *changed)
+{
+    if (listing == NULL)
+        return false;
+    struct listed_item *listed =
+        bsearch(&changed->id, listing->items, listing->count, sizeof(*listed), compare_listed);
+    if (listed == NULL)
+        return false;
+    if (changed->version < listed->version)
+        return true;
+    listed->version = 0; /* a key that is forgotten can return with a lower version */
+    return false;
+}
+
 /* Puts the query's next items; for a watch, as changes of the type "present". */
 static int put_page(struct sl_call *call)
 {
     struct sl_soft_item items[SL_CALL_ITEMS] = {0};
     const int count = call->node->state(call->node->context, &call->query, items, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
+        if (call->watch != NULL && record_listed(call, &items[i]) != 0)
+            return -ENOMEM;
         json_t *item = item_json(&items[i]);
         call->query.after_id = items[i].id;
         if (call->watch != NULL)
@@ -107,6 +164,7 @@ static int state(struct sl_call *call)
 static int begin_watch(struct sl_call *call)
 {
     call->after = call->query.after_id = 0;
+    free_listing(call);
     const int error = sl_call_watch(call);
     return error != 0 ? error : SL_CALL_MORE;
 }
@@ -117,13 +175,16 @@ static int put_changes(struct sl_call *call)
     for (int i = 0; i < SL_CALL_ITEMS; i++) {
         struct sl_node_change change = {0};
         const int found = call->node->watched(call->node->context, call->watch, &change);
-        if (found <= 0)
+        if (found <= 0) {
+            free_listing(call);
             return found < 0 ? found : SL_CALL_WAIT;
+        }
         if (change.lost > 0) {
             put_change(call, "lost", change.time_ns, NULL);
             return begin_watch(call);
         }
-        put_change(call, types[change.type], change.time_ns, item_json(&change.item));
+        if (!skip_if_stale(call->memory, &change.item))
+            put_change(call, types[change.type], change.time_ns, item_json(&change.item));
     }
     return SL_CALL_MORE;
 }

@@ -66,7 +66,7 @@ DEFECTS = {
     "up_down_alternate": [event("up")],
     "delivered_once": [event("user", NEXT_SEQUENCE + index, payload="1:n2:all:") for index in range(2)],
     "delivered_as_addressed": [event("message", payload="1:n2:n4:")],
-    "values_monotonic": [watch("set", value="2:"), watch("set", value="1:")],
+    "values_monotonic": [watch("present", value="2:"), watch("set", value="1:")],
     "no_leak": [record("usage", rss_kb=1000, fds=10), record("usage", rss_kb=1000, fds=30)],
     "healthy_stays_up": [event("down")],
     "healthy_comes_up": [record("start"), LATER],

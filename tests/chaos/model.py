@@ -132,9 +132,7 @@ class Model:
             process.watched.clear()
         elif record["change"] in ("set", "present"):
             process.watched[key] = record.get("value")
-            # Changes made while a watch lists its keys follow the listing, and can be older than the listed value.
-            if record["change"] == "set":
-                process.newest_serial[key] = serial_of(record.get("value")) or 0
+            process.newest_serial[key] = serial_of(record.get("value")) or 0
         else:
             process.watched.pop(key, None)
 

@@ -206,6 +206,32 @@ TEST_F(ControlState, AWatchOfMoreThanTheSocketHoldsComesWhole)
     EXPECT_EQ(next_change(fd), "set load");
 }
 
+TEST_F(ControlState, WatchSkipsChangesOlderThanItsListing)
+{
+    constexpr int KEYS = 2000; // more than the socket holds, so the listing pauses
+    for (int i = 0; i < KEYS; i++)
+        fake_.soft.change(FakeSoft::item("me", std::to_string(i), std::string(1024, 'v')));
+    int fd = watching(key_of("", ""));
+    wait_for_watches(1);
+    const auto change = [&](int64_t version, uint32_t type) {
+        sl_soft_item item = FakeSoft::item("me", "load", version);
+        item.id = UINT64_MAX - 1; // listed last
+        item.version = (uint64_t)version;
+        fake_.soft.change(item, type);
+    };
+    change(1, SL_NODE_CHANGE_SET);
+    change(2, SL_NODE_CHANGE_DELETED);
+    change(3, SL_NODE_CHANGE_SET);
+    for (int i = 0; i < KEYS; i++)
+        ASSERT_EQ(next_change(fd).find("present "), 0u);
+    ASSERT_EQ(answer(fd).number("value"), 3u);
+    change(3, SL_NODE_CHANGE_FORGOTTEN);
+    change(1, SL_NODE_CHANGE_SET);
+    ASSERT_EQ(answer(fd).number("value"), 3u);
+    EXPECT_EQ(next_change(fd), "forgotten load");
+    EXPECT_EQ(answer(fd).number("value"), 1u);
+}
+
 TEST_F(ControlState, AWatchEndsWithItsConnection)
 {
     int fd = watching(key_of("", ""));
