@@ -11,6 +11,7 @@
 #include "lib/base/version.h"
 #include "ports/control/json.h"
 #include "ports/dns/resolver.h"
+#include "ports/kube/connections.h"
 #include "ports/kube/controller.h"
 #include "ports/kube/prune.h"
 #include "ports/os/log.h"
@@ -130,15 +131,11 @@ static enum MHD_Result answer(void *context, struct MHD_Connection *connection, 
     return result;
 }
 
-/* No single pod can take the connections that the kubelet's probes need. */
-#define CONNECTIONS_MAX    256u
-#define CONNECTIONS_PER_IP 8u
-
 static bool serve_metrics(unsigned flags)
 {
     return MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD | flags, METRICS_PORT, NULL, NULL, answer,
-                            NULL, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
-                            MHD_OPTION_PER_IP_CONNECTION_LIMIT, CONNECTIONS_PER_IP,
+                            NULL, MHD_OPTION_CONNECTION_LIMIT, 2 * SL_KUBE_CONNECTIONS_MAX,
+                            MHD_OPTION_NOTIFY_CONNECTION, sl_kube_track_connection, NULL,
                             MHD_OPTION_CONNECTION_TIMEOUT, 5u, MHD_OPTION_END) != NULL;
 }
 

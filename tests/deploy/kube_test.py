@@ -187,11 +187,12 @@ class Kube(unittest.TestCase):
     def test_idle_connections_do_not_block_another_client(self):
         self.start(n3=REFUSES)
         self.assertTrue(self.rounds.acquire(timeout=60))
-        for _ in range(400):
-            self.enterContext(socket.create_connection(("127.0.0.1", 7981), 60, ("127.0.0.2", 0)))
-        with socket.create_connection(("127.0.0.1", 7981), 60) as probe:
-            probe.sendall(b"GET /metrics HTTP/1.0\r\n\r\n")
-            self.assertIn(b" 200 ", probe.recv(100))
+        for source in "127.0.0.2", "127.0.0.1":  # another pod, and the kubelet's own address
+            for _ in range(400):
+                self.enterContext(socket.create_connection(("127.0.0.1", 7981), 60, (source, 0)))
+            with socket.create_connection(("127.0.0.1", 7981), 60) as probe:
+                probe.sendall(b"GET /live HTTP/1.0\r\n\r\n")
+                self.assertIn(b" 200 ", probe.recv(100))
 
     def test_two_silent_third_machines_are_passed_over(self):
         self.start(third_machines=[IS_SILENT] * 2)
