@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <rte_eal.h>
@@ -225,7 +226,10 @@ static int initialise(struct arguments *a, FILE *log)
     rte_log_set_global_level(RTE_LOG_ERR);
     rte_openlog_stream(log);
     dup2(quiet, STDERR_FILENO);
+    /* EAL binds the telemetry and memif sockets, and any client can monopolize them. */
+    const mode_t mask = umask(077);
     int rc = rte_eal_init(a->count, a->value) < 0 ? -(rte_errno != 0 ? rte_errno : EIO) : 0;
+    umask(mask);
     dup2(standard_error, STDERR_FILENO);
     rte_openlog_stream(NULL);
     close(standard_error);

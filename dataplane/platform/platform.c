@@ -57,6 +57,13 @@ static int platform_check_address(const struct sl_options *o)
 static int platform_check_memif(const struct sl_options *o)
 {
     char why[SL_SOCKET_FILE_WHY];
+    if (sl_memif_is_server(&o->port) && sl_memif_is_abstract(&o->port)) {
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: any local user could connect to an abstract socket; use "
+               "socket-abstract=no on both ends",
+               o->port.text);
+        return -EINVAL;
+    }
     if (!sl_memif_is_server(&o->port) || sl_socket_file_clear(o->port.device, why) == 0)
         return 0;
     SL_LOG(SL_LOG_ERROR, "port %s: %s: %s; clear the path, or name another socket on both ends",

@@ -18,6 +18,12 @@ bool sl_memif_is_server(const struct sl_port_spec *spec)
                                            strstr(spec->options, "role=master") != NULL);
 }
 
+bool sl_memif_is_abstract(const struct sl_port_spec *spec)
+{
+    return strstr(spec->options, "socket-abstract") != NULL &&
+           strstr(spec->options, "socket-abstract=no") == NULL;
+}
+
 int sl_memif_dial(const char *path, const void *none)
 {
     (void)none;

@@ -16,6 +16,9 @@
 /* Whether this end listens, and the other one connects. */
 bool sl_memif_is_server(const struct sl_port_spec *spec);
 
+/** Return true if the socket is in the abstract namespace, which has no permissions. */
+bool sl_memif_is_abstract(const struct sl_port_spec *spec);
+
 /* Returns whether a server greets a new connection. Waits at most 100 ms. */
 bool sl_memif_is_served(const struct sl_port_spec *spec);
 

@@ -146,6 +146,17 @@ class Appliance(unittest.TestCase):
         self.assertEqual(self.begin(1, f"memif:{self.path}/memif").wait(AWAIT_SECONDS), 1)
         self.assertIn("cannot reach a server", self.log(1))
 
+    def test_a_memif_server_refuses_an_abstract_socket(self):
+        node = self.begin(1, f"memif:{self.path}/memif,role=server,socket-abstract=yes")
+        wait_for("the node ends or answers", lambda: node.poll() is not None or self.ask(1, "info"))
+        self.assertIn("use socket-abstract=no", self.log(1))
+
+    def test_only_the_administrator_can_use_dpdk_sockets(self):
+        self.addCleanup(os.umask, os.umask(0))
+        self.start(1, f"memif:{self.path}/memif,role=server", "--eal.telemetry=yes")
+        for name in "memif", "dpdk/starling/dpdk_telemetry.v2":
+            self.assertEqual((self.path / name).stat().st_mode & 0o777, 0o700, name)
+
     def test_the_telemetry_socket_keeps_its_path_after_a_crash(self):
         path = self.path / "dpdk/starling/dpdk_telemetry.v2"
         for _ in range(2):
