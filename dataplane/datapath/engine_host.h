@@ -44,7 +44,7 @@ struct sl_engine_host {
     const struct sl_view *view;
     struct sl_lane *lane;
     struct sl_counters *counters;
-    struct sl_broadcast *feed;
+    struct sl_feed *feed;
     uint64_t self_id;
     uint32_t frame_bytes;
     struct sl_handoff *handoff;

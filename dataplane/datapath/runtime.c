@@ -211,7 +211,7 @@ int sl_lcore_socket(unsigned lcore)
 /* Room for the claims of some ten thousand members, which take the checker about a second. */
 #define UNCHECKED_INPUTS 2048
 
-#define OTHER_MB 12 /* rings, caches, ethdev, events, malloc's own */
+#define OTHER_MB 13 /* rings, caches, ethdev, events, malloc's own */
 
 /* 1 ns to 1 s, to 1 %: 24 KB a worker. */
 static const struct sl_histogram_config latency = {1, SL_SECOND_NS, 2};
@@ -422,10 +422,10 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
         .unchecked_inputs = unchecked_inputs(c->config),
         .bfd_packets = c->bfd != NULL ? BFD_PACKETS : 0,
     };
-    void *feed = take(c, 0, sl_broadcast_bytes(SL_FEED_BITS));
+    void *feed = take(c, 0, sl_feed_bytes(SL_FEED_BITS, SL_FEED_MESSAGE_BITS));
     if (feed == NULL)
         return -ENOMEM;
-    r->feed = sl_broadcast_init(feed, SL_FEED_BITS, c->wake);
+    r->feed = sl_feed_init(feed, SL_FEED_BITS, SL_FEED_MESSAGE_BITS, c->wake);
     r->commands.wake = c->wake;
     r->random.key = c->secret;
     for (unsigned i = 0; i < c->workers; i++) {

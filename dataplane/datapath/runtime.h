@@ -65,7 +65,7 @@ struct sl_runtime {
     struct sl_handoff handoff;
     struct sl_command_ring commands; /* submitter: the control thread */
     struct sl_reclaim reclaim;
-    struct sl_broadcast *feed;
+    struct sl_feed *feed;
     struct sl_slices slices;
     void *arena;
     size_t mapped_bytes;      /* of `arena`, if that is not DPDK's memory; else 0 */

@@ -90,7 +90,8 @@ static bool index_accusations(struct sl_inspection *n)
         n->accusations = calloc(n->config->max_members, sizeof(*n->accusations));
     if (n->accusations == NULL)
         return false;
-    for (uint64_t at = n->indexed.position; sl_feed_next(n->runtime->feed, &n->indexed, &event);
+    for (uint64_t at = n->indexed.position;
+         sl_feed_read_ring(n->runtime->feed->events, &n->indexed, &event);
          at = n->indexed.position) {
         const uint32_t slot =
             event.accuser_id != 0 ? sl_view_find(view, event.id, NULL) : SL_SLOT_NONE;
@@ -109,7 +110,7 @@ static void accuser_fill(struct sl_inspection *n, struct sl_member_info *m, uint
         return;
     struct sl_event_cursor cursor = {.position = n->accusations[slot]};
     struct sl_feed_event event;
-    if (sl_feed_next(n->runtime->feed, &cursor, &event) && event.id == m->id &&
+    if (sl_feed_read_ring(n->runtime->feed->events, &cursor, &event) && event.id == m->id &&
         event.word == m->word) {
         m->accuser_id = event.accuser_id;
         strcpy(m->accuser, event.accuser);
@@ -248,7 +249,7 @@ void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
     info->alarm_count = n->alarms->count;
     for (uint32_t i = 0; i < n->alarms->count; i++)
         info->alarms[i] = n->alarms->list[i].shown;
-    info->last_event = sl_broadcast_sequence(n->runtime->feed);
+    info->last_event = sl_feed_sequence(n->runtime->feed);
     info->view_hash = __atomic_load_n(&summary->view_hash, __ATOMIC_RELAXED);
 }
 

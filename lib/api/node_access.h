@@ -196,6 +196,7 @@ struct sl_event_cursor {
     uint64_t sequence; /* number of the last event that was read */
     uint64_t position; /* where the next one is kept, or 0 */
     uint64_t lost; /* events between the last two reads that were forgotten before they were read */
+    uint64_t message_position; /* like `position`, in a feed's ring of messages */
 };
 
 enum sl_node_seed_state {

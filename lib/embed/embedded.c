@@ -220,13 +220,13 @@ static void carve(struct sl_node *node, struct sl_arena *arena, const struct sl_
     struct sl_node_own *own = sl_arena_take(arena, 1, sizeof(*own));
     struct sl_input *input = sl_arena_take(arena, 1, sl_input_bytes(c->frame_bytes));
     uint8_t *frame = sl_arena_take(arena, lends ? 0 : 1, c->frame_bytes);
-    void *feed = sl_arena_take(arena, 1, sl_broadcast_bytes(SL_EMBED_FEED_BITS));
+    void *feed = sl_arena_take(arena, 1, sl_feed_bytes(SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS));
     if (own == NULL)
         return;
     *own = (struct sl_node_own){
         .frame_bytes = c->frame_bytes, .input = input, .frame = lends ? NULL : frame};
     node->own = own;
-    node->feed = sl_broadcast_init(feed, SL_EMBED_FEED_BITS, NULL);
+    node->feed = sl_feed_init(feed, SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS, NULL);
 }
 
 /* Creates the engine in what is left of the arena. 0 or -errno. */

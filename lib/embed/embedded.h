@@ -52,7 +52,7 @@ struct sl_node {
     struct sl_engine *engine;       /* NULL: the node has ended; any thread loads it */
     struct sl_guard guard;
     struct sl_cluster cluster;
-    struct sl_broadcast *feed;
+    struct sl_feed *feed;
     struct sl_feed_reader cursor;
     struct sl_node_event event;   /* passed to the event callback */
     struct sl_key_store *sealing; /* NULL: frames are in the clear */

@@ -10,6 +10,8 @@
 
 /* An event as a message: names take only the bytes that they have. */
 struct packed {
+    uint64_t sequence;
+    uint64_t previous_event; /* the feed's `last_event` before this entry */
     uint64_t time_ns, id, word, previous_word, accuser_id, lasted_ns, lamport_time;
     struct sl_endpoint endpoint;
     uint16_t type, payload_bytes;
@@ -24,6 +26,30 @@ _Static_assert(SL_MESSAGE_BYTES_MAX <= SL_USER_EVENT_BYTES_MAX, "an event holds 
 /* Users are promised that the feed remembers at least 4,096 events. */
 _Static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "raise SL_FEED_BITS");
 _Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX, "it fits a message");
+
+size_t sl_feed_bytes(unsigned event_bits, unsigned message_bits)
+{
+    return sizeof(struct sl_feed) + sl_broadcast_bytes(event_bits) +
+           sl_broadcast_bytes(message_bits);
+}
+
+struct sl_feed *sl_feed_init(void *memory, unsigned event_bits, unsigned message_bits,
+                             struct sl_wake *wake)
+{
+    struct sl_feed *feed = memory;
+    char *rings = (char *)(feed + 1);
+    *feed = (struct sl_feed){
+        .events = sl_broadcast_init(rings, event_bits, NULL),
+        .messages = sl_broadcast_init(rings + sl_broadcast_bytes(event_bits), message_bits, NULL),
+        .wake = wake,
+    };
+    return feed;
+}
+
+uint64_t sl_feed_sequence(const struct sl_feed *feed)
+{
+    return __atomic_load_n(&feed->sequence, __ATOMIC_ACQUIRE);
+}
 
 static void put_name(struct packed *p, const char *name, size_t bytes)
 {
@@ -67,9 +93,11 @@ static size_t pack_user(struct packed *p, const struct sl_event_of_user *user)
     return (size_t)user->name_bytes + user->payload_bytes;
 }
 
-void sl_feed_add(struct sl_broadcast *feed, const struct sl_event *event, uint64_t time_ns)
+void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t time_ns)
 {
     struct packed p; /* not zeroed as a whole: most of its text is not used */
+    p.sequence = feed->sequence + 1;
+    p.previous_event = feed->last_event;
     p.time_ns = time_ns;
     p.id = event->id;
     p.word = event->word;
@@ -86,62 +114,100 @@ void sl_feed_add(struct sl_broadcast *feed, const struct sl_event *event, uint64
     }
     size_t bytes = offsetof(struct packed, text) + p.name_bytes + p.accuser_bytes;
     bytes += pack_user(&p, &event->user);
-    sl_broadcast_add(feed, &p, (uint32_t)bytes);
+
+    const bool is_message = event->type == SL_EVENT_MESSAGE;
+    sl_broadcast_add(is_message ? feed->messages : feed->events, &p, (uint32_t)bytes);
+    if (!is_message)
+        feed->last_event = p.sequence;
+    __atomic_store_n(&feed->sequence, p.sequence, __ATOMIC_RELEASE);
+    sl_wake_call(feed->wake);
 }
 
-static bool next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor, struct packed *p)
+static bool read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,
+                      struct packed *p)
 {
     uint64_t message[SL_BROADCAST_MESSAGE_BYTES_MAX / 8];
-    uint32_t bytes = sl_broadcast_read(feed, cursor, message);
+    uint32_t bytes = sl_broadcast_read(ring, cursor, message);
     SL_ASSERT(bytes <= sizeof(*p));
     memcpy(p, message, bytes);
     return bytes > 0;
 }
 
-bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor,
+static void unpack(const struct packed *p, struct sl_feed_event *out)
+{
+    memset(out, 0, sizeof(*out));
+    out->sequence = p->sequence;
+    out->time_ns = p->time_ns;
+    out->type = p->type;
+    out->id = p->id;
+    out->word = p->word;
+    out->previous_word = p->previous_word;
+    out->accuser_id = p->accuser_id;
+    out->lasted_ns = p->lasted_ns;
+    out->endpoint = p->endpoint;
+    memcpy(out->name, p->text, p->name_bytes);
+    memcpy(out->accuser, p->text + p->name_bytes, p->accuser_bytes);
+    const char *user = p->text + p->name_bytes + p->accuser_bytes;
+    out->lamport_time = p->lamport_time;
+    out->is_pair_key_required = p->is_pair_key_required;
+    out->payload_bytes = p->payload_bytes;
+    memcpy(out->detail, user, p->user_bytes);
+    memcpy(out->payload, user + p->user_bytes, p->payload_bytes);
+}
+
+/* Advance *position to the ring's first entry with a sequence number above `after`, and copy it.
+ * Return that number, or UINT64_MAX if there is no such entry. */
+static uint64_t peek(const struct sl_broadcast *ring, uint64_t *position, uint64_t after,
+                     struct packed *p)
+{
+    struct sl_event_cursor cursor = {.position = *position};
+    for (; read_ring(ring, &cursor, p); *position = cursor.position) {
+        if (p->sequence > after)
+            return p->sequence;
+    }
+    return UINT64_MAX;
+}
+
+bool sl_feed_next(const struct sl_feed *feed, struct sl_event_cursor *cursor,
                   struct sl_feed_event *out)
 {
-    struct packed p;
-    if (!next(feed, cursor, &p))
+    struct packed event, message;
+    uint64_t newest, next_event, next_message, sequence;
+    /* An entry that is added between the two peeks may have a predecessor in the other ring. */
+    do {
+        newest = sl_feed_sequence(feed);
+        if (newest <= cursor->sequence)
+            return false;
+        next_event = peek(feed->events, &cursor->position, cursor->sequence, &event);
+        next_message = peek(feed->messages, &cursor->message_position, cursor->sequence, &message);
+        sequence = next_event < next_message ? next_event : next_message;
+    } while (sequence > newest && newest != sl_feed_sequence(feed));
+    if (sequence == UINT64_MAX)
         return false;
-    memset(out, 0, sizeof(*out));
-    out->sequence = cursor->sequence;
-    out->time_ns = p.time_ns;
-    out->type = p.type;
-    out->id = p.id;
-    out->word = p.word;
-    out->previous_word = p.previous_word;
-    out->accuser_id = p.accuser_id;
-    out->lasted_ns = p.lasted_ns;
-    out->endpoint = p.endpoint;
-    memcpy(out->name, p.text, p.name_bytes);
-    memcpy(out->accuser, p.text + p.name_bytes, p.accuser_bytes);
-    const char *user = p.text + p.name_bytes + p.accuser_bytes;
-    out->is_pair_key_required = p.is_pair_key_required;
-    out->lamport_time = p.lamport_time;
-    out->payload_bytes = p.payload_bytes;
-    memcpy(out->detail, user, p.user_bytes);
-    memcpy(out->payload, user + p.user_bytes, p.payload_bytes);
+
+    const struct packed *p = sequence == next_event ? &event : &message;
+    cursor->lost = p->previous_event > cursor->sequence ? sequence - cursor->sequence - 1 : 0;
+    cursor->sequence = sequence;
+    unpack(p, out);
     return true;
 }
 
-bool sl_feed_read(const struct sl_broadcast *feed, struct sl_feed_reader *reader,
+bool sl_feed_read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,
+                       struct sl_feed_event *out)
+{
+    struct packed p;
+    if (!read_ring(ring, cursor, &p))
+        return false;
+    unpack(&p, out);
+    return true;
+}
+
+bool sl_feed_read(const struct sl_feed *feed, struct sl_feed_reader *reader,
                   struct sl_feed_event *out)
 {
-    struct sl_feed_event event; /* `out` must not change if there is nothing to read */
-    bool found = false;
-    while (!found && sl_feed_next(feed, &reader->events, &event)) {
-        reader->sequence += reader->events.lost;
-        found = event.type != SL_EVENT_MESSAGE;
-        if (found && reader->messages.sequence + 1 == reader->events.sequence)
-            reader->messages = reader->events; /* no message is pending, so skip the second pass */
-    }
-    while (!found && reader->messages.sequence < reader->events.sequence &&
-           sl_feed_next(feed, &reader->messages, &event))
-        found = event.type == SL_EVENT_MESSAGE;
-    if (found) {
-        *out = event;
-        out->sequence = ++reader->sequence;
-    }
-    return found;
+    if (!sl_feed_read_ring(feed->events, &reader->events, out) &&
+        !sl_feed_read_ring(feed->messages, &reader->messages, out))
+        return false;
+    out->sequence = reader->events.sequence + reader->messages.sequence;
+    return true;
 }

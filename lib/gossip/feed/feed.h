@@ -3,6 +3,7 @@
 /*
  * The node's latest events, for any number of subscribers: the log, clients of the control socket,
  * programs that embed the library. The engine's thread adds them; see broadcast.h for readers.
+ * Messages have a ring of their own, so that a flood of them cannot overwrite other events.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,33 +14,62 @@
 
 __BEGIN_DECLS
 
-/* The size for sl_broadcast_init(): 4 MB, which remembers at least 4,096 events. */
-#define SL_FEED_BITS 19
+/* The size of the event ring: 4 MB, which remembers at least 4,096 events. */
+#define SL_FEED_BITS         19
+/* The size of the message ring: 1 MB. A reader that gets everything in order may have to read all
+ * of it before the next membership event. */
+#define SL_FEED_MESSAGE_BITS 17
+
+struct sl_feed {
+    struct sl_broadcast *events, *messages;
+    struct sl_wake *wake; /* called after each entry; may be NULL */
+    uint64_t sequence;    /* of the newest entry; written by the engine, read by any thread */
+    uint64_t last_event;  /* sequence number of the newest entry of `events`; engine only */
+};
+
+/** Return the size of a feed whose rings have 2^event_bits and 2^message_bits words. */
+size_t sl_feed_bytes(unsigned event_bits, unsigned message_bits);
+
+/** Create a feed at the start of @p memory, which has sl_feed_bytes() and is aligned to 8. */
+struct sl_feed *sl_feed_init(void *memory, unsigned event_bits, unsigned message_bits,
+                             struct sl_wake *wake);
+
+/** Return the sequence number of the newest event or message, or 0. Any thread. */
+uint64_t sl_feed_sequence(const struct sl_feed *feed);
 
 /* The engine's thread. time_ns: CLOCK_REALTIME, stamped once, so that an event's time never moves.
  */
-void sl_feed_add(struct sl_broadcast *feed, const struct sl_event *event, uint64_t time_ns);
+void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t time_ns);
 
-/* Any thread: the event after the cursor; false: there is none yet. */
-bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor,
+/**
+ * Read the next event or message, in the order in which they were added. Any thread.
+ *
+ * If only messages were overwritten, the sequence numbers have a gap but `cursor->lost` is 0.
+ *
+ * @return
+ *   False if there is nothing to read.
+ */
+bool sl_feed_next(const struct sl_feed *feed, struct sl_event_cursor *cursor,
                   struct sl_feed_event *out);
+
+/** Like sl_feed_next(), but read only one of the feed's rings, with a cursor for that ring. */
+bool sl_feed_read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,
+                       struct sl_feed_event *out);
 
 /** The position of a reader that gets all other events before messages. Initially all zero. */
 struct sl_feed_reader {
     struct sl_event_cursor events, messages;
-    uint64_t sequence; /* of the last event returned */
 };
 
 /**
  * Read the oldest unread event that is not a message, or else the oldest unread message.
  *
- * Events are numbered in the order of delivery. The numbers have a gap if anything other than a
- * message may have been overwritten.
+ * Events are numbered in the order of delivery. The numbers have a gap if any were overwritten.
  *
  * @return
  *   False if there is nothing to read.
  */
-bool sl_feed_read(const struct sl_broadcast *feed, struct sl_feed_reader *reader,
+bool sl_feed_read(const struct sl_feed *feed, struct sl_feed_reader *reader,
                   struct sl_feed_event *out);
 
 __END_DECLS

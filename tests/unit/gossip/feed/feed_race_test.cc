@@ -27,7 +27,7 @@ TEST(FeedRace, ReadersBesideTheWriterSeeWholeEventsOrKnowWhatTheyLost)
             sl_event_cursor cursor = {};
             for (uint64_t seen = 0, before = 0; seen < 5000;) {
                 sl_feed_event e;
-                if (!sl_feed_next(memory.ring, &cursor, &e))
+                if (!sl_feed_next(memory.feed, &cursor, &e))
                     continue;
                 seen++;
                 lost += cursor.lost;
@@ -42,7 +42,7 @@ TEST(FeedRace, ReadersBesideTheWriterSeeWholeEventsOrKnowWhatTheyLost)
         sl_event event = {};
         event.id = event.word = event.accuser_id = i;
         event.text = i % 2 ? "a" : "a-name-that-is-much-longer";
-        sl_feed_add(memory.ring, &event, i);
+        sl_feed_add(memory.feed, &event, i);
     }
     for (std::thread &reader : readers)
         reader.join();

@@ -28,7 +28,7 @@ std::string message(size_t i)
 
 TEST(Broadcast, EverySubscriberGetsEveryMessageWholeWhateverItsLength)
 {
-    FeedMemory memory(8);
+    RingMemory memory(8);
     std::vector<struct sl_event_cursor> cursors(100);
     for (size_t i = 0; i < 300; i++) {
         std::string sent = message(i);
@@ -43,7 +43,7 @@ TEST(Broadcast, EverySubscriberGetsEveryMessageWholeWhateverItsLength)
 
 TEST(Broadcast, ASlowReaderGoesOnWithTheOldestAndKnowsHowManyItLost)
 {
-    FeedMemory memory(8);
+    RingMemory memory(8);
     struct sl_event_cursor cursor = {};
     sl_broadcast_add(memory.ring, "x", 1);
     ASSERT_EQ(read(memory.ring, &cursor), "x");
@@ -60,7 +60,7 @@ TEST(Broadcast, ASlowReaderGoesOnWithTheOldestAndKnowsHowManyItLost)
 
 TEST(Broadcast, ACursorWithASequenceBeginsBehindIt)
 {
-    FeedMemory memory(8);
+    RingMemory memory(8);
     for (const char *text : {"1", "2", "3"})
         sl_broadcast_add(memory.ring, text, 1);
     struct sl_event_cursor cursor = {};
@@ -74,7 +74,7 @@ TEST(Broadcast, ACursorWithASequenceBeginsBehindIt)
 
 TEST(Broadcast, ItsSequenceIsThatOfTheNewestMessage)
 {
-    FeedMemory memory(8);
+    RingMemory memory(8);
     EXPECT_EQ(sl_broadcast_sequence(memory.ring), 0u);
     for (uint64_t i = 1; i <= 300; i++) {
         sl_broadcast_add(memory.ring, "x", 1);
@@ -86,7 +86,7 @@ TEST(Broadcast, ReadersThatSleepAreWokenOnce)
 {
     int calls = 0;
     struct sl_wake wake = {1, [](void *context) { ++*static_cast<int *>(context); }, &calls};
-    FeedMemory memory(8, &wake);
+    RingMemory memory(8, &wake);
     sl_broadcast_add(memory.ring, "1", 1);
     sl_broadcast_add(memory.ring, "2", 1);
     EXPECT_EQ(calls, 1);
@@ -126,7 +126,7 @@ class Feed : public testing::Test
     {
         std::vector<sl_feed_event> all;
         sl_event_cursor cursor = {};
-        for (sl_feed_event event; sl_feed_next(memory_.ring, &cursor, &event);)
+        for (sl_feed_event event; sl_feed_next(memory_.feed, &cursor, &event);)
             all.push_back(event);
         return all;
     }
@@ -148,7 +148,7 @@ TEST_F(Feed, AnEventComesOutAsItWentIn)
     event.endpoint = sl_endpoint_v4(address, 7);
     event.cold = member.record();
     event.accuser = accuser.record();
-    sl_feed_add(memory_.ring, &event, 1700000000123456789);
+    sl_feed_add(memory_.feed, &event, 1700000000123456789);
     auto all = read_all();
     ASSERT_EQ(all.size(), 1u);
     EXPECT_EQ(all[0].sequence, 1u);
@@ -171,13 +171,41 @@ TEST_F(Feed, AnEventAboutAZoneHasTheZonesName)
     for (sl_event_type type : {SL_EVENT_MEMBER_ALIVE, SL_EVENT_ZONE_UNREACHABLE,
                                SL_EVENT_ZONE_REACHABLE, SL_EVENT_PMTU_SHORT, SL_EVENT_PMTU_LONG}) {
         event.type = type;
-        sl_feed_add(memory_.ring, &event, 1);
+        sl_feed_add(memory_.feed, &event, 1);
     }
     auto all = read_all();
     ASSERT_EQ(all.size(), 5u);
     EXPECT_STREQ(all[0].name, "n1");
     for (size_t i = 1; i < all.size(); i++)
         EXPECT_STREQ(all[i].name, "east") << i;
+}
+
+TEST_F(Feed, MessageFloodOverwritesNoOtherEvent)
+{
+    FeedMemory memory(9);
+    sl_event event = {};
+    for (uint64_t i = 1; i <= 1005; i++) {
+        event.type = i % 200 == 0 ? SL_EVENT_MEMBER_DEAD : SL_EVENT_MESSAGE;
+        sl_feed_add(memory.feed, &event, i);
+    }
+    sl_feed_event out;
+    sl_event_cursor cursor = {};
+    unsigned deaths = 0;
+    for (uint64_t last = 0; sl_feed_next(memory.feed, &cursor, &out); last = out.sequence) {
+        deaths += out.type == SL_EVENT_MEMBER_DEAD;
+        EXPECT_GT(out.sequence, last);
+        EXPECT_EQ(out.sequence, out.time_ns);
+        EXPECT_EQ(cursor.lost, 0u);
+    }
+    EXPECT_EQ(deaths, 5u);
+    EXPECT_EQ(cursor.sequence, 1005u);
+
+    sl_feed_reader reader = {};
+    for (uint64_t i = 1; i <= 6; i++) {
+        ASSERT_TRUE(sl_feed_read(memory.feed, &reader, &out));
+        EXPECT_EQ(out.type, i <= 5 ? SL_EVENT_MEMBER_DEAD : SL_EVENT_MESSAGE);
+        EXPECT_EQ(out.sequence == i, i <= 5) << "only the lost messages leave a gap";
+    }
 }
 
 TEST_F(Feed, TheLastFourThousandEventsAreRememberedHoweverLongTheirNames)
@@ -187,7 +215,7 @@ TEST_F(Feed, TheLastFourThousandEventsAreRememberedHoweverLongTheirNames)
     event.cold = member.record();
     event.accuser = accuser.record();
     for (uint64_t i = 1; i <= 20000; i++)
-        sl_feed_add(memory_.ring, &event, i);
+        sl_feed_add(memory_.feed, &event, i);
     auto all = read_all();
     EXPECT_GE(all.size(), 4096u);
     EXPECT_EQ(all.back().time_ns, 20000u);
