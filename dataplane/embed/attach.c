@@ -522,8 +522,11 @@ static void describe(struct sl_dpdk *d, const struct sl_node_options *o)
     node->run = run;
     node->settle = urcu_qsbr_barrier;
     node->is_peer_up = d->peers.count > 0 ? is_peer_up : NULL;
+    /* The engine was created with whole seconds only. */
+    const uint64_t zero_us = sl_node_zero_us(read_clock(node), o->unix_time_ns);
+    (void)sl_engine_set_wall(node->engine, d->runtime.host.now_ns, &zero_us, sizeof(zero_us));
     if (node->sealing != NULL)
-        sl_life_note_wall(&node->sealing->node, sl_node_zero_us(read_clock(node), o->unix_time_ns));
+        sl_life_note_wall(&node->sealing->node, zero_us);
     sl_changes_init(&d->changes, d->runtime.workers[0], &node->guard);
     d->runtime.checker.guard = &node->guard;
 }

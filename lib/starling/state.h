@@ -181,7 +181,7 @@ int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
  * @return
  *   0 if the message was sent, or a negative errno value:
  *   - -EAGAIN: Retry in a few milliseconds. The budget is exhausted, this node is joining, or the
- *     member's address is still being validated.
+ *     member has just started or its address is still being validated.
  *   - -ENXIO: The member is unknown.
  *   - -EHOSTUNREACH: The member is dead, has left, is revoked, or shares no address family with
  *     this node.

@@ -65,6 +65,7 @@ TEST(Message, ItsReceiverChecksLengthSenderAndReceiver)
     auto hosts = Cluster(network, 2);
     Host &a = *hosts[0], &b = *hosts[1], stranger(network, "x", 9);
     stranger.Start();
+    network.Run(1000); /* a node refuses messages in its first second */
     for (uint32_t length : {19u, 20u, 20u + 512, 20u + 513, 1100u})
         Forge(a, b, IdOf(b), length);
     Forge(a, b, IdOf(a), 20);
@@ -80,10 +81,29 @@ TEST(Message, ForEarlierGenerationIsRefused)
     Network network;
     auto hosts = Cluster(network, 2);
     Host &a = *hosts[0], &b = *hosts[1];
+    network.Run(1000); /* a node refuses messages in its first second */
     Forge(a, b, IdOf(b), 30, 0, 0, 1);
     network.Run(10);
     EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 0u);
     EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REFUSED), 1u);
+}
+
+TEST(Message, CannotBeReplayedAfterRestartInSameSecond)
+{
+    Network network;
+    Host a(network, "a", 1), b(network, "b", 2);
+    a.Start();
+    for (int run = 0; run < 2; run++) {
+        b.Kill();
+        b.Start({&a});
+        ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
+        Forge(a, b, IdOf(b), 20); /* the same record in both runs */
+        network.Run(10);
+    }
+    EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 0u);
+    ASSERT_TRUE(network.Until([&] { return Send(a, IdOf(b), 1) == 0; }));
+    network.Run(10);
+    EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 1u) << "a sender waits, and loses nothing";
 }
 
 TEST(Message, WithUnknownTopicOrCriticalFlagIsRefused)
@@ -91,6 +111,7 @@ TEST(Message, WithUnknownTopicOrCriticalFlagIsRefused)
     Network network;
     auto hosts = Cluster(network, 2);
     Host &a = *hosts[0], &b = *hosts[1];
+    network.Run(1000);                /* a node refuses messages in its first second */
     Forge(a, b, IdOf(b), 30, 0x00ff); /* optional flags */
     Forge(a, b, IdOf(b), 30, 0x0100);
     Forge(a, b, IdOf(b), 30, 0, 10);
@@ -154,6 +175,7 @@ TEST(Message, AFloodByAllStaysInTheBudgetsAndAMemberStillJoins)
     Host &a = *hosts[0], late(network, "late", 20);
     const uint64_t cap = a.node->engine->config.byte_cap, seconds = 3;
     uint64_t sent_bytes = 0, taken_bytes = 0;
+    network.Run(1000); /* a node refuses messages in its first second */
     for (uint64_t ms = 0; ms < 1000 * seconds; ms += 10, network.Run(10)) {
         for (size_t i = 1; i < hosts.size(); i++) {
             for (int k = 0; k < 10 && Send(*hosts[i], IdOf(a), 500) == 0; k++)

@@ -35,12 +35,24 @@ static bool is_supported(const uint8_t *record)
            record[AT_TOPIC_BYTES] == 0;
 }
 
+/* Clock skew up to which a sender holds back every message that the receiver would refuse. */
+#define CLOCK_MARGIN_US 100000
+
+/* Runs that start in the same second share a generation. No message is delivered during that
+ * second, so only the last of these runs can deliver any. */
+static bool is_in_start_second(const struct sl_engine *e, uint64_t word, uint64_t margin_us)
+{
+    const uint64_t now_us = sl_engine_wall_us(e), start_us = sl_word_generation(word) * 1000000;
+    return now_us + margin_us >= start_us && now_us < start_us + 1000000 + margin_us;
+}
+
 /* A restart clears the replay windows, so the generation is what rejects a recorded message. */
 static bool is_addressed_to_self(const struct sl_engine *e, const uint8_t *record)
 {
     return sl_be64_load(record + SL_RECORD_AT_ID) == e->self_id &&
            sl_be64_load(record + AT_GENERATION) >> GENERATION_SHIFT ==
-               sl_word_generation(e->self_word);
+               sl_word_generation(e->self_word) &&
+           !is_in_start_second(e, e->self_word, 0);
 }
 
 static void report(struct sl_engine *e, uint32_t sender_slot, const void *payload, uint32_t bytes)
@@ -96,6 +108,8 @@ static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_m
         return -EAGAIN;
     if (!sl_engine_is_validated_at(e, slot, &to) || sl_answers_lack_pair(e, slot))
         return ask_for_answer(e, slot);
+    if (is_in_start_second(e, sl_view_slot_word(e->view, slot), CLOCK_MARGIN_US))
+        return -EAGAIN;
     if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
         return -EAGAIN;
     if (e->evidence.is_signed) /* if the secret is missing, sealing then erases the payload */
