@@ -68,8 +68,10 @@ class AbiGrowth(unittest.TestCase):
 
     def test_program_runs_with_grown_library(self):
         archives = re.findall(r"\S+/libsl_\w+\.a", run("ninja", "-t", "query", "dataplane/libstarling-dpdk.a"))
-        private = re.findall(r" (-l\w+)", re.search("Libs.private:.*", (BUILD / "meson-private/starling-dpdk.pc").read_text())[0])
-        libraries = run("pkg-config", "--libs", "libdpdk", "liburcu-qsbr", "jansson", "libmnl", "libsodium", "nettle").split()
+        package = BUILD / "meson-private/starling-dpdk.pc"
+        fields = dict(re.findall(r"^(\S+): (.*)", package.read_text(), re.M))
+        private = re.findall(r"(?<!\S)-l\w+", fields["Libs.private"])
+        libraries = run("pkg-config", "--libs", "libdpdk", fields["Requires.private"]).split()
         with tempfile.TemporaryDirectory() as directory:
             top = pathlib.Path(directory)
             write_grown_headers(top / "lib/starling")
