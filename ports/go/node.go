@@ -151,7 +151,7 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		size_bytes: C.sizeof_struct_sl_node_options, max_members: C.uint32_t(c.MaxMembers),
 		cluster: a.optional(c.Cluster), name: a.optional(c.Name), zone: a.optional(c.Zone),
 		profile: a.optional(c.Profile), watch: a.text(c.Watch), node_key: a.optional(c.NodeKey),
-		authority: a.optional(c.Authority), certificate: a.optional(c.Certificate),
+		authority_key: a.optional(c.Authority), certificate: a.optional(c.Certificate),
 	}
 	seeds := (**C.char)(a.zeros((len(c.Seeds) + 1) * C.sizeof_uintptr_t))
 	for i, seed := range c.Seeds {
