@@ -174,6 +174,8 @@ other_sources = lib_tables + files(
   'modules/lease/lease.c',
   'modules/lease/rivals.c',
   'modules/lease/witness.c',
+  'options/protocol_options.c',
+  'options/value.c',
 )
 dep_libm = cc.find_library('m')
 # Much quicker than nettle, but made for x86 only.
@@ -199,6 +201,7 @@ embed_sources = files(
   'embed/pool.c',
   'embed/sealing.c',
   'embed/sized.c',
+  'embed/settings.c',
   'embed/state.c',
   'embed/trust.c',
   'modules/lease/embedded.c',

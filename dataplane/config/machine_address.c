@@ -9,34 +9,10 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "ports/device/own_address.h"
+#include "ports/os/own_address.h"
 
 #define OWN_ADDRESSES_MAX 8 /* addresses of the machine that a seed tries */
 #define SILENT_PROBES     3 /* probes without an answer show that IPv4 does not work */
-
-bool sl_seed_is_loopback(const struct sl_endpoint *e)
-{
-    static const uint8_t one[16] = {[15] = 1};
-    return sl_endpoint_is_v4(e) ? e->ip[12] == 127 : memcmp(e->ip, one, sizeof(one)) == 0;
-}
-
-/* Takes the lowest address, because name servers change the order. */
-static struct sl_seed_place place_of_name(const struct sl_seed_state *state, bool is_v6)
-{
-    struct sl_seed_place place = {.exists = false};
-    uint32_t others = is_v6 ? state->v6 : state->v4;
-    for (uint32_t i = 0; i < state->count; i++) {
-        const struct sl_endpoint *e = &state->found[i];
-        if (sl_endpoint_is_v4(e) == is_v6)
-            continue;
-        if (sl_seed_is_loopback(e))
-            others--;
-        else if (place.at.port == 0 || memcmp(e->ip, place.at.ip, sizeof(e->ip)) < 0)
-            place.at = *e;
-    }
-    place.exists = others > 0;
-    return place;
-}
 
 void sl_machine_address_note_seeds(struct sl_address_search *s, const struct sl_options *o,
                                    const struct sl_seed_state *states, uint32_t count)
@@ -44,26 +20,25 @@ void sl_machine_address_note_seeds(struct sl_address_search *s, const struct sl_
     for (uint32_t i = 0; i < count && i < o->seed_count; i++) {
         if (states[i].count == 0 || strcmp(states[i].text, o->seeds[i]) != 0)
             continue;
-        s->places[i][0] = place_of_name(&states[i], false);
-        s->places[i][1] = place_of_name(&states[i], true);
+        s->places[i][0] = sl_seed_place_of_name(&states[i], false);
+        s->places[i][1] = sl_seed_place_of_name(&states[i], true);
         s->is_named |= sl_seed_is_loopback(&states[i].found[0]);
     }
 }
 
-/* A name that shows no way to another host may stand for an address of either family. Sets
- * `*has_seed` if the seed is an address. */
-static struct sl_seed_place place_of(const struct sl_options *o, const struct sl_address_search *s,
-                                     uint32_t index, bool is_v6, bool *has_seed)
+static struct sl_address_query build_query(const struct sl_options *o,
+                                           const struct sl_address_search *s)
 {
-    char why[256];
-    struct sl_seed seed = {.numeric = false};
-    (void)sl_seed_parse(o->seeds[index], (uint16_t)o->udp_port, &seed, why, sizeof(why));
-    *has_seed |= seed.numeric;
-    if (seed.numeric)
-        return (struct sl_seed_place){sl_endpoint_is_v4(&seed.endpoint) != is_v6, seed.endpoint};
-    if (s != NULL && (s->places[index][0].exists || s->places[index][1].exists))
-        return s->places[index][is_v6];
-    return (struct sl_seed_place){.exists = true};
+    return (struct sl_address_query){
+        .interface = o->port.device,
+        .advertised = {o->advertise_v4, o->advertise_v6},
+        .seeds = o->seeds,
+        .seed_count = o->seed_count,
+        .udp_port = (uint16_t)o->udp_port,
+        .places = s != NULL ? s->places : NULL,
+        .attempt = s != NULL ? s->turn : 0,
+        .is_named = s != NULL && s->is_named,
+    };
 }
 
 /* The kernel lends an interface without an address that of another one. With two planes, that is
@@ -75,41 +50,12 @@ static bool is_borrowed(const struct sl_options *o, bool is_v6, const struct sl_
            !sl_own_address_interface(o->port.device, is_v6, found->ip, name);
 }
 
-/* An address of one family, and the words that explain its choice. */
-struct choice {
-    struct sl_own_address own;
-    const char *reason, *seed;
-};
-
-/* Finds the machine's address of one family, by the route to the first seed that has a route; the
- * list begins at the search's turn. If all seeds have only addresses of the other family, the node
- * takes no address of this family: others might try it first and have no route to it. */
-static struct choice find(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
-                          bool *has_seed)
+static struct sl_address_choice find(const struct sl_options *o, const struct sl_address_search *s,
+                                     bool is_v6, bool *has_seed)
 {
-    const struct sl_endpoint nobody = {.port = 0};
-    const uint32_t turn = s != NULL ? s->turn : 0;
-    /* A socket that is bound to an interface gets a source address also without a route. */
-    const char *reason = o->port.device[0] != '\0' ? "the kernel prefers it on the port's interface"
-                                                   : "the default route has it as its source";
-    struct choice c = {sl_own_address_find(o->port.device, is_v6, &nobody), reason, ""};
-    bool is_told = false, is_of_use = o->seed_count == 0;
-    for (uint32_t i = 0; i < o->seed_count && !is_told; i++) {
-        const uint32_t index = (turn + i) % o->seed_count;
-        struct sl_seed_place place = place_of(o, s, index, is_v6, has_seed);
-        is_of_use |= place.exists;
-        if (!place.exists || place.at.port == 0)
-            continue;
-        c = (struct choice){sl_own_address_find(o->port.device, is_v6, &place.at),
-                            "the machine sends from it to the seed ", o->seeds[index]};
-        is_told = c.own.set && !c.own.is_guess;
-    }
-    if (s != NULL && s->is_named && turn >= o->seed_count)
-        c = (struct choice){sl_own_address_by_number(o->port.device, is_v6, turn - o->seed_count),
-                            "a seed's name stands for this machine, perhaps in that network", ""};
-    else if (c.own.is_guess)
-        c = (struct choice){c.own, "no route shows a better one", ""};
-    if (!is_of_use || is_borrowed(o, is_v6, &c.own))
+    const struct sl_address_query query = build_query(o, s);
+    struct sl_address_choice c = sl_address_select(&query, is_v6, has_seed);
+    if (is_borrowed(o, is_v6, &c.own))
         c.own = (struct sl_own_address){.set = false};
     return c;
 }
@@ -256,9 +202,10 @@ static bool is_beside_seed(const struct sl_options *o, const struct sl_address_s
                            bool is_v6, const uint8_t *ip)
 {
     const struct sl_prefix network = network_of(is_v6, ip);
+    const struct sl_address_query query = build_query(o, s);
     bool is_beside = false, has_seed = false;
     for (uint32_t i = 0; i < o->seed_count && !is_beside; i++) {
-        const struct sl_seed_place place = place_of(o, s, i, is_v6, &has_seed);
+        const struct sl_seed_place place = sl_address_locate_seed(&query, i, is_v6, &has_seed);
         is_beside = place.exists && place.at.port != 0 && sl_prefix_has(&network, place.at.ip);
     }
     return is_beside;
@@ -279,20 +226,20 @@ static bool is_better(const struct sl_options *o, const struct sl_address_search
 
 /* An address at which members have answered stays while the machine has it, and no better one. */
 static void hold(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
-                 struct choice *c)
+                 struct sl_address_choice *c)
 {
     const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
     if (!s->is_held[is_v6] || !now->set || state_of(o, is_v6) == SL_OWN_MISSING ||
         (is_v6 && c->own.set && sl_own_address_is_deprecated(now->address)) ||
         is_better(o, s, is_v6, &c->own))
         return;
-    *c = (struct choice){{.set = true}, "members have answered it there", ""};
+    *c = (struct sl_address_choice){{.set = true}, "members have answered it there", ""};
     memcpy(c->own.ip, now->address, sizeof(c->own.ip));
 }
 
 /* Finds the addresses of both families. Returns whether there is one. */
-static bool find_both(struct sl_options *o, const struct sl_address_search *s, struct choice *v4,
-                      struct choice *v6)
+static bool find_both(struct sl_options *o, const struct sl_address_search *s,
+                      struct sl_address_choice *v4, struct sl_address_choice *v6)
 {
     bool has_seed = false;
     *v4 = find(o, s, false, &has_seed);
@@ -319,8 +266,8 @@ static void find_without_seeds(const struct sl_options *o, struct sl_own_address
     }
 }
 
-static void choose(struct sl_options *o, const struct sl_address_search *s, struct choice *v4,
-                   struct choice *v6)
+static void choose(struct sl_options *o, const struct sl_address_search *s,
+                   struct sl_address_choice *v4, struct sl_address_choice *v6)
 {
     /* A name server's answer must not take a working node's last address away. */
     if (!find_both(o, s, v4, v6))
@@ -333,7 +280,7 @@ static void choose(struct sl_options *o, const struct sl_address_search *s, stru
     hold(o, s, true, v6);
     if (s->shuns_v4 && v6->own.set) {
         v4->own.set = false;
-        *v6 = (struct choice){v6->own, "members do not answer it over IPv4", ""};
+        *v6 = (struct sl_address_choice){v6->own, "members do not answer it over IPv4", ""};
     }
 }
 
@@ -343,10 +290,10 @@ bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
         o->lacks_address = lacks_configured(o);
         return false;
     }
-    struct choice v4, v6;
+    struct sl_address_choice v4, v6;
     struct sl_endpoint own4 = {.port = 0}, own6 = own4;
     choose(o, s, &v4, &v6);
-    const struct choice *first = v4.own.set ? &v4 : &v6;
+    const struct sl_address_choice *first = v4.own.set ? &v4 : &v6;
     snprintf(o->address_reason, sizeof(o->address_reason), "%s%.100s", first->reason, first->seed);
     o->lacks_address = !first->own.set;
     if (o->lacks_address || (is_same(&o->v4, &v4.own) && is_same(&o->v6, &v6.own)))

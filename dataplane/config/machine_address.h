@@ -3,15 +3,9 @@
 /* The address of a node that uses the machine's own network stack (port.spec = udp). */
 #include "dataplane/config/options.h"
 #include "lib/api/engine.h"
-#include "ports/dns/resolver.h"
+#include "ports/dns/address_select.h"
 
 __BEGIN_DECLS
-
-/* What a seed's name stands for in one family. */
-struct sl_seed_place {
-    bool exists;           /* the name has an address of this family that is another host's */
-    struct sl_endpoint at; /* one of them; port 0: not known */
-};
 
 /* What a running node has learnt about the choice of its address. Starts with zeroes. */
 struct sl_address_search {
@@ -23,9 +17,6 @@ struct sl_address_search {
     struct sl_options_family lost[2];     /* the last held address that the machine has lost */
     struct sl_probe_counts seen, at_move; /* at the last call, and when the address last changed */
 };
-
-/* Debian resolves a machine's own name to 127.0.1.1, which shows no way to other hosts. */
-bool sl_seed_is_loopback(const struct sl_endpoint *e);
 
 /* Notes what the names of options->seeds were resolved to. Other seeds in `states` do not count,
  * and a seed that is not resolved there keeps its places. */

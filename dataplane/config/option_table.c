@@ -8,16 +8,12 @@
 #include "dataplane/config/config_module.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/options/protocol_options.h"
 #include "ports/os/key_file.h"
 #include "ports/os/plain_text.h"
 
-/* Knobs of the protocol take their defaults from the profile and their bounds from
- * sl_config_check(). The order matters in one place: zone_patience must come after max_pause, from
- * which its default is derived. */
-#define KNOB(type, key, field, help) \
-    SL_OPTION("protocol", key, type, config.field, 0, UINT64_MAX, NULL, NULL, NULL, help)
-#define CHOICE_KNOB(key, field, choices, help) \
-    SL_OPTION("protocol", key, CHOICE, config.field, 0, 0, choices, NULL, NULL, help)
+#define PROTOCOL_OPTION(type, name, field, choices, help) \
+    SL_OPTION("protocol", #name, type, config.field, 0, UINT64_MAX, choices, NULL, NULL, help),
 
 static const struct sl_option core[] = {
     SL_OPTION(
@@ -69,7 +65,7 @@ static const struct sl_option core[] = {
               "Size of the largest IP packet on the link, in bytes. 0: the device's MTU."),
     SL_OPTION("port", "vlan", NUMBER, vlan, 0, 4094, NULL, "0", NULL,
               "802.1Q VLAN id of every frame. 0: untagged."),
-    SL_OPTION("port", "dscp", NUMBER, dscp, 0, 63, NULL, "48", NULL,
+    SL_OPTION("port", "dscp", NUMBER, dscp, 0, SL_DSCP_MAX, NULL, SL_DSCP_DEFAULT, NULL,
               "DSCP of every packet sent, in both planes. 48: CS6, network control."),
     SL_OPTION(
         "port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
@@ -206,54 +202,7 @@ static const struct sl_option core[] = {
         "Format of log lines. json and rfc5424 (syslog) have event ids and fields, for programs; "
         "see LOG in starlingd(8)."),
 
-    KNOB(NUMBER, "max_members", max_members,
-         "Number of members that the node can hold, dead ones included; fixed at start. Set the "
-         "same value at all nodes. The defaults of max_keys, state_bytes, the byte caps and "
-         "eal.memory_mb grow with it."),
-    KNOB(SIZE, "frame_bytes", frame_bytes,
-         "Largest UDP payload that this node sends. Set the same value at all nodes: a node with a "
-         "lower value cannot pass on the longest values of the others."),
-    KNOB(NUMBER, "max_keys", max_keys,
-         "Most keys of soft state of all members together. 0: this node keeps no soft state. All "
-         "members should have the same limits."),
-    KNOB(NUMBER, "max_member_keys", max_member_keys,
-         "Most keys of soft state of one member; not above max_keys."),
-    KNOB(SIZE, "state_bytes", state_bytes,
-         "Room for the keys and values of all members; each key takes 32 bytes more. At least 64 "
-         "bytes for each of max_keys."),
-    KNOB(SIZE, "member_state_bytes", member_state_bytes,
-         "Room for the keys and values of one member. At least 64 bytes for each of "
-         "max_member_keys."),
-    KNOB(NUMBER, "max_events", max_events,
-         "Most user events that this node holds, of all members together, with 128 bytes of room "
-         "for each. It holds each for ten "
-         "minutes. It sends no more once half of the room is used, or an eighth by its own events. "
-         "0: this node neither sends nor reports user events."),
-    KNOB(NUMBER, "max_facts", max_facts,
-         "Most hard facts of the authority, such as revocations, that this node holds."),
-    KNOB(DURATION, "max_pause", max_pause_ns,
-         "How long a healthy member may pause without being declared dead."),
-    KNOB(DURATION, "zone_patience", zone_patience_ns,
-         "Time after which the members of an unreachable zone count as dead; unless set, five "
-         "minutes and a margin."),
-    CHOICE_KNOB("gossip_mode", gossip_mode, "push|pull|push-pull",
-                "What a gossip round does: it sends news (push), asks for news (pull), or sends "
-                "news and asks only if it has none (push-pull)."),
-    KNOB(NUMBER, "gossip_fanout", gossip_fanout, "Number of peers in one gossip round."),
-    KNOB(CAP, "byte_cap", byte_cap,
-         "Most bytes a second that this node sends and receives, over any three seconds; a rare "
-         "second may have a quarter more. "
-         "Gossip waits once half of the cap is used. News of soft state and events gets a "
-         "quarter of the cap. none: no cap, also while joining; for benchmarks."),
-    KNOB(SIZE, "byte_cap_joining", byte_cap_joining,
-         "Cap in bytes a second that replaces byte_cap until the node has joined, and in its "
-         "first minute."),
-    KNOB(DURATION, "join_retry_max", join_retry_max_ns,
-         "Longest wait between tries to reach a seed. The wait starts at 200ms, and doubles."),
-    KNOB(DURATION, "dead_retention", dead_retention_ns,
-         "How long members that died, left or were removed are remembered. It must be longer than "
-         "any partition that is to heal."),
-};
+    SL_PROTOCOL_OPTIONS(PROTOCOL_OPTION)};
 
 #define CORE_COUNT ((uint32_t)(SL_COUNT_OF(core)))
 

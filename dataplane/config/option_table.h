@@ -6,13 +6,18 @@
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
+#include "lib/options/value.h"
 
 __BEGIN_DECLS
 
 enum sl_option_type {
+    SL_OPTION_NUMBER = SL_SYNTAX_NUMBER,
+    SL_OPTION_SIZE = SL_SYNTAX_SIZE,
+    SL_OPTION_CAP = SL_SYNTAX_CAP,
+    SL_OPTION_DURATION = SL_SYNTAX_DURATION,
+    SL_OPTION_CHOICE = SL_SYNTAX_CHOICE,
     SL_OPTION_STRING, /* least..most bytes of UTF-8, without control characters */
     SL_OPTION_TAGS,   /* key=value, ...: kept as key=value lines */
-    SL_OPTION_CHOICE, /* one of `choices`; the field is its index */
     SL_OPTION_WORD,   /* one of `choices`; the field is the word itself */
     SL_OPTION_PORT,   /* struct sl_port_spec */
     SL_OPTION_PREFIX4,
@@ -21,10 +26,6 @@ enum sl_option_type {
     SL_OPTION_GATEWAY6,
     SL_OPTION_ADVERTISE4,
     SL_OPTION_ADVERTISE6,
-    SL_OPTION_NUMBER,   /* uint32_t within least..most */
-    SL_OPTION_SIZE,     /* uint32_t bytes */
-    SL_OPTION_CAP,      /* uint32_t bytes, or SL_BYTE_CAP_NONE */
-    SL_OPTION_DURATION, /* uint64_t nanoseconds */
     SL_OPTION_SEEDS,
     SL_OPTION_CPUS,
     SL_OPTION_MODE, /* uint32_t of permission bits, written in octal */

@@ -140,15 +140,12 @@ static int parse_seeds(const char *text, struct sl_options *options, char *why, 
     options->seed_count = 0;
     while ((word = sl_option_next_word(&text, &length)) != NULL) {
         char copy[SL_SEED_BYTES_MAX + 2];
-        struct sl_seed seed;
-        if (options->seed_count == SL_SEEDS_MAX)
-            return sl_option_refuse(why, why_bytes, "more than %d seeds", SL_SEEDS_MAX);
         /* One byte too many is kept, so that a word too long is refused and not cut. */
         snprintf(copy, sizeof(copy), "%.*s", (int)length, word);
-        int error = sl_seed_parse(copy, SL_UDP_PORT, &seed, why, why_bytes);
+        int error = sl_seed_append(options->seeds, &options->seed_count, copy,
+                                   (uint16_t)options->udp_port, why, why_bytes);
         if (error)
             return error;
-        memcpy(options->seeds[options->seed_count++], seed.text, sizeof(seed.text));
     }
     return 0;
 }
@@ -225,36 +222,6 @@ int sl_option_refuse(char *why, size_t why_bytes, const char *format, ...)
     return -EINVAL;
 }
 
-static int parse_number(const struct sl_option *o, const char *text, uint32_t *field, char *why,
-                        size_t why_bytes)
-{
-    uint64_t value;
-    if (o->type == SL_OPTION_CAP && strcmp(text, "none") == 0) {
-        value = SL_BYTE_CAP_NONE;
-    } else if (o->type != SL_OPTION_NUMBER) {
-        if (!sl_quantity_parse(text, sl_size_units, &value) || value > UINT32_MAX)
-            return sl_option_refuse(why, why_bytes,
-                                    "write a size below 4 GiB, such as 1232, 100KB or 1MiB");
-    } else if (!sl_digits_parse(&text, &value) || *text != '\0') {
-        return sl_option_refuse(why, why_bytes, "write a whole number");
-    }
-    uint64_t most = o->most < UINT32_MAX ? o->most : UINT32_MAX;
-    if (value < o->least || value > most)
-        return sl_option_refuse(why, why_bytes, "must be within %" PRIu64 " and %" PRIu64, o->least,
-                                most);
-    *field = (uint32_t)value;
-    return 0;
-}
-
-static int parse_duration(const char *text, uint64_t *field, char *why, size_t why_bytes)
-{
-    if (!sl_quantity_parse(text, sl_time_units, field))
-        return sl_option_refuse(
-            why, why_bytes,
-            "write a whole number and its unit (ns, us, ms, s, m, h), such as 200ms");
-    return 0;
-}
-
 static int parse_mode(const char *text, uint32_t *field, char *why, size_t why_bytes)
 {
     char *end;
@@ -283,25 +250,15 @@ static int parse_string(const struct sl_option *o, const char *text, char *field
     return 0;
 }
 
-static int parse_choice(const struct sl_option *o, const char *text, void *field, char *why,
-                        size_t why_bytes)
+static int parse_word(const struct sl_option *o, const char *text, char *field, char *errbuf,
+                      size_t errbuf_size)
 {
-    uint32_t index = 0;
-    size_t length = strlen(text);
-    for (const char *at = o->choices; length > 0; index++) {
-        size_t here = strcspn(at, "|");
-        if (here == length && memcmp(at, text, length) == 0) {
-            if (o->type == SL_OPTION_WORD)
-                memcpy(field, text, length + 1);
-            else
-                *(uint32_t *)field = index;
-            return 0;
-        }
-        if (at[here] == '\0')
-            break;
-        at += here + 1;
-    }
-    return sl_option_refuse(why, why_bytes, "must be one of %s", o->choices);
+    const struct sl_value_syntax syntax = {.type = SL_SYNTAX_CHOICE, .choices = o->choices};
+    uint32_t index;
+    const int rc = sl_value_parse(syntax, text, &index, errbuf, errbuf_size);
+    if (rc == 0)
+        strcpy(field, text);
+    return rc;
 }
 
 int sl_option_parse(const struct sl_option *o, const char *text, struct sl_options *options,
@@ -313,9 +270,8 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
         return parse_string(o, text, field, why, why_bytes);
     case SL_OPTION_TAGS:
         return parse_tags(text, field, why, why_bytes);
-    case SL_OPTION_CHOICE:
     case SL_OPTION_WORD:
-        return parse_choice(o, text, field, why, why_bytes);
+        return parse_word(o, text, field, why, why_bytes);
     case SL_OPTION_PORT:
         return text[0] == '\0' && o->fallback[0] == '\0'
                    ? 0
@@ -335,9 +291,11 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
     case SL_OPTION_NUMBER:
     case SL_OPTION_SIZE:
     case SL_OPTION_CAP:
-        return parse_number(o, text, field, why, why_bytes);
+    case SL_OPTION_CHOICE:
     case SL_OPTION_DURATION:
-        return parse_duration(text, field, why, why_bytes);
+        return sl_value_parse(
+            (struct sl_value_syntax){(enum sl_syntax_type)o->type, o->least, o->most, o->choices},
+            text, field, why, why_bytes);
     case SL_OPTION_SEEDS:
         return parse_seeds(text, options, why, why_bytes);
     case SL_OPTION_CPUS:

@@ -15,6 +15,7 @@
 #include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/base/version.h"
+#include "lib/options/protocol_options.h"
 #include "ports/os/opener.h"
 
 /* ---- the example and the help ---- */
@@ -325,11 +326,21 @@ static int read_file(struct loader *l)
     return sl_config_file_read(l->config, take_entry, l, l->why, l->why_bytes);
 }
 
+static int refuse_value(struct loader *l, const struct sl_option *o, const char *text,
+                        const char *reason)
+{
+    char where[PATH_MAX + 16], shown[64];
+    sl_options_where(l->options, o->section, o->key, where, sizeof(where));
+    snprintf(shown, sizeof(shown), "%s", text);
+    sl_port_spec_redact(shown);
+    return refuse(l, "%s: [%s] %s = %.60s: %s", where, o->section, o->key, shown, reason);
+}
+
 static int understand(struct loader *l, uint32_t row)
 {
     const struct sl_option *o = sl_option_at(row);
     const char *text = l->text[row] != NULL ? l->text[row] : o->fallback;
-    char where[PATH_MAX + 16], reason[256], shown[64];
+    char reason[256];
 
     if (text == NULL && o->example != NULL && l->config == NULL)
         return refuse(l,
@@ -342,10 +353,21 @@ static int understand(struct loader *l, uint32_t row)
                       o->example);
     if (text == NULL || sl_option_parse(o, text, l->options, reason, sizeof(reason)) == 0)
         return 0;
-    sl_options_where(l->options, o->section, o->key, where, sizeof(where));
-    snprintf(shown, sizeof(shown), "%s", text);
-    sl_port_spec_redact(shown);
-    return refuse(l, "%s: [%s] %s = %.60s: %s", where, o->section, o->key, shown, reason);
+    return refuse_value(l, o, text, reason);
+}
+
+static int apply_protocol_options(struct loader *l)
+{
+    const char *values[SL_PROTOCOL_OPTION_COUNT];
+    enum sl_protocol_option failed;
+    char reason[256];
+    for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++)
+        values[i] = l->text[sl_option_find("protocol", sl_protocol_option_name(i))];
+    if (sl_protocol_options_apply(&l->options->config, values, &failed, reason, sizeof(reason)) ==
+        0)
+        return 0;
+    const int row = sl_option_find("protocol", sl_protocol_option_name(failed));
+    return refuse_value(l, sl_option_at((uint32_t)row), values[failed], reason);
 }
 
 /* A megabyte has room for the tables and the state of this many members that sign. */
@@ -358,18 +380,14 @@ static int understand_all(struct loader *l)
     if (error == 0)
         error = sl_profile_load(config, l->options->profile);
     if (error == 0)
-        error = understand(l, (uint32_t)sl_option_find("protocol", "max_members"));
-    sl_config_scale(config);
+        error = apply_protocol_options(l);
     for (uint32_t row = 0; error == 0 && row < sl_option_count(); row++) {
-        if (sl_option_at(row)->offset == offsetof(struct sl_options, config.zone_patience_ns))
-            sl_config_derive(config); /* sees what was set so far; later keys may overrule it */
-        error = understand(l, row);
+        if (strcmp(sl_option_at(row)->section, "protocol") != 0)
+            error = understand(l, row);
     }
     if (l->text[sl_option_find("eal", "memory_mb")] == NULL &&
         config->max_members > SL_MEMBERS_DEFAULT)
         l->options->memory_mb += config->max_members / MEMBERS_PER_MB;
-    config->left_retention_ns = config->dead_retention_ns; /* a partition can revive either kind */
-    sl_config_note_setup(config);
     return error;
 }
 

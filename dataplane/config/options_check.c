@@ -360,21 +360,6 @@ static int check_identity(const struct sl_option_check *c)
     return error ? error : check_blanks(c, "cluster", "name", config->cluster_name);
 }
 
-/* The default of max_member_keys may exceed max_keys: the lower limit then holds for each
- * member. */
-static int check_state(const struct sl_option_check *c)
-{
-    const struct sl_config *config = &c->options->config;
-    int row = sl_option_find("protocol", "max_member_keys");
-    if (c->options->origin[row] == 0 || config->max_keys == 0 ||
-        config->max_member_keys <= config->max_keys)
-        return 0;
-    return sl_check_refuse(
-        c, "protocol", "max_member_keys",
-        "%u is more than all members may have together, max_keys %u; correct one of them",
-        config->max_member_keys, config->max_keys);
-}
-
 /* sl_config_check() names the key in its first word. */
 static int check_protocol(const struct sl_option_check *c)
 {
@@ -455,8 +440,6 @@ int sl_options_check(struct sl_options *options, char *why, size_t why_bytes)
         error = check_identity(&c);
     if (error == 0)
         error = check_tags(&c);
-    if (error == 0)
-        error = check_state(&c);
     if (error == 0)
         error = check_hook(&c);
     SL_MODULES_WITH (sl_config_modules, check, m)

@@ -340,7 +340,6 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
     static struct sl_daemon d; /* larger than a stack should hold */
     d.status = SL_EXIT_FAILED;
     take_options(&d, options);
-    d.seeds.options = options;
     d.reload = (struct sl_reload){.argc = argc,
                                   .argv = argv,
                                   .options = options,

@@ -9,9 +9,6 @@
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/keys/key_keeper.h"
 #include "dataplane/keys/life_keeper.h"
-#include "dataplane/keys/signing_keeper.h"
-#include "dataplane/monitor/reporter.h"
-#include "dataplane/monitor/seed_watch.h"
 #include "dataplane/monitor/service_report.h"
 #include "dataplane/platform/address_keeper.h"
 #include "dataplane/platform/platform.h"
@@ -20,6 +17,7 @@
 #include "ports/control/server.h"
 #include "ports/device/ping.h"
 #include "ports/dns/joiner.h"
+#include "ports/monitor/monitor.h"
 #include "ports/os/credential_file.h"
 #include "ports/os/loop.h"
 
@@ -34,7 +32,6 @@ struct sl_daemon {
     uint64_t wall_zero_us;   /* wall clock at the engine's time 0, as the engine has it */
     uint64_t leave_until_ns; /* 0: not leaving by signal */
     struct sl_reload reload;
-    struct sl_seed_watch seeds;
     struct sl_key_keeper keys;
     struct sl_life_keeper life;
     uint32_t plane_count;
@@ -52,7 +49,7 @@ struct sl_daemon {
     struct sl_sandbox sandbox;
     struct sl_secret_memory credentials_memory;
     struct sl_node_credentials *credentials; /* all zero if security.signed_claims = no */
-    struct sl_signing_keeper signing;
+    struct sl_monitor monitor;
     struct sl_self_saver self_saver;
     struct sl_reporter reporter;
     struct sl_service_report service;

@@ -6,8 +6,8 @@
  * and restarts that command if it ends. Both processes end with the node. Control thread.
  */
 #include "dataplane/config/options.h"
-#include "dataplane/monitor/alarms.h"
 #include "ports/control/follower.h"
+#include "ports/monitor/alarms.h"
 
 __BEGIN_DECLS
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "dataplane/daemon/module.h"
-#include "dataplane/monitor/seed_watch.h"
+#include "dataplane/monitor/seed_routes.h"
 #include "lib/api/macros.h"
 
 static void copy_text(char *out, size_t out_bytes, const char *text)
@@ -70,7 +70,7 @@ static int node_join(void *context, const char *const *seeds, uint32_t count)
 static void seed_fill(struct sl_node_seed *seed, const struct sl_seed_state *from,
                       const struct sl_options *options)
 {
-    struct sl_seed_verdict v = sl_seed_verdict(options, from);
+    struct sl_seed_verdict v = sl_seed_verdict(sl_seed_network_of(options), from);
     memset(seed, 0, sizeof(*seed));
     copy_text(seed->text, sizeof(seed->text), from->text);
     seed->addresses = v.addresses;
@@ -95,7 +95,7 @@ static bool has_other_seed(const struct sl_node_context *n)
     struct sl_seed_state states[SL_SEEDS_MAX];
     const uint32_t count = sl_resolver_states(n->joiner->resolver, states);
     for (uint32_t i = 0; i < count; i++) {
-        if (!sl_seed_verdict(n->options, &states[i]).is_self)
+        if (!sl_seed_verdict(sl_seed_network_of(n->options), &states[i]).is_self)
             return true;
     }
     return false;

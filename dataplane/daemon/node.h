@@ -7,10 +7,10 @@
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/keys/key_keeper.h"
-#include "dataplane/monitor/alarms.h"
 #include "dataplane/monitor/inspection.h"
 #include "lib/api/node_access.h"
 #include "ports/dns/joiner.h"
+#include "ports/monitor/alarms.h"
 
 __BEGIN_DECLS
 

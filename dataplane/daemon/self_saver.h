@@ -11,12 +11,12 @@
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
-#include "dataplane/monitor/alarms.h"
 #include "lib/api/command.h"
 #include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
 #include "lib/api/node_access.h"
 #include "lib/api/service.h"
+#include "ports/monitor/alarms.h"
 #include "ports/os/disk_thread.h"
 
 __BEGIN_DECLS

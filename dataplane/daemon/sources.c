@@ -4,8 +4,8 @@
 
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/daemon/signals.h"
-#include "dataplane/keys/signing_watch.h"
-#include "dataplane/monitor/certificate_watch.h"
+#include "dataplane/monitor/seed_routes.h"
+#include "dataplane/monitor/traffic_event.h"
 #include "dataplane/platform/machine.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
@@ -57,9 +57,7 @@ static int signals_fd(const struct sl_daemon *d)
 
 static void count_members(struct sl_daemon *d)
 {
-    sl_census_poll(&d->context.inspection.census, &d->runtime, d->node.submit, d->node.context);
-    sl_reporter_note_overdue(&d->reporter, d->context.inspection.census.overdue);
-    sl_setup_watch_report(&d->context.inspection.census.setup, &d->reporter.alarms);
+    sl_traffic_event_poll(&d->context.inspection, d->node.submit, d->node.context);
 }
 
 static void take_signals(struct sl_daemon *d)
@@ -135,14 +133,6 @@ static void keep_keys(struct sl_daemon *d)
     sl_key_keeper_poll(&d->keys, &d->runtime, &d->reporter.alarms);
 }
 
-static void keep_signing(struct sl_daemon *d)
-{
-    sl_certificate_watch_poll(&d->reporter.alarms,
-                              sl_engine_certificate_status(d->runtime.loop.engine));
-    sl_signing_keeper_poll(&d->signing, d->runtime.loop.engine, &d->reporter.alarms,
-                           d->options->config.unsigned_for_ns);
-}
-
 static int open_self(struct sl_daemon *d)
 {
     return sl_self_saver_open(&d->self_saver, d->options, &d->node, &d->reporter.alarms,
@@ -170,9 +160,19 @@ static void look_at_hook(struct sl_daemon *d)
         sl_hook_poll(&d->hook, &d->reporter.alarms);
 }
 
+static int open_monitor(struct sl_daemon *d)
+{
+    d->monitor.reader = sl_inspection_reader(&d->context.inspection);
+    d->monitor.reporter = &d->reporter;
+    d->monitor.census = &d->context.inspection.census;
+    d->monitor.joiner = &d->joiner;
+    d->monitor.seeds.network = sl_seed_network_of(d->options);
+    return 0;
+}
+
 static void report(struct sl_daemon *d)
 {
-    sl_reporter_poll(&d->reporter, sl_loop_now_ns(), sl_daemon_realtime_ns());
+    sl_monitor_poll(&d->monitor, sl_loop_now_ns(), sl_daemon_realtime_ns());
 }
 
 static void inform_service_manager(struct sl_daemon *d)
@@ -185,24 +185,6 @@ static int open_joiner(struct sl_daemon *d)
     const struct sl_options *o = d->options;
     const struct sl_joiner_options seeds = {&o->config, o->seeds, &o->seed_count, o->udp_port};
     return sl_joiner_open(&d->joiner, &d->loop, &d->node, seeds);
-}
-
-static void look_at_seeds(struct sl_daemon *d)
-{
-    static struct sl_seed_state states[SL_SEEDS_MAX]; /* larger than a stack should hold */
-    uint32_t count = sl_resolver_states(d->joiner.resolver, states);
-    d->seeds.key_id = (uint16_t)sl_key_keeper_stats(&d->keys).used;
-    const struct sl_view_summary *view = sl_view_summary(sl_engine_view(d->runtime.loop.engine));
-    const struct sl_engine_stats *stats = sl_engine_stats(d->runtime.loop.engine);
-    d->seeds.has_key_mismatch = __atomic_load_n(&stats->key_mismatch, __ATOMIC_RELAXED) != 0;
-    d->seeds.is_answered =
-        __atomic_load_n(&stats->join_members, __ATOMIC_RELAXED) != 0 ||
-        !(__atomic_load_n(&view->unsettled, __ATOMIC_RELAXED) & SL_UNSETTLED_JOINING);
-    d->seeds.has_met_nobody = d->reporter.knows_nobody && !d->reporter.alone;
-    d->seeds.gets_own_frames = d->reporter.drops.seen[SL_DROP_FROM_SELF] > 0;
-    sl_seed_watch_poll(&d->seeds, &d->reporter.alarms, sl_node_phase(&d->runtime), states, count,
-                       sl_loop_now_ns());
-    sl_joiner_note_alone(&d->joiner, d->reporter.knows_nobody);
 }
 
 static int open_control(struct sl_daemon *d)
@@ -234,16 +216,14 @@ static const struct sl_task first_tasks[] = {
     {.fd = signals_fd, .run = take_signals},
     {.every_ms = 1000, .run = keep_addresses},
     {.open = open_keys, .every_ms = SL_KEY_FILE_LOOK_MS, .run = keep_keys, .close = close_keys},
-    {.every_ms = 1000, .run = keep_signing},
 };
 
 static const struct sl_task last_tasks[] = {
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = count_members},
     {.every_ms = 1000, .run = look_at_hook},
-    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = report},
+    {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = report},
     {.every_ms = SL_DAEMON_TICK_MS, .run = inform_service_manager},
     {.open = open_joiner},
-    {.every_ms = 1000, .run = look_at_seeds},
     {.open = open_control},
     {.open = open_telemetry},
     /* Last, because a node that cannot start must leave no file. */

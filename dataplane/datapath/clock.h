@@ -12,6 +12,7 @@
 
 #include "dataplane/datapath/clock_rate.h"
 #include "lib/api/macros.h"
+#include "ports/os/clocks.h"
 
 __BEGIN_DECLS
 
@@ -51,14 +52,6 @@ static inline uint64_t sl_clock_at(const struct sl_clock *c, uint64_t tsc)
 static inline uint64_t sl_clock_now(const struct sl_clock *c)
 {
     return sl_clock_at(c, rte_rdtsc());
-}
-
-/* The pause after work that took took_ns, so that such work takes 1 % of the time. It has a limit,
- * because the process or its machine may have stood still during the work. */
-#define SL_CLOCK_REST_NS_MAX SL_SECOND_NS
-static inline uint64_t sl_clock_rest_ns(uint64_t took_ns)
-{
-    return took_ns < SL_CLOCK_REST_NS_MAX / 100 ? 100 * took_ns : SL_CLOCK_REST_NS_MAX;
 }
 
 __END_DECLS

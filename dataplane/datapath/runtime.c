@@ -268,7 +268,6 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
     struct sl_worker *first = r->workers[0];
     struct sl_host host = sl_engine_host(&r->host);
     struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(c->config, NULL)};
-    r->setup = c->config->setup;
     r->host.lane = &first->lane;
     r->host.counters = &first->counters;
     r->host.feed = r->feed;

@@ -56,8 +56,7 @@ struct sl_runtime_config {
 
 struct sl_runtime {
     struct sl_clock clock;
-    struct sl_random random;    /* draws the secrets of the parts, while they are made */
-    struct sl_setup_note setup; /* this node's; constant */
+    struct sl_random random; /* draws the secrets of the parts, while they are made */
     struct sl_net net;
     struct sl_port port;
     struct sl_net second_net;

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/monitor/alarms.h"
 #include "lib/api/word.h"
 #include "ports/cli/text.h"
 #include "ports/dns/resolver.h"
+#include "ports/monitor/alarms.h"
 
 /* A loss of more than one in MANY packets is a finding. */
 #define MANY 10000

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The port's device, and what the kernel does on the same interface. */
 #include <inttypes.h>
+#include <libmnl/libmnl.h>
 #include <limits.h>
 #include <net/if.h>
 #include <stdio.h>

@@ -124,7 +124,6 @@ static int place(struct sl_net *net, const struct sl_port *port, const struct sl
         .v4 = family(&config->v4, &o->v4),
         .v6 = family(&config->v6, &o->v6),
         .vlan_id = o->vlan_id,
-        .dscp = 48,
         .hop_limit = 64,
         .udp_port = has_v6 ? config->v6.port : config->v4.port,
         .udp_ports = port->spread.known ? port->spread.ports : o->workers + SL_SPARE_PORTS,
@@ -155,6 +154,8 @@ static bool has_prefix(const struct sl_dpdk_options *o, const struct sl_endpoint
 
 static int check_place(const struct sl_dpdk_options *o, const struct sl_config *config, char *why)
 {
+    if (rte_pktmbuf_data_room_size(o->packets) < RTE_PKTMBUF_HEADROOM + config->frame_bytes)
+        return sl_node_refuse(why, "options.packets: its packets have no room for a frame");
     if (!has_prefix(o, &config->v4, &o->v4, 32))
         return sl_node_refuse(why, "options.v4.prefix_bits is not within 1 and 32");
     if (!has_prefix(o, &config->v6, &o->v6, 128))
@@ -179,11 +180,6 @@ static int check_own_options(const struct sl_dpdk_options *o, char *why)
         return sl_node_refuse(why, "options.workers is not within 1 and 32");
     if (o->packets == NULL)
         return sl_node_refuse(why, "options.packets is NULL: the node needs packets to send");
-    const uint32_t room = rte_pktmbuf_data_room_size(o->packets);
-    const uint32_t frame =
-        o->node->max_udp_payload != 0 ? o->node->max_udp_payload : SL_FRAME_BYTES;
-    if (room < RTE_PKTMBUF_HEADROOM + frame)
-        return sl_node_refuse(why, "options.packets: its packets have no room for a frame");
     return 0;
 }
 
@@ -519,6 +515,7 @@ static void describe(struct sl_dpdk *d, const struct sl_node_options *o)
     node->read_clock = read_clock;
     node->add_counters = add_counters;
     node->sealing = d->sealing;
+    node->copy_alarms = sl_dpdk_control_copy_alarms;
     node->run = run;
     node->settle = urcu_qsbr_barrier;
     node->is_peer_up = d->peers.count > 0 ? is_peer_up : NULL;
@@ -557,6 +554,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
     int rc = dpdk_places_read(places, o, config, why);
     if (rc != 0)
         return rc;
+    places[0].net.dscp = b->net.dscp = (uint8_t)d->node.settings.dscp;
     snprintf(name, sizeof(name), "sl%p", (void *)d);
     struct sl_runtime_config runtime = {
         .name = name,
@@ -648,7 +646,7 @@ static int configure(struct sl_dpdk *d, struct attachment *a)
 {
     d->node.fastprobe.lanes = a->options.workers;
     int rc = sl_node_configure(a->options.node, &a->node, &d->config, &d->node.fastprobe,
-                               &d->node.ownership, a->why);
+                               &d->node.ownership, &d->node.settings, a->why);
     a->node.allocate = NULL;
     a->node.release = NULL;
     d->has_rcu = a->options.has_rcu;
@@ -687,6 +685,8 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
     rc = configure(a.dpdk, &a);
     if (rc == 0)
         rc = build_without_signals(&a);
+    if (rc == 0 && a.dpdk->node.settings.start_drained)
+        rc = run(&a.dpdk->node, sl_node_start_drained, NULL, 0);
     if (rc == -ENOTRECOVERABLE)
         (void)sl_node_refuse(why, a.dpdk->why_off);
     if (rc != 0)

@@ -10,8 +10,7 @@
 
 #include "dataplane/embed/attach.h"
 #include "dataplane/embed/state.h"
-#include "dataplane/monitor/certificate_watch.h"
-#include "dataplane/monitor/seed_watch.h"
+#include "dataplane/monitor/traffic_event.h"
 #include "lib/api/planes.h"
 #include "ports/control/server.h"
 #include "ports/device/control_thread.h"
@@ -42,20 +41,6 @@ static void note_failure(void *context, const char *why)
 {
     const struct sl_dpdk_control *c = context;
     sl_guard_switch_off(&c->dpdk->node.guard, why);
-}
-
-static void watch_join(struct sl_dpdk_control *c, uint64_t now_ns)
-{
-    const struct sl_engine_stats *stats = sl_engine_stats(c->dpdk->runtime.loop.engine);
-    if (__atomic_load_n(&stats->phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER) {
-        c->joining_since_ns = now_ns;
-        sl_alarms_clear(&c->reporter.alarms, SL_ALARM_JOINING, NULL);
-    } else if (now_ns - c->joining_since_ns >= SL_SEED_WATCH_PATIENCE_NS) {
-        sl_alarms_raise(&c->reporter.alarms, SL_ALARM_JOINING, "", 0,
-                        "see with `starling capture` whether frames leave and arrive, and whether "
-                        "the program calls sl_node_join(), and sl_dpdk_rx() for all RX queues",
-                        "this node has not joined: no seed answers");
-    }
 }
 
 /* The port belongs to the application, so the library only reports a fault. DPDK has no event for
@@ -94,20 +79,30 @@ static void tick(struct sl_source *source, short ready)
     const uint64_t now_ns = sl_loop_now_ns();
     (void)ready;
     source->due_ns = now_ns + TICK_MS * 1000000ull;
-    sl_reporter_poll(&c->reporter, now_ns, sl_time_ns(CLOCK_REALTIME));
-    watch_join(c, now_ns);
-    sl_certificate_watch_poll(&c->reporter.alarms,
-                              sl_engine_certificate_status(c->dpdk->runtime.loop.engine));
+    sl_monitor_poll(&c->monitor, now_ns, sl_time_ns(CLOCK_REALTIME));
+    sl_monitor_report_pools(&c->reporter.alarms,
+                            __atomic_load_n(&c->dpdk->node.outgrown_pools, __ATOMIC_RELAXED));
     for (uint32_t plane = 0; plane < c->dpdk->runtime.host.port_count; plane++)
         watch_device(c, plane, now_ns);
     if (__atomic_load_n(&c->dpdk->has_why_off, __ATOMIC_ACQUIRE))
-        sl_alarms_raise(&c->reporter.alarms, SL_ALARM_OFF, "", 0,
-                        "the program goes on with the members that it knew; restart it soon",
-                        "this node is switched off: %.200s", c->dpdk->why_off);
+        sl_monitor_report_failure(&c->reporter.alarms, c->dpdk->why_off);
     else
-        sl_census_poll(&c->inspection.census, &c->dpdk->runtime, post, &c->dpdk->changes);
-    sl_reporter_note_overdue(&c->reporter, c->inspection.census.overdue);
-    sl_setup_watch_report(&c->inspection.census.setup, &c->reporter.alarms);
+        sl_traffic_event_poll(&c->inspection, post, &c->dpdk->changes);
+    pthread_mutex_lock(&c->published.lock);
+    c->published.count = sl_alarms_copy(&c->reporter.alarms, c->published.alarms);
+    pthread_mutex_unlock(&c->published.lock);
+}
+
+int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out)
+{
+    struct sl_dpdk_control *c = ((struct sl_dpdk *)(void *)node)->control;
+    if (c == NULL)
+        return -ENOTSUP;
+    pthread_mutex_lock(&c->published.lock);
+    const uint32_t count = c->published.count;
+    memcpy(out, c->published.alarms, count * sizeof(*out));
+    pthread_mutex_unlock(&c->published.lock);
+    return (int)count;
 }
 
 /* ---- the serving thread ---- */
@@ -164,6 +159,7 @@ int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_op
     if (c == NULL)
         return -ENOMEM;
     pthread_mutex_init(&c->lock, NULL);
+    pthread_mutex_init(&c->published.lock, NULL);
     c->sink = (struct sl_log_sink){take_line, c};
     c->guard = (struct sl_guard){false, note_failure, c};
     c->log = o->log;
@@ -203,18 +199,23 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
     struct sl_dpdk_control *c = d->control;
     char unread[SL_ERRBUF_SIZE];
     c->dpdk = d;
-    c->joining_since_ns = sl_loop_now_ns();
     c->inspection = (struct sl_inspection){.runtime = &d->runtime,
                                            .config = &d->config,
                                            .alarms = &c->reporter.alarms,
-                                           .started_ns = c->joining_since_ns,
+                                           .started_ns = sl_loop_now_ns(),
                                            .shares_port = true};
     c->node = sl_dpdk_control_access(c);
+    c->monitor = (struct sl_monitor){
+        .reader = sl_inspection_reader(&c->inspection),
+        .reporter = &c->reporter,
+        .census = &c->inspection.census,
+        .seeds.network.config = &d->config,
+    };
     (void)take_text(c->profile, sizeof(c->profile), profile != NULL ? profile : "lan");
     name_port(c->port, sizeof(c->port), o->port_id);
     if (o->second != NULL)
         name_port(c->second_port, sizeof(c->second_port), o->second->port_id);
-    sl_reporter_open(&c->reporter, &c->node, &d->config, c->joining_since_ns,
+    sl_reporter_open(&c->reporter, &c->node, &d->config, c->inspection.started_ns,
                      sl_time_ns(CLOCK_REALTIME));
     const struct sl_log_sink *before = sl_log_divert(&c->sink);
     c->why = why != NULL ? why : unread;

@@ -5,9 +5,9 @@
 #include <pthread.h>
 
 #include "dataplane/monitor/inspection.h"
-#include "dataplane/monitor/reporter.h"
 #include "lib/base/guard.h"
 #include "lib/starling/dpdk.h"
+#include "ports/monitor/monitor.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS
@@ -19,7 +19,13 @@ struct sl_dpdk_control {
     struct sl_loop loop;
     struct sl_source tick;
     struct sl_reporter reporter;
-    uint64_t joining_since_ns; /* 0: the node does not join */
+    struct sl_monitor monitor;
+    /* The alarms as of the last tick, for any thread. No callback runs under this lock. */
+    struct {
+        pthread_mutex_t lock;
+        uint32_t count;
+        struct sl_alarm alarms[SL_NODE_ALARMS_MAX];
+    } published;
     struct {
         uint64_t fault_ns; /* time of a reset or removal that is not over yet, or 0 */
         uint64_t received; /* the port's RX counter at the previous tick */
@@ -50,6 +56,9 @@ int sl_dpdk_control_turn(struct sl_dpdk_control *control, unsigned wait_ms);
 
 /* Closes everything, and ends the thread. The caller is no reader. Does nothing the second time. */
 void sl_dpdk_control_stop(struct sl_dpdk_control *control);
+
+/** Copy up to SL_NODE_ALARMS_MAX alarms of a DPDK node. Return their number, or -ENOTSUP. */
+int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out);
 
 /* NULL is ignored. */
 void sl_dpdk_control_destroy(struct sl_dpdk_control *control);

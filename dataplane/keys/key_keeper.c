@@ -10,6 +10,7 @@
 
 #include "dataplane/platform/sandbox.h"
 #include "lib/base/refuse.h"
+#include "ports/monitor/monitor.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 #include "ports/os/opener.h"
@@ -209,12 +210,9 @@ void sl_key_keeper_poll(struct sl_key_keeper *k, struct sl_runtime *runtime,
     if (rc == 0 && !sl_key_ring_equal(&k->store->file_ring, k->store->node.ring))
         publish(k, &k->store->file_ring, sl_clock_now(&runtime->clock));
     if (rc == 0)
-        sl_alarms_clear(alarms, SL_ALARM_KEY_FILE, NULL);
+        sl_monitor_report_key_file(alarms, NULL);
     else if (rc != -EINPROGRESS)
-        sl_alarms_raise(alarms, SL_ALARM_KEY_FILE, "", 0,
-                        "mend the file, or copy a member's over it; until then this node keeps "
-                        "its keys, but could not start again",
-                        "%s", k->hangs ? HANGS : k->why);
+        sl_monitor_report_key_file(alarms, k->hangs ? HANGS : k->why);
     if (k->disk.began_ns == 0)
         sl_disk_thread_begin(&k->disk);
     if (!k->is_noted)

@@ -9,9 +9,9 @@
 
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
-#include "dataplane/monitor/alarms.h"
 #include "lib/api/node_access.h"
 #include "lib/crypto/seal/key_store.h"
+#include "ports/monitor/alarms.h"
 #include "ports/os/disk_thread.h"
 #include "ports/os/key_file.h"
 

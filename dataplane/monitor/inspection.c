@@ -61,18 +61,6 @@ static bool is_of_other_family(const struct sl_inspection *n, const struct sl_me
     return !m->self && !shares && sl_word_is_live(m->word);
 }
 
-/* The engine judges a path only while the member answers in the other one. A member that only
- * helpers reach answers in neither. */
-static void paths_fill(const struct sl_engine *engine, struct sl_member_info *m)
-{
-    const bool is_out_of_reach = !m->up && sl_indirect_is_needed(engine, m->id);
-    for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
-        const enum sl_path_state state = sl_engine_path(engine, m->id, plane);
-        m->paths[plane] =
-            (uint8_t)(is_out_of_reach && state != SL_PATH_NONE ? SL_PATH_DOWN : state);
-    }
-}
-
 static void version_fill(struct sl_member_info *m, const struct sl_identity *identity)
 {
     const struct sl_setup_note note = sl_identity_setup_note(identity);
@@ -123,14 +111,7 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
 {
     const struct sl_engine *engine = n->runtime->loop.engine;
     struct sl_identity identity = sl_cold_identity(item->cold);
-    memset(m, 0, sizeof(*m));
-    m->id = item->id;
-    m->word = item->word;
-    m->v4 = identity.v4;
-    m->v6 = identity.v6;
-    m->second = sl_cold_second(item->cold);
-    m->self = item->id == sl_engine_self_id(engine);
-    copy_text(m->name, sizeof(m->name), identity.name, identity.name_bytes);
+    sl_census_describe(engine, item, m);
     version_fill(m, &identity);
     m->tags_are_cut =
         !sl_tags_read(sl_engine_soft(engine), m->id, sl_clock_now(&n->runtime->clock), m->tags);
@@ -138,13 +119,9 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
         copy_text(m->zone, sizeof(m->zone), identity.zone, identity.zone_bytes);
     else
         copy_text(m->zone, sizeof(m->zone), "default", 7);
-    m->status = (uint8_t)sl_census_status(engine, item);
-    m->up = m->status <= SL_STATUS_SUSPECT && sl_engine_member_is_up(engine, m->id);
-    paths_fill(engine, m);
     /* A member of the other family can be probed only through a member that has both families. */
     m->indirect = (is_of_other_family(n, m) && has_bridge(n)) ||
                   (sl_word_is_live(m->word) && sl_indirect_is_needed(engine, m->id));
-    m->revoked = m->status == SL_STATUS_REVOKED;
     m->service = (uint8_t)sl_service_of(engine, m->id);
     m->refused = sl_engine_refused(engine, m->id);
     accuser_fill(n, m, item->slot);
@@ -230,13 +207,20 @@ static void describe_join(const struct sl_engine *engine, struct sl_node_info *i
                  "it has fetched the tags of %u of %u members", held - pending, held);
 }
 
+struct sl_engine_reader sl_inspection_reader(const struct sl_inspection *n)
+{
+    return (struct sl_engine_reader){n->runtime->loop.engine, n->config, &n->runtime->slices,
+                                     urcu_qsbr_thread_online, urcu_qsbr_thread_offline};
+}
+
 void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
 {
     const struct sl_engine *engine = n->runtime->loop.engine;
     const struct sl_view_summary *summary = sl_view_summary(sl_engine_view(engine));
+    const struct sl_engine_reader reader = sl_inspection_reader(n);
     memset(info, 0, sizeof(*info));
     self_fill(n, &info->self);
-    sl_census_take(&n->census, n->runtime);
+    sl_census_take(&n->census, &reader);
     memcpy(info->members_by_status, n->census.by_status, sizeof(info->members_by_status));
     copy_text(info->cluster, sizeof(info->cluster), n->config->cluster_name,
               strlen(n->config->cluster_name));
@@ -246,9 +230,7 @@ void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
     if (info->phase == SL_PHASE_JOINING)
         describe_join(engine, info);
     info->max_members = n->config->max_members;
-    info->alarm_count = n->alarms->count;
-    for (uint32_t i = 0; i < n->alarms->count; i++)
-        info->alarms[i] = n->alarms->list[i].shown;
+    info->alarm_count = sl_alarms_copy(n->alarms, info->alarms);
     info->last_event = sl_feed_sequence(n->runtime->feed);
     info->view_hash = __atomic_load_n(&summary->view_hash, __ATOMIC_RELAXED);
 }

@@ -4,8 +4,8 @@
  * refused. Control thread. */
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/engine_host.h"
-#include "dataplane/monitor/alarms.h"
 #include "ports/device/address_lock.h"
+#include "ports/monitor/alarms.h"
 
 struct sl_address_keeper {
     struct sl_endpoint addresses[2]; /* IPv4 and IPv6; port 0 = has none */

@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "lib/base/mix.h"
-#include "ports/device/own_address.h"
+#include "ports/os/own_address.h"
 
 /* ---- the kernel's files ---- */
 

@@ -9,11 +9,11 @@
 #include "dataplane/config/machine_address.h"
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
-#include "dataplane/monitor/alarms.h"
 #include "dataplane/platform/platform.h"
 #include "ports/device/link_watch.h"
 #include "ports/device/port_fault.h"
 #include "ports/dns/joiner.h"
+#include "ports/monitor/alarms.h"
 
 __BEGIN_DECLS
 

@@ -15,11 +15,6 @@ struct sl_engine;
 
 #define SL_CERTIFICATE_WARNING_BYTES 64
 
-/** What the daemon and the libraries report while `is_mass_expiry` is set. */
-#define SL_MASS_EXPIRY_TEXT "most members' certificates appear expired, so expiry is not enforced"
-#define SL_MASS_EXPIRY_ADVICE \
-    "correct this machine's clock, or renew the certificates of all members"
-
 struct sl_certificate_status {
     uint32_t until_s;    /**< Unix time when this node's certificate expires, or 0 without one. */
     bool is_mass_expiry; /**< Most live members' certificates appear expired. */
@@ -30,6 +25,9 @@ struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine
 
 /** Return whether the member in @p slot is excluded for its certificate's dates. Any thread. */
 bool sl_engine_is_expired(const struct sl_engine *engine, uint32_t slot);
+
+/** Return whether this node does not sign, but has received a signed record. Any thread. */
+bool sl_engine_is_unsigned_among_signers(const struct sl_engine *engine);
 
 /** Describe in @p text an expiry that is near or past. Return false if no warning is due. */
 bool sl_certificate_format_warning(uint32_t until_s, uint64_t now_s,

@@ -18,7 +18,7 @@ struct sl_slices {
     uint64_t each[SL_SLICES];
 };
 
-/* Makes the engine keep `slices`, which is all zero and outlasts it. Call it before any step. */
+/* Makes the engine keep `slices`, which is all zero and outlasts it. Earlier changes are lost. */
 void sl_engine_keep_slices(struct sl_engine *engine, struct sl_slices *slices);
 
 /* Whether a member of the slice may have come or gone, or changed its claim, status, tags or paths.

@@ -143,6 +143,18 @@ static void take(void *context, const struct sl_metric *metric)
     to->count++;
 }
 
+void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engine,
+                        struct sl_node_stats *stats)
+{
+    sl_metrics_read(engine, stats);
+    if (node->own != NULL)
+        sl_metrics_add(&stats->counters, &node->own->counters, sizeof(stats->counters));
+    else
+        node->add_counters(node, &stats->counters);
+    if (node->sealing != NULL)
+        stats->keys = sl_key_store_stats(node->sealing);
+}
+
 unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count)
 {
     SL_NODE_LOCK(node);
@@ -151,13 +163,7 @@ unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, un
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL || (to.room > 0 && (to.size = SL_SIZE_OF(out, value)) == 0))
         return 0;
-    sl_metrics_read(engine, &stats);
-    if (node->own != NULL)
-        sl_metrics_add(&stats.counters, &node->own->counters, sizeof(stats.counters));
-    else
-        node->add_counters(node, &stats.counters);
-    if (node->sealing != NULL)
-        stats.keys = sl_key_store_stats(node->sealing);
+    sl_node_read_stats(node, engine, &stats);
     sl_metrics_show(&stats, take, &to);
     return to.count;
 }
@@ -296,7 +302,10 @@ static int build(void *argument)
     if (rc != 0)
         return rc;
     node->own->trust = c->trust;
-    return begin(node, &arena, &c->config, c->now_ns);
+    rc = begin(node, &arena, &c->config, c->now_ns);
+    if (rc == 0 && node->settings.start_drained)
+        rc = sl_node_start_drained(node->engine, c->now_ns, NULL, 0);
+    return rc;
 }
 
 static void end(struct sl_node *node, struct sl_node_trust *trust)
@@ -306,6 +315,8 @@ static void end(struct sl_node *node, struct sl_node_trust *trust)
         sl_node_trust_destroy(&node->options, trust);
     if (node->own != NULL)
         sl_node_release(&node->options, node->own->memory);
+    if (node->monitor != NULL)
+        sl_node_release(&node->options, node->monitor);
     sl_handle_end(node, sizeof(*node));
 }
 
@@ -320,7 +331,7 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
     if (node == NULL)
         return sl_node_lacks_memory(why);
     int rc = sl_node_configure(options, &node->options, &c.config, &node->fastprobe,
-                               &node->ownership, why);
+                               &node->ownership, &node->settings, why);
     node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
     if (rc == 0)
         rc = check_functions(&node->options, why);

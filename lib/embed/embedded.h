@@ -44,6 +44,7 @@ struct sl_node_own {
     const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* all that the embedder ever got */
 };
 
+struct sl_node_monitor;
 struct sl_pool;
 
 /* It lies in a handle, so it is all zero after its end. */
@@ -64,12 +65,15 @@ struct sl_node {
     void (*add_counters)(const struct sl_node *node,
                          struct sl_counters *sum); /* adds the workers' counters */
     int (*run)(struct sl_node *node, sl_command_run_fn run, const void *arguments, uint32_t bytes);
+    int (*copy_alarms)(struct sl_node *node, struct sl_alarm *out); /* a count, or -errno */
     void (*settle)(void); /* waits until the host is done with all tickets of `retire` */
     /* Judges next hops that are no members, for any thread; NULL: there are none. */
     bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
     uint64_t peer_changes; /* the engine's thread writes, any thread loads */
     struct sl_fastprobe_config fastprobe;
     struct sl_ownership_copy ownership;
+    struct sl_host_settings settings;
+    struct sl_node_monitor *monitor; /* set by ports/agent/node_monitor.h, or NULL */
     /* Number of pools that have outgrown their table. Threads that refresh or destroy a pool update
      * it atomically; any thread loads it. */
     uint32_t outgrown_pools;
@@ -115,6 +119,10 @@ static inline uint32_t sl_word_liveness(uint64_t word)
     return word != 0 ? (uint32_t)SL_MEMBER_ALIVE + sl_word_status(word)
                      : (uint32_t)SL_MEMBER_UNKNOWN;
 }
+
+/** Read all counters and gauges. Any thread that may read members. */
+void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engine,
+                        struct sl_node_stats *stats);
 
 /* The engine's time, any thread. */
 uint64_t sl_node_now_ns(const struct sl_node *node);

@@ -94,7 +94,8 @@ static bool take_second(struct sl_config *c, const struct sl_endpoint *second)
 }
 
 static int configure(const struct sl_node_options *o, struct sl_config *c,
-                     const struct sl_fastprobe_config *fastprobe, char *why)
+                     const struct sl_fastprobe_config *fastprobe, struct sl_host_settings *host,
+                     char *why)
 {
     const char *profile = o->profile != NULL ? o->profile : "lan";
     if (sl_profile_load(c, profile) != 0)
@@ -119,22 +120,15 @@ static int configure(const struct sl_node_options *o, struct sl_config *c,
     if (c->has_watch && !take_text(c->watch, sizeof(c->watch), o->watch))
         return sl_node_refuse(why, "options.watch is longer than 63 bytes");
     c->unsigned_for_ns = o->unsigned_for_ns;
-    if (o->max_members != 0)
-        c->max_members = o->max_members;
-    sl_config_scale(c);
-    if (o->max_udp_payload != 0)
-        c->frame_bytes = o->max_udp_payload;
-    if (o->max_pause_ns != 0) {
-        c->max_pause_ns = o->max_pause_ns;
-        sl_config_derive(c);
-    }
-    sl_config_note_setup(c);
     c->ownership = o->ownership;
     if (o->ownership != NULL && o->ownership->read_clock == NULL)
         return sl_node_refuse(why,
                               "options.ownership->read_clock is NULL; read CLOCK_BOOTTIME there");
     char unread[SL_ERRBUF_SIZE];
-    int rc = sl_config_check(c, why != NULL ? why : unread, SL_ERRBUF_SIZE);
+    char *errbuf = why != NULL ? why : unread;
+    int rc = sl_node_apply_settings(o, c, host, errbuf);
+    if (rc == 0)
+        rc = sl_config_check(c, errbuf, SL_ERRBUF_SIZE);
     return rc != 0 ? rc : check_identity(c, why);
 }
 
@@ -185,7 +179,7 @@ static int copy_ownership(struct sl_node_options *o, struct sl_ownership_copy *c
 
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe,
-                      struct sl_ownership_copy *ownership, char *why)
+                      struct sl_ownership_copy *ownership, struct sl_host_settings *host, char *why)
 {
     if (sl_node_copy_options(options, copy, why) != 0)
         return -EINVAL;
@@ -197,5 +191,5 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
     if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
         return sl_node_refuse(why, "getrandom() fails; allow it, or set options.random");
     const int rc = take_neighbours(copy, fastprobe, why);
-    return rc != 0 ? rc : configure(copy, config, fastprobe, why);
+    return rc != 0 ? rc : configure(copy, config, fastprobe, host, why);
 }

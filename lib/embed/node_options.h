@@ -3,6 +3,7 @@
 /* Turns an embedder's options into a configuration. Set-up. */
 #include "lib/api/config.h"
 #include "lib/base/hash.h"
+#include "lib/embed/settings.h"
 #include "lib/modules/fastprobe/fast_neighbours.h"
 #include "lib/starling/node.h"
 #include "lib/starling/owner.h"
@@ -19,7 +20,8 @@ struct sl_ownership_copy {
  */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe,
-                      struct sl_ownership_copy *ownership, char *why);
+                      struct sl_ownership_copy *ownership, struct sl_host_settings *host,
+                      char *why);
 /* The first part of sl_node_configure(): only the copy. */
 int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
                          char *why);

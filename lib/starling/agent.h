@@ -23,6 +23,7 @@
  * The agent does not run in a child process. Calls there behave as if the agent were NULL, so most
  * return -EBADF. The inherited socket keeps the UDP port bound until the child calls exec or exits.
  */
+#include <starling/alarm.h>
 #include <starling/members.h>
 #include <starling/pool.h>
 #include <starling/state.h>
@@ -60,21 +61,22 @@ struct sl_agent_options {
      * 0 selects an ephemeral port.
      *
      * The agent always binds a single address. If the host is omitted or is a wildcard (`0.0.0.0`
-     * or `[::]`), the agent uses the source address of the route to the first seed that is given as
-     * an IP address. If there is no such seed or route, it uses that of the default route.
+     * or `[::]`), the agent selects one as starlingd does: `advertise` if that is a local address,
+     * else the source address of the route to the first routable seed, else that of the default
+     * route. For this, sl_agent_start() waits up to 1 second for the seeds' names to resolve.
      */
     const char *listen;
 
     /**
      * Address to advertise to other members when the node is behind NAT, in the same format and
-     * address family as `listen`. Defaults to the bound address if NULL. Port 0 selects the bound
-     * port.
+     * address family as `listen`. Defaults to the bound address if NULL. If the port is 0 or
+     * omitted, the bound port is used.
      */
     const char *advertise;
 
     /**
      * NULL-terminated array of up to 64 seeds, or NULL for none. Each seed is an IP address or DNS
-     * name with an optional `:PORT` suffix (default 7947).
+     * name with an optional `:PORT` suffix (default: the port of `listen`, or 7947 if that is 0).
      *
      * The node bootstraps a new cluster if it has no seeds, or if it is a seed itself and has tried
      * all other seeds for at least 1 second.
@@ -83,7 +85,7 @@ struct sl_agent_options {
 
     /**
      * Path to a key file created by `starling keygen`. Changes to the file take effect within about
-     * 1 second. If a reload fails, the agent logs a warning and keeps its current keys.
+     * 1 second. If a reload fails, the agent raises an alarm and keeps its current keys.
      */
     const char *key_file;
 
@@ -117,6 +119,28 @@ struct sl_agent_options {
  */
 int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **agent,
                    char errbuf[SL_ERRBUF_SIZE]);
+
+/**
+ * Add seeds to a running agent, like `starling join`.
+ *
+ * The node contacts them in the background, and merges with their cluster. This function returns
+ * once the agent has accepted them; watch the members to learn whether they reply. An added seed
+ * stays until newer ones need its place.
+ *
+ * @param agent
+ *   Agent handle.
+ * @param seeds
+ *   NULL-terminated array in the format of sl_agent_options::seeds. It is copied.
+ * @param[out] errbuf
+ *   Receives the error message for -EINVAL. May be NULL.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: The array is empty, a seed is malformed, or there are more than 64 in total.
+ *   - -ESHUTDOWN: The agent was stopped, or the node is leaving.
+ *   - -ENOTRECOVERABLE: The node has failed.
+ *   - -EBADF: The agent is NULL.
+ */
+int sl_agent_join(struct sl_agent *agent, const char *const *seeds, char errbuf[SL_ERRBUF_SIZE]);
 
 /**
  * Wait until the node joins the cluster, a join error is detected, or the timeout expires.

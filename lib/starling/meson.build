@@ -1,6 +1,7 @@
 # What is installed: the headers of this folder, and the functions that they declare.
 starling_headers = files(
   'agent.h',
+  'alarm.h',
   'dpdk.h',
   'endpoint.h',
   'event.h',

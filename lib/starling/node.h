@@ -212,6 +212,15 @@ struct sl_node_options {
     const char *watch;
 
     /**
+     * NULL-terminated array of `NAME=VALUE` strings, such as "protocol.byte_cap=1MB", or NULL.
+     *
+     * The names, syntax, and validation are those of starlingd, and the section is optional. You
+     * can set every `protocol` option, `node.start_drained`, and `port.dscp`, which does not affect
+     * a socket that you provide. A setting overrides the corresponding field of this structure.
+     */
+    const char *const *settings;
+
+    /**
      * Allow `keys` to be NULL. Packets are then neither encrypted nor authenticated. An agent uses
      * the field in its own options instead.
      */

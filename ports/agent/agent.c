@@ -13,6 +13,7 @@
 #include "ports/agent/agent_private.h"
 #include "ports/os/clocks.h"
 #include "ports/os/signal_mask.h"
+#include "ports/os/udp_options.h"
 
 #define MS_NS UINT64_C(1000000)
 
@@ -44,18 +45,10 @@ static void wake_readers(struct sl_agent *a)
 static void add_log_line(void *agent, enum sl_log_level level, const char *text)
 {
     struct sl_agent *a = agent;
-    const char *name = sl_log_level_name(level);
-    const struct sl_event event = {
-        .type = SL_EVENT_LOG,
-        .user = {.name = name,
-                 .name_bytes = (uint8_t)strlen(name),
-                 .payload = text,
-                 .payload_bytes = (uint16_t)strnlen(text, SL_USER_EVENT_BYTES_MAX)},
-    };
     if (a->node == NULL)
         return;
     SL_NODE_LOCK(a->node);
-    sl_feed_add(a->node->feed, &event, sl_time_ns(CLOCK_REALTIME));
+    sl_node_monitor_log(a->node, level, text);
     wake_readers(a);
 }
 
@@ -135,10 +128,20 @@ static int submit(void *node, const struct sl_command *command)
     return run_command(node, command->run, command->arguments, command->bytes);
 }
 
+static void handle_join_request(struct sl_agent *a)
+{
+    struct sl_join_request *request = a->join_request;
+    request->result = sl_joiner_renew(&a->joiner, request->seeds, request->count);
+    a->join_request = NULL;
+    pthread_cond_broadcast(&a->changed);
+}
+
 static void serve_node(struct sl_source *source, short ready)
 {
     struct sl_agent *a = source->context;
     SL_NODE_LOCK(a->node);
+    if (a->join_request != NULL)
+        handle_join_request(a);
     if (ready != 0)
         sl_agent_udp_receive(a);
     source->due_ns = sl_node_poll(a->node, sl_loop_now_ns());
@@ -146,6 +149,8 @@ static void serve_node(struct sl_source *source, short ready)
         source->due_ns = sl_loop_now_ns() + MS_NS;
     if (!a->must_stop)
         return;
+    sl_reporter_finish(&a->node->monitor->reporter, sl_loop_now_ns(), sl_time_ns(CLOCK_REALTIME));
+    a->tick.due_ns = UINT64_MAX;
     close(source->fd);
     source->fd = -1;
     a->is_stopped = true;
@@ -159,8 +164,8 @@ static void tick(struct sl_source *source, short ready)
     SL_NODE_LOCK(a->node);
     const uint64_t now_ns = sl_loop_now_ns();
     source->due_ns = now_ns + SL_KEY_FILE_LOOK_MS * MS_NS;
-    if (sl_node_set_unix_time(a->node, now_ns, sl_time_ns(CLOCK_REALTIME)) == 0)
-        sl_agent_watch(a, now_ns);
+    (void)sl_node_set_unix_time(a->node, now_ns, sl_time_ns(CLOCK_REALTIME));
+    sl_agent_watch(a);
 }
 
 static void *run_node(void *agent)
@@ -209,22 +214,6 @@ static void *deliver_events(void *agent)
 
 /* ---- the start ---- */
 
-/* Sets *first to the first seed that is an address. */
-static int take_seeds(struct sl_agent *a, const char *const *texts, struct sl_endpoint *first,
-                      char *why)
-{
-    for (struct sl_seed seed; texts != NULL && *texts != NULL; texts++) {
-        if (a->seed_count == SL_SEEDS_MAX)
-            return sl_node_refuse(why, "there are more than 64 seeds; a few are enough");
-        if (sl_seed_parse(*texts, SL_UDP_PORT, &seed, why, SL_ERRBUF_SIZE) != 0)
-            return -EINVAL;
-        strcpy(a->seeds[a->seed_count++], seed.text);
-        if (!sl_endpoint_is_set(first))
-            *first = seed.endpoint;
-    }
-    return 0;
-}
-
 /* Copies the node's options, with the agent's functions in place of the program's. */
 static int take_options(struct sl_agent *a, const struct sl_agent_options *o,
                         struct sl_node_options *n, char *why)
@@ -257,14 +246,11 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
     char keys[SL_KEY_FILE_BYTES];
     struct sl_node_options node;
     struct sl_tags_change tags = {"", ""};
-    struct sl_endpoint seed = {.port = 0};
     int rc = take_options(a, o, &node, why);
-    if (rc == 0)
-        rc = take_seeds(a, o->seeds, &seed, why);
     if (rc == 0 && o->tags != NULL)
         rc = sl_tags_add(tags.after, o->tags, why, SL_ERRBUF_SIZE);
     if (rc == 0)
-        rc = sl_agent_udp_open(a, o, &seed, &node, why);
+        rc = sl_agent_udp_open(a, o, &node, why);
     if (rc == 0 && o->key_file != NULL) {
         node.keys = keys;
         rc = sl_agent_watch_keys(a, o->key_file, keys, why);
@@ -272,6 +258,11 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
     if (rc == 0)
         rc = sl_node_create(&node, sl_loop_now_ns(), &a->node, why);
     explicit_bzero(keys, sizeof(keys));
+    if (rc == 0)
+        rc = sl_udp_set_ip_options(a->socket.fd, !sl_endpoint_is_v4(&node.bound),
+                                   a->node->settings.dscp);
+    if (rc == 0)
+        rc = sl_node_monitor_create(a->node, &a->joiner);
     if (rc != 0)
         return rc;
     a->node->lock = lock;
@@ -287,10 +278,9 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
 static int start_threads(struct sl_agent *a)
 {
     const struct sl_joiner_options seeds = {&a->node->engine->config, a->seeds, &a->seed_count,
-                                            SL_UDP_PORT};
+                                            a->seed_port};
     SL_NODE_LOCK(a->node);
     a->access = (struct sl_node_access){.context = a->node, .submit = submit};
-    a->accepted_ns = sl_loop_now_ns();
     (void)sl_loop_add(&a->loop, &a->socket); /* a new loop has room */
     (void)sl_loop_add(&a->loop, &a->tick);
     int rc = sl_joiner_open(&a->joiner, &a->loop, &a->access, seeds);
@@ -371,6 +361,40 @@ static bool await_change(struct sl_agent *a, const struct timespec *deadline)
 {
     return !a->is_stopped &&
            pthread_cond_clockwait(&a->changed, &a->mutex, CLOCK_MONOTONIC, deadline) == 0;
+}
+
+/* Return the number of seeds, or -EINVAL. */
+static int check_added_seeds(const struct sl_agent *a, const char *const *seeds, char *errbuf)
+{
+    char all[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1], message[SL_ERRBUF_SIZE];
+    uint32_t total = a->seed_count;
+    if (seeds == NULL || *seeds == NULL)
+        return sl_node_refuse(errbuf, "at least one seed is required");
+    for (; *seeds != NULL; seeds++) {
+        if (sl_seed_append(all, &total, *seeds, a->seed_port, message, sizeof(message)) != 0)
+            return sl_node_refuse(errbuf, message);
+    }
+    return (int)(total - a->seed_count);
+}
+
+int sl_agent_join(struct sl_agent *a, const char *const *seeds, char errbuf[SL_ERRBUF_SIZE])
+{
+    const int count = is_valid(a) ? check_added_seeds(a, seeds, errbuf) : -EBADF;
+    if (count < 0)
+        return count;
+    struct sl_join_request request = {seeds, (uint32_t)count, 0};
+    SL_NODE_LOCK(a->node);
+    while (a->join_request != NULL)
+        pthread_cond_wait(&a->changed, &a->mutex);
+    const int state = join_result(a);
+    if (state == -ESHUTDOWN || state == -ENOTRECOVERABLE)
+        return state;
+    /* The joiner belongs to the node's thread, which handles this request before it can stop. */
+    a->join_request = &request;
+    sl_wake_call(&a->loop.wake);
+    while (a->join_request == &request)
+        pthread_cond_wait(&a->changed, &a->mutex);
+    return request.result;
 }
 
 int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char why[SL_ERRBUF_SIZE])

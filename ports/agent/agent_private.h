@@ -2,15 +2,22 @@
 #pragma once
 #include <limits.h>
 
-#include "lib/api/certificates.h"
 #include "lib/base/refuse.h"
 #include "lib/embed/embedded.h"
 #include "lib/starling/agent.h"
+#include "ports/agent/node_monitor.h"
 #include "ports/dns/joiner.h"
 #include "ports/os/disk_thread.h"
 #include "ports/os/key_file.h"
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"
+
+/* A call to sl_agent_join() that waits for the node's thread. */
+struct sl_join_request {
+    const char *const *seeds;
+    uint32_t count;
+    int result;
+};
 
 struct sl_agent {
     /* Constant after the start. */
@@ -22,6 +29,7 @@ struct sl_agent {
     pthread_t thread, event_thread;
     bool has_thread, has_event_thread, has_disk_thread;
     char key_path[PATH_MAX];
+    uint16_t seed_port; /* of seeds that name none */
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1];
 
@@ -34,13 +42,7 @@ struct sl_agent {
     struct sl_key_follower key_file;
     struct sl_key_ring file_keys;
     char file_why[SL_KEY_FILE_WHY];
-    int file_error;                   /* the one that was logged last */
-    uint64_t accepted, accepted_ns;   /* frames so far, and when that number last rose */
-    bool is_unreachable;              /* as last logged */
-    uint64_t drops[SL_DROP_COUNT];    /* as last logged */
-    uint64_t quiet_ns[SL_DROP_COUNT]; /* no further line about such drops until then */
-    char certificate_warning[SL_CERTIFICATE_WARNING_BYTES]; /* as last logged */
-    bool is_mass_expiry;                                    /* as last logged */
+    bool must_retry_keys; /* the last attempt to apply file_keys failed */
 
     bool is_abandoned; /* the event thread alone uses it: `event` has destroyed the agent */
 
@@ -50,15 +52,24 @@ struct sl_agent {
     struct sl_feed_reader cursor;
     bool is_readable; /* event_fd is */
     bool must_stop, is_stopped;
+    int send_error, logged_send_error; /* the latest errno, other than a full buffer */
+    struct sl_join_request *join_request;
     int join_error; /* 0: no reason is known why the node does not join */
     char join_why[SL_ERRBUF_SIZE];
 };
 
+/* ---- addresses.c ---- */
+
+/** Store the seeds, and select both addresses, whose ports may be 0. 0, or -errno and a message. */
+int sl_agent_parse_addresses(struct sl_agent *a, const struct sl_agent_options *options,
+                             struct sl_endpoint *local, struct sl_endpoint *advertised,
+                             char *errbuf);
+
 /* ---- udp.c ---- */
 
-/* Sets a->socket.fd and the addresses of `node`. seed: port 0: none. 0, or -errno and `why`. */
+/* Sets a->socket.fd and the addresses of `node`. 0, or -errno and `why`. */
 int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *options,
-                      const struct sl_endpoint *seed, struct sl_node_options *node, char *why);
+                      struct sl_node_options *node, char *why);
 void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to);
 /* Passes a burst of waiting frames to the node. */
 void sl_agent_udp_receive(struct sl_agent *a);
@@ -70,4 +81,4 @@ int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_F
                         char *why);
 void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event);
 /* Call it every SL_KEY_FILE_LOOK_MS. */
-void sl_agent_watch(struct sl_agent *a, uint64_t now_ns);
+void sl_agent_watch(struct sl_agent *a);

@@ -2,8 +2,6 @@
 /* An agent's socket. It is bound to one address, because members accept a node's frames only from
  * the address that it claims. */
 #include <errno.h>
-#include <netdb.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #include "lib/starling/socket.h"
@@ -37,16 +35,15 @@ static struct sl_endpoint endpoint_of(const union address *a)
     return sl_endpoint_v4((const uint8_t *)&a->v4.sin_addr, ntohs(a->v4.sin_port));
 }
 
-/* Returns a socket that bind() or connect() has attached to *at, or -errno. Sets *at to the
- * socket's local address. */
-static int open_socket(__typeof__(bind) *attach, struct sl_endpoint *at)
+/* Returns a socket that is bound to *at, or -errno. Replaces port 0 with the actual port. */
+static int open_socket(struct sl_endpoint *at)
 {
     union address address = address_of(at);
     socklen_t bytes = sizeof(address);
     const int fd = socket(address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return -errno;
-    if (attach(fd, &address.any, bytes) != 0 || getsockname(fd, &address.any, &bytes) != 0) {
+    if (bind(fd, &address.any, bytes) != 0 || getsockname(fd, &address.any, &bytes) != 0) {
         const int error = errno;
         close(fd);
         return -error;
@@ -55,61 +52,14 @@ static int open_socket(__typeof__(bind) *attach, struct sl_endpoint *at)
     return fd;
 }
 
-/* Replaces *at by the local address from which the kernel would send there. Nothing is sent. */
-static bool find_source(struct sl_endpoint *at)
-{
-    const int fd = sl_endpoint_is_set(at) ? open_socket(connect, at) : -1;
-    return fd >= 0 && close(fd) == 0;
-}
-
-static bool find_host(const char *host, const struct sl_endpoint *seed, struct sl_endpoint *out)
-{
-    const bool is_any_v4 = host[0] == '\0' || strcmp(host, "0.0.0.0") == 0;
-    const bool is_any_v6 = host[0] == '\0' || strcmp(host, "::") == 0;
-    if (!is_any_v4 && !is_any_v6)
-        return sl_lookup(host, SL_UDP_PORT, out, 1) == 1;
-    /* Only a default route leads to the addresses for documentation (RFC 5737, RFC 3849). */
-    const struct sl_endpoint targets[] = {
-        *seed, sl_endpoint_v4((const uint8_t[4]){203, 0, 113, 1}, SL_UDP_PORT),
-        sl_endpoint_v6((const uint8_t[16]){0x20, 0x01, 0x0d, 0xb8, 0xff}, SL_UDP_PORT)};
-    for (size_t i = 0; i < SL_COUNT_OF(targets); i++) {
-        *out = targets[i];
-        if ((sl_endpoint_is_v4(out) ? is_any_v4 : is_any_v6) && find_source(out))
-            return true;
-    }
-    return false;
-}
-
-static int parse(const char *text, const struct sl_endpoint *seed, struct sl_endpoint *out,
-                 char *why)
-{
-    char host[NI_MAXHOST];
-    uint64_t port;
-    const int bracket = text[0] == '[';
-    const char *end = strstr(text, bracket ? "]:" : ":");
-    const char *digits = end != NULL ? end + bracket + 1 : "";
-    if (!sl_digits_parse(&digits, &port) || *digits != '\0' || port > UINT16_MAX)
-        return sl_refuse(EINVAL, why, SL_ERRBUF_SIZE,
-                         "'%.80s' is no address; write HOST:PORT, [IPV6]:PORT or :PORT", text);
-    snprintf(host, sizeof(host), "%.*s", (int)(end - text) - bracket, text + bracket);
-    if (!find_host(host, seed, out))
-        return sl_refuse(EADDRNOTAVAIL, why, SL_ERRBUF_SIZE,
-                         "neither DNS nor a route gives an IP address for '%.80s'; write one",
-                         text);
-    out->port = (uint16_t)port;
-    return 0;
-}
-
 int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
-                      const struct sl_endpoint *seed, struct sl_node_options *node, char *why)
+                      struct sl_node_options *node, char *why)
 {
-    int rc = parse(o->listen != NULL ? o->listen : ":7947", seed, &node->bound, why);
-    struct sl_endpoint claimed = node->bound;
-    if (rc == 0 && o->advertise != NULL)
-        rc = parse(o->advertise, seed, &claimed, why);
+    struct sl_endpoint claimed;
+    int rc = sl_agent_parse_addresses(a, o, &node->bound, &claimed, why);
     if (rc != 0)
         return rc;
-    rc = open_socket(bind, &node->bound);
+    rc = open_socket(&node->bound);
     if (rc < 0)
         return sl_refuse(-rc, why, SL_ERRBUF_SIZE,
                          "cannot listen at '%.80s': %s; choose another address or port",
@@ -123,10 +73,14 @@ int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
 
 void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
-    const struct sl_agent *a = agent;
+    struct sl_agent *a = agent;
     const union address address = address_of(to);
-    if (sendto(a->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) < 0)
+    if (sendto(a->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0)
+        return;
+    if (errno == EAGAIN || errno == ENOBUFS)
         sl_count(&a->node->own->counters.drops[SL_DROP_TX_FULL], 1);
+    else
+        a->send_error = errno;
 }
 
 void sl_agent_udp_receive(struct sl_agent *a)

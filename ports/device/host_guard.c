@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <libmnl/libmnl.h>
 #include <linux/nexthop.h>
 #include <net/if.h>
 #include <netinet/tcp.h>
@@ -13,8 +14,8 @@
 #include "lib/base/assert.h"
 #include "lib/base/refuse.h"
 #include "ports/device/interface.h"
-#include "ports/device/own_address.h"
 #include "ports/os/netlink.h"
+#include "ports/os/own_address.h"
 
 #define DUMP_ATTEMPTS 16 /* a concurrent change interrupts a netlink dump */
 

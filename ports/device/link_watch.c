@@ -2,6 +2,7 @@
 #include "ports/device/link_watch.h"
 
 #include <errno.h>
+#include <libmnl/libmnl.h>
 #include <linux/if.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/device/ping.h"
-#include "ports/device/own_address.h"
+#include "ports/os/own_address.h"
 
 #include <net/if.h>
 #include <netinet/icmp6.h>

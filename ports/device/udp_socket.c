@@ -19,6 +19,7 @@
 #include "lib/api/ip_address.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "ports/os/udp_options.h"
 
 #define REFUSALS_MAX 16 /* a further machine replaces the oldest */
 
@@ -157,16 +158,10 @@ struct sl_udp_socket {
 
 static int set_options(int fd, const struct sl_udp_config *c, bool is_v6)
 {
-    const int bytes = BUFFER_BYTES, traffic_class = c->dscp << 2;
-    /* Longer frames than the path carries are lost, as on a link of the node's own: the engine
-     * notices, and sends shorter ones. */
-    const int discover = is_v6 ? IPV6_PMTUDISC_PROBE : IP_PMTUDISC_PROBE, one = 1;
+    const int bytes = BUFFER_BYTES, one = 1;
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
-    if (setsockopt(fd, is_v6 ? IPPROTO_IPV6 : IPPROTO_IP,
-                   is_v6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, &discover, sizeof(discover)) != 0 ||
-        setsockopt(fd, is_v6 ? IPPROTO_IPV6 : IPPROTO_IP, is_v6 ? IPV6_TCLASS : IP_TOS,
-                   &traffic_class, sizeof(traffic_class)) != 0 ||
+    if (sl_udp_set_ip_options(fd, is_v6, c->dscp) != 0 ||
         (is_v6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof(one)) != 0) ||
         (c->interface[0] != '\0' && setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, c->interface,
                                                (socklen_t)strlen(c->interface) + 1) != 0))

@@ -12,7 +12,7 @@
 #include <rte_ether.h>
 #include <rte_mempool.h>
 
-#include "ports/device/own_address.h"
+#include "ports/os/own_address.h"
 
 __BEGIN_DECLS
 

@@ -8,6 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/limits.h"
+#include "lib/base/refuse.h"
+
 #define FORMS "write an address, [IPv6]:port, a DNS name, or name:port"
 
 static int refuse(const char *text, const char *what, char *why, size_t why_bytes)
@@ -41,8 +44,7 @@ static bool is_dns_name(const char *host)
     return letter && host[0] != '.' && host[0] != '-';
 }
 
-/* Splits "[v6]:port", "host:port", "v6" and "host"; *port points at the port's text or is NULL. */
-static bool split(const char *text, char *host, const char **port)
+bool sl_host_port_split(const char *text, char host[SL_HOST_BYTES_MAX + 1], const char **port)
 {
     const char *begin = text, *end = text + strlen(text);
     *port = NULL;
@@ -61,7 +63,7 @@ static bool split(const char *text, char *host, const char **port)
         }
     }
     size_t length = (size_t)(end - begin);
-    if (length == 0 || length > SL_HOST_BYTES_MAX)
+    if (length > SL_HOST_BYTES_MAX)
         return false;
     memcpy(host, begin, length);
     host[length] = '\0';
@@ -95,7 +97,8 @@ int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed,
     uint8_t address[16];
 
     memset(seed, 0, sizeof(*seed));
-    if (strlen(text) > SL_SEED_BYTES_MAX || !split(text, seed->host, &port))
+    if (strlen(text) > SL_SEED_BYTES_MAX || !sl_host_port_split(text, seed->host, &port) ||
+        seed->host[0] == '\0')
         return refuse(text, "not an address or name", why, why_bytes);
     memcpy(seed->text, text, strlen(text) + 1);
     seed->port = default_port;
@@ -115,4 +118,22 @@ int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed,
     if (seed->numeric ? !is_usable(&seed->endpoint) : !is_dns_name(seed->host))
         return refuse(text, "not a unicast address or DNS name", why, why_bytes);
     return 0;
+}
+
+bool sl_seed_is_loopback(const struct sl_endpoint *e)
+{
+    static const uint8_t one[16] = {[15] = 1};
+    return sl_endpoint_is_v4(e) ? e->ip[12] == 127 : memcmp(e->ip, one, sizeof(one)) == 0;
+}
+
+int sl_seed_append(char (*seeds)[SL_SEED_BYTES_MAX + 1], uint32_t *count, const char *text,
+                   uint16_t default_port, char *errbuf, size_t errbuf_size)
+{
+    struct sl_seed seed;
+    if (*count == SL_SEEDS_MAX)
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "more than %d seeds", SL_SEEDS_MAX);
+    const int rc = sl_seed_parse(text, default_port, &seed, errbuf, errbuf_size);
+    if (rc == 0)
+        memcpy(seeds[(*count)++], seed.text, sizeof(seed.text));
+    return rc;
 }

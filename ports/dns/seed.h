@@ -25,4 +25,14 @@ struct sl_seed {
 int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed, char *why,
                   size_t why_bytes);
 
+/** Validate a seed and append it to a list of up to SL_SEEDS_MAX. Return like sl_seed_parse(). */
+int sl_seed_append(char (*seeds)[SL_SEED_BYTES_MAX + 1], uint32_t *count, const char *text,
+                   uint16_t default_port, char *errbuf, size_t errbuf_size);
+
+/** Split HOST, HOST:PORT, IPV6, or [IPV6]:PORT. The host may be empty, and *port may be NULL. */
+bool sl_host_port_split(const char *text, char host[SL_HOST_BYTES_MAX + 1], const char **port);
+
+/* Debian resolves a machine's own name to 127.0.1.1, which shows no way to other hosts. */
+bool sl_seed_is_loopback(const struct sl_endpoint *e);
+
 __END_DECLS

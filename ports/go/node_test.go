@@ -96,7 +96,7 @@ func TestAWrongKeyIsAnErrorAndALogLine(t *testing.T) {
 	err := b.WaitJoined(ctx)
 	t.Log(time.Since(began), err)
 	want(t, err, ErrNoAnswer)
-	if b.Close(); !strings.Contains(lines, "error: no seed answers") {
+	if b.Close(); !strings.Contains(lines, "error: joining: ") {
 		t.Error(lines)
 	}
 }

@@ -13,3 +13,11 @@ static inline uint64_t sl_time_ns(clockid_t clock)
     clock_gettime(clock, &t);
     return (uint64_t)t.tv_sec * SL_SECOND_NS + (uint64_t)t.tv_nsec;
 }
+
+/* The pause after work that took took_ns, so that such work takes 1 % of the time. It has a limit,
+ * because the process or its machine may have stood still during the work. */
+#define SL_CLOCK_REST_NS_MAX SL_SECOND_NS
+static inline uint64_t sl_clock_rest_ns(uint64_t took_ns)
+{
+    return took_ns < SL_CLOCK_REST_NS_MAX / 100 ? 100 * took_ns : SL_CLOCK_REST_NS_MAX;
+}

@@ -15,7 +15,7 @@
 __BEGIN_DECLS
 
 /* Name, number, and the name that users see. From 101 on they are events of the engine
- * (lib/api/engine_event.h), from 201 on alarms (dataplane/monitor/alarms.h). New rows get new
+ * (lib/api/engine_event.h), from 201 on alarms (ports/monitor/alarms.h). New rows get new
  * numbers; a number or name that was once released is never changed, nor used again for something
  * else. Retired: 243, "alarm-port-closed". */
 #define SL_LOG_EVENTS(X)                                                                    \
@@ -87,6 +87,7 @@ __BEGIN_DECLS
     X(ALARM_ADDRESS_CONFLICT, 207, "alarm-address-conflict")                                \
     X(ALARM_UNREACHED, 208, "alarm-unreached")                                              \
     X(ALARM_OFF, 260, "alarm-switched-off")                                                 \
+    X(ALARM_POOL_OUTGROWN, 261, "alarm-pool-outgrown")                                      \
     X(ALARM_ZONE, 209, "alarm-zone-unreachable")                                            \
     X(ALARM_PMTU, 210, "alarm-pmtu-short")                                                  \
     X(ALARM_OTHER_CLUSTER, 211, "alarm-other-cluster")                                      \

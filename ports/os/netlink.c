@@ -33,25 +33,25 @@ int sl_netlink_open(uint32_t groups)
 struct nlmsghdr *sl_netlink_begin(struct sl_netlink_request *r, uint16_t type, uint16_t flags,
                                   const void *fixed, size_t fixed_bytes)
 {
-    struct nlmsghdr *m = mnl_nlmsg_put_header(memset(r, 0, sizeof(*r)));
+    struct nlmsghdr *m = memset(r, 0, sizeof(*r));
+    m->nlmsg_len = (uint32_t)NLMSG_SPACE(fixed_bytes);
     m->nlmsg_type = type;
     /* A dump ends with NLMSG_DONE, and every other answer with an acknowledgement. */
     m->nlmsg_flags = flags | NLM_F_REQUEST | (flags == NLM_F_DUMP ? 0 : NLM_F_ACK);
-    memcpy(mnl_nlmsg_put_extra_header(m, fixed_bytes), fixed, fixed_bytes);
+    memcpy(r->room, fixed, fixed_bytes);
     return m;
 }
 
-/* Returns 1 if more of the answer follows, else its result: 0 or -errno. mnl_cb_run() would stop in
- * the middle of a dump that a change has interrupted, and leave the rest to the next request. */
-static int read_datagram(const union datagram *d, int bytes, sl_netlink_each_fn each, void *context,
-                         bool *has_gap)
+/* Returns 1 if more of the answer follows, else its result: 0 or -errno. An interrupted dump is
+ * read to its end, so that the next request does not get the rest. */
+static int read_datagram(const union datagram *d, int64_t bytes, sl_netlink_each_fn each,
+                         void *context, bool *has_gap)
 {
-    for (const struct nlmsghdr *m = &d->first; mnl_nlmsg_ok(m, bytes);
-         m = mnl_nlmsg_next(m, &bytes)) {
+    for (const struct nlmsghdr *m = &d->first; NLMSG_OK(m, bytes); m = NLMSG_NEXT(m, bytes)) {
         *has_gap |= (m->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
         if (m->nlmsg_type == NLMSG_ERROR || m->nlmsg_type == NLMSG_DONE) {
-            const int *result = mnl_nlmsg_get_payload(m);
-            return mnl_nlmsg_get_payload_len(m) >= sizeof(*result) && *result < 0 ? *result : 0;
+            const int *result = NLMSG_DATA(m);
+            return m->nlmsg_len - sizeof(*m) >= sizeof(*result) && *result < 0 ? *result : 0;
         }
         if (each != NULL)
             each(context, m);
@@ -69,7 +69,7 @@ int sl_netlink_ask(int fd, struct sl_netlink_request *r, sl_netlink_each_fn each
     while (result > 0) {
         ssize_t got = recv(fd, &answer, sizeof(answer), 0);
         if (got >= 0)
-            result = read_datagram(&answer, (int)got, each, context, &has_gap);
+            result = read_datagram(&answer, got, each, context, &has_gap);
         else if (errno != EINTR)
             result = -errno;
     }
@@ -108,7 +108,7 @@ int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context)
     for (int i = 0; i < NEWS_AT_ONCE; i++) {
         ssize_t got = recv(fd, &news, sizeof(news), 0);
         if (got >= 0)
-            read_datagram(&news, (int)got, each, context, &has_gap);
+            read_datagram(&news, got, each, context, &has_gap);
         else if (errno == ENOBUFS)
             has_gap = true;
         else
@@ -117,37 +117,32 @@ int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context)
     return has_gap ? -ENOBUFS : 0;
 }
 
-struct search {
-    uint16_t type;
-    const struct nlattr *found;
-};
-
-static int match(const struct nlattr *attribute, void *context)
+/* Search the attributes between two offsets of a message or nested attribute. */
+static const struct nlattr *find_attribute(const void *base, size_t at, size_t end, uint16_t type)
 {
-    struct search *s = context;
-    if (mnl_attr_get_type(attribute) != s->type)
-        return MNL_CB_OK;
-    s->found = attribute;
-    return MNL_CB_STOP;
+    while (at + sizeof(struct nlattr) <= end) {
+        const struct nlattr *attribute = (const void *)((const uint8_t *)base + at);
+        if (attribute->nla_len < sizeof(*attribute) || attribute->nla_len > end - at)
+            break;
+        if ((attribute->nla_type & NLA_TYPE_MASK) == type)
+            return attribute;
+        at += NLMSG_ALIGN(attribute->nla_len);
+    }
+    return NULL;
 }
 
 const struct nlattr *sl_netlink_find(const struct nlmsghdr *m, size_t fixed_bytes, uint16_t type)
 {
-    struct search s = {.type = type};
-    mnl_attr_parse(m, (unsigned)fixed_bytes, match, &s);
-    return s.found;
+    return find_attribute(m, NLMSG_SPACE(fixed_bytes), m->nlmsg_len, type);
 }
 
 const struct nlattr *sl_netlink_find_in(const struct nlattr *nest, uint16_t type)
 {
-    struct search s = {.type = type};
-    if (nest != NULL)
-        mnl_attr_parse_nested(nest, match, &s);
-    return s.found;
+    return nest != NULL ? find_attribute(nest, sizeof(*nest), nest->nla_len, type) : NULL;
 }
 
 void sl_netlink_get(const struct nlattr *attribute, void *out, size_t bytes)
 {
-    if (attribute != NULL && mnl_attr_get_payload_len(attribute) >= bytes)
-        memcpy(out, mnl_attr_get_payload(attribute), bytes);
+    if (attribute != NULL && attribute->nla_len >= sizeof(*attribute) + bytes)
+        memcpy(out, attribute + 1, bytes);
 }

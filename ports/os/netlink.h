@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Requests to the kernel over rtnetlink(7), and its news. libmnl builds and parses the messages.
- * Each request waits for its answer. One thread for each socket. */
+/* Requests to the kernel over rtnetlink(7), and its news. Each request waits for its answer. One
+ * thread for each socket. Callers may use libmnl on the messages. This file does not, because it is
+ * part of libstarling, and distributions ship no static libmnl. */
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/cdefs.h>
+#include <sys/socket.h>
 
-#include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 
 __BEGIN_DECLS

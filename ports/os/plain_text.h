@@ -7,6 +7,7 @@
 
 #include "lib/api/ip_address.h"
 #include "lib/api/tags.h"
+#include "lib/options/value.h"
 
 __BEGIN_DECLS
 
@@ -26,27 +27,6 @@ bool sl_character_is_unsafe(uint32_t code);
 
 /* Columns of a safe character: 0, 1 or 2. The locale must be a UTF-8 one. */
 uint32_t sl_character_columns(uint32_t code);
-
-/* ---- whole numbers with a unit: "200ms", "1MiB" ---- */
-
-struct sl_unit {
-    const char *name;
-    uint64_t factor;
-};
-
-/* Each list ends with a unit without a name. */
-extern const struct sl_unit sl_time_units[]; /* h, m, s, ms, us, ns; values are nanoseconds */
-extern const struct sl_unit sl_size_units[]; /* MB, KB, MiB, KiB, B or none; values are bytes */
-
-/* Takes the digits at *text and moves it behind them; no signs or blanks, which strtoull() takes.
- * false: there are none, or the number is too large. */
-bool sl_digits_parse(const char **text, uint64_t *value);
-
-/* false: `text` is not a number and one of the units, or too large. 0 needs no unit. */
-bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *value);
-
-/* Writes the value in the first unit that divides it. */
-void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struct sl_unit *units);
 
 /* ---- endpoints: 192.0.2.1:7947, [2001:db8::1]:7947 ---- */
 

@@ -3,6 +3,7 @@
 #include <dlfcn.h>
 #include <gtest/gtest.h>
 #include <malloc.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <starling/agent.h>
 #include <sys/stat.h>
@@ -14,6 +15,7 @@
 #include <future>
 #include <thread>
 
+#include "tests/embed/active_alarms.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/pools.h"
 #include "tests/unit/temp_dir.h"
@@ -148,6 +150,72 @@ TEST(Agent, ASeedWaitsForTheNamesOfOtherSeedsBeforeItBeginsACluster)
     EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(1));
 }
 
+TEST(Agent, SeedWithoutPortUsesListenPort)
+{
+    Agent a("a"), b("b");
+    ASSERT_EQ(a.Start(), 0);
+    const std::string listen = a.At("127.74.8.4");
+    b.options.listen = listen.c_str();
+    ASSERT_EQ(b.Start("localhost"), 0) << b.why;
+    EXPECT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "a"));
+}
+
+TEST(Agent, WildcardBindsAdvertisedAddressIfLocal)
+{
+    Agent a("a"), b("b");
+    a.options.listen = "0.0.0.0:0";
+    a.options.advertise = "127.0.0.1";
+    ASSERT_EQ(a.Start(), 0) << a.why;
+    ASSERT_EQ(b.Start(a.At()), 0);
+    EXPECT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "a"));
+}
+
+TEST(Agent, JoinAfterStartMergesClusters)
+{
+    Agent a("a"), b("b");
+    ASSERT_EQ(a.Start(), 0);
+    ASSERT_EQ(b.Start(), 0);
+    const std::string seed = a.At("localhost");
+    const char *valid[] = {seed.c_str(), nullptr}, *invalid[] = {"10.0.0", nullptr};
+    EXPECT_EQ(sl_agent_join(b.agent, nullptr, nullptr), -EINVAL);
+    EXPECT_EQ(sl_agent_join(b.agent, invalid, b.why), -EINVAL);
+    EXPECT_TRUE(strstr(b.why, "'10.0.0'")) << b.why;
+    ASSERT_EQ(sl_agent_join(b.agent, valid, b.why), 0);
+    EXPECT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
+    sl_agent_stop(b.agent, 0);
+    EXPECT_EQ(sl_agent_join(b.agent, valid, b.why), -ESHUTDOWN);
+}
+
+/* Returns the DSCP of the first packet that an agent sends to its seed. */
+int ReceiveDscp(const char *setting)
+{
+    const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), on = 1;
+    sockaddr_in seed = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+    socklen_t size = sizeof(seed);
+    EXPECT_EQ(setsockopt(fd, IPPROTO_IP, IP_RECVTOS, &on, sizeof(on)), 0);
+    EXPECT_EQ(bind(fd, (sockaddr *)&seed, size), 0);
+    EXPECT_EQ(getsockname(fd, (sockaddr *)&seed, &size), 0);
+    alignas(cmsghdr) uint8_t control[CMSG_SPACE(1)] = {};
+    msghdr message = {};
+    message.msg_control = control;
+    message.msg_controllen = sizeof(control);
+    Agent a("a");
+    const char *settings[] = {setting, nullptr};
+    a.node.settings = settings;
+    EXPECT_TRUE(a.Start("127.0.0.1:" + std::to_string(ntohs(seed.sin_port))) == 0 &&
+                recvmsg(fd, &message, 0) == 0)
+        << a.why;
+    close(fd);
+    return control[CMSG_LEN(0)] >> 2;
+}
+
+TEST(Agent, MarksPacketsWithConfiguredDscp)
+{
+    EXPECT_EQ(ReceiveDscp(nullptr), 48);
+    EXPECT_EQ(ReceiveDscp("port.dscp=46"), 46);
+    EXPECT_EQ(ReceiveDscp("dscp=0"), 0);
+}
+
 TEST(Agent, SaysWhyItDoesNotStart)
 {
     const std::pair<const char *, void (*)(Agent &)> cases[] = {
@@ -181,11 +249,11 @@ TEST(Agent, SaysWhyItDoesNotJoinAndIsInNoPool)
     ASSERT_EQ(asker.Start(asked.At()), 0);
     ASSERT_EQ(lost.Start("no..name"), 0) << "the C library refuses it without asking DNS";
     EXPECT_EQ(wrong.Wait(), -EHOSTUNREACH);
-    EXPECT_TRUE(strstr(wrong.why, "another key or cluster name (this node has key ")) << wrong.why;
+    EXPECT_TRUE(strstr(wrong.why, ("does not answer at " + a.At()).c_str())) << wrong.why;
     EXPECT_TRUE(a.Sees(SL_EVENT_LOG, "a key that this node does not have"));
-    EXPECT_TRUE(asked.Sees(SL_EVENT_LOG, "a key that this node lacks"));
+    EXPECT_TRUE(asked.Sees(SL_EVENT_LOG, "joining: "));
     EXPECT_EQ(asked.Wait(), -ENOKEY);
-    EXPECT_TRUE(lost.Sees(SL_EVENT_LOG, "no address for any seed"));
+    EXPECT_TRUE(lost.Sees(SL_EVENT_LOG, "cannot be resolved"));
     EXPECT_EQ(twin.Wait(), -EEXIST) << twin.why;
     for (Agent *each : {&a, &twin, &wrong, &lost}) {
         sl_pool *pool = each->Pool();
@@ -222,7 +290,7 @@ TEST(Agent, HasNotJoinedWhileItRefusesAllMembers)
     ASSERT_EQ(a.Start(), 0);
     ASSERT_EQ(b.Start(a.At()), 0) << b.why;
     sl_pool *pool = b.Pool();
-    ASSERT_TRUE(b.Sees(SL_EVENT_LOG, "accepts no member"));
+    ASSERT_TRUE(b.Sees(SL_EVENT_LOG, "not-signed: "));
     EXPECT_EQ(b.Wait(), -EKEYREJECTED);
     EXPECT_EQ(sl_pool_pick_id(pool, 1), 0u);
     ASSERT_EQ(c.Start(b.At()), 0);
@@ -247,6 +315,7 @@ TEST(Agent, FollowsItsKeyFileFromAnyFolderAndSurvivesABadOne)
     ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "has changed"));
     dir.write("keys", "nonsense");
     ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "keeps its keys"));
+    EXPECT_NE(AlarmText(a.Node(), "key-file"), "");
     ASSERT_EQ(b.Start(a.At()), 0);
     EXPECT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
 }
@@ -313,6 +382,7 @@ TEST(Agent, EightThreadsCallItWhileTwoStopIt)
                 sl_node_members(a.Node(), 0, members, 2);
                 sl_node_is_up(a.Node(), b.Id());
                 sl_node_counters(a.Node(), nullptr, 0);
+                sl_node_alarms(a.Node(), nullptr, 0);
                 sl_pool_pick(pool, 1);
                 MembersOf(pool);
             }

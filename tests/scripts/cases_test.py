@@ -12,7 +12,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent.parent
 PAGE = TESTS / "CASES.md"
 REMEDIES = TESTS / "REMEDIES.md"
-ALARMS = TESTS.parent / "dataplane/monitor/alarms.h"
+ALARMS = TESTS.parent / "ports/monitor/alarms.h"
 PROGRAMS = sys.argv[1:]
 NAME = re.compile(r"`(\w*)\.([A-Z*]\w*\*?)`")
 

@@ -8,10 +8,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/monitor/alarms.h"
 #include "lib/api/node_access.h"
 #include "lib/base/hash.h"
 #include "ports/modules/authority/source.h"
+#include "ports/monitor/alarms.h"
 #include "ports/os/disk_thread.h"
 #include "ports/os/loop.h"
 

@@ -7,7 +7,6 @@
 
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/authority/authority_keeper.h"
-#include "dataplane/modules/authority/authority_watch.h"
 #include "lib/api/macros.h"
 #include "lib/modules/authority/fact.h"
 #include "ports/modules/authority/http.h"
@@ -126,8 +125,8 @@ static int open_authority(struct sl_daemon *d)
 
 static void keep_authority(struct sl_daemon *d)
 {
+    (void)d;
     sl_authority_keeper_poll(&keeper);
-    sl_authority_watch_poll(&d->reporter.alarms, &d->node);
 }
 
 static void save_facts(struct sl_daemon *d)

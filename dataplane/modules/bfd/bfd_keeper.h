@@ -9,12 +9,12 @@
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/bfd/bfd_judges.h"
-#include "dataplane/monitor/alarms.h"
 #include "lib/modules/bfd/judge.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
 #include "lib/modules/bfd/session.h"
 #include "ports/modules/bfd/bfdd.h"
+#include "ports/monitor/alarms.h"
 
 __BEGIN_DECLS
 

@@ -66,6 +66,7 @@ static void expose(struct sl_node_access *access)
 static int serve(struct sl_daemon *d)
 {
     keeper.planes = d->plane_count > 1 ? d->planes : NULL;
+    d->monitor.lease.voters = &keeper.witnesses;
     return sl_owner_keeper_serve(&keeper, &d->runtime, &d->loop, &d->reporter.alarms);
 }
 

@@ -7,11 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <urcu/urcu-qsbr.h>
-
 #include "dataplane/platform/machine.h"
 #include "lib/api/macros.h"
-#include "lib/store/view/view.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/net/mld.h"
 #include "ports/os/clocks.h"
@@ -405,11 +402,6 @@ int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_m
 
 /* ---- alarms. Each names only its first group, because all may have the same cause. ---- */
 
-/* Longer than the silence of a witness that has started, and than the pause between two ASKs. */
-#define PATIENCE_NS (2 * SL_OWNER_LEASE_NS_MAX)
-#define OUTAGE_NS   3000000000ull /* longer than the gap of any move */
-#define OUTAGES_MAX 3             /* more would leave no room for the alarms that say why */
-
 static const struct {
     const char *text, *advice;
 } PROBLEMS[] = {
@@ -503,71 +495,6 @@ static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
     }
 }
 
-static bool is_stuck(uint64_t why)
-{
-    return why == SL_OWNER_NO_QUORUM || why == SL_OWNER_VOTER_MISMATCH || why == SL_OWNER_WAITING;
-}
-
-/* Returns whether this node asks the witnesses for any group. */
-static bool report_majority(struct sl_owner_keeper *k, uint64_t now_ns)
-{
-    struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
-    const uint32_t count = sl_ownership_list(k->runtime->loop.engine, reports);
-    uint32_t group = 0;
-    bool asks = false;
-    for (uint32_t i = 0; i < count; i++)
-        asks |= reports[i].reason < SL_OWNER_NO_CANDIDATE;
-    while (group < count && !is_stuck(reports[group].reason))
-        group++;
-    k->stuck_ns = group == count ? 0 : k->stuck_ns != 0 ? k->stuck_ns : now_ns;
-    if (k->stuck_ns == 0 || now_ns < k->stuck_ns + PATIENCE_NS)
-        sl_alarms_clear(k->alarms, SL_ALARM_NO_MAJORITY, "");
-    else
-        sl_alarms_raise(k->alarms, SL_ALARM_NO_MAJORITY, "", 0,
-                        "see whether the witnesses run, and whether all have the same [owners]",
-                        "this node cannot get group '%s' from a majority of the witnesses (%s)",
-                        k->options->leases[group].name,
-                        sl_owner_reason_name(reports[group].reason));
-    return asks;
-}
-
-static void report_witnesses(struct sl_owner_keeper *k, bool asks, uint64_t now_ns)
-{
-    struct sl_owner_witness_report reports[SL_OWNER_VOTERS_MAX];
-    const uint32_t count = sl_ownership_witnesses(k->runtime->loop.engine, reports);
-    uint32_t i = 0;
-    if (!asks || k->asks_ns == 0)
-        k->asks_ns = now_ns;
-    while (i < count && now_ns < reports[i].answered_ns + PATIENCE_NS)
-        i++;
-    if (i == count || now_ns < k->asks_ns + PATIENCE_NS)
-        sl_alarms_clear(k->alarms, SL_ALARM_WITNESS, "");
-    else
-        sl_alarms_raise(k->alarms, SL_ALARM_WITNESS, "", 0,
-                        "see whether it runs, and has [owners] witnesses; without a majority of "
-                        "the witnesses, groups have no owner",
-                        "witness '%s' does not answer", k->witnesses.names[i]);
-}
-
-static void report_outages(const struct sl_owner_keeper *k, uint64_t now_ns)
-{
-    struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
-    const uint32_t count = sl_ownership_list(k->runtime->loop.engine, reports);
-    uint32_t found = 0;
-    for (uint32_t i = 0; i < count && now_ns >= k->started_ns + PATIENCE_NS; i++) {
-        const char *name = k->options->leases[i].name;
-        /* Other nodes learn nothing of a group. */
-        const bool is_involved = is_witness(k) || sl_mover_is_candidate(k->options, i);
-        const bool is_out = reports[i].owner_id == 0 && now_ns >= reports[i].since_ns + OUTAGE_NS;
-        if (is_involved && is_out && found++ < OUTAGES_MAX)
-            sl_alarms_raise(k->alarms, SL_ALARM_NO_OWNER, name, 0,
-                            "`starling owners` at each candidate shows why it does not serve",
-                            "group '%s' has no owner", name);
-        else
-            sl_alarms_clear(k->alarms, SL_ALARM_NO_OWNER, name);
-    }
-}
-
 /* The alarm outlasts one search, whose question or answer may be lost. */
 static void report_conflict(const struct sl_owner_keeper *k)
 {
@@ -586,52 +513,11 @@ static void report_conflict(const struct sl_owner_keeper *k)
     }
 }
 
-static bool is_member(const struct sl_owner_keeper *k, const struct sl_cluster *cluster,
-                      const char *name)
-{
-    const struct sl_view *view = sl_engine_view(k->runtime->loop.engine);
-    urcu_qsbr_thread_online();
-    const uint32_t slot = sl_view_find(view, sl_member_id(cluster, name, strlen(name)), NULL);
-    urcu_qsbr_thread_offline();
-    return slot != SL_SLOT_NONE;
-}
-
-/* Returns whether it has found a name that no member has. */
-static bool report_name(const struct sl_owner_keeper *k)
-{
-    static const char advice[] = "compare the name with `starling members`, or start that member";
-    const struct sl_cluster cluster = sl_cluster_from_name(k->options->config.cluster_name);
-    for (uint32_t i = 0; i < k->witnesses.count; i++) {
-        if (is_member(k, &cluster, k->witnesses.names[i]))
-            continue;
-        sl_alarms_raise(k->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
-                        "[owners] witnesses has '%s', but no member has this name",
-                        k->witnesses.names[i]);
-        return true;
-    }
-    for (uint32_t group = 0; group < k->options->ownership.group_count; group++) {
-        const struct sl_owner_group *g = &k->options->leases[group];
-        for (uint32_t i = 0; i < g->candidate_count; i++) {
-            if (is_member(k, &cluster, g->candidates[i].name))
-                continue;
-            sl_alarms_raise(k->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
-                            "[owner %s] candidates has '%s', but no member has this name", g->name,
-                            g->candidates[i].name);
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Raises and clears the alarms of the groups. */
 static void owner_report_alarms(struct sl_owner_keeper *k)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     report_fence(k);
-    report_outages(k, now_ns);
     report_conflict(k);
     report_obstacles(k, now_ns);
-    report_witnesses(k, report_majority(k, now_ns), now_ns);
-    if (now_ns < k->started_ns + PATIENCE_NS || !report_name(k))
-        sl_alarms_clear(k->alarms, SL_ALARM_NO_MEMBER, "");
 }

@@ -5,10 +5,10 @@
  * field says otherwise. */
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/lease/mover/mover.h"
-#include "dataplane/monitor/alarms.h"
 #include "lib/modules/lease/node_owners.h"
 #include "ports/device/address_lock.h"
 #include "ports/modules/lease/served.h"
+#include "ports/monitor/alarms.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS
@@ -24,9 +24,7 @@ struct sl_owner_keeper {
     struct sl_owner_voters witnesses;        /* the list that the engine uses */
     uint32_t obstacles[SL_OWNER_GROUPS_MAX]; /* as the engine has them */
     uint32_t commands;                       /* commands that the engine has not taken yet */
-    uint64_t started_ns;                     /* CLOCK_BOOTTIME, like the next two fields */
-    uint64_t asks_ns;                        /* since when this node asks the witnesses */
-    uint64_t stuck_ns;                       /* since when witnesses fail a group; 0: they do not */
+    uint64_t started_ns;                     /* CLOCK_BOOTTIME */
     int vm_clock;                            /* platform/machine.h; or -errno */
     uint64_t vm_generation;
     struct sl_options *const *planes;           /* each plane's options; NULL: there is one plane */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/reachability.h"
 
+#include "lib/api/certificates.h"
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
@@ -46,6 +47,11 @@ bool sl_engine_reports_unreachable(const struct sl_engine *e, uint64_t id)
     return slot != SL_SLOT_NONE && sl_reachability_is_lost(&e->detect->reachability, slot);
 }
 
+bool sl_engine_is_unsigned_among_signers(const struct sl_engine *e)
+{
+    return __atomic_load_n(&e->detect->reachability.has_signing_peers, __ATOMIC_RELAXED);
+}
+
 bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
 {
     const uint64_t claimed_ns = e->started_ns + e->member->ages.since_s[slot] * SL_SECOND_NS;
@@ -67,9 +73,11 @@ static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
     if (acks == r->acks)
         r->silent_since_ns = e->now_ns;
     /* Peers with slower timers would be silent too, but would not accuse this node. A node that has
-     * never been probed, although a peer shares its view, does not wait for an accusation. */
+     * never been probed, although a peer shares its view, does not wait for an accusation. Nor does
+     * an unsigned node among signing peers, which never admit it and so never accuse it. */
+    const bool expects_probes = e->member->settle.agreed_ns != 0 || r->has_signing_peers;
     const bool is_confirmed =
-        e->stats.refutations > r->refutations || (pings == 0 && e->member->settle.agreed_ns != 0);
+        e->stats.refutations > r->refutations || (pings == 0 && expects_probes);
     return is_confirmed && acks - r->acks >= ACKS_NEEDED &&
            e->now_ns - r->silent_since_ns >= SILENT_PERIODS * e->config.probe_period_ns;
 }

@@ -94,8 +94,10 @@ static bool is_unsigned_claim(const struct sl_engine *e, const struct sl_record_
 }
 
 /* Only a node that keeps signatures has them checked, so other nodes drop them. */
-static void strip(struct sl_record *r)
+static void strip(struct sl_engine *e, struct sl_record *r)
 {
+    if (r->signature != NULL)
+        __atomic_store_n(&e->detect->reachability.has_signing_peers, true, __ATOMIC_RELAXED);
     r->signature = NULL;
     r->identity.signed_last = (struct sl_signed){.tail_bytes = 0};
 }
@@ -118,7 +120,7 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
     if (!sl_record_next(&cursor, &record, &error))
         return false;
     if (!e->evidence.keeps_signatures)
-        strip(&record);
+        strip(e, &record);
     if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
         sl_merge_leaver(e, source, &record);
     else if (record.id == e->self_id)

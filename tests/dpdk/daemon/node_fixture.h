@@ -4,7 +4,7 @@
 #define SL_TEST_LCORES "(0-1)@0"
 #include "dataplane/daemon/node.h"
 #include "dataplane/keys/life_keeper.h"
-#include "dataplane/monitor/alarms.h"
+#include "ports/monitor/alarms.h"
 
 #include <urcu/urcu-qsbr.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* What a node reports to ports: itself, members and counters. */
+#include "dataplane/monitor/traffic_event.h"
 #include "tests/dpdk/daemon/node_fixture.h"
 
 namespace node_test
@@ -101,8 +102,8 @@ class Traffic : public Node
     unsigned turn()
     {
         for (int i = 0; i < 2; i++) {
-            context.inspection.census.due_ns = context.inspection.census.event_ns = 0;
-            sl_census_poll(&context.inspection.census, &node->runtime, asked.submit, asked.context);
+            context.inspection.census.due_ns = context.inspection.traffic_due_ns = 0;
+            sl_traffic_event_poll(&context.inspection, asked.submit, asked.context);
         }
         return events();
     }
@@ -160,7 +161,8 @@ TEST_F(Traffic, FollowsAChangeThatWasUndoneBeforeAnEventWasDue)
     for (sl_status status : {SL_DEAD, SL_ALIVE}) { // a program may list the members in between
         raise(0, status);
         context.inspection.census.due_ns = 0;
-        sl_census_take(&context.inspection.census, &node->runtime);
+        const sl_engine_reader reader = sl_inspection_reader(&context.inspection);
+        sl_census_take(&context.inspection.census, &reader);
     }
     EXPECT_EQ(turn(), 1u);
     EXPECT_EQ(turn(), 0u);

@@ -12,6 +12,7 @@
 #include "ports/control/client.h"
 #include "ports/control/reports.h"
 #include "tests/dpdk/embed/attach_guest_fixture.h"
+#include "tests/embed/active_alarms.h"
 
 using namespace attach_test;
 
@@ -130,6 +131,27 @@ TEST_P(AttachOperator, GetsAnEventWhenOtherMembersMayGetTraffic)
     ASSERT_TRUE(until([&] { return has_come("2 members are up"); }));
     ASSERT_EQ(sl_node_leave(sl_dpdk_node(dpdk[1]), 0), 0);
     EXPECT_TRUE(until([&] { return has_come("1 member is up"); }));
+}
+
+TEST_P(AttachOperator, SettingsApplyAndAlarmsAreListed)
+{
+    const char *settings[] = {"max_pause=1234ms", "dscp=46", "start_drained=yes", nullptr};
+    node[1].settings = settings;
+    start(0);
+    ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[0]), 0, nullptr, 0), 0);
+    start(1);
+    join();
+    ASSERT_TRUE(until([&] {
+        if (GetParam())
+            sl_dpdk_control(dpdk[0], 0);
+        return sees(1, "a") && !AlarmText(sl_dpdk_node(dpdk[0]), "settings-differ").empty();
+    }));
+    EXPECT_EQ(sl_node_alarms(sl_dpdk_node(dpdk[1]), nullptr, 0), -ENOTSUP);
+    EXPECT_EQ(dpdk[0]->runtime.net.dscp, 48);
+    EXPECT_EQ(dpdk[1]->runtime.net.dscp, 46);
+    EXPECT_FALSE(sees(0, "b"));
+    ASSERT_EQ(sl_node_drain(sl_dpdk_node(dpdk[1]), 0, false), 0);
+    EXPECT_TRUE(until([&] { return sees(0, "b"); }));
 }
 
 TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)

@@ -115,6 +115,16 @@ class AddressSearch : public SeedPlaces
     const int home_ = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
 };
 
+TEST_F(AddressSearch, PrefersAdvertisedAddressOnlyIfLocal)
+{
+    const uint8_t remote[] = {203, 0, 113, 7}, local[] = {10, 77, 0, 3};
+    seeds({"198.51.100.1"});
+    options_->advertise_v4 = sl_endpoint_v4(remote, 0);
+    EXPECT_EQ(look(), "10.0.2.15");
+    options_->advertise_v4 = sl_endpoint_v4(local, 0);
+    EXPECT_EQ(look(), "10.77.0.3");
+}
+
 TEST_F(AddressSearch, GivesNoDefaultRouteAsItsReasonIfThereIsNone)
 {
     ip("route del default");

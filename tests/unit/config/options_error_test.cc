@@ -202,10 +202,9 @@ TEST_F(Options, KeysThatDoNotFitTogetherAreFoundWithTheirLine)
               "FILE:10: [workers] cpus: 2 CPUs for one engine and 2 workers; list 3");
     EXPECT_EQ(complaint("[protocol]\ngossip_fanout = 0\n"),
               "FILE:9: [protocol] gossip_fanout: gossip_fanout is 0, must be within 1 and 16");
-    EXPECT_EQ(
-        complaint("[protocol]\nmax_keys = 100\nmax_member_keys = 101\n"),
-        "FILE:10: [protocol] max_member_keys: 101 is more than all members may have together, "
-        "max_keys 100; correct one of them");
+    EXPECT_EQ(complaint("[protocol]\nmax_keys = 100\nmax_member_keys = 101\n"),
+              "FILE:10: [protocol] max_member_keys = 101: exceeds max_keys (100), the limit for "
+              "all members; correct one of them");
     EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nmax_keys = 100\n"), 0) << why_;
 }
 

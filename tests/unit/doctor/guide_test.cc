@@ -9,8 +9,8 @@
 
 #include "dataplane/config/option_table.h"
 #include "dataplane/doctor/doctor.h"
-#include "dataplane/monitor/alarms.h"
 #include "lib/api/engine_event.h"
+#include "ports/monitor/alarms.h"
 #include "tests/unit/test_paths.h"
 
 namespace

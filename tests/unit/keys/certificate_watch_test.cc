@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "dataplane/monitor/certificate_watch.h"
+#include "ports/monitor/certificate_watch.h"
 
 #include "tests/unit/captured_log.h"
 
@@ -45,7 +45,8 @@ TEST_F(CertificateWatch, SaysNothingWithoutAnAuthority)
 TEST_F(CertificateWatch, MassExpiryIsAnErrorWhileItLasts)
 {
     own_.is_mass_expiry = true;
-    EXPECT_EQ(alarm_at(DAY_S), SL_MASS_EXPIRY_TEXT);
+    EXPECT_EQ(alarm_at(DAY_S),
+              "most members' certificates appear expired, so expiry is not enforced");
     EXPECT_EQ(sl_alarm_level("mass-expiry"), SL_LOG_ERROR);
     own_.is_mass_expiry = false;
     EXPECT_EQ(alarm_at(DAY_S), "");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Alarms with keys: frames that are refused because of their seal.
 
-#include "dataplane/monitor/drop_watch.h"
+#include "ports/monitor/drop_watch.h"
 #include "tests/unit/captured_log.h"
 
 namespace

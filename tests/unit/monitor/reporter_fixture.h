@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A reporter of a node that a test plays, and the lines that it logs.
 #pragma once
-#include "dataplane/monitor/reporter.h"
+#include "ports/monitor/reporter.h"
 
 #include "tests/unit/captured_log.h"
 #include "tests/unit/fake_node.h"

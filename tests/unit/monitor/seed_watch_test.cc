@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Why a node does not join.
-#include "dataplane/monitor/seed_watch.h"
+#include "ports/monitor/seed_watch.h"
 
 #include <netdb.h>
 
 #include <memory>
 
+#include "dataplane/monitor/seed_routes.h"
 #include "tests/unit/captured_log.h"
 
 namespace
@@ -30,7 +31,7 @@ class SeedWatch : public CapturedLog
         options_->v4.set = true;
         options_->v4.prefix_bits = 24;
         memcpy(options_->v4.address, own, sizeof(own));
-        watch_.options = options_.get();
+        watch_.network = sl_seed_network_of(options_.get());
         snprintf(seed_.text, sizeof(seed_.text), "s");
     }
     void look(enum sl_phase phase, uint64_t now_ns, uint32_t count = 1)
@@ -120,7 +121,7 @@ TEST_F(SeedWatch, NameThatFailsAgainKeepsItsAddresses)
     ASSERT_EQ(alarms_.count, 1u);
     EXPECT_NE(std::string(alarms_.list[0].shown.text).find("its former addresses are kept"),
               std::string::npos);
-    EXPECT_EQ(sl_seed_verdict(options_.get(), &seed_).state, SL_NODE_SEED_ASKED);
+    EXPECT_EQ(sl_seed_verdict(watch_.network, &seed_).state, SL_NODE_SEED_ASKED);
 }
 
 TEST_F(SeedWatch, SeedThatIsThisNodeIsNamed)
@@ -173,7 +174,7 @@ TEST_F(SeedWatch, AddressesThatAreAskedAreCountedAlsoThoseThatAreNotShown)
     found(v4(10, 0, 0, 9));
     seed_.v4 = 9; /* one of another family, too */
     seed_.v6 = 1;
-    struct sl_seed_verdict v = sl_seed_verdict(options_.get(), &seed_);
+    struct sl_seed_verdict v = sl_seed_verdict(watch_.network, &seed_);
     EXPECT_EQ(v.state, SL_NODE_SEED_ASKED);
     EXPECT_EQ(v.addresses, 7u);
     EXPECT_STREQ(v.what, "");
@@ -182,7 +183,7 @@ TEST_F(SeedWatch, AddressesThatAreAskedAreCountedAlsoThoseThatAreNotShown)
 TEST_F(SeedWatch, SeedThatIsOfNoUseIsLeftOutWithTheReasonOfItsAlarm)
 {
     found(v4(10, 0, 0, 1));
-    struct sl_seed_verdict v = sl_seed_verdict(options_.get(), &seed_);
+    struct sl_seed_verdict v = sl_seed_verdict(watch_.network, &seed_);
     EXPECT_EQ(v.state, SL_NODE_SEED_LEFT_OUT);
     EXPECT_EQ(v.addresses, 0u);
     EXPECT_EQ(reason(), std::string("'s' ") + v.what);
@@ -191,7 +192,7 @@ TEST_F(SeedWatch, SeedThatIsOfNoUseIsLeftOutWithTheReasonOfItsAlarm)
 TEST_F(SeedWatch, NameUnderWayIsNoReasonYet)
 {
     seed_.looking_up = true;
-    EXPECT_EQ(sl_seed_verdict(options_.get(), &seed_).state, SL_NODE_SEED_LOOKING_UP);
+    EXPECT_EQ(sl_seed_verdict(watch_.network, &seed_).state, SL_NODE_SEED_LOOKING_UP);
     look(SL_PHASE_MEMBER, S);
     EXPECT_EQ(alarms_.count, 0u);
 }

@@ -4,9 +4,9 @@
 
 #include <set>
 
-#include "dataplane/monitor/setup_watch.h"
 #include "lib/api/profile.h"
 #include "lib/base/version.h"
+#include "ports/monitor/setup_watch.h"
 
 namespace
 {

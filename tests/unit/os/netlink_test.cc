@@ -3,6 +3,7 @@
 #include "ports/os/netlink.h"
 
 #include <gtest/gtest.h>
+#include <libmnl/libmnl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 

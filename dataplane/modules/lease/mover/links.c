@@ -3,6 +3,7 @@
 #include "dataplane/modules/lease/mover/mover_private.h"
 
 #include <errno.h>
+#include <libmnl/libmnl.h>
 #include <string.h>
 
 #include "ports/modules/lease/fence/address.h"

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libmnl/libmnl.h>
 #include <net/if.h>
 #include <netinet/icmp6.h>
 #include <netinet/if_ether.h>

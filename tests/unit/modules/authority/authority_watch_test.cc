@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A node's reports when its facts are stale, or when it is revoked itself.
-#include "dataplane/modules/authority/authority_watch.h"
+#include "ports/monitor/monitor.h"
 
 #include <cerrno>
 
@@ -23,13 +23,17 @@ class AuthorityWatch : public CapturedLog
     {
         now_ns_ += S;
         sl_alarms_turn(&t_, now_ns_, now_ns_);
-        sl_authority_watch_poll(&t_, node_.node());
+        sl_monitor monitor = {};
+        monitor.reporter = &reporter_;
+        reporter_.node = node_.node();
+        sl_authority_watch_poll(&monitor);
         return sl_alarms_has(&t_, kind);
     }
 
     uint64_t now_ns_ = S;
     FakeNode node_;
-    struct sl_alarms t_ = {};
+    sl_reporter reporter_ = {};
+    sl_alarms &t_ = reporter_.alarms;
 };
 
 TEST_F(AuthorityWatch, StaleFactsAreAnAlarmUntilSomebodyReachesTheStore)

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/monitor/seed_routes.h"
+
+/* On the port's link, or behind a gateway. With port udp the kernel knows the way. */
+static bool has_way(const struct sl_options *o, const struct sl_endpoint *to)
+{
+    bool is_v4 = sl_endpoint_is_v4(to);
+    const struct sl_options_family *f = is_v4 ? &o->v4 : &o->v6;
+    const struct sl_endpoint own =
+        is_v4 ? sl_endpoint_v4(f->address, 0) : sl_endpoint_v6(f->address, 0);
+    struct sl_prefix link = {.bits = (uint8_t)(f->prefix_bits + (is_v4 ? 96 : 0))};
+    bool is_link_local = to->ip[0] == 0xfe && (to->ip[1] & 0xc0) == 0x80;
+    memcpy(link.ip, own.ip, sizeof(link.ip));
+    return o->port.kind == SL_PORT_UDP || f->has_gateway || is_link_local ||
+           sl_prefix_has(&link, to->ip);
+}
+
+static bool has_second_way(const struct sl_options *o, const struct sl_endpoint *to)
+{
+    const bool is_v4 = sl_endpoint_is_v4(to);
+    if (!sl_endpoint_is_set(&o->config.second) || sl_endpoint_is_v4(&o->config.second) != is_v4)
+        return false;
+    return o->second.port.kind == SL_PORT_UDP ||
+           (is_v4 ? o->second.v4 : o->second.v6).has_gateway || sl_options_is_on_second(o, to->ip);
+}
+
+static bool has_route(const void *options, const struct sl_endpoint *to)
+{
+    return has_way(options, to) || has_second_way(options, to);
+}
+
+struct sl_seed_network sl_seed_network_of(const struct sl_options *options)
+{
+    return (struct sl_seed_network){&options->config, has_route, options};
+}

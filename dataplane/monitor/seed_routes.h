@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+#include "dataplane/config/options.h"
+#include "ports/monitor/seed_watch.h"
+
+__BEGIN_DECLS
+
+/** Describe the daemon's links and gateways to the seed watch. The result points to @p options. */
+struct sl_seed_network sl_seed_network_of(const struct sl_options *options);
+
+__END_DECLS

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/monitor/traffic_event.h"
+
+#include <stdio.h>
+
+#define MIN_INTERVAL_NS 100000000ull /* between two events */
+
+struct notice {
+    struct sl_engine_host *host;
+    uint64_t self_id;
+    uint32_t up_count;
+    uint32_t reserved;
+};
+
+static int notify(struct sl_engine *engine, uint64_t now_ns, const void *arguments, uint32_t bytes)
+{
+    const struct notice *notice = arguments;
+    char text[SL_NAME_BYTES_MAX];
+    const int text_bytes = snprintf(text, sizeof(text), "%u %s up", notice->up_count,
+                                    notice->up_count == 1 ? "member is" : "members are");
+    const struct sl_event event = {.type = SL_EVENT_TRAFFIC,
+                                   .id = notice->self_id,
+                                   .user = {.name = text, .name_bytes = (uint8_t)text_bytes}};
+    (void)engine;
+    (void)now_ns;
+    (void)bytes;
+    sl_engine_host_notify(notice->host, &event);
+    return 0;
+}
+
+void sl_traffic_event_poll(struct sl_inspection *n, sl_traffic_submit_fn submit, void *context)
+{
+    const struct sl_engine_reader reader = sl_inspection_reader(n);
+    struct sl_runtime *runtime = n->runtime;
+    struct sl_census *c = &n->census;
+    const struct sl_engine *engine = runtime->loop.engine;
+    const uint64_t now_ns = sl_clock_now(&runtime->clock);
+    const uint32_t link_ups = __atomic_load_n(&runtime->loop.watch.link_ups, __ATOMIC_RELAXED);
+    sl_census_take(c, &reader);
+    /* While a node joins it finds one member after the other. */
+    if (c->phase != SL_PHASE_MEMBER)
+        return;
+    const struct notice notice = {&runtime->host, sl_engine_self_id(engine),
+                                  c->by_status[SL_STATUS_ALIVE] + c->by_status[SL_STATUS_SUSPECT],
+                                  0};
+    const struct sl_command command = {
+        .run = notify, .arguments = &notice, .bytes = sizeof(notice)};
+    if ((!c->has_changed && link_ups == n->link_ups) || now_ns < n->traffic_due_ns ||
+        submit(context, &command) != 0)
+        return;
+    c->has_changed = false;
+    n->link_ups = link_ups;
+    n->traffic_due_ns = now_ns + MIN_INTERVAL_NS;
+}

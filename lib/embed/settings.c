@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/embed/settings.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/api/service.h"
+#include "lib/base/refuse.h"
+#include "lib/options/protocol_options.h"
+
+#define REASON_BYTES 128
+#define NUMBER_BYTES 24
+
+/* The text of each setting, or NULL if it is not set. */
+struct values {
+    const char *protocol[SL_PROTOCOL_OPTION_COUNT];
+    const char *dscp, *start_drained;
+};
+
+static bool has_prefix(const char *text, const char *prefix, char separator)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0 && text[strlen(prefix)] == separator;
+}
+
+/* As in the daemon's flags, the section is optional. */
+static bool matches(const char *setting, const char *section, const char *name)
+{
+    if (has_prefix(setting, section, '.'))
+        setting += strlen(section) + 1;
+    return has_prefix(setting, name, '=');
+}
+
+static const char **find_value(struct values *values, const char *setting)
+{
+    for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {
+        if (matches(setting, "protocol", sl_protocol_option_name(i)))
+            return &values->protocol[i];
+    }
+    if (matches(setting, "port", "dscp"))
+        return &values->dscp;
+    return matches(setting, "node", "start_drained") ? &values->start_drained : NULL;
+}
+
+static int collect_values(const char *const *settings, struct values *values, char *errbuf)
+{
+    for (; settings != NULL && *settings != NULL; settings++) {
+        const char **value = find_value(values, *settings);
+        if (value == NULL)
+            return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                             "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, "
+                             "start_drained, or a [protocol] option of starlingd",
+                             *settings);
+        if (*value != NULL)
+            return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE, "duplicate setting '%.60s'; keep one",
+                             *settings);
+        *value = strchr(*settings, '=') + 1;
+    }
+    return 0;
+}
+
+static int refuse_value(const char *name, const char *value, const char *reason, char *errbuf)
+{
+    return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE, "invalid setting %s=%.60s: %s", name, value,
+                     reason);
+}
+
+static int apply_host_values(const struct values *values, const struct sl_config *config,
+                             struct sl_host_settings *host, char *errbuf)
+{
+    const struct sl_value_syntax code_point = {.type = SL_SYNTAX_NUMBER, .max = SL_DSCP_MAX};
+    const struct sl_value_syntax flag = {.type = SL_SYNTAX_CHOICE, .choices = "no|yes"};
+    const char *dscp = values->dscp != NULL ? values->dscp : SL_DSCP_DEFAULT;
+    const char *drained = values->start_drained != NULL ? values->start_drained : "no";
+    char reason[REASON_BYTES];
+    if (sl_value_parse(code_point, dscp, &host->dscp, reason, sizeof(reason)) != 0)
+        return refuse_value("dscp", dscp, reason, errbuf);
+    if (sl_value_parse(flag, drained, &host->start_drained, reason, sizeof(reason)) != 0)
+        return refuse_value("start_drained", drained, reason, errbuf);
+    if (host->start_drained && config->max_keys == 0)
+        return refuse_value("start_drained", drained, "requires max_keys above 0", errbuf);
+    return 0;
+}
+
+/* A nonzero field of the options stands in for a setting that is absent. */
+static void default_to_field(const char **value, uint64_t field, const char *unit,
+                             char text[NUMBER_BYTES])
+{
+    snprintf(text, NUMBER_BYTES, "%" PRIu64 "%s", field, unit);
+    if (*value == NULL && field != 0)
+        *value = text;
+}
+
+int sl_node_apply_settings(const struct sl_node_options *o, struct sl_config *config,
+                           struct sl_host_settings *host, char errbuf[SL_ERRBUF_SIZE])
+{
+    char members[NUMBER_BYTES], frame[NUMBER_BYTES], pause[NUMBER_BYTES], reason[REASON_BYTES];
+    struct values values = {0};
+    enum sl_protocol_option failed;
+    if (collect_values(o->settings, &values, errbuf) != 0)
+        return -EINVAL;
+    default_to_field(&values.protocol[SL_PROTOCOL_max_members], o->max_members, "", members);
+    default_to_field(&values.protocol[SL_PROTOCOL_frame_bytes], o->max_udp_payload, "", frame);
+    default_to_field(&values.protocol[SL_PROTOCOL_max_pause], o->max_pause_ns, "ns", pause);
+    if (sl_protocol_options_apply(config, values.protocol, &failed, reason, sizeof(reason)) != 0)
+        return refuse_value(sl_protocol_option_name(failed), values.protocol[failed], reason,
+                            errbuf);
+    return apply_host_values(&values, config, host, errbuf);
+}
+
+/* Unguarded, because a new node owns no group that it would have to hand over. */
+int sl_node_start_drained(struct sl_engine *engine, uint64_t now_ns, const void *none,
+                          uint32_t bytes)
+{
+    const struct sl_service_command drain = {.service = SL_SERVICE_DRAINING};
+    (void)none;
+    (void)bytes;
+    return sl_service_announce(engine, now_ns, &drain, sizeof(drain));
+}

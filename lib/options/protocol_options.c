@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/options/protocol_options.h"
+
+#include <errno.h>
+
+#include "lib/api/profile.h"
+#include "lib/base/refuse.h"
+
+#define OPTION(type, name, field, choices, help) \
+    {#name, offsetof(struct sl_config, field), {SL_SYNTAX_##type, 0, UINT64_MAX, choices}},
+
+static const struct {
+    const char *name;
+    size_t offset;
+    struct sl_value_syntax syntax;
+} options[] = {SL_PROTOCOL_OPTIONS(OPTION)};
+
+const char *sl_protocol_option_name(enum sl_protocol_option option)
+{
+    return options[option].name;
+}
+
+int sl_protocol_options_apply(struct sl_config *c,
+                              const char *const values[SL_PROTOCOL_OPTION_COUNT],
+                              enum sl_protocol_option *failed, char *errbuf, size_t errbuf_size)
+{
+    for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {
+        void *field = (char *)c + options[i].offset;
+        *failed = i;
+        if (values[i] != NULL &&
+            sl_value_parse(options[i].syntax, values[i], field, errbuf, errbuf_size) != 0)
+            return -EINVAL;
+        if (i == SL_PROTOCOL_max_members)
+            sl_config_scale(c);
+        if (i == SL_PROTOCOL_max_pause)
+            sl_config_derive(c);
+    }
+    /* The default may exceed max_keys, in which case the lower limit applies. */
+    if (values[SL_PROTOCOL_max_member_keys] != NULL && c->max_keys != 0 &&
+        c->max_member_keys > c->max_keys) {
+        *failed = SL_PROTOCOL_max_member_keys;
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
+                         "exceeds max_keys (%u), the limit for all members; correct one of them",
+                         c->max_keys);
+    }
+    c->left_retention_ns = c->dead_retention_ns; /* a partition can revive either kind */
+    sl_config_note_setup(c);
+    return 0;
+}

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/options/value.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/api/config.h"
+#include "lib/api/macros.h"
+#include "lib/base/refuse.h"
+
+const struct sl_unit sl_time_units[] = {
+    {"h", 3600000000000ull}, {"m", 60000000000ull}, {"s", SL_SECOND_NS}, {"ms", 1000000ull},
+    {"us", 1000ull},         {"ns", 1ull},          {NULL, 0},
+};
+const struct sl_unit sl_size_units[] = {
+    {"MB", 1000000ull}, {"KB", 1000ull}, {"MiB", 1ull << 20}, {"KiB", 1ull << 10},
+    {"", 1ull},         {"B", 1ull},     {NULL, 0},
+};
+
+bool sl_digits_parse(const char **text, uint64_t *value)
+{
+    char *end;
+    if (!isdigit((unsigned char)**text))
+        return false;
+    errno = 0;
+    *value = strtoull(*text, &end, 10);
+    *text = end;
+    return errno == 0;
+}
+
+bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *value)
+{
+    if (!sl_digits_parse(&text, value))
+        return false;
+    if (*value == 0 && *text == '\0')
+        return true;
+    while (*text == ' ')
+        text++;
+    for (; units->name != NULL; units++) {
+        if (strcmp(text, units->name) == 0)
+            return !__builtin_mul_overflow(*value, units->factor, value);
+    }
+    return false;
+}
+
+void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struct sl_unit *units)
+{
+    while (value % units->factor != 0)
+        units++;
+    snprintf(out, out_bytes, "%" PRIu64 "%s", value / units->factor, value != 0 ? units->name : "");
+}
+
+static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_t *field,
+                        char *errbuf, size_t errbuf_size)
+{
+    const uint64_t max = syntax.max < UINT32_MAX ? syntax.max : UINT32_MAX;
+    uint64_t value;
+    if (syntax.type == SL_SYNTAX_CAP && strcmp(text, "none") == 0) {
+        value = SL_BYTE_CAP_NONE;
+    } else if (syntax.type != SL_SYNTAX_NUMBER) {
+        if (!sl_quantity_parse(text, sl_size_units, &value) || value > UINT32_MAX)
+            return sl_refuse(EINVAL, errbuf, errbuf_size,
+                             "write a size below 4 GiB, such as 1232, 100KB or 1MiB");
+    } else if (!sl_digits_parse(&text, &value) || *text != '\0') {
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "write a whole number");
+    }
+    if (value < syntax.min || value > max)
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "must be within %" PRIu64 " and %" PRIu64,
+                         syntax.min, max);
+    *field = (uint32_t)value;
+    return 0;
+}
+
+static bool find_choice(const char *choices, const char *text, uint32_t *field)
+{
+    for (uint32_t index = 0; *choices != '\0'; index++) {
+        const size_t length = strcspn(choices, "|");
+        if (length == strlen(text) && memcmp(choices, text, length) == 0) {
+            *field = index;
+            return true;
+        }
+        choices += length + (choices[length] == '|');
+    }
+    return false;
+}
+
+int sl_value_parse(struct sl_value_syntax syntax, const char *text, void *field, char *errbuf,
+                   size_t errbuf_size)
+{
+    switch (syntax.type) {
+    case SL_SYNTAX_CHOICE:
+        if (find_choice(syntax.choices, text, field))
+            return 0;
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "must be one of %s", syntax.choices);
+    case SL_SYNTAX_DURATION:
+        if (sl_quantity_parse(text, sl_time_units, field))
+            return 0;
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
+                         "write a whole number and its unit (ns, us, ms, s, m, h), such as 200ms");
+    default:
+        return parse_number(syntax, text, field, errbuf, errbuf_size);
+    }
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Parsers for the values of options: numbers, sizes ("1MiB"), durations ("200ms"), and choices. */
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/cdefs.h>
+
+__BEGIN_DECLS
+
+struct sl_unit {
+    const char *name;
+    uint64_t factor;
+};
+
+/* Each list ends with a unit without a name. */
+extern const struct sl_unit sl_time_units[]; /* h, m, s, ms, us, ns; values are nanoseconds */
+extern const struct sl_unit sl_size_units[]; /* MB, KB, MiB, KiB, B or none; values are bytes */
+
+/* Takes the digits at *text and moves it behind them; no signs or blanks, which strtoull() takes.
+ * false: there are none, or the number is too large. */
+bool sl_digits_parse(const char **text, uint64_t *value);
+
+/* false: `text` is not a number and one of the units, or too large. 0 needs no unit. */
+bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *value);
+
+/* Writes the value in the first unit that divides it. */
+void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struct sl_unit *units);
+
+enum sl_syntax_type {
+    SL_SYNTAX_NUMBER,   /**< uint32_t */
+    SL_SYNTAX_SIZE,     /**< uint32_t bytes */
+    SL_SYNTAX_CAP,      /**< uint32_t bytes, or SL_BYTE_CAP_NONE */
+    SL_SYNTAX_DURATION, /**< uint64_t nanoseconds */
+    SL_SYNTAX_CHOICE,   /**< uint32_t index into `choices` */
+};
+
+struct sl_value_syntax {
+    enum sl_syntax_type type;
+    uint64_t min, max;   /**< Bounds of a number, size, or cap. */
+    const char *choices; /**< For example, "no|yes". */
+};
+
+/** Parse @p text into @p field. Return 0, or -EINVAL with a message to follow "name = value: ". */
+int sl_value_parse(struct sl_value_syntax syntax, const char *text, void *field, char *errbuf,
+                   size_t errbuf_size);
+
+__END_DECLS

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/**
+ * @file
+ * Alarms: the problems that a node has now. starling-alarms(7) explains each one.
+ */
+#include <starling/node.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** An active alarm. All strings are NUL-terminated. */
+struct sl_node_alarm {
+    size_t size_bytes;   /**< Set to sizeof(struct sl_node_alarm). */
+    uint64_t since_ns;   /**< Unix time at which the alarm was raised, in nanoseconds. */
+    char name[24];       /**< Stable identifier, such as "certificate". */
+    char subject[64];    /**< The seed, zone, or group concerned, or an empty string. */
+    char text[240];      /**< What is wrong. The wording may change between releases. */
+    char advice[240];    /**< The remedy. It refers to options by their names in starlingd. */
+    bool is_error;       /**< True for an error, which needs action now; false for a warning. */
+    uint8_t reserved[7]; /**< Padding. */
+};
+
+/**
+ * List the node's active alarms, oldest first.
+ *
+ * The start and end of each alarm are also logged. The details depend on the kind of node:
+ *
+ * - An agent updates its alarms by itself, and logs through SL_EVENT_LOG. Any thread may call this.
+ * - A DPDK node updates them on its control thread, and logs through sl_dpdk_options::log. Any
+ *   thread may call this; it briefly takes a mutex.
+ * - A node from sl_node_create() updates them only during this call, so call it once per second on
+ *   the node's thread. It logs through SL_EVENT_LOG. The first call allocates about 300 KB.
+ *
+ * @param node
+ *   The node.
+ * @param[out] out
+ *   Receives up to @p count alarms. Set `size_bytes` in the first element. May be NULL if @p count
+ *   is 0.
+ * @param count
+ *   The number of elements in @p out.
+ * @return
+ *   The number of active alarms, which may exceed @p count, or a negative errno value:
+ *   - -EBADF: The node is NULL or has been destroyed.
+ *   - -EINVAL: @p out is NULL or has an invalid size.
+ *   - -EDEADLK: The caller is a callback, other than `event`, of a node from sl_node_create().
+ *   - -ENOMEM: The first call could not allocate memory.
+ *   - -ENOTSUP: The DPDK node has none of `log`, `control_socket`, and `has_telemetry`.
+ */
+int sl_node_alarms(struct sl_node *node, struct sl_node_alarm *out, unsigned count);
+
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Turns an agent's options `listen`, `advertise`, and `seeds` into addresses. */
+#include <errno.h>
+
+#include "ports/agent/agent_private.h"
+#include "ports/dns/address_select.h"
+
+/* An agent cannot change its address later, as the daemon does, so it waits this long for DNS. */
+#define DNS_TIMEOUT_NS SL_SECOND_NS
+
+struct host_port {
+    char host[SL_HOST_BYTES_MAX + 1];
+    uint16_t port;
+};
+
+static int parse_host_port(const char *text, bool needs_port, struct host_port *out, char *errbuf)
+{
+    const char *digits;
+    uint64_t port = 0;
+    bool is_valid = sl_host_port_split(text, out->host, &digits) && (digits != NULL || !needs_port);
+    if (is_valid && digits != NULL)
+        is_valid = sl_digits_parse(&digits, &port) && *digits == '\0' && port <= UINT16_MAX;
+    if (!is_valid)
+        return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                         "invalid address '%.80s': expected HOST:PORT, [IPV6]:PORT, or :PORT",
+                         text);
+    out->port = (uint16_t)port;
+    return 0;
+}
+
+static bool is_wildcard_for(const char *host, bool is_v6)
+{
+    return host[0] == '\0' || strcmp(host, is_v6 ? "::" : "0.0.0.0") == 0;
+}
+
+/* Leaves `out` unchanged for a wildcard. */
+static int resolve_host(const char *host, struct sl_endpoint *out, char *errbuf)
+{
+    if (is_wildcard_for(host, false) || is_wildcard_for(host, true) ||
+        sl_lookup(host, SL_UDP_PORT, out, 1) == 1)
+        return 0;
+    return sl_refuse(EADDRNOTAVAIL, errbuf, SL_ERRBUF_SIZE,
+                     "cannot resolve '%.80s'; use an IP address", host);
+}
+
+/* Return false once all lookups have ended, or the deadline has passed. */
+static bool await_lookups(struct sl_resolver *resolver, struct sl_seed_state *states,
+                          uint64_t deadline_ns)
+{
+    struct pollfd fd = {.fd = sl_resolver_fd(resolver), .events = POLLIN};
+    struct sl_endpoint unused[SL_SEEDS_MAX];
+    bool is_pending = false;
+    (void)sl_resolver_take(resolver, unused); /* resets the descriptor */
+    for (uint32_t i = sl_resolver_states(resolver, states); i-- > 0;)
+        is_pending |= states[i].looking_up;
+    const uint64_t now_ns = sl_loop_now_ns();
+    return is_pending && now_ns < deadline_ns &&
+           poll(&fd, 1, (int)((deadline_ns - now_ns) / 1000000)) != 0;
+}
+
+/* On any failure the places stay unknown, and the default route decides. */
+static void resolve_seeds(const struct sl_agent *a, struct sl_seed_place (*places)[2])
+{
+    const uint64_t deadline_ns = sl_loop_now_ns() + DNS_TIMEOUT_NS;
+    struct sl_seed_state states[SL_SEEDS_MAX] = {0};
+    const char *texts[SL_SEEDS_MAX] = {NULL};
+    struct sl_resolver *resolver;
+    if (sl_resolver_create(&resolver, a->seed_port, NULL) != 0)
+        return;
+    for (uint32_t i = 0; i < a->seed_count; i++)
+        texts[i] = a->seeds[i];
+    (void)sl_resolver_set(resolver, texts, a->seed_count, NULL, 0);
+    while (await_lookups(resolver, states, deadline_ns))
+        continue;
+    sl_resolver_destroy(resolver);
+    for (uint32_t i = 0; i < a->seed_count; i++) {
+        places[i][0] = sl_seed_place_of_name(&states[i], false);
+        places[i][1] = sl_seed_place_of_name(&states[i], true);
+    }
+}
+
+/* Unlike the daemon, agents are often tested in a cluster on loopback. */
+static struct sl_own_address select_in_family(const struct sl_address_query *query, bool is_v6,
+                                              bool *has_numeric_seed)
+{
+    static const struct sl_own_address loopback[] = {{.ip = {127, 0, 0, 1}, .set = true},
+                                                     {.ip = {[15] = 1}, .set = true}};
+    if (query->seed_count > 0 && !sl_endpoint_is_set(&query->advertised[is_v6])) {
+        const struct sl_seed_place first =
+            sl_address_locate_seed(query, 0, is_v6, has_numeric_seed);
+        if (first.exists && sl_seed_is_loopback(&first.at))
+            return loopback[is_v6];
+    }
+    return sl_address_select(query, is_v6, has_numeric_seed).own;
+}
+
+/* An agent has one socket, so it prefers an address with a route, and then IPv4. */
+static int select_address(const struct sl_agent *a, const char *wildcard,
+                          const struct sl_endpoint *advertised, struct sl_endpoint *out,
+                          char *errbuf)
+{
+    struct sl_seed_place places[SL_SEEDS_MAX][2] = {0};
+    struct sl_address_query query = {.interface = "",
+                                     .seeds = a->seeds,
+                                     .seed_count = a->seed_count,
+                                     .udp_port = a->seed_port,
+                                     .places = places};
+    struct sl_own_address found[2] = {0};
+    bool has_numeric_seed = false;
+    query.advertised[!sl_endpoint_is_v4(advertised)] = *advertised;
+    resolve_seeds(a, places);
+    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
+        if (is_wildcard_for(wildcard, is_v6) && !sl_endpoint_is_set(&query.advertised[!is_v6]))
+            found[is_v6] = select_in_family(&query, is_v6, &has_numeric_seed);
+    }
+    const bool use_v6 = !found[0].set || (found[0].is_guess && found[1].set && !found[1].is_guess);
+    if (!found[use_v6].set || (found[use_v6].is_guess && has_numeric_seed))
+        return sl_refuse(EADDRNOTAVAIL, errbuf, SL_ERRBUF_SIZE,
+                         "no local address has a route to the seeds; check the routes and the "
+                         "address family, or listen on a specific address");
+    *out = use_v6 ? sl_endpoint_v6(found[1].ip, 0) : sl_endpoint_v4(found[0].ip, 0);
+    return 0;
+}
+
+int sl_agent_parse_addresses(struct sl_agent *a, const struct sl_agent_options *o,
+                             struct sl_endpoint *local, struct sl_endpoint *advertised,
+                             char *errbuf)
+{
+    struct host_port listen = {"", SL_UDP_PORT}, advertise = {"", 0};
+    *local = *advertised = (struct sl_endpoint){.port = 0};
+    int rc = o->listen != NULL ? parse_host_port(o->listen, true, &listen, errbuf) : 0;
+    if (rc == 0 && o->advertise != NULL)
+        rc = parse_host_port(o->advertise, false, &advertise, errbuf);
+    a->seed_port = listen.port != 0 ? listen.port : SL_UDP_PORT;
+    for (const char *const *seed = o->seeds; rc == 0 && seed != NULL && *seed != NULL; seed++)
+        rc = sl_seed_append(a->seeds, &a->seed_count, *seed, a->seed_port, errbuf, SL_ERRBUF_SIZE);
+    if (rc == 0)
+        rc = resolve_host(advertise.host, advertised, errbuf);
+    if (rc == 0)
+        rc = resolve_host(listen.host, local, errbuf);
+    if (rc == 0 && !sl_endpoint_is_set(local))
+        rc = select_address(a, listen.host, advertised, local, errbuf);
+    if (!sl_endpoint_is_set(advertised))
+        *advertised = *local;
+    local->port = listen.port;
+    advertised->port = advertise.port;
+    return rc;
+}

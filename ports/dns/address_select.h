@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Selects the local address of a node that uses kernel sockets: the daemon or an agent. */
+#include "ports/dns/resolver.h"
+#include "ports/os/own_address.h"
+
+__BEGIN_DECLS
+
+/* What a seed's name stands for in one family. */
+struct sl_seed_place {
+    bool exists;           /* the name has an address of this family that is another host's */
+    struct sl_endpoint at; /* one of them; port 0: not known */
+};
+
+/** The inputs of a selection. Arrays of two are indexed by family, IPv4 first. */
+struct sl_address_query {
+    const char *interface;            /**< Limits the search, unless empty. */
+    struct sl_endpoint advertised[2]; /**< All zero if unset. */
+    const char (*seeds)[SL_SEED_BYTES_MAX + 1];
+    uint32_t seed_count;
+    uint16_t udp_port;
+    const struct sl_seed_place (*places)[2]; /**< DNS results for each seed, or NULL. */
+    uint32_t attempt; /**< The seed to try first; past the last seed, the local address. */
+    bool is_named;    /**< A seed's name resolves to loopback, and so denotes this host. */
+};
+
+struct sl_address_choice {
+    struct sl_own_address own;
+    const char *reason, *seed; /**< Concatenated, they explain the choice. */
+};
+
+/** Summarize a DNS result for sl_address_query::places. */
+struct sl_seed_place sl_seed_place_of_name(const struct sl_seed_state *state, bool is_v6);
+
+/** Return a seed's address in one family. Set @p has_numeric_seed if the seed is not a name. */
+struct sl_seed_place sl_address_locate_seed(const struct sl_address_query *query, uint32_t index,
+                                            bool is_v6, bool *has_numeric_seed);
+
+/**
+ * Select an address of one family.
+ *
+ * In order of preference, it is the advertised address if that is local, the source of the route to
+ * the first routable seed, or that of the default route. If no seed can have this family, no route
+ * is used: members might try the address first and be unable to reach it.
+ *
+ * @param has_numeric_seed
+ *   Set if a seed is an address. A guess is then useless, because that seed has no route.
+ */
+struct sl_address_choice sl_address_select(const struct sl_address_query *query, bool is_v6,
+                                           bool *has_numeric_seed);
+
+__END_DECLS

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Alarms for stale policy records, and for the revocation of this node. */
+#include <stdio.h>
+
+#include "lib/modules/authority/node_authority.h"
+#include "ports/monitor/monitor.h"
+
+static void raise_revoked(struct sl_alarms *t, const struct sl_node_info *info)
+{
+    char advice[SL_NAME_BYTES_MAX + 120];
+    snprintf(advice, sizeof(advice),
+             "ask whoever decides for the cluster; `starling allow '%s'` takes it back",
+             info->self.name);
+    sl_alarms_raise(t, SL_ALARM_REVOKED, "", 0, advice,
+                    "the authority has revoked this node, so all members refuse its frames");
+}
+
+static void watch_self(struct sl_alarms *t, const struct sl_node_access *node)
+{
+    struct sl_node_info info = {0};
+    if (node->info(node->context, &info) != 0 || !info.self.revoked)
+        sl_alarms_clear(t, SL_ALARM_REVOKED, NULL);
+    else
+        raise_revoked(t, &info);
+}
+
+/* A node that has just started may wait for its first heartbeat. */
+static void watch_freshness(struct sl_alarms *t, const struct sl_node_authority *now)
+{
+    static const char advice[] = "check that the store runs and that members reach it; `starling "
+                                 "authority status` shows more";
+    const char *place = now->store.place[0] != '\0' ? now->store.place : "the authority's store";
+    if (now->status.is_closed)
+        sl_alarms_raise(t, SL_ALARM_STALE, "", 0, advice,
+                        "no member reaches %s, so this node does not serve", place);
+    else if (now->status.freshness == SL_STALE && now->status.heartbeat_age_ns != UINT64_MAX)
+        sl_alarms_raise(t, SL_ALARM_STALE, "", 0, advice,
+                        "no member reaches %s: revocations may be missing here", place);
+    else
+        sl_alarms_clear(t, SL_ALARM_STALE, NULL);
+}
+
+/* Only the daemon has a store, whose location it adds to the engine's status. */
+static bool read_status(const struct sl_monitor *m, struct sl_node_authority *out)
+{
+    const struct sl_node_access *node = m->reporter->node;
+    const struct sl_authority_access *access = SL_NODE_MODULE(node, authority);
+    if (access != NULL)
+        return access->status(node->context, out) == 0;
+    m->reader.rcu_online();
+    const bool has_authority =
+        sl_facts_status(m->reader.engine, m->reporter->alarms.now_ns, &out->status);
+    m->reader.rcu_offline();
+    return has_authority;
+}
+
+void sl_authority_watch_poll(struct sl_monitor *m)
+{
+    struct sl_node_authority now = {0};
+    if (!read_status(m, &now))
+        return;
+    watch_self(&m->reporter->alarms, m->reporter->node);
+    watch_freshness(&m->reporter->alarms, &now);
+}

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Alarms for leases. Most name only the first group or voter, because all may have the same cause.
+ * Only the engine's thread may read the lease clock, so durations are measured from the poll that
+ * saw a report change.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "lib/base/hash.h"
+#include "lib/modules/lease/ownership.h"
+#include "ports/monitor/monitor.h"
+
+/* Longer than the silence of a voter that has just started, and than the time between two ASKs. */
+#define TIMEOUT_NS  (2 * SL_OWNER_LEASE_NS_MAX)
+#define OUTAGE_NS   (3 * SL_SECOND_NS) /* longer than the gap of any handover */
+#define OUTAGES_MAX 3                  /* more would displace the alarms that give the cause */
+
+struct snapshot {
+    struct sl_monitor *monitor;
+    struct sl_alarms *alarms;
+    const struct sl_ownership_config *config;
+    struct sl_cluster cluster;
+    uint32_t group_count, voter_count;
+    struct sl_owner_report groups[SL_OWNER_GROUPS_MAX];
+    struct sl_owner_witness_report voters[SL_OWNER_VOTERS_MAX];
+};
+
+struct name {
+    char text[SL_NAME_BYTES_MAX + 1];
+};
+
+/* Return how long the value has been unchanged. */
+static uint64_t track(const struct snapshot *s, struct sl_tracked_value *tracked, uint64_t value)
+{
+    if (tracked->since_ns == 0 || tracked->value != value)
+        *tracked = (struct sl_tracked_value){value, s->alarms->now_ns};
+    return s->alarms->now_ns - tracked->since_ns;
+}
+
+static uint64_t id_of(const struct snapshot *s, const char *name)
+{
+    return sl_member_id(&s->cluster, name, strlen(name));
+}
+
+static bool find_member(const struct snapshot *s, uint64_t id, struct name *name)
+{
+    const struct sl_engine_reader *reader = &s->monitor->reader;
+    const struct sl_view *view = sl_engine_view(reader->engine);
+    reader->rcu_online();
+    const uint32_t slot = sl_view_find(view, id, NULL);
+    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
+    if (cold != NULL && name != NULL)
+        snprintf(name->text, sizeof(name->text), "%.*s", cold->name_bytes, cold->text);
+    reader->rcu_offline();
+    return cold != NULL;
+}
+
+/* A voter that an application added at run time, and that never joined, is known only by its ID. */
+static struct name voter_name(const struct snapshot *s, uint64_t id)
+{
+    const struct sl_owner_voters *list = s->monitor->lease.voters;
+    struct name name;
+    if (find_member(s, id, &name))
+        return name;
+    if (list == NULL)
+        list = &s->config->voters;
+    snprintf(name.text, sizeof(name.text), "%016" PRIx64, id);
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (id_of(s, list->names[i]) == id)
+            memcpy(name.text, list->names[i], sizeof(name.text));
+    }
+    return name;
+}
+
+static bool is_stuck(uint64_t reason)
+{
+    return reason == SL_OWNER_NO_QUORUM || reason == SL_OWNER_VOTER_MISMATCH ||
+           reason == SL_OWNER_WAITING;
+}
+
+static void report_majority(const struct snapshot *s)
+{
+    uint32_t group = 0;
+    while (group < s->group_count && !is_stuck(s->groups[group].reason))
+        group++;
+    const bool has_stuck_group = group < s->group_count;
+    if (track(s, &s->monitor->lease.is_stuck, has_stuck_group) < TIMEOUT_NS || !has_stuck_group)
+        sl_alarms_clear(s->alarms, SL_ALARM_NO_MAJORITY, "");
+    else
+        sl_alarms_raise(s->alarms, SL_ALARM_NO_MAJORITY, "", 0,
+                        "see whether the witnesses run, and whether all have the same [owners]",
+                        "this node cannot get group '%s' from a majority of the witnesses (%s)",
+                        s->config->groups[group].name,
+                        sl_owner_reason_name(s->groups[group].reason));
+}
+
+static void report_voters(const struct snapshot *s)
+{
+    struct sl_lease_watch *watch = &s->monitor->lease;
+    uint64_t silent_id = 0;
+    bool is_requesting = false;
+    for (uint32_t i = 0; i < s->group_count; i++)
+        is_requesting |= s->groups[i].reason < SL_OWNER_NO_CANDIDATE;
+    for (uint32_t i = s->voter_count; i-- > 0;) {
+        if (track(s, &watch->replies[i], s->voters[i].answered_ns) >= TIMEOUT_NS)
+            silent_id = s->voters[i].id;
+    }
+    if (track(s, &watch->is_requesting, is_requesting) < TIMEOUT_NS || !is_requesting ||
+        silent_id == 0)
+        sl_alarms_clear(s->alarms, SL_ALARM_WITNESS, "");
+    else
+        sl_alarms_raise(s->alarms, SL_ALARM_WITNESS, "", 0,
+                        "see whether it runs, and has [owners] witnesses; without a majority of "
+                        "the witnesses, groups have no owner",
+                        "witness '%s' does not answer", voter_name(s, silent_id).text);
+}
+
+/* Only voters and the group's candidates learn who owns it. */
+static bool is_involved(const struct snapshot *s, const struct sl_owner_group *group)
+{
+    const struct sl_engine_reader *reader = &s->monitor->reader;
+    bool found = false;
+    for (uint32_t i = 0; i < s->voter_count; i++)
+        found |= s->voters[i].id == sl_engine_self_id(reader->engine);
+    for (uint32_t i = 0; i < group->candidate_count; i++)
+        found |= strcmp(group->candidates[i].name, reader->config->name) == 0;
+    return found;
+}
+
+static void report_outages(const struct snapshot *s, bool is_starting)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < s->group_count; i++) {
+        const struct sl_owner_group *group = &s->config->groups[i];
+        const uint64_t owner_id = s->groups[i].owner_id;
+        const bool is_out =
+            track(s, &s->monitor->lease.owners[i], owner_id) >= OUTAGE_NS && owner_id == 0;
+        if (is_out && !is_starting && is_involved(s, group) && count++ < OUTAGES_MAX)
+            sl_alarms_raise(s->alarms, SL_ALARM_NO_OWNER, group->name, 0,
+                            "`starling owners` at each candidate shows why it does not serve",
+                            "group '%s' has no owner", group->name);
+        else
+            sl_alarms_clear(s->alarms, SL_ALARM_NO_OWNER, group->name);
+    }
+}
+
+static void report_unknown_names(const struct snapshot *s)
+{
+    static const char advice[] = "compare the name with `starling members`, or start that member";
+    for (uint32_t i = 0; i < s->voter_count; i++) {
+        if (find_member(s, s->voters[i].id, NULL))
+            continue;
+        sl_alarms_raise(s->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
+                        "[owners] witnesses has '%s', but no member has this name",
+                        voter_name(s, s->voters[i].id).text);
+        return;
+    }
+    for (uint32_t group = 0; group < s->group_count; group++) {
+        const struct sl_owner_group *g = &s->config->groups[group];
+        for (uint32_t i = 0; i < g->candidate_count; i++) {
+            if (find_member(s, id_of(s, g->candidates[i].name), NULL))
+                continue;
+            sl_alarms_raise(s->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
+                            "[owner %s] candidates has '%s', but no member has this name", g->name,
+                            g->candidates[i].name);
+            return;
+        }
+    }
+    sl_alarms_clear(s->alarms, SL_ALARM_NO_MEMBER, "");
+}
+
+void sl_lease_watch_poll(struct sl_monitor *m)
+{
+    if (m->reader.config->ownership == NULL)
+        return;
+    struct snapshot s = {
+        .monitor = m,
+        .alarms = &m->reporter->alarms,
+        .config = m->reader.config->ownership,
+        .cluster = sl_cluster_from_name(m->reader.config->cluster_name),
+    };
+    const bool is_starting = s.alarms->now_ns < m->reporter->started_ns + TIMEOUT_NS;
+    s.group_count = sl_ownership_list(m->reader.engine, s.groups);
+    s.voter_count = sl_ownership_witnesses(m->reader.engine, s.voters);
+    report_outages(&s, is_starting);
+    report_majority(&s);
+    report_voters(&s);
+    if (!is_starting)
+        report_unknown_names(&s);
+}

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/alarms.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+const char *sl_alarm_name(enum sl_alarm_kind kind)
+{
+    static const char *const names[] = {
+#define SL_ALARM_NAME(name, text, level) text,
+        SL_ALARMS(SL_ALARM_NAME)
+#undef SL_ALARM_NAME
+    };
+    return names[kind];
+}
+
+enum sl_log_level sl_alarm_level(const char *kind)
+{
+    static const enum sl_log_level levels[] = {
+#define SL_ALARM_LEVEL(name, text, level) SL_LOG_##level,
+        SL_ALARMS(SL_ALARM_LEVEL)
+#undef SL_ALARM_LEVEL
+    };
+    for (uint32_t i = 0; i < SL_ALARM_KINDS; i++) {
+        if (strcmp(sl_alarm_name((enum sl_alarm_kind)i), kind) == 0)
+            return levels[i];
+    }
+    return SL_LOG_WARNING;
+}
+
+/* Each kind of alarm has an id in the log. */
+static struct sl_log_event log_event(enum sl_alarm_kind kind, const char *subject, bool is_over)
+{
+    static const enum sl_log_id ids[] = {
+#define SL_ALARM_ID(name, text, level) [SL_ALARM_##name] = SL_LOG_ID_ALARM_##name,
+        SL_ALARMS(SL_ALARM_ID)
+#undef SL_ALARM_ID
+    };
+    struct sl_log_event event = {.id = ids[kind]};
+    sl_log_field(&event, "state", "%s", is_over ? "over" : "begun");
+    sl_log_field(&event, "subject", "%s", subject);
+    return event;
+}
+
+static bool is_about(const struct sl_alarm_now *t, enum sl_alarm_kind kind, const char *subject)
+{
+    return t->kind == kind && (subject == NULL || strncmp(t->shown.subject, subject,
+                                                          sizeof(t->shown.subject) - 1) == 0);
+}
+
+static uint32_t find(const struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject)
+{
+    uint32_t i = 0;
+    while (i < t->count && !is_about(&t->list[i], kind, subject))
+        i++;
+    return i;
+}
+
+static void end_one(struct sl_alarms *t, uint32_t i)
+{
+    struct sl_alarm_now over = t->list[i];
+    memmove(&t->list[i], &t->list[i + 1], (t->count - i - 1) * sizeof(t->list[0]));
+    t->count--;
+    const struct sl_log_event event = log_event(over.kind, over.shown.subject, true);
+    sl_log_rate_line(&t->lines[over.kind], t->now_ns, SL_LOG_NOTICE, &event, "over (%s): %s",
+                     over.shown.kind, over.shown.text);
+}
+
+void sl_alarms_turn(struct sl_alarms *t, uint64_t now_ns, uint64_t time_ns)
+{
+    t->now_ns = now_ns;
+    t->time_ns = time_ns;
+    for (uint32_t i = t->count; i-- > 0;) {
+        if (t->list[i].until_ns != 0 && t->list[i].until_ns <= now_ns)
+            end_one(t, i);
+    }
+    for (uint32_t kind = 0; kind < SL_ALARM_KINDS; kind++)
+        sl_log_rate_flush(&t->lines[kind], now_ns);
+}
+
+void sl_alarms_raise(struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject,
+                     uint64_t lasts_ns, const char *advice, const char *text, ...)
+{
+    struct sl_alarm now = {.since_ns = t->time_ns};
+    va_list arguments;
+    va_start(arguments, text);
+    vsnprintf(now.text, sizeof(now.text), text, arguments);
+    va_end(arguments);
+    snprintf(now.kind, sizeof(now.kind), "%s", sl_alarm_name(kind));
+    snprintf(now.subject, sizeof(now.subject), "%s", subject);
+    snprintf(now.advice, sizeof(now.advice), "%s", advice);
+    uint32_t i = find(t, kind, now.subject);
+    bool known = i < t->count;
+    const struct sl_log_event event = log_event(kind, now.subject, false);
+    if (known)
+        now.since_ns = t->list[i].shown.since_ns;
+    if (!known || strcmp(t->list[i].shown.text, now.text) != 0)
+        sl_log_rate_line(&t->lines[kind], t->now_ns, sl_alarm_level(now.kind), &event, "%s: %s; %s",
+                         now.kind, now.text, now.advice);
+    if (i == SL_NODE_ALARMS_MAX)
+        return;
+    t->list[i] = (struct sl_alarm_now){
+        .kind = kind, .until_ns = lasts_ns != 0 ? t->now_ns + lasts_ns : 0, .shown = now};
+    t->count += !known;
+}
+
+void sl_alarms_clear(struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject)
+{
+    for (uint32_t i = t->count; i-- > 0;) {
+        if (is_about(&t->list[i], kind, subject))
+            end_one(t, i);
+    }
+}
+
+void sl_alarms_finish(struct sl_alarms *t)
+{
+    for (uint32_t kind = 0; kind < SL_ALARM_KINDS; kind++)
+        sl_log_rate_finish(&t->lines[kind]);
+}
+
+uint32_t sl_alarms_copy(const struct sl_alarms *t, struct sl_alarm out[SL_NODE_ALARMS_MAX])
+{
+    for (uint32_t i = 0; i < t->count; i++)
+        out[i] = t->list[i].shown;
+    return t->count;
+}
+
+const struct sl_alarm *sl_alarms_first(const struct sl_alarms *t, enum sl_alarm_kind kind)
+{
+    const uint32_t i = find(t, kind, NULL);
+    return i < t->count ? &t->list[i].shown : NULL;
+}
+
+bool sl_alarms_has(const struct sl_alarms *t, enum sl_alarm_kind kind)
+{
+    return find(t, kind, NULL) < t->count;
+}
+
+bool sl_alarms_has_no_link(const struct sl_alarms *t)
+{
+    return find(t, SL_ALARM_LINK, "") < t->count ||
+           (find(t, SL_ALARM_LINK, "a") < t->count && find(t, SL_ALARM_LINK, "b") < t->count);
+}

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/census.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/api/certificates.h"
+#include "lib/api/service.h"
+#include "lib/api/tags.h"
+#include "lib/base/mix.h"
+#include "lib/gossip/detect/indirect.h"
+#include "ports/os/clocks.h"
+
+_Static_assert(SL_STATUS_COUNT == SL_NODE_STATUSES, "a count for each status");
+
+/* ---- one member ---- */
+
+static bool is_joining(const struct sl_engine *engine)
+{
+    return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) == SL_PHASE_JOINING;
+}
+
+enum sl_member_status sl_census_status(const struct sl_engine *engine,
+                                       const struct sl_view_item *member)
+{
+    if (member->removed)
+        return SL_STATUS_REMOVED;
+    if (sl_is_denied(engine, member->id))
+        return SL_STATUS_REVOKED;
+    if (!sl_word_is_live(member->word) || sl_engine_member_is_up(engine, member->id))
+        return (enum sl_member_status)sl_word_status(member->word);
+    if (sl_engine_is_expired(engine, member->slot))
+        return SL_STATUS_EXPIRED;
+    switch (sl_service_of(engine, member->id)) {
+    case SL_SERVICE_MAINTENANCE:
+        return SL_STATUS_MAINTENANCE;
+    case SL_SERVICE_DRAINING:
+        return SL_STATUS_DRAINING;
+    default:
+        if (sl_engine_is_pending(engine, member->slot))
+            return SL_STATUS_PENDING;
+        /* While this node joins, no member is up, but that says nothing about the member. */
+        return is_joining(engine) ? (enum sl_member_status)sl_word_status(member->word)
+                                  : SL_STATUS_UNREACHABLE;
+    }
+}
+
+bool sl_census_is_unwell(const struct sl_engine *engine, uint64_t id, enum sl_member_status status)
+{
+    return status != SL_STATUS_ALIVE || sl_engine_path(engine, id, 0) == SL_PATH_DOWN ||
+           sl_engine_path(engine, id, 1) == SL_PATH_DOWN;
+}
+
+/* The engine judges a path only while the member answers in the other one. A member that only
+ * helpers reach answers in neither. */
+static void paths_fill(const struct sl_engine *engine, struct sl_member_info *m)
+{
+    const bool is_out_of_reach = !m->up && sl_indirect_is_needed(engine, m->id);
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
+        const enum sl_path_state state = sl_engine_path(engine, m->id, plane);
+        m->paths[plane] =
+            (uint8_t)(is_out_of_reach && state != SL_PATH_NONE ? SL_PATH_DOWN : state);
+    }
+}
+
+void sl_census_describe(const struct sl_engine *engine, const struct sl_view_item *member,
+                        struct sl_member_info *m)
+{
+    const struct sl_identity identity = sl_cold_identity(member->cold);
+    memset(m, 0, sizeof(*m));
+    m->id = member->id;
+    m->word = member->word;
+    m->v4 = identity.v4;
+    m->v6 = identity.v6;
+    m->second = sl_cold_second(member->cold);
+    m->self = member->id == sl_engine_self_id(engine);
+    memcpy(m->name, identity.name, identity.name_bytes);
+    m->status = (uint8_t)sl_census_status(engine, member);
+    m->revoked = m->status == SL_STATUS_REVOKED;
+    m->up = m->status <= SL_STATUS_SUSPECT && sl_engine_member_is_up(engine, m->id);
+    paths_fill(engine, m);
+}
+
+static uint64_t mix_endpoint(uint64_t seed, const struct sl_endpoint *endpoint)
+{
+    uint64_t ip[2];
+    memcpy(ip, endpoint->ip, sizeof(ip));
+    return sl_mix(seed ^ endpoint->port, sl_mix(ip[0], ip[1]));
+}
+
+/* ---- all members ---- */
+
+static void name_overdue(struct sl_census *c, const struct sl_cold *cold)
+{
+    const size_t at = strlen(c->overdue);
+    if (at + sizeof(", ") + cold->name_bytes <= sizeof(c->overdue))
+        snprintf(c->overdue + at, sizeof(c->overdue) - at, "%s%.*s", at > 0 ? ", " : "",
+                 cold->name_bytes, cold->text);
+}
+
+static void count_slice(struct sl_census *c, const struct sl_engine_reader *reader, uint32_t slice)
+{
+    const struct sl_engine *engine = reader->engine;
+    struct sl_census_slice *s = &c->slices[slice];
+    struct sl_view_range range;
+    struct sl_view_item item;
+    memset(s, 0, sizeof(*s));
+    sl_view_range_begin(&range, sl_engine_view(engine), slice * SL_SLICE_IDS,
+                        (slice + 1) * SL_SLICE_IDS - 1);
+    while (sl_view_range_next(&range, &item)) {
+        const enum sl_member_status status = sl_census_status(engine, &item);
+        const struct sl_identity identity = sl_cold_identity(item.cold);
+        s->by_status[status]++;
+        s->has_unwell |= sl_census_is_unwell(engine, item.id, status);
+        if (status == SL_STATUS_PENDING && sl_engine_is_overdue(engine, item.slot)) {
+            name_overdue(c, item.cold);
+            s->has_alarm = true;
+        }
+        if (sl_word_is_live(item.word))
+            s->has_alarm |= sl_setup_watch_compare(&c->setup, &reader->config->setup, &identity);
+        if (status > SL_STATUS_SUSPECT)
+            continue;
+        const struct sl_endpoint second = sl_cold_second(item.cold);
+        s->up +=
+            mix_endpoint(mix_endpoint(mix_endpoint(item.id, &identity.v4), &identity.v6), &second);
+    }
+}
+
+static void count(struct sl_census *c, const struct sl_engine_reader *reader)
+{
+    uint64_t up = sl_engine_tag_changes(reader->engine);
+    c->overdue[0] = '\0';
+    memset(c->by_status, 0, sizeof(c->by_status));
+    memset(&c->setup, 0, sizeof(c->setup));
+    for (uint32_t i = 0; i < SL_SLICES; i++) {
+        if (c->slices[i].has_alarm || sl_slice_has_changed(reader->slices, i, c->generation))
+            count_slice(c, reader, i);
+        for (uint32_t status = 0; status < SL_STATUS_COUNT; status++)
+            c->by_status[status] += c->slices[i].by_status[status];
+        up += c->slices[i].up;
+    }
+    c->has_changed |= up != c->up;
+    c->up = up;
+}
+
+void sl_census_take(struct sl_census *c, const struct sl_engine_reader *reader)
+{
+    const struct sl_engine *engine = reader->engine;
+    const uint64_t phase = __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_ACQUIRE);
+    const uint64_t generation = sl_engine_generation(engine);
+    const uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
+    /* Whoever learns that the join has ended must not get a count from its middle. */
+    if (phase != c->phase)
+        c->due_ns = 0;
+    if (now_ns < c->due_ns || (c->due_ns != 0 && generation == c->generation))
+        return;
+    reader->rcu_online();
+    count(c, reader);
+    reader->rcu_offline();
+    c->phase = phase;
+    c->generation = generation;
+    c->due_ns = now_ns + 1 + sl_clock_rest_ns(sl_time_ns(CLOCK_MONOTONIC) - now_ns);
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/certificate_watch.h"
+
+#include "lib/api/macros.h"
+
+void sl_certificate_watch_poll(struct sl_alarms *t, struct sl_certificate_status status)
+{
+    static const char advice[] =
+        "sign another with `starling cert sign`, put it in this one's place, and run `starling "
+        "reload` (library: sl_node_set_certificate(), SetCertificate); an expired member gets no "
+        "traffic";
+    char warning[SL_CERTIFICATE_WARNING_BYTES];
+    if (sl_certificate_format_warning(status.until_s, t->time_ns / SL_SECOND_NS, warning))
+        sl_alarms_raise(t, SL_ALARM_CERTIFICATE, "", 0, advice, "%s", warning);
+    else
+        sl_alarms_clear(t, SL_ALARM_CERTIFICATE, NULL);
+    if (status.is_mass_expiry)
+        sl_alarms_raise(t, SL_ALARM_MASS_EXPIRY, "", 0,
+                        "correct this machine's clock, or renew the certificates of all members",
+                        "most members' certificates appear expired, so expiry is not enforced");
+    else
+        sl_alarms_clear(t, SL_ALARM_MASS_EXPIRY, NULL);
+}

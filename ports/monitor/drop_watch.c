@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/drop_watch.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "lib/api/macros.h"
+#include "ports/os/plain_text.h"
+
+/* Frames that the node itself lost or held back are an alarm for this long. */
+#define LOSS_NS (10 * SL_SECOND_NS)
+
+/* A refused node asks again after join_retry_max at the latest. An alarm is over after
+ * REFUSED_TIMES times join_retry_max without a refused frame. */
+#define REFUSED_TIMES 6
+
+/* Looks come once a second. If they are this far apart, the process has stood still. */
+#define PAUSE_NS  2000000000ull
+/* The frames that waited meanwhile all count towards the byte cap of the next second. */
+#define WAKING_NS 3000000000ull
+
+/* The byte cap exists to smooth bursts, and one burst can span two polls. It raises an alarm only
+ * if it delayed packets in this many of the last eight. */
+#define CAP_POLLS_MIN 3
+
+#define SENDER_BYTES (SL_ENDPOINT_BYTES + 18)
+
+/* A healthy network causes fewer drops than this in a minute. */
+#define MANY 100
+
+/* The first two groups occur on any link; the third is a notice only in large numbers. */
+static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
+{
+    switch (reason) {
+    case SL_DROP_NOT_GOSSIP:
+    case SL_DROP_IP_NOT_MINE:
+    case SL_DROP_FROM_SELF:
+        return SL_LOG_DEBUG;
+    case SL_DROP_DUPLICATE_NODE: /* an alarm if it lasts */
+    case SL_DROP_ANSWER_NO_ROOM:
+    case SL_DROP_PERHAPS_RECORDED:
+    case SL_DROP_NEIGHBOUR_UNRESOLVED:
+    case SL_DROP_PLANE_DOWN: /* an alarm says so */
+    case SL_DROP_PING_SURPLUS:
+    case SL_DROP_TARGET_OTHER:
+    case SL_DROP_TARGET_UNKNOWN:
+    case SL_DROP_BFD_ADMIN_DOWN:
+    case SL_DROP_BFD_ECHO_OLD: /* a kernel on the neighbour's port may return it as well */
+        return SL_LOG_INFO;
+    case SL_DROP_UNSOLICITED:    /* an answer that came late */
+    case SL_DROP_BFD_NO_SESSION: /* the neighbour began first, or goes on a little longer */
+    case SL_DROP_MEMBER_UNKNOWN: /* its claim is still under way, as after a join */
+        return count < MANY ? SL_LOG_INFO : SL_LOG_NOTICE;
+    default:
+        return SL_LOG_NOTICE;
+    }
+}
+
+/* What a drop for a reason means, and what to do about it. */
+struct rule {
+    enum sl_alarm_kind kind;
+    bool must_last; /* an alarm only if the counter had also grown at the last look */
+    const char *subject;
+    const char *text, *advice; /* NULL: the drop raises no alarm */
+};
+
+#define TABLE_FULL_TEXT   "the member table is full, new members are refused"
+#define TABLE_FULL_ADVICE "raise protocol.max_members on all nodes, and restart them one by one"
+
+static const struct rule rules[SL_DROP_COUNT] = {
+    [SL_DROP_CLUSTER_OTHER] = {SL_ALARM_OTHER_CLUSTER, false, "",
+                               "frames of a cluster with another name come in and are refused",
+                               "compare cluster.name there and here; if that node belongs to "
+                               "another cluster, correct its seeds (join.seeds); then restart it"},
+    [SL_DROP_NOT_SEALED] = {SL_ALARM_NOT_SEALED, false, "",
+                            "frames in the clear come in and are refused",
+                            "the node there has security.mode = off: set it to sealed, copy a "
+                            "member's key file to it, and restart it"},
+    [SL_DROP_KEY_UNKNOWN] =
+        {SL_ALARM_KEY_UNKNOWN, false, "", "frames come in under a key that this node does not have",
+         "if that is a member that missed a change of keys, give it a member's key file; if it is "
+         "this node, do that here. Anybody can send such frames"},
+    /* A bit may change on any link. */
+    [SL_DROP_FORGED] = {SL_ALARM_FORGED, true, "",
+                        "frames come in that no member sealed, or that were damaged on the way",
+                        "see which program sends them there (`ss -uapn`), and end it; if none "
+                        "does, a device on the way damages packets, or another host uses that "
+                        "address"},
+    [SL_DROP_CLAIM_UNSIGNED] =
+        {SL_ALARM_NOT_SIGNED, false, "others",
+         "the members that answer do not sign what they say, so this node "
+         "refuses it, and stays alone",
+         "set security.signed_claims = change on this node and restart it, and "
+         "then on each of the others"},
+    [SL_DROP_IP_MERGED] = {SL_ALARM_MERGED, false, "way",
+                           "a kernel on the way merges UDP frames, and merged ones are lost",
+                           "on the host whose card receives the frames for this machine, run "
+                           "`ethtool -K CARD rx-udp-gro-forwarding off rx-gro-list off`"},
+    /* A frame that this node sent before its restart may arrive late. */
+    [SL_DROP_DUPLICATE_NODE] =
+        {SL_ALARM_ADDRESS_CONFLICT, true, "twin",
+         "another node with this node's name sends from this node's own address",
+         "a cloned machine? give one of the two an address, a MAC address and a "
+         "node.name of its own"},
+    [SL_DROP_MEMBERS_FULL] = {SL_ALARM_TABLE_FULL, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
+    /* A cold record may be free a moment later. */
+    [SL_DROP_MEMBER_RECORDS_FULL] = {SL_ALARM_TABLE_FULL, true, "", TABLE_FULL_TEXT,
+                                     TABLE_FULL_ADVICE},
+    [SL_DROP_STATE_FULL] =
+        {SL_ALARM_STATE_FULL, false, "",
+         "keys, events or facts find no room at this node, so it may miss them",
+         "`starling members` shows whose (REFUSED); write less, or raise max_events, max_keys, "
+         "state_bytes, max_member_keys, member_state_bytes or max_facts in [protocol] on all "
+         "nodes, and restart them one by one"},
+    [SL_DROP_BYTE_CAP] = {SL_ALARM_BYTE_CAP, false, "",
+                          "frames are held back, because the byte cap is reached",
+                          "see which class fills it (`starling stats`); if this lasts, raise "
+                          "protocol.byte_cap on all nodes, and restart them one by one"},
+    /* A single message may come from a sender that is not known yet. */
+    [SL_DROP_MESSAGE_REFUSED] =
+        {SL_ALARM_BYTE_CAP, true, "messages",
+         "incoming messages are dropped: they exceed their share of the byte cap, or their sender "
+         "is not known",
+         "send fewer or shorter messages to this node, or raise protocol.byte_cap on all nodes"},
+};
+
+static const struct rule rule_in_clear = {
+    SL_ALARM_KEY_UNKNOWN, false, "",
+    "sealed frames come in and are refused, because security.mode is off",
+    "copy a member's key file to this node, set security.mode = sealed, and restart it"};
+
+static bool is_loss(enum sl_drop reason)
+{
+    return reason == SL_DROP_ENGINE_RING_FULL || reason == SL_DROP_ENGINE_INPUT_EMPTY ||
+           reason == SL_DROP_MBUF_EMPTY || reason == SL_DROP_TX_FULL ||
+           reason == SL_DROP_RX_MISSED || reason == SL_DROP_BFD_RING_FULL;
+}
+
+/* Whether another alarm explains the drops. */
+static bool is_explained(const struct sl_alarms *t, enum sl_drop reason)
+{
+    switch (reason) {
+    case SL_DROP_FORGED: /* short frames that were merged look like one that was forged */
+        return sl_alarms_has(t, SL_ALARM_MERGED);
+    case SL_DROP_TX_FULL: /* a node whose link is down cannot send */
+        return sl_alarms_has(t, SL_ALARM_LINK);
+    case SL_DROP_BYTE_CAP: /* a node that nobody answers asks all of them again and again */
+        return sl_alarms_has(t, SL_ALARM_ALONE);
+    default:
+        return false;
+    }
+}
+
+/* Notes who sends what is refused. Another sender or key is named only once this one has been
+ * silent for refused_ns, so that the text does not change with each frame. */
+static void note_sender(struct sl_drop_watch *w, enum sl_drop reason, uint64_t now_ns)
+{
+    struct sl_drop_sender *sender = &w->senders[reason];
+    struct sl_endpoint from;
+    uint16_t key_id;
+    if (w->node == NULL || w->node->refused(w->node->context, reason, &from, &key_id) == 0)
+        return;
+    if (now_ns < sender->until_ns &&
+        (!sl_endpoint_equal(&from, &sender->from) || key_id != sender->key_id))
+        return;
+    sender->from = from;
+    sender->key_id = key_id;
+    sender->until_ns = now_ns + w->refused_ns;
+}
+
+/* " (from ADDRESS)" or " (key ID, from ADDRESS)"; empty: it is not known. */
+static void write_sender(char out[SENDER_BYTES], const struct sl_drop_sender *sender)
+{
+    out[0] = '\0';
+    if (sender->key_id != 0)
+        snprintf(out, SENDER_BYTES, " (key %04x, from %s)", sender->key_id,
+                 sl_endpoint_text(&sender->from).text);
+    else if (sl_endpoint_is_set(&sender->from))
+        snprintf(out, SENDER_BYTES, " (from %s)", sl_endpoint_text(&sender->from).text);
+}
+
+/* lasts: the counter had also grown at the last look. */
+static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_drop reason,
+                        bool lasts)
+{
+    const bool is_in_clear = reason == SL_DROP_KEY_UNKNOWN && w->is_clear;
+    const struct rule *rule = is_in_clear ? &rule_in_clear : &rules[reason];
+    char sender[SENDER_BYTES];
+    write_sender(sender, &w->senders[reason]);
+    /* Members refuse a few unsigned claims at any time, such as news of items that have expired. */
+    if (is_explained(t, reason) || (reason == SL_DROP_CLAIM_UNSIGNED && !w->is_alone))
+        return;
+    if (reason == SL_DROP_BYTE_CAP) {
+        w->cap_history |= w->looked_ns >= w->awake_ns;
+        if (__builtin_popcount(w->cap_history) < CAP_POLLS_MIN)
+            return;
+    }
+    if (is_loss(reason))
+        sl_alarms_raise(t, SL_ALARM_OVERLOAD, sl_drop_name(reason), LOSS_NS,
+                        "run `starling doctor`; give the node CPUs of its own (workers.cpus), or "
+                        "more workers (workers.count)",
+                        "frames are lost in this node: %s", sl_drop_text(reason));
+    else if (rule->text != NULL && (lasts || !rule->must_last))
+        sl_alarms_raise(t, rule->kind, rule->subject,
+                        reason == SL_DROP_BYTE_CAP ? LOSS_NS : w->refused_ns, rule->advice, "%s%s",
+                        rule->text, sender);
+}
+
+static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t count, uint64_t now_ns)
+{
+    uint64_t more = count - w->logged[reason];
+    enum sl_log_level level = level_of(reason, more);
+    struct sl_log_event event = {.id = SL_LOG_ID_DROPS};
+    char sender[SENDER_BYTES];
+    sl_log_field(&event, "reason", "%s", sl_drop_name(reason));
+    sl_log_field_number(&event, "count", more);
+    sl_log_field_number(&event, "all", count);
+    write_sender(sender, &w->senders[reason]);
+    if (w->logged[reason] == 0)
+        sl_log_event_line(level, &event,
+                          "frames dropped: %s (%s), %" PRIu64 " so far%s; further ones are "
+                          "counted",
+                          sl_drop_name(reason), sl_drop_text(reason), count, sender);
+    else
+        sl_log_event_line(level, &event, "frames dropped: %s, %" PRIu64 " more, %" PRIu64 " in all",
+                          sl_drop_name(reason), more, count);
+    w->logged[reason] = count;
+    w->due_ns[reason] = now_ns + SL_DROP_WATCH_AGAIN_NS;
+}
+
+void sl_drop_watch_open(struct sl_drop_watch *w, const struct sl_node_access *node,
+                        uint64_t join_retry_max_ns)
+{
+    *w = (struct sl_drop_watch){.node = node, .refused_ns = REFUSED_TIMES * join_retry_max_ns};
+}
+
+void sl_drop_watch_look(struct sl_drop_watch *w, struct sl_alarms *alarms,
+                        const uint64_t drops[SL_DROP_COUNT], uint64_t now_ns)
+{
+    if (w->looked_ns != 0 && now_ns - w->looked_ns >= PAUSE_NS)
+        w->awake_ns = now_ns + WAKING_NS;
+    w->looked_ns = now_ns;
+    w->cap_history = (uint8_t)(w->cap_history << 1);
+    for (uint32_t i = 0; i < SL_DROP_COUNT; i++) {
+        enum sl_drop reason = (enum sl_drop)i;
+        bool grew = drops[i] != w->seen[i];
+        if (grew) {
+            note_sender(w, reason, now_ns);
+            raise_alarm(w, alarms, reason, w->grew[i]);
+        }
+        w->grew[i] = grew;
+        w->seen[i] = drops[i];
+        if (drops[i] != w->logged[i] && now_ns >= w->due_ns[i])
+            log_drops(w, reason, drops[i], now_ns);
+    }
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+#include "lib/api/config.h"
+#include "lib/api/slices.h"
+
+/** Read-only access to an engine, which may run on another thread. */
+struct sl_engine_reader {
+    const struct sl_engine *engine;
+    const struct sl_config *config;
+    const struct sl_slices *slices;
+    /** These delimit each read of the view. They do not nest, and nothing may block in between. */
+    void (*rcu_online)(void);
+    void (*rcu_offline)(void);
+};

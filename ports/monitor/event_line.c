@@ -1,0 +1,361 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/event_line.h"
+#include "lib/api/word.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+/* The engine repeats the event while the conflict lasts, and sends none when it is over. */
+#define CONFLICT_NS 60000000000ull
+
+/* Each event of the engine has an id in the log. */
+static const enum sl_log_id ids[SL_EVENT_COUNT] = {
+#define SL_EVENT_ID(name, text) [SL_EVENT_##name] = SL_LOG_ID_##name,
+    SL_EVENTS(SL_EVENT_ID)
+#undef SL_EVENT_ID
+};
+
+struct sl_log_event sl_event_log(const struct sl_feed_event *e)
+{
+    struct sl_log_event event = {.id = ids[e->type]};
+    bool is_of_zone = sl_event_names_zone((enum sl_event_type)e->type);
+    sl_log_field(&event, is_of_zone ? "zone" : "member", "%s", e->name);
+    sl_log_field(&event, "accuser", "%s", e->accuser);
+    sl_log_field(&event, "address", "%s", sl_endpoint_text(&e->endpoint).text);
+    sl_log_field(&event, "detail", "%s", e->detail);
+    return event;
+}
+
+__attribute__((format(printf, 3, 4))) static void
+put(struct sl_event_line *line, enum sl_log_level level, const char *format, ...)
+{
+    va_list arguments;
+    line->level = level;
+    va_start(arguments, format);
+    vsnprintf(line->text, sizeof(line->text), format, arguments);
+    va_end(arguments);
+}
+
+static void put_alive(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    if (e->previous_word == 0) {
+        put(line, SL_LOG_NOTICE, "member '%s' is alive", e->name);
+        return;
+    }
+    bool same_life = sl_word_generation(e->word) == sl_word_generation(e->previous_word);
+    if (!sl_word_is_live(e->previous_word))
+        put(line, SL_LOG_NOTICE, "member '%s' is alive again", e->name);
+    else if (same_life)
+        put(line, SL_LOG_INFO, "member '%s' is alive: it refuted the suspicion", e->name);
+    else
+        put(line, SL_LOG_NOTICE, "member '%s' is alive: it has started again", e->name);
+}
+
+static void put_accused(struct sl_event_line *line, enum sl_log_level level,
+                        const struct sl_feed_event *e, const char *what)
+{
+    if (e->accuser[0] != '\0')
+        put(line, level, "member '%s' is %s by '%s'", e->name, what, e->accuser);
+    else if (e->accuser_id != 0)
+        put(line, level, "member '%s' is %s by %016" PRIx64, e->name, what, e->accuser_id);
+    else
+        put(line, level, "member '%s' is %s", e->name, what);
+}
+
+/* Only conflicts about other hosts' addresses (id 0), because port_keeper.c reports those about
+ * this node's own. */
+static void put_rival(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    if (e->id == 0)
+        put(line, SL_LOG_NOTICE,
+            "the host with MAC address %s claims the address of another host, %s; the one known "
+            "before is kept while it answers",
+            e->name, sl_endpoint_text(&e->endpoint).text);
+}
+
+static void put_refuted(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    put(line, SL_LOG_WARNING,
+        "other members declared this node %s, and it has refuted that; if this happens again, look "
+        "at its load, its link and `starling stats`",
+        sl_word_status(e->previous_word) == SL_SUSPECT ? "suspect" : "gone");
+}
+
+static void put_key_refused(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    put(line, SL_LOG_WARNING,
+        "a node at %s claims to be member '%s', but has another key: its claims are refused; "
+        "a member that has a new key needs certificates, or must wait until it is forgotten",
+        sl_endpoint_text(&e->endpoint).text, e->name);
+}
+
+static void put_degraded(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    bool is_lossy = strcmp(e->detail, "loss") == 0;
+    put(line, SL_LOG_WARNING, "the path to neighbour '%s' %s; `starling neighbours` shows figures",
+        e->name, is_lossy ? "loses frames" : "has become slow");
+}
+
+/* The event has a name only if gossip decides the session. */
+static const char *explain_bfd(const struct sl_feed_event *e)
+{
+    if (strcmp(e->detail, "admin-down") == 0)
+        return "it is switched off here";
+    if (strcmp(e->detail, "neighbor-admin-down") == 0)
+        return "it has switched its session off";
+    if (e->name[0] != '\0')
+        return "it is no live member that this node reaches";
+    if (strcmp(e->detail, "echo-failed") == 0)
+        return "it no longer returns this node's echo packets";
+    return strcmp(e->detail, "control-expiry") == 0 ? "nothing came from it for the detection time"
+                                                    : "it does not receive this node's packets";
+}
+
+static void put_bfd(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
+    if (e->type == SL_EVENT_BFD_UP)
+        put(line, SL_LOG_NOTICE, "BFD: %s is up", at.text);
+    else
+        put(line, SL_LOG_WARNING, "BFD: %s is down: %s", at.text, explain_bfd(e));
+}
+
+static void put_owner(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    const char *why = (const char *)e->payload;
+    if (e->type == SL_EVENT_VIP_ACQUIRED)
+        put(line, SL_LOG_NOTICE, "this node serves group '%s' now (%.20s)", e->detail, why);
+    else if (e->type == SL_EVENT_VIP_RELEASED)
+        put(line, SL_LOG_NOTICE, "this node no longer serves group '%s' (%.20s)", e->detail, why);
+    else
+        put(line, SL_LOG_NOTICE, "member '%s' has group '%s' now", e->name, e->detail);
+}
+
+static void put_path(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
+    if (e->type == SL_EVENT_PATH_UP)
+        put(line, SL_LOG_NOTICE, "member '%s' answers in plane %s again", e->name, e->detail);
+    else
+        put(line, SL_LOG_WARNING,
+            "member '%s' does not answer in plane %s, at %s, but in the other one; see its cable "
+            "and switch port there",
+            e->name, e->detail, at.text);
+}
+
+/* These events are logged as alarms, or by the part of the daemon that handles them. */
+static bool is_reported_elsewhere(enum sl_event_type type)
+{
+    switch (type) {
+    case SL_EVENT_SELF_JOINED:
+    case SL_EVENT_SELF_LEFT:
+    case SL_EVENT_CONFLICT:
+    case SL_EVENT_MEMBERS_FULL:
+    case SL_EVENT_ZONE_UNREACHABLE:
+    case SL_EVENT_ZONE_REACHABLE:
+    case SL_EVENT_PMTU_SHORT:
+    case SL_EVENT_PMTU_LONG:
+    case SL_EVENT_LINK_DOWN:
+    case SL_EVENT_LINK_UP:
+    case SL_EVENT_PLANE_DOWN:
+    case SL_EVENT_PLANE_UP:
+    case SL_EVENT_AUTHORITY_STALE:
+    case SL_EVENT_AUTHORITY_FRESH:
+    case SL_EVENT_ISOLATED:
+    case SL_EVENT_RECONNECTED:
+    case SL_EVENT_VALUE:
+    case SL_EVENT_LOG:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static void put_other(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
+    put(line, SL_LOG_NOTICE, "%s: '%s'%s%s", sl_event_name(e->type), e->name,
+        at.text[0] != '\0' ? " at " : "", at.text);
+}
+
+/* Each of the next four functions returns false for an event of another kind. */
+static bool put_member(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    switch ((enum sl_event_type)e->type) {
+    case SL_EVENT_MEMBER_ALIVE:
+        put_alive(line, e);
+        return true;
+    case SL_EVENT_MEMBER_SUSPECT:
+        put_accused(line, SL_LOG_INFO, e, "suspected");
+        return true;
+    case SL_EVENT_MEMBER_DEAD:
+        put_accused(line, SL_LOG_WARNING, e, "declared dead");
+        return true;
+    case SL_EVENT_MEMBER_LEFT:
+        put(line, SL_LOG_NOTICE, "member '%s' has left", e->name);
+        return true;
+    case SL_EVENT_MEMBER_REMOVED:
+        put_accused(line, SL_LOG_NOTICE, e, "removed");
+        return true;
+    case SL_EVENT_MEMBER_UPDATED:
+        put(line, SL_LOG_INFO, "member '%s' has a new incarnation", e->name);
+        return true;
+    case SL_EVENT_MEMBER_REAPED:
+        put(line, SL_LOG_INFO, "member '%s' is forgotten", e->name);
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool put_identity(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    switch ((enum sl_event_type)e->type) {
+    case SL_EVENT_SELF_ACCUSED:
+        put_refuted(line, e);
+        return true;
+    case SL_EVENT_KEY_REFUSED:
+        put_key_refused(line, e);
+        return true;
+    case SL_EVENT_REVOKED:
+        put(line, SL_LOG_WARNING, "the authority has revoked member '%s': all members refuse it",
+            e->name);
+        return true;
+    case SL_EVENT_ALLOWED:
+        put(line, SL_LOG_NOTICE, "the authority allows member '%s' again", e->name);
+        return true;
+    case SL_EVENT_CONFLICT_YIELD:
+        put(line, SL_LOG_ERROR,
+            "another node was first to use the name '%s', at %s: this one waits until that one is "
+            "gone, and then joins; or give it a name of its own (node.name)",
+            e->name, sl_endpoint_text(&e->endpoint).text);
+        return true;
+    case SL_EVENT_ADDRESS_CONFLICT:
+        put_rival(line, e);
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool put_neighbour(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    switch ((enum sl_event_type)e->type) {
+    case SL_EVENT_NEIGHBOR_DOWN:
+        put(line, SL_LOG_WARNING, "neighbour '%s' does not answer", e->name);
+        return true;
+    case SL_EVENT_NEIGHBOR_UP:
+        put(line, SL_LOG_NOTICE, "neighbour '%s' answers", e->name);
+        return true;
+    case SL_EVENT_NEIGHBOR_DEGRADED:
+        put_degraded(line, e);
+        return true;
+    case SL_EVENT_NEIGHBOR_OK:
+        put(line, SL_LOG_NOTICE, "the path to neighbour '%s' is good again", e->name);
+        return true;
+    case SL_EVENT_PATH_DOWN:
+    case SL_EVENT_PATH_UP:
+        put_path(line, e);
+        return true;
+    case SL_EVENT_BFD_DOWN:
+    case SL_EVENT_BFD_UP:
+        put_bfd(line, e);
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool put_service(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    switch ((enum sl_event_type)e->type) {
+    case SL_EVENT_VIP_ACQUIRED:
+    case SL_EVENT_VIP_RELEASED:
+    case SL_EVENT_VIP_MOVED:
+        put_owner(line, e);
+        return true;
+    case SL_EVENT_SERVICE:
+        put(line, SL_LOG_NOTICE, "member '%s' announces: %s", e->name, e->detail);
+        return true;
+    case SL_EVENT_MEMBER_UP:
+        put(line, SL_LOG_INFO, "member '%s' may get traffic", e->name);
+        return true;
+    case SL_EVENT_MEMBER_DOWN:
+        put(line, SL_LOG_INFO, "member '%s' may get no traffic", e->name);
+        return true;
+    case SL_EVENT_TRAFFIC:
+        put(line, SL_LOG_INFO, "traffic may go to other members than before: %s", e->detail);
+        return true;
+    case SL_EVENT_MESSAGE:
+        put(line, SL_LOG_INFO, "message from '%s'", e->name);
+        return true;
+    case SL_EVENT_USER:
+        put(line, SL_LOG_INFO, "event '%s' by '%s'", e->detail, e->name);
+        return true;
+    default:
+        return false;
+    }
+}
+
+void sl_event_line(struct sl_event_line *line, const struct sl_feed_event *e)
+{
+    *line = (struct sl_event_line){.level = SL_LOG_DEBUG, .event = sl_event_log(e)};
+    if (put_member(line, e) || put_identity(line, e) || put_neighbour(line, e) ||
+        put_service(line, e))
+        return;
+    if (!is_reported_elsewhere((enum sl_event_type)e->type))
+        put_other(line, e);
+}
+
+static const char *zone_name(const struct sl_feed_event *e)
+{
+    return e->name[0] != '\0' ? e->name : "default";
+}
+
+void sl_event_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
+{
+    switch ((enum sl_event_type)e->type) {
+    case SL_EVENT_CONFLICT:
+    case SL_EVENT_CONFLICT_YIELD:
+        sl_alarms_raise(t, SL_ALARM_NAME_CONFLICT, "", CONFLICT_NS,
+                        "give one of the two a name of its own (node.name)",
+                        "another node uses this node's name at %s",
+                        sl_endpoint_text(&e->endpoint).text);
+        break;
+    case SL_EVENT_SELF_JOINED:
+        sl_alarms_clear(t, SL_ALARM_NAME_CONFLICT, "");
+        break;
+    case SL_EVENT_ZONE_UNREACHABLE:
+        sl_alarms_raise(t, SL_ALARM_ZONE, e->name, 0,
+                        "see whether the zone has power and a route to this node",
+                        "nobody in zone '%s' answers", e->name);
+        break;
+    case SL_EVENT_ZONE_REACHABLE:
+        sl_alarms_clear(t, SL_ALARM_ZONE, e->name);
+        break;
+    case SL_EVENT_PLANE_DOWN:
+        sl_alarms_raise(t, SL_ALARM_PLANE, e->detail, 0,
+                        "see this node's cable in that plane, and the plane's switches; "
+                        "`starling members --paths` shows each path",
+                        "plane %s is down, so this node depends on its other plane", e->detail);
+        break;
+    case SL_EVENT_PLANE_UP:
+        sl_alarms_clear(t, SL_ALARM_PLANE, e->detail);
+        break;
+    case SL_EVENT_PMTU_SHORT:
+        sl_alarms_raise(
+            t, SL_ALARM_PMTU, zone_name(e), 0,
+            "repair the path; or lower protocol.frame_bytes on all nodes to the pmtu_bytes of "
+            "`starling stats`, and restart them one by one",
+            "long frames to zone '%s' are lost on the way, so only short ones are sent there",
+            zone_name(e));
+        break;
+    case SL_EVENT_PMTU_LONG:
+        sl_alarms_clear(t, SL_ALARM_PMTU, zone_name(e));
+        break;
+    default:
+        break;
+    }
+}

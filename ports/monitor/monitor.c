@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/monitor.h"
+
+#include "lib/wire/frame.h"
+#include "ports/monitor/certificate_watch.h"
+
+/* Leases last as little as 300 ms, so their alarms need more than one sample per second. */
+#define MODULE_INTERVAL_NS (SL_SECOND_NS / 5)
+
+static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
+{
+    struct sl_reporter *r = m->reporter;
+    struct sl_seed_state states[SL_SEEDS_MAX];
+    const struct sl_view_summary *view = sl_view_summary(sl_engine_view(m->reader.engine));
+    const struct sl_engine_stats *stats = sl_engine_stats(m->reader.engine);
+    const enum sl_phase phase = (enum sl_phase)__atomic_load_n(&stats->phase, __ATOMIC_RELAXED);
+    const uint32_t count = m->joiner != NULL ? sl_resolver_states(m->joiner->resolver, states) : 0;
+    m->seeds.is_manual = m->joiner == NULL;
+    m->seeds.key_id = r->key_id;
+    m->seeds.has_key_mismatch = __atomic_load_n(&stats->key_mismatch, __ATOMIC_RELAXED) != 0;
+    m->seeds.is_answered =
+        __atomic_load_n(&stats->join_members, __ATOMIC_RELAXED) != 0 ||
+        !(__atomic_load_n(&view->unsettled, __ATOMIC_RELAXED) & SL_UNSETTLED_JOINING);
+    m->seeds.has_met_nobody = r->knows_nobody && !r->alone;
+    m->seeds.gets_own_frames = r->drops.seen[SL_DROP_FROM_SELF] > 0;
+    sl_seed_watch_poll(&m->seeds, &r->alarms, phase, count > 0 ? states : NULL, count, now_ns);
+    if (m->joiner != NULL)
+        sl_joiner_note_alone(m->joiner, r->knows_nobody);
+}
+
+/* Members that require signatures drop an unsigned claim silently, and never probe its sender. */
+static void check_own_signature(const struct sl_engine *engine, struct sl_alarms *alarms)
+{
+    if (sl_alarms_has(alarms, SL_ALARM_UNREACHED) && sl_engine_is_unsigned_among_signers(engine))
+        sl_alarms_raise(
+            alarms, SL_ALARM_NOT_SIGNED, "self", 0,
+            "give it a signing key (`starling cert key`), and a certificate if they "
+            "have an authority; for starlingd, set security.signed_claims = yes",
+            "other members sign their claims and this node does not, so they may reject it");
+    else
+        sl_alarms_clear(alarms, SL_ALARM_NOT_SIGNED, "self");
+}
+
+/* Deadlines are multiples of the interval, so that a late poll does not delay the next one. */
+static bool is_due(const struct sl_monitor *m, uint64_t *due_ns, uint64_t interval_ns,
+                   uint64_t now_ns)
+{
+    if (now_ns < *due_ns)
+        return false;
+    *due_ns = now_ns + interval_ns - (now_ns - m->reporter->started_ns) % interval_ns;
+    return true;
+}
+
+#define POLL_MODULE(name) sl_##name##_watch_poll(m);
+
+void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_ns)
+{
+    struct sl_alarms *alarms = &m->reporter->alarms;
+    sl_census_take(m->census, &m->reader);
+    sl_reporter_poll(m->reporter, now_ns, unix_time_ns);
+    sl_reporter_note_overdue(m->reporter, m->census->overdue);
+    sl_setup_watch_report(&m->census->setup, alarms);
+    check_own_signature(m->reader.engine, alarms);
+    if (is_due(m, &m->modules_due_ns, MODULE_INTERVAL_NS, now_ns)) {
+        SL_MONITOR_MODULES(POLL_MODULE)
+    }
+    if (!is_due(m, &m->checks_due_ns, SL_SECOND_NS, now_ns))
+        return;
+    sl_certificate_watch_poll(alarms, sl_engine_certificate_status(m->reader.engine));
+    sl_signing_keeper_poll(&m->signing, &m->reader, alarms);
+    /* The nominal time keeps jitter from adding a whole interval to the seeds' timeout. */
+    check_seeds(m, m->checks_due_ns);
+}
+
+void sl_monitor_report_key_file(struct sl_alarms *alarms, const char *error)
+{
+    if (error == NULL)
+        sl_alarms_clear(alarms, SL_ALARM_KEY_FILE, NULL);
+    else
+        sl_alarms_raise(alarms, SL_ALARM_KEY_FILE, "", 0,
+                        "repair the file, or copy a member's over it; until then this node keeps "
+                        "its keys, but could not start again",
+                        "%s", error);
+}
+
+void sl_monitor_report_pools(struct sl_alarms *alarms, uint32_t outgrown_count)
+{
+    if (outgrown_count == 0)
+        sl_alarms_clear(alarms, SL_ALARM_POOL_OUTGROWN, NULL);
+    else
+        sl_alarms_raise(
+            alarms, SL_ALARM_POOL_OUTGROWN, "", 0,
+            "recreate the pool with a larger table size, the same on all nodes; this remaps all "
+            "hashes once",
+            "a pool has more members than a quarter of its table size, so its load is uneven");
+}
+
+void sl_monitor_report_failure(struct sl_alarms *alarms, const char *reason)
+{
+    sl_alarms_raise(alarms, SL_ALARM_OFF, "", 0,
+                    "the program goes on with the members that it knew; restart it soon",
+                    "this node is switched off: %.200s", reason);
+}

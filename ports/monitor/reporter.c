@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/reporter.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/api/macros.h"
+#include "lib/api/word.h"
+#include "ports/monitor/event_line.h"
+#include "ports/monitor/swap_watch.h"
+
+/* The alarm is over when stderr has taken all lines for this long. */
+#define LOG_LOST_NS (10 * SL_SECOND_NS)
+
+/* A gap of GAP_LONG_NS between a member's changes is an alarm at GAP_LOOKS looks in a row, because
+ * one burst of changes causes it for a moment. */
+#define GAP_LONG_NS  SL_SECOND_NS
+#define GAP_LOOKS    3
+#define GAP_LASTS_NS (10 * SL_SECOND_NS)
+
+void sl_reporter_open(struct sl_reporter *r, const struct sl_node_access *node,
+                      const struct sl_config *config, uint64_t now_ns, uint64_t time_ns)
+{
+    memset(r, 0, sizeof(*r));
+    r->node = node;
+    r->cluster = config->cluster_name;
+    sl_drop_watch_open(&r->drops, node, config->join_retry_max_ns);
+    r->started_ns = now_ns;
+    sl_alarms_turn(&r->alarms, now_ns, time_ns);
+    r->log_lost = sl_log_lost();
+    r->counters_due_ns = now_ns + SL_REPORTER_COUNTERS_NS;
+}
+
+/* The kind with the oldest line that is due; SL_EVENT_COUNT: none. */
+static uint32_t oldest_due(const struct sl_reporter *r, uint64_t now_ns)
+{
+    uint32_t oldest = SL_EVENT_COUNT;
+    for (uint32_t type = 0; type < SL_EVENT_COUNT; type++) {
+        bool due = r->events[type].held > 0 && now_ns >= r->events[type].next_ns;
+        if (due &&
+            (oldest == SL_EVENT_COUNT || r->held_sequences[type] < r->held_sequences[oldest]))
+            oldest = type;
+    }
+    return oldest;
+}
+
+static void report_all_held(struct sl_reporter *r)
+{
+    uint32_t type;
+    while ((type = oldest_due(r, UINT64_MAX)) != SL_EVENT_COUNT)
+        sl_log_rate_finish(&r->events[type]);
+}
+
+/* The log names every death, however many there are. If a member returns while the line about its
+ * death is held back, all held lines are written first, because their order shows its state. */
+static void name_deaths(struct sl_reporter *r, const struct sl_feed_event *event)
+{
+    struct sl_log_rate *deaths = &r->events[SL_EVENT_MEMBER_DEAD];
+    if (event->type == SL_EVENT_MEMBER_DEAD) {
+        sl_log_rate_name(deaths, r->last_dead);
+        snprintf(r->last_dead, sizeof(r->last_dead), "%s", event->name);
+    } else if (event->type != SL_EVENT_MEMBER_DOWN && event->name[0] != '\0' &&
+               strstr(deaths->names, event->name) != NULL) {
+        report_all_held(r);
+    }
+}
+
+/* If a line about this member is held back, its next line must wait as well. Otherwise "is alive"
+ * could come before the earlier "is dead". */
+static void report_line(struct sl_reporter *r, const struct sl_feed_event *event,
+                        const struct sl_event_line *line, uint64_t now_ns)
+{
+    struct sl_log_rate *rate = &r->events[event->type];
+    name_deaths(r, event);
+    for (uint32_t type = 0; event->id != 0 && type < SL_EVENT_COUNT; type++) {
+        const struct sl_log_rate *other = &r->events[type];
+        bool waits = other->held > 0 && r->held_ids[type] == event->id;
+        if (waits && other->next_ns > rate->next_ns)
+            rate->next_ns = other->next_ns;
+    }
+    r->held_ids[event->type] = event->id;
+    r->held_sequences[event->type] = event->sequence;
+    sl_log_rate_line(rate, now_ns, line->level, &line->event, "%s", line->text);
+}
+
+static void report_held(struct sl_reporter *r, uint64_t now_ns)
+{
+    uint32_t type;
+    while ((type = oldest_due(r, now_ns)) != SL_EVENT_COUNT)
+        sl_log_rate_flush(&r->events[type], now_ns);
+}
+
+static void report_event(struct sl_reporter *r, const struct sl_feed_event *event, uint64_t now_ns)
+{
+    static const struct sl_log_event lost = {.id = SL_LOG_ID_EVENTS_LOST};
+    struct sl_event_line line;
+    if (r->cursor.lost > 0)
+        sl_log_rate_line(
+            &r->missed, now_ns, SL_LOG_WARNING, &lost,
+            "%" PRIu64
+            " events came too fast to be logged; `starling members` shows the current state",
+            r->cursor.lost);
+    sl_event_line(&line, event);
+    if (event->type == SL_EVENT_SELF_ACCUSED && sl_alarms_has(&r->alarms, SL_ALARM_UNREACHED))
+        line.level = SL_LOG_DEBUG; /* the alarm's line names the cause */
+    if (line.text[0] != '\0')
+        report_line(r, event, &line, now_ns);
+    sl_event_alarms(&r->alarms, event);
+}
+
+static void report_joined(struct sl_reporter *r, const struct sl_feed_event *event, uint64_t now_ns)
+{
+    struct sl_endpoint_text by = sl_endpoint_text(&event->endpoint);
+    struct sl_log_event about = sl_event_log(event);
+    struct sl_node_info info = {0};
+    if (by.text[0] == '\0') {
+        sl_log_event_line(SL_LOG_NOTICE, &about,
+                          "begins cluster '%s', because no other seed has answered", r->cluster);
+        return;
+    }
+    r->node->info(r->node->context, &info);
+    r->knows_nobody = false; /* or the seeds would count as silent until the counters are due */
+    sl_log_event_line(SL_LOG_NOTICE, &about,
+                      "joined cluster '%s' by %s after %" PRIu64 ".%03" PRIu64 " s: %u members",
+                      r->cluster, by.text, (now_ns - r->started_ns) / SL_SECOND_NS,
+                      (now_ns - r->started_ns) / 1000000u % 1000u, sl_node_live_count(&info));
+}
+
+static void report_left(struct sl_reporter *r, const struct sl_feed_event *event)
+{
+    struct sl_log_event about = sl_event_log(event);
+    struct sl_node_stats stats = {0};
+    struct sl_node_info info = {0};
+    r->node->stats(r->node->context, &stats);
+    r->node->info(r->node->context, &info);
+    uint64_t informed = stats.engine.leave_told;
+    uint32_t others = sl_node_live_count(&info);
+    if (stats.engine.leave_lost != 0)
+        sl_log_event_line(SL_LOG_WARNING, &about,
+                          "has left before all its events were sent, so the last ones are lost; "
+                          "after many events, wait some seconds before you stop the node");
+    if (informed > 0)
+        sl_log_event_line(SL_LOG_NOTICE, &about,
+                          "has left the cluster: %" PRIu64 " of %u other members were informed",
+                          informed, others);
+    else if (others > 0)
+        sl_log_event_line(SL_LOG_WARNING, &about,
+                          "has left the cluster, but no other member was informed: their probes "
+                          "will fail, and they will declare this node dead");
+    else
+        sl_log_event_line(SL_LOG_NOTICE, &about, "has left the cluster: there is no other member");
+}
+
+void sl_reporter_poll_events(struct sl_reporter *r, uint64_t now_ns)
+{
+    struct sl_feed_event event;
+    while (r->node->event(r->node->context, &r->cursor, &event) > 0) {
+        report_event(r, &event, now_ns);
+        if (event.type == SL_EVENT_SELF_JOINED)
+            report_joined(r, &event, now_ns);
+        if (event.type == SL_EVENT_SELF_LEFT)
+            report_left(r, &event);
+    }
+}
+
+/* A node is alone if no member answers it any more, which is long before it may declare them dead,
+ * or if all other members have died. In the second case it stays alone until another member lives,
+ * even after the dead are forgotten. */
+static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info,
+                        const struct sl_node_stats *stats)
+{
+    char advice[200] = "see this node's switch, VLAN and firewall, and whether the others run";
+    if (stats->keys.used != 0) /* members do not answer frames under a key that they lack */
+        snprintf(advice + strlen(advice), sizeof(advice) - strlen(advice),
+                 " and still have key %04x (`starling keyring` there); if not, copy their key file",
+                 (unsigned)stats->keys.used);
+    bool lost = info->members_by_status[SL_DEAD] > 0 || r->alone;
+    uint32_t live = sl_node_live_count(info);
+    r->knows_nobody = live <= 1;
+    r->alone = info->phase == SL_PHASE_MEMBER && live == 1 && lost;
+    if (!(r->alone || stats->engine.cut_off != 0) || info->self.revoked)
+        sl_alarms_clear(&r->alarms, SL_ALARM_ALONE, NULL);
+    else if (!sl_alarms_has_no_link(&r->alarms))
+        sl_alarms_raise(&r->alarms, SL_ALARM_ALONE, "", 0, advice,
+                        "no other member answers this node");
+    if (sl_alarms_has(&r->alarms, SL_ALARM_ALONE))
+        sl_alarms_clear(&r->alarms, SL_ALARM_BYTE_CAP, NULL); /* only a consequence */
+}
+
+static void report_reachability(struct sl_reporter *r, const struct sl_node_stats *stats,
+                                const struct sl_member_info *self)
+{
+    if (stats->engine.unreachable == 0) {
+        sl_alarms_clear(&r->alarms, SL_ALARM_UNREACHED, NULL);
+        return;
+    }
+    const struct sl_endpoint *at = sl_endpoint_is_set(&self->v4) ? &self->v4 : &self->v6;
+    char advice[sizeof(r->alarms.list[0].shown.advice)];
+    snprintf(advice, sizeof(advice),
+             "allow inbound UDP port %u in the firewall, and the next N ports if workers.count is "
+             "N; behind NAT, set port.advertise to the public address and forward its port to "
+             "this node",
+             at->port);
+    sl_alarms_raise(&r->alarms, SL_ALARM_UNREACHED, "", 0, advice,
+                    "members answer this node, but none of their probes reaches it at %s: they "
+                    "see another address, or a firewall blocks incoming UDP",
+                    sl_endpoint_text(at).text);
+}
+
+static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)
+{
+    r->long_gaps = gap_ns >= GAP_LONG_NS ? r->long_gaps + 1 : 0;
+    if (r->long_gaps >= GAP_LOOKS)
+        sl_alarms_raise(&r->alarms, SL_ALARM_STATE_RATE, "", GAP_LASTS_NS,
+                        "write less often or shorter values; or raise protocol.byte_cap on all "
+                        "nodes, and restart them one by one",
+                        "the members write more than the byte cap carries, so changes of their "
+                        "keys arrive late");
+}
+
+void sl_reporter_note_overdue(struct sl_reporter *r, const char *names)
+{
+    if (names[0] == '\0')
+        sl_alarms_clear(&r->alarms, SL_ALARM_TAGS_MISSING, NULL);
+    else
+        sl_alarms_raise(
+            &r->alarms, SL_ALARM_TAGS_MISSING, "", 0,
+            "see `starling health` there, and whether this node has the alarm state-full; a "
+            "restart of such a member sends its tags anew",
+            "members get no traffic from this node, because their tags have not arrived: %s",
+            names);
+}
+
+static void report_counters(struct sl_reporter *r, uint64_t now_ns)
+{
+    struct sl_node_stats stats = {0};
+    struct sl_node_info info = {0};
+    uint64_t lost = sl_log_lost();
+    if (r->node->stats(r->node->context, &stats) == 0 &&
+        r->node->info(r->node->context, &info) == 0) {
+        r->key_id = (uint16_t)stats.keys.used;
+        r->drops.is_clear = stats.keys.used == 0;
+        watch_alone(r, &info, &stats);
+        if (info.phase == SL_PHASE_JOINING && !r->knows_nobody && info.waits_for[0] != '\0')
+            SL_LOG(SL_LOG_NOTICE, "joining: %s", info.waits_for);
+        if (info.phase == SL_PHASE_JOINING) /* a joiner is meant to fill its byte cap */
+            r->drops.awake_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
+        r->drops.is_alone = r->knows_nobody;
+        sl_drop_watch_look(&r->drops, &r->alarms, stats.counters.drops, now_ns);
+        watch_state_rate(r, stats.engine.state_gap_ns);
+        report_reachability(r, &stats, &info.self);
+        sl_swap_watch_look(&r->alarms, r->node, &info.self);
+    }
+    if (!sl_log_recover() || lost != r->log_lost)
+        sl_alarms_raise(&r->alarms, SL_ALARM_LOG_LOST, "", LOG_LOST_NS,
+                        "see whether the program that reads stderr still runs",
+                        "lines of log are lost, because stderr does not take them");
+    r->log_lost = lost;
+}
+
+/* Membership works without a correct clock, but readers of the log need one. */
+static void watch_clock(struct sl_reporter *r, uint64_t time_ns)
+{
+    uint64_t now_s = time_ns / SL_SECOND_NS;
+    if (now_s >= SL_GENERATION_EPOCH_S && now_s <= SL_GENERATION_START_MAX)
+        sl_alarms_clear(&r->alarms, SL_ALARM_CLOCK, NULL);
+    else
+        sl_alarms_raise(&r->alarms, SL_ALARM_CLOCK, "", 0, "set it (NTP, timedatectl)",
+                        "the clock of this host is decades off, and with it the times of log and "
+                        "events");
+}
+
+void sl_reporter_poll(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)
+{
+    sl_alarms_turn(&r->alarms, now_ns, time_ns);
+    watch_clock(r, time_ns);
+    sl_reporter_poll_events(r, now_ns);
+    if (now_ns >= r->counters_due_ns) {
+        r->counters_due_ns = now_ns + SL_REPORTER_COUNTERS_NS;
+        report_counters(r, now_ns);
+    }
+    report_held(r, now_ns);
+    sl_log_rate_flush(&r->missed, now_ns);
+}
+
+void sl_reporter_finish(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)
+{
+    r->counters_due_ns = now_ns;
+    sl_reporter_poll(r, now_ns, time_ns);
+    report_all_held(r);
+    sl_log_rate_finish(&r->missed);
+    sl_alarms_finish(&r->alarms);
+}

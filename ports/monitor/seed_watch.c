@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/seed_watch.h"
+
+#include <netdb.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ports/os/plain_text.h"
+
+/* ---- verdicts ---- */
+
+/* Counts a seed's addresses by their use. */
+struct uses {
+    uint32_t mine, loopback;
+    uint32_t wasted; /* this node's own or loopback addresses, of a family that this node has */
+    struct sl_endpoint asked, at_loopback, beyond; /* beyond: no gateway leads there */
+};
+
+static bool has_second(const struct sl_config *c, bool is_v4)
+{
+    return sl_endpoint_is_set(&c->second) && sl_endpoint_is_v4(&c->second) == is_v4;
+}
+
+static bool has_family(const struct sl_config *c, bool is_v4)
+{
+    return sl_endpoint_is_set(is_v4 ? &c->v4 : &c->v6) || has_second(c, is_v4);
+}
+
+static void sort_one(struct uses *uses, struct sl_seed_network network, const struct sl_endpoint *e)
+{
+    const struct sl_config *c = network.config;
+    bool is_usable = has_family(c, sl_endpoint_is_v4(e));
+    bool mine = sl_endpoint_equal(e, &c->v4) || sl_endpoint_equal(e, &c->v6) ||
+                sl_ip_and_port_equal(e, &c->second) || sl_endpoint_equal(e, &c->bound_v4) ||
+                sl_endpoint_equal(e, &c->bound_v6);
+    bool loopback =
+        sl_seed_is_loopback(e) && !sl_seed_is_loopback(&c->v4) && !sl_seed_is_loopback(&c->v6);
+    uses->mine += mine;
+    uses->loopback += loopback;
+    uses->wasted += is_usable && (mine || loopback);
+    if (loopback)
+        uses->at_loopback = *e;
+    else if (is_usable && !mine &&
+             (network.has_route == NULL || network.has_route(network.context, e)))
+        uses->asked = *e;
+    else if (is_usable && !mine)
+        uses->beyond = *e;
+}
+
+__attribute__((format(printf, 3, 4))) static void say(struct sl_seed_verdict *v, const char *advice,
+                                                      const char *what, ...)
+{
+    va_list arguments;
+    va_start(arguments, what);
+    vsnprintf(v->what, sizeof(v->what), what, arguments);
+    va_end(arguments);
+    v->advice = advice;
+}
+
+static void say_unresolved(struct sl_seed_verdict *v, const struct sl_seed_state *s)
+{
+    say(v, "correct [join] seeds or the DNS; this node keeps trying", "cannot be resolved%s: %s",
+        s->count > 0 ? " again, its former addresses are kept" : "", gai_strerror(s->error));
+}
+
+static void say_useless(struct sl_seed_verdict *v, const struct sl_seed_state *s,
+                        const struct uses *uses)
+{
+    v->is_self = uses->mine > 0;
+    if (v->is_self)
+        say(v, "add another member to [join] seeds", "is this node itself");
+    else if (uses->loopback > 0)
+        say(v, "correct /etc/hosts or the DNS: no other node is reached there",
+            "is the loopback address %s", sl_endpoint_text(&uses->at_loopback).text);
+    else if (s->v4 > 0)
+        say(v, "set port.address, or take another seed", "has only IPv4, and this node has none");
+    else
+        say(v, "set port.address6, or take another seed", "has only IPv6, and this node has none");
+}
+
+struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
+                                       const struct sl_seed_state *s)
+{
+    const struct sl_config *c = network.config;
+    struct sl_seed_verdict v = {.state = SL_NODE_SEED_LEFT_OUT, .advice = ""};
+    struct uses uses = {0};
+    for (uint32_t i = 0; i < s->count; i++)
+        sort_one(&uses, network, &s->found[i]);
+    v.asked = uses.asked;
+    v.addresses =
+        (has_family(c, true) ? s->v4 : 0) + (has_family(c, false) ? s->v6 : 0) - uses.wasted;
+    if (v.addresses > 0)
+        v.state = SL_NODE_SEED_ASKED;
+    else if (s->looking_up)
+        v.state = SL_NODE_SEED_LOOKING_UP;
+    if (s->error != 0)
+        say_unresolved(&v, s);
+    else if (v.state == SL_NODE_SEED_LOOKING_UP)
+        say(&v, "see whether the DNS answers", "is being looked up");
+    else if (v.state == SL_NODE_SEED_LEFT_OUT)
+        say_useless(&v, s, &uses);
+    else if (!sl_endpoint_is_set(&uses.asked) && sl_endpoint_is_set(&uses.beyond))
+        say(&v, "set port.gateway (port.gateway6) to the router of this node's link",
+            "is in another network (%s); no gateway is set", sl_endpoint_text(&uses.beyond).text);
+    return v;
+}
+
+/* ---- alarms ---- */
+
+#define MANUAL_JOIN_ADVICE                                                                 \
+    "check that the seeds run with this key and cluster name, and that the program calls " \
+    "sl_node_join() and passes all received packets to sl_node_receive() or sl_dpdk_rx()"
+
+/* Members do not answer frames under a key that they lack, so a wrong key looks like silence. */
+static void raise_silent(const struct sl_seed_watch *w, struct sl_alarms *t,
+                         const struct sl_seed_state *s, const struct sl_endpoint *at)
+{
+    char advice[sizeof(t->list[0].shown.advice)], key[48] = "security.mode = off";
+    if (w->key_id != 0)
+        snprintf(key, sizeof(key), "the same key file (key %04x)", w->key_id);
+    snprintf(advice, sizeof(advice),
+             "see whether a member runs there, with cluster.name = %.63s and %.30s, and whether "
+             "VLAN, route and firewall let UDP port %u through",
+             w->network.config->cluster_name, key, at->port);
+    sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0, advice, "'%.100s' does not answer at %s%s",
+                    s->text, sl_endpoint_text(at).text,
+                    w->gets_own_frames ? ", or leads to this node itself" : "");
+}
+
+static void raise_loop(struct sl_alarms *t, const struct sl_seed_state *s)
+{
+    sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0,
+                    "put members' own addresses into [join] seeds, not a balanced one; in "
+                    "Kubernetes, use a headless Service",
+                    "'%.100s' leads to this node itself: its own frames come back", s->text);
+}
+
+/* A name that does not resolve is always an alarm, other reasons only while this node waits for a
+ * seed. All nodes have the same seeds, so the node's own address may be among them. */
+static void look_at(const struct sl_seed_watch *w, struct sl_alarms *t,
+                    const struct sl_seed_state *s, bool waits, bool may_be_self)
+{
+    struct sl_seed_verdict v = sl_seed_verdict(w->network, s);
+    waits &= !(v.is_self && may_be_self);
+    if (v.what[0] != '\0' && (waits || s->error != 0))
+        sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0, v.advice, "'%.100s' %s", s->text, v.what);
+    else if (waits && w->gets_own_frames && !may_be_self && v.addresses == 1)
+        raise_loop(t, s);
+    else if (waits)
+        raise_silent(w, t, s, &v.asked);
+    else
+        sl_alarms_clear(t, SL_ALARM_SEED, s->text);
+}
+
+static bool is_there(const char *subject, const struct sl_seed_state *states, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (strncmp(subject, states[i].text, sizeof(((struct sl_alarm *)0)->subject) - 1) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Clears the alarms of seeds that were replaced. */
+static void forget_others(struct sl_alarms *t, const struct sl_seed_state *states, uint32_t count)
+{
+    for (uint32_t i = t->count; i-- > 0;) {
+        const struct sl_alarm_now *alarm = &t->list[i];
+        if (alarm->kind == SL_ALARM_SEED && !is_there(alarm->shown.subject, states, count)) {
+            struct sl_alarm gone = alarm->shown;
+            sl_alarms_clear(t, SL_ALARM_SEED, gone.subject);
+        }
+    }
+}
+
+/* Another alarm delays the join, so the seeds are not the cause. */
+static bool is_held_up(const struct sl_alarms *t)
+{
+    return sl_alarms_has_no_link(t) || sl_alarms_has(t, SL_ALARM_NAME_CONFLICT) ||
+           sl_alarms_has(t, SL_ALARM_ADDRESS_CONFLICT) || sl_alarms_has(t, SL_ALARM_REVOKED);
+}
+
+/* The join has taken longer than a slow seed needs. */
+static bool has_waited(struct sl_seed_watch *w, const struct sl_alarms *t, enum sl_phase phase,
+                       uint32_t count, uint64_t now_ns)
+{
+    bool joins = (phase == SL_PHASE_JOINING && !w->is_answered) ||
+                 (phase == SL_PHASE_ALONE && (count > 0 || w->is_manual));
+    bool is_first = phase == SL_PHASE_MEMBER && w->has_met_nobody;
+    if (!(joins || is_first) || is_held_up(t)) {
+        w->joining_since_ns = 0;
+        return false;
+    }
+    if (w->joining_since_ns == 0)
+        w->joining_since_ns = now_ns;
+    return now_ns - w->joining_since_ns >= SL_SEED_WATCH_PATIENCE_NS;
+}
+
+void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_alarms *t, enum sl_phase phase,
+                        const struct sl_seed_state *states, uint32_t count, uint64_t now_ns)
+{
+    bool waits = has_waited(w, t, phase, count, now_ns);
+    if (w->has_key_mismatch)
+        sl_alarms_raise(t, SL_ALARM_JOINING, "", 0, "copy the key file from a running member",
+                        "key mismatch: a seed sends packets under a key that this node lacks");
+    else if (waits && phase != SL_PHASE_MEMBER)
+        sl_alarms_raise(t, SL_ALARM_JOINING, "", 0,
+                        w->is_manual ? MANUAL_JOIN_ADVICE
+                                     : "see each seed's reason in the alarms named seed",
+                        "this node has not joined: no seed answers");
+    else
+        sl_alarms_clear(t, SL_ALARM_JOINING, NULL);
+    forget_others(t, states, count);
+    for (uint32_t i = 0; i < count; i++)
+        look_at(w, t, &states[i], waits, count > 1 || phase == SL_PHASE_MEMBER);
+}

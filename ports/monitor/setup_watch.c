@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/setup_watch.h"
+
+#include <string.h>
+
+static const struct {
+    const char *key, *harm;
+} settings[SL_SETUP_KEYS] = {
+    [SL_SETUP_PROFILE] = {"cluster.profile", "healthy members may be declared dead"},
+    [SL_SETUP_MAX_PAUSE] = {"protocol.max_pause", "only the shorter pause is tolerated"},
+    [SL_SETUP_FRAME_BYTES] = {"protocol.frame_bytes", "long values may not reach all members"},
+};
+
+bool sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_note *own,
+                            const struct sl_identity *member)
+{
+    const struct sl_setup_note note = sl_identity_setup_note(member);
+    bool differs = false;
+    for (uint32_t key = 0; key < SL_SETUP_KEYS; key++) {
+        if (note.digests[key] == 0 || note.digests[key] == own->digests[key])
+            continue;
+        differs = true;
+        if (w->names[key][0] == '\0')
+            memcpy(w->names[key], member->name, member->name_bytes);
+        if (key == SL_SETUP_PROFILE) /* the other settings follow from it */
+            break;
+    }
+    return differs;
+}
+
+void sl_setup_watch_report(const struct sl_setup_watch *w, struct sl_alarms *alarms)
+{
+    for (uint32_t key = 0; key < SL_SETUP_KEYS; key++) {
+        if (w->names[key][0] == '\0')
+            sl_alarms_clear(alarms, SL_ALARM_SETTINGS, settings[key].key);
+        else
+            sl_alarms_raise(alarms, SL_ALARM_SETTINGS, settings[key].key, 0,
+                            "give this key the same value at all nodes, and restart those that "
+                            "you changed, one by one",
+                            "member '%s' and this node differ in %s, so %s", w->names[key],
+                            settings[key].key, settings[key].harm);
+    }
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Follows the change of a cluster to signed claims (security.signed_claims = change). Control
+ * thread. */
+#include "ports/monitor/engine_reader.h"
+#include "ports/monitor/signing_watch.h"
+
+struct sl_signing_keeper {
+    struct sl_signing_watch watch;
+    bool is_over; /* this node takes signed claims alone */
+};
+
+/* Call it once a second. */
+void sl_signing_keeper_poll(struct sl_signing_keeper *keeper, const struct sl_engine_reader *reader,
+                            struct sl_alarms *alarms);

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/signing_watch.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "lib/api/macros.h"
+
+#define MINUTE_NS 60000000000ull
+
+/* Once all members sign, each asks the others for their signatures, and writes its state again. */
+#define SETTLE_NS            15000000000ull
+#define SETTLE_NS_PER_MEMBER 250000000ull
+
+/* A node that knows nobody has perhaps not joined yet. */
+static bool is_settled(struct sl_signing_watch *w, uint64_t now_ns,
+                       const struct sl_signing_survey *s)
+{
+    if (s->unsigned_count > 0 || s->member_count < 2)
+        w->signed_ns = 0;
+    else if (w->signed_ns == 0)
+        w->signed_ns = now_ns;
+    return w->signed_ns != 0 &&
+           now_ns - w->signed_ns >= SETTLE_NS + s->member_count * SETTLE_NS_PER_MEMBER;
+}
+
+static void advise(char *out, size_t bytes, const struct sl_signing_survey *s, bool is_settled_now,
+                   uint64_t left_ns)
+{
+    const uint64_t left_min = left_ns / MINUTE_NS + (left_ns % MINUTE_NS != 0);
+    if (s->unsigned_count > 0)
+        snprintf(out, bytes,
+                 "set security.signed_claims = change on %s%s, and restart it; in %" PRIu64
+                 " min this node refuses what is not signed",
+                 s->unsigned_name, s->unsigned_count > 1 ? " and others" : "", left_min);
+    else if (is_settled_now)
+        snprintf(out, bytes,
+                 "all members sign: set security.signed_claims = yes on one after the other, and "
+                 "restart it; this ends by itself in %" PRIu64 " min",
+                 left_min);
+    else
+        snprintf(out, bytes, "wait: members are passing on what they signed");
+}
+
+bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_alarms *t,
+                           const struct sl_signing_survey *s, uint64_t lasts_ns)
+{
+    char advice[sizeof(t->list[0].shown.advice)];
+    if (w->started_ns == 0)
+        w->started_ns = t->now_ns;
+    const uint64_t lasted_ns = t->now_ns - w->started_ns;
+    if (lasted_ns >= lasts_ns) {
+        sl_alarms_clear(t, SL_ALARM_NOT_SIGNED, NULL);
+        return false;
+    }
+    advise(advice, sizeof(advice), s, is_settled(w, t->now_ns, s), lasts_ns - lasted_ns);
+    sl_alarms_raise(t, SL_ALARM_NOT_SIGNED, "", 0, advice,
+                    "unsigned claims are accepted, so whoever has the cluster's key can speak "
+                    "for every member");
+    return true;
+}

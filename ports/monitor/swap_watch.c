@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/monitor/swap_watch.h"
+
+#include "lib/base/common_bits.h"
+#include "ports/os/plain_text.h"
+
+#define SAMPLE 8 /* members that are compared */
+
+/* Leading bits that two addresses have in common; 0 if they are of different families. */
+static uint32_t likeness(const struct sl_endpoint *a, const struct sl_endpoint *b)
+{
+    if (!sl_endpoint_is_set(a) || sl_endpoint_is_v4(a) != sl_endpoint_is_v4(b))
+        return 0;
+    return sl_common_bits(a->ip, b->ip);
+}
+
+/* Is the member's second address more like the other's first one than like its second one? */
+static bool is_second_like_first(const struct sl_member_info *m, const struct sl_member_info *other)
+{
+    const struct sl_endpoint *first = sl_endpoint_is_v4(&m->second) ? &other->v4 : &other->v6;
+    return likeness(first, &m->second) > likeness(&other->second, &m->second);
+}
+
+/* Addresses in routed networks may look swapped, so a member that answers does not count. */
+static bool is_swapped(const struct sl_member_info *m, const struct sl_member_info *self)
+{
+    return m->paths[0] != SL_PATH_UP && m->paths[1] != SL_PATH_UP &&
+           is_second_like_first(m, self) && is_second_like_first(self, m);
+}
+
+void sl_swap_watch_look(struct sl_alarms *alarms, const struct sl_node_access *node,
+                        const struct sl_member_info *self)
+{
+    struct sl_member_info all[SAMPLE];
+    const struct sl_member_info *swapped = NULL;
+    int lead = 0; /* of the swapped members over the others */
+    if (!sl_endpoint_is_set(&self->second))
+        return;
+    const int count = node->members(node->context, 0, all, SAMPLE);
+    for (const struct sl_member_info *m = all; m < all + count; m++) {
+        if (m->self || !sl_endpoint_is_set(&m->second))
+            continue;
+        swapped = is_swapped(m, self) ? m : swapped;
+        lead += swapped == m ? 1 : -1;
+    }
+    if (lead <= 0)
+        sl_alarms_clear(alarms, SL_ALARM_SWAPPED, NULL);
+    else
+        sl_alarms_raise(alarms, SL_ALARM_SWAPPED, "", 0,
+                        "exchange the sections [port] and [port.b] at the node that differs "
+                        "from the others, and restart it; `starling members --paths` shows all",
+                        "the two ports seem swapped: this node's address in plane b, %s, is in "
+                        "the network of plane a of member '%s', which has %s in plane b",
+                        sl_endpoint_text(&self->second).text, swapped->name,
+                        sl_endpoint_text(&swapped->second).text);
+}

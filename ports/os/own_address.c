@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/own_address.h"
+
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <linux/in6.h> /* must follow the C library's headers */
+
+#include "ports/os/netlink.h"
+
+/* Documentation addresses (RFC 5737, RFC 3849), to which only the default route leads. */
+static const uint8_t far_v4[4] = {192, 0, 2, 1};
+static const uint8_t far_v6[16] = {0x20, 0x01, 0x0d, 0xb8, [15] = 1};
+
+static struct sl_own_address of(const struct sockaddr *address)
+{
+    struct sl_own_address found = {.set = true};
+    if (address->sa_family == AF_INET)
+        memcpy(found.ip, &((const struct sockaddr_in *)(const void *)address)->sin_addr, 4);
+    else
+        memcpy(found.ip, &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, 16);
+    return found;
+}
+
+struct listing {
+    int netlink;
+    uint8_t family;
+    uint32_t room;
+    struct sl_address_list list;
+    struct sl_listed_address last;
+};
+
+static void add_to_list(void *context, const struct nlmsghdr *message)
+{
+    struct listing *l = context;
+    struct sl_listed_address *one = &l->last, *grown;
+    const struct ifaddrmsg *about = NLMSG_DATA(message);
+    const struct nlattr *label = sl_netlink_find(message, sizeof(*about), IFA_LABEL);
+    const size_t bytes = l->family == AF_INET ? 4 : 16;
+    if (about->ifa_index != one->about.ifa_index) {
+        one->interface = (struct ifreq){.ifr_ifindex = (int)about->ifa_index};
+        if (ioctl(l->netlink, SIOCGIFNAME, &one->interface) != 0 ||
+            ioctl(l->netlink, SIOCGIFFLAGS, &one->interface) != 0)
+            one->interface.ifr_flags = 0;
+    }
+    one->about = *about;
+    sl_netlink_get(sl_netlink_find(message, sizeof(*about), IFA_ADDRESS), one->address.ip, bytes);
+    sl_netlink_get(sl_netlink_find(message, sizeof(*about), IFA_LOCAL), one->address.ip, bytes);
+    if (label != NULL)
+        snprintf(one->interface.ifr_name, IFNAMSIZ, "%s", (const char *)(label + 1));
+    if (l->list.count == l->room &&
+        (grown = reallocarray(l->list.all, 2 * l->room + 8, sizeof(*one)))) {
+        l->list.all = grown;
+        l->room = 2 * l->room + 8;
+    }
+    /* A kernel without IPv6 answers with the addresses of all other families. */
+    if (l->list.count < l->room && about->ifa_family == l->family)
+        l->list.all[l->list.count++] = *one;
+}
+
+struct sl_address_list sl_own_address_list(bool is_v6)
+{
+    struct listing l = {.netlink = sl_netlink_open(0),
+                        .family = is_v6 ? AF_INET6 : AF_INET,
+                        .last.address.set = true};
+    if (l.netlink >= 0) {
+        (void)sl_netlink_list_addresses(l.netlink, l.family, add_to_list, &l, &l.list.count);
+        close(l.netlink);
+    }
+    return l.list;
+}
+
+/* Others cannot reach this machine by a loopback or link-local address. */
+static bool is_useful(const struct sl_own_address *a, bool is_v6)
+{
+    static const uint8_t loopback[16] = {[15] = 1}, none[16];
+    if (!is_v6)
+        return a->ip[0] != 0 && a->ip[0] != 127 && !(a->ip[0] == 169 && a->ip[1] == 254);
+    return memcmp(a->ip, none, 16) != 0 && memcmp(a->ip, loopback, 16) != 0 &&
+           !sl_ip_is_link_local(a->ip);
+}
+
+/* Opens a socket that is bound to `interface`, unless that is empty. Returns the descriptor, or
+ * -1. */
+static int open_socket(const char *interface, bool is_v6)
+{
+    int fd = socket(is_v6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0 || interface[0] == '\0' ||
+        setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, interface, (socklen_t)strlen(interface) + 1) ==
+            0)
+        return fd;
+    close(fd);
+    return -1;
+}
+
+union any_address {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
+
+static socklen_t fill(union any_address *out, bool is_v6, const uint8_t *ip, uint16_t port)
+{
+    /* The port is at the same offset in both families. */
+    *out = (union any_address){.v6 = {.sin6_port = htons(port)}};
+    out->any.sa_family = is_v6 ? AF_INET6 : AF_INET;
+    if (is_v6)
+        memcpy(&out->v6.sin6_addr, ip, sizeof(out->v6.sin6_addr));
+    else
+        memcpy(&out->v4.sin_addr, ip, sizeof(out->v4.sin_addr));
+    return is_v6 ? sizeof(out->v6) : sizeof(out->v4);
+}
+
+/* The kernel refuses to bind an IPv6 address during duplicate address detection. */
+static bool can_bind(const char *interface, bool is_v6, const uint8_t *ip)
+{
+    union any_address own;
+    socklen_t bytes = fill(&own, is_v6, ip, 0);
+    int fd = open_socket(interface, is_v6);
+    bool can = fd >= 0 && bind(fd, &own.any, bytes) == 0;
+    if (fd >= 0)
+        close(fd);
+    return can;
+}
+
+/* The kernel chooses the source when a datagram socket is connected, and sends nothing. */
+static struct sl_own_address source_towards(const char *interface, bool is_v6, const uint8_t *ip)
+{
+    struct sl_own_address found = {.set = false};
+    const int stable = IPV6_PREFER_SRC_PUBLIC; /* temporary ones expire within days (RFC 8981) */
+    const int yes = 1;
+    union any_address to, own;
+    socklen_t to_bytes = fill(&to, is_v6, ip, 9), bytes = sizeof(own);
+    int fd = open_socket(interface, is_v6);
+    if (fd < 0)
+        return found;
+    if (is_v6)
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &stable, sizeof(stable));
+    else /* a neighbour's address may be that of the network's broadcast */
+        (void)setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &yes, sizeof(yes));
+    if (connect(fd, &to.any, to_bytes) == 0 && getsockname(fd, &own.any, &bytes) == 0)
+        found = of(&own.any);
+    close(fd);
+    found.set = found.set && is_useful(&found, is_v6);
+    return found;
+}
+
+static void take_description(void *context, const struct nlmsghdr *message)
+{
+    if (message->nlmsg_type == RTM_NEWADDR)
+        memcpy(context, NLMSG_DATA(message), sizeof(struct ifaddrmsg));
+}
+
+/* Asks the kernel for the flags and the prefix length of one of this machine's IPv6 addresses.
+ * Returns zeroes if there is no answer. */
+static struct ifaddrmsg describe(const uint8_t *ip)
+{
+    struct {
+        struct ifaddrmsg fixed;
+        struct nlattr attribute;
+        uint8_t ip[16];
+    } query = {{.ifa_family = AF_INET6}, {sizeof(struct nlattr) + 16, IFA_ADDRESS}, {0}};
+    struct ifaddrmsg about = {0};
+    struct sl_netlink_request request;
+    memcpy(query.ip, ip, sizeof(query.ip));
+    sl_netlink_begin(&request, RTM_GETADDR, 0, &query, sizeof(query));
+    sl_netlink_ask_once(&request, take_description, &about);
+    return about;
+}
+
+bool sl_own_address_is_deprecated(const uint8_t ip[16])
+{
+    return (describe(ip).ifa_flags & IFA_F_DEPRECATED) != 0;
+}
+
+/* Programs that move an IPv6 address between machines add it without duplicate address detection,
+ * and temporary addresses expire. The kernel prefers new addresses, so this replaces either kind
+ * by the oldest address of its network, which the kernel lists last. */
+static struct sl_own_address lasting(const struct sl_own_address found)
+{
+    const struct ifaddrmsg about = describe(found.ip);
+    struct sl_own_address oldest = found;
+    if ((about.ifa_flags & (IFA_F_NODAD | IFA_F_TEMPORARY)) == 0)
+        return found;
+    struct sl_address_list list = sl_own_address_list(true);
+    for (uint32_t i = 0; i < list.count; i++) {
+        const struct sl_listed_address *one = &list.all[i];
+        if (one->about.ifa_index == about.ifa_index &&
+            (one->about.ifa_flags & (IFA_F_TENTATIVE | IFA_F_DEPRECATED)) == 0 &&
+            memcmp(one->address.ip, found.ip, one->about.ifa_prefixlen / 8u) == 0)
+            oldest = one->address;
+    }
+    free(list.all);
+    return oldest;
+}
+
+/* Packets to a local address come from that address, also if it is a floating one. So the route to
+ * its nearest neighbour on another host decides. An IPv6 address with a network is left to
+ * lasting(), because the kernel would answer with the newest address of that network. */
+static struct sl_own_address own_towards(const char *interface, bool is_v6, const uint8_t *ip)
+{
+    const size_t bytes = is_v6 ? 16 : 4;
+    struct sl_own_address found = source_towards(interface, is_v6, ip), to = {.set = true};
+    memcpy(to.ip, ip, bytes);
+    const bool has_network = is_v6 && describe(ip).ifa_prefixlen < 128;
+    for (unsigned bit = 1; bit <= 128 && !has_network; bit *= 2) {
+        if (!found.set || memcmp(found.ip, to.ip, bytes) != 0)
+            break;
+        to.ip[bytes - 1] = (uint8_t)(ip[bytes - 1] ^ bit);
+        found = source_towards(interface, is_v6, to.ip);
+    }
+    return is_v6 && found.set ? lasting(found) : found;
+}
+
+/* Finds the first address of an interface that has all of `flags`, after `skipped` others. */
+static struct sl_own_address first_of(const char *interface, bool is_v6, unsigned flags,
+                                      uint32_t skipped)
+{
+    struct sl_own_address found = {.set = false};
+    struct sl_address_list list = sl_own_address_list(is_v6);
+    for (uint32_t i = 0; i < list.count && !found.set; i++) {
+        const struct ifreq *its = &list.all[i].interface;
+        if (((unsigned)its->ifr_flags & flags) != flags ||
+            (interface[0] != '\0' && strcmp(its->ifr_name, interface) != 0))
+            continue;
+        found = list.all[i].address;
+        found.set =
+            is_useful(&found, is_v6) && can_bind(interface, is_v6, found.ip) && skipped-- == 0;
+    }
+    free(list.all);
+    if (is_v6 && found.set)
+        found = lasting(found);
+    found.is_guess = true;
+    return found;
+}
+
+struct sl_own_address sl_own_address_by_number(const char *interface, bool is_v6, uint32_t number)
+{
+    const struct sl_own_address one = first_of(interface, is_v6, IFF_RUNNING, number);
+    return one.set ? own_towards(interface, is_v6, one.ip) : one;
+}
+
+bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name)
+{
+    const size_t bytes = strcspn(wanted, ":");
+    struct sl_address_list list = sl_own_address_list(is_v6);
+    name[0] = '\0';
+    for (uint32_t i = 0; i < list.count; i++) {
+        const char *its = list.all[i].interface.ifr_name;
+        if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0 &&
+            (bytes == 0 || (strcspn(its, ":") == bytes && memcmp(its, wanted, bytes) == 0)))
+            memcpy(name, its, IFNAMSIZ);
+    }
+    free(list.all);
+    return name[0] != '\0';
+}
+
+struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, bool is_v6)
+{
+    char interface[IFNAMSIZ];
+    if (!sl_own_address_interface("", !is_v6, other->ip, interface))
+        return (struct sl_own_address){.set = false};
+    return first_of(interface, is_v6, IFF_UP, 0);
+}
+
+enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip)
+{
+    struct sl_address_list list = sl_own_address_list(is_v6);
+    enum sl_own_state state = SL_OWN_MISSING;
+    for (uint32_t i = 0; i < list.count && state != SL_OWN_USABLE; i++) {
+        if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
+            state = list.all[i].interface.ifr_flags & IFF_RUNNING ? SL_OWN_USABLE : SL_OWN_UNLINKED;
+    }
+    free(list.all);
+    return can_bind(interface, is_v6, ip) ? state : SL_OWN_MISSING;
+}
+
+struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
+                                          const struct sl_endpoint *towards)
+{
+    struct sl_own_address found = {.set = false};
+    if (towards->port != 0 && sl_endpoint_is_v4(towards) != is_v6)
+        found = own_towards(interface, is_v6, towards->ip + (is_v6 ? 0 : 12));
+    if (!found.set)
+        found = own_towards(interface, is_v6, is_v6 ? far_v6 : far_v4);
+    return found.set ? found : first_of(interface, is_v6, IFF_UP, 0);
+}

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The daemon's alarms in a node from sl_node_create(), in simulated time. */
+#include <starling/owner.h>
+#include <starling/state.h>
+
+#include <algorithm>
+
+#include "tests/embed/active_alarms.h"
+#include "tests/embed/credentials.h"
+#include "tests/embed/network.h"
+#include "tests/embed/pools.h"
+
+namespace
+{
+
+constexpr uint32_t kNowS = 1800000000;
+
+class NodeAlarms : public testing::Test
+{
+  protected:
+    bool Becomes(Host &host, const char *name, bool is_active)
+    {
+        for (int i = 0; i < 900 && AlarmText(host.node, name).empty() == is_active; i++)
+            network.Run(100);
+        return AlarmText(host.node, name).empty() != is_active;
+    }
+
+    bool Logs(const Host &host, const std::string &prefix)
+    {
+        network.Run(100);
+        return std::any_of(host.events.begin(), host.events.end(), [&](const Seen &event) {
+            return event.type == SL_EVENT_LOG && event.payload.rfind(prefix, 0) == 0;
+        });
+    }
+
+    Network network;
+    Host a{network, "a", 1}, b{network, "b", 2}, c{network, "c", 3};
+};
+
+TEST_F(NodeAlarms, HealthyClusterHasNone)
+{
+    a.Start();
+    b.Start({&a});
+    for (int i = 0; i < 20; i++) {
+        EXPECT_EQ(sl_node_alarms(a.node, nullptr, 0), 0);
+        EXPECT_EQ(sl_node_alarms(b.node, nullptr, 0), 0);
+        network.Run(500);
+    }
+}
+
+TEST_F(NodeAlarms, JoiningIsListedAndLoggedUntilASeedReplies)
+{
+    sl_node_alarm alarm = {};
+    b.Start({&a});
+    ASSERT_TRUE(Becomes(b, "joining", true));
+    EXPECT_TRUE(Logs(b, "joining: "));
+    EXPECT_EQ(sl_node_alarms(nullptr, nullptr, 0), -EBADF);
+    EXPECT_EQ(sl_node_alarms(b.node, nullptr, 1), -EINVAL);
+    EXPECT_EQ(sl_node_alarms(b.node, &alarm, 1), -EINVAL);
+    alarm.size_bytes = sizeof(alarm);
+    ASSERT_EQ(sl_node_alarms(b.node, &alarm, 1), 1);
+    EXPECT_TRUE(alarm.is_error);
+    EXPECT_NEAR(alarm.since_ns / 1e9, kNowS + 3, 1);
+    a.Start();
+    ASSERT_TRUE(Becomes(b, "joining", false));
+    EXPECT_TRUE(Logs(b, "over (joining)"));
+}
+
+TEST_F(NodeAlarms, ExpiringCertificateIsReportedUntilRenewed)
+{
+    const Credentials expiring("a", 1, kNowS, 86400), renewed("a", 1, kNowS, 90 * 86400);
+    expiring.Give(a.options);
+    a.Start();
+    ASSERT_TRUE(Becomes(a, "certificate", true));
+    ASSERT_EQ(sl_node_set_certificate(a.node, renewed.texts[2].c_str(), nullptr), 0);
+    EXPECT_TRUE(Becomes(a, "certificate", false));
+}
+
+TEST_F(NodeAlarms, UnsignedNodeAmongSignersReportsItAndTakesNoTraffic)
+{
+    const Credentials of_a("a", 1, kNowS), of_b("b", 2, kNowS);
+    of_a.Give(a.options);
+    of_b.Give(b.options);
+    a.Start();
+    b.Start({&a});
+    c.Start({&a});
+    EXPECT_TRUE(Becomes(c, "not-signed", true));
+    EXPECT_FALSE(c.Sees(c));
+}
+
+TEST_F(NodeAlarms, UnsignedNodeStaysUpWhileSignersAcceptIt)
+{
+    const Credentials of_a("a", 1, kNowS);
+    of_a.Give(a.options);
+    a.options.unsigned_for_ns = 60000000000;
+    a.Start();
+    b.Start({&a});
+    ASSERT_TRUE(network.Until([&] { return b.Sees(b) && b.Sees(a); }));
+    EXPECT_FALSE(network.Until([&] { return !b.Sees(b); }, 5000));
+    EXPECT_NE(AlarmText(a.node, "not-signed"), "");
+}
+
+TEST_F(NodeAlarms, DifferingSettingNamesTheMember)
+{
+    b.options.max_pause_ns = 70000000;
+    a.Start();
+    EXPECT_EQ(AlarmText(a.node, "settings-differ"), "");
+    b.Start({&a});
+    ASSERT_TRUE(Becomes(a, "settings-differ", true));
+    EXPECT_TRUE(Logs(a, "settings-differ: member 'b'"));
+}
+
+TEST_F(NodeAlarms, DroppedMessagesRaiseByteCapUntilSendersSlowDown)
+{
+    const char *small_cap[] = {"byte_cap=50KB", "byte_cap_joining=50KB", nullptr};
+    const char payload[400] = {};
+    a.options.settings = small_cap;
+    a.Start();
+    b.Start({&a});
+    ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
+    network.Run(61000); /* until then, a seed has a higher cap */
+    for (int i = 0; i < 5000 && AlarmText(a.node, "byte-cap").empty(); i++) {
+        sl_node_send(b.node, network.now_ns, sl_node_member_id(b.node, "a"), payload,
+                     sizeof(payload), 0);
+        network.Run(2);
+    }
+    EXPECT_TRUE(Logs(a, "byte-cap: incoming messages are dropped"));
+    EXPECT_TRUE(Becomes(a, "byte-cap", false));
+}
+
+TEST_F(NodeAlarms, OutgrownPoolIsReportedUntilItIsRecreated)
+{
+    sl_pool_options options = {};
+    sl_pool *pool;
+    options.size_bytes = sizeof(options);
+    options.include_self = true;
+    a.Start();
+    b.Start({&a});
+    ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
+    for (uint32_t table_size : {7, 251}) {
+        options.table_size = table_size;
+        ASSERT_EQ(sl_pool_create(a.node, &options, &pool), 0);
+        Refresh(pool);
+        EXPECT_EQ(AlarmText(a.node, "pool-outgrown").empty(), table_size == 251);
+        sl_pool_destroy(pool);
+    }
+}
+
+TEST_F(NodeAlarms, MissingVotersRaiseLeaseAlarmsUntilTheyStart)
+{
+    sl_owner_group group = {};
+    group.size_bytes = sizeof(group);
+    strcpy(group.name, "vip");
+    strcpy(group.candidates[group.candidate_count++].name, "a");
+    group.candidates[0].priority = 1;
+    sl_ownership_config config = {};
+    config.size_bytes = sizeof(config);
+    config.voters.version = 1;
+    for (const char *voter : {"a", "b", "c"})
+        strcpy(config.voters.names[config.voters.count++], voter);
+    config.groups = &group;
+    config.group_count = 1;
+    config.context = &network;
+    config.read_clock = [](void *context) { return static_cast<Network *>(context)->now_ns; };
+    a.options.ownership = b.options.ownership = c.options.ownership = &config;
+    const auto names = {"no-owner", "no-majority", "witness", "no-such-member"};
+    ASSERT_NO_FATAL_FAILURE(a.Start());
+    for (const char *name : names)
+        EXPECT_TRUE(Becomes(a, name, true)) << name;
+    EXPECT_EQ(AlarmText(a.node, "witness"), "witness 'b' does not answer");
+    b.Start({&a});
+    c.Start({&a});
+    for (const char *name : names)
+        EXPECT_TRUE(Becomes(a, name, false)) << name;
+}
+
+} // namespace

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Options that are set by name. */
+#include <gtest/gtest.h>
+#include <starling/state.h>
+
+#include "lib/embed/embedded.h"
+#include "lib/gossip/node/core.h"
+#include "lib/options/protocol_options.h"
+#include "tests/embed/network.h"
+
+namespace
+{
+
+std::string ErrorOf(const char *first, const char *second = nullptr)
+{
+    Network network;
+    Host host(network, "a", 1);
+    const char *settings[] = {first, second, nullptr};
+    char errbuf[SL_ERRBUF_SIZE] = "";
+    host.options.settings = settings;
+    EXPECT_EQ(sl_node_create(&host.options, network.now_ns, &host.node, errbuf), -EINVAL) << first;
+    return errbuf;
+}
+
+TEST(Settings, OverrideFieldsAndDerivedDefaultsInAnyOrder)
+{
+    Network network;
+    Host a(network, "a", 1);
+    const char *settings[] = {"zone_patience=7s",
+                              "protocol.max_pause=2s",
+                              "max_members=100",
+                              "gossip_mode=pull",
+                              "byte_cap=none",
+                              "dead_retention=2h",
+                              nullptr};
+    a.options.settings = settings;
+    ASSERT_NO_FATAL_FAILURE(a.Start());
+    const sl_config &config = a.node->engine->config;
+    EXPECT_EQ(config.zone_patience_ns, 7000000000u);
+    EXPECT_EQ(config.suspicion_min_ns, 2000000000u + config.spread_ns);
+    EXPECT_EQ(config.max_members, 100u);
+    EXPECT_EQ(config.gossip_mode, SL_GOSSIP_PULL);
+    EXPECT_EQ(config.byte_cap, SL_BYTE_CAP_NONE);
+    EXPECT_EQ(config.left_retention_ns, 7200000000000u);
+}
+
+TEST(Settings, EveryProtocolOptionIsParsed)
+{
+    for (int i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {
+        const auto setting = std::string(sl_protocol_option_name((sl_protocol_option)i)) + "=x";
+        EXPECT_EQ(ErrorOf(setting.c_str()).find("invalid setting " + setting), 0u) << setting;
+    }
+}
+
+TEST(Settings, ErrorsNameTheSetting)
+{
+    EXPECT_EQ(ErrorOf("gossip_fanout=0"), "gossip_fanout is 0, must be within 1 and 16");
+    EXPECT_EQ(ErrorOf("port.dscp=64"), "invalid setting dscp=64: must be within 0 and 63");
+    EXPECT_EQ(ErrorOf("dscp=1", "port.dscp=2"), "duplicate setting 'port.dscp=2'; keep one");
+    EXPECT_EQ(ErrorOf("max_keys=9", "max_member_keys=10").find("invalid setting max_member_keys"),
+              0u);
+    EXPECT_EQ(ErrorOf("max_keys=0", "start_drained=yes").find("invalid setting start_drained"), 0u);
+    for (const char *unknown : {"", "max_pause", "port.max_pause=1s", "max=1"})
+        EXPECT_EQ(ErrorOf(unknown).find("unknown setting"), 0u) << unknown;
+}
+
+TEST(Settings, NodeThatStartsDrainedIsNeverUpUntilItResumes)
+{
+    Network network;
+    const auto members = Cluster(network, 8);
+    Host joiner(network, "joiner", 99);
+    const char *settings[] = {"node.start_drained=yes", nullptr};
+    joiner.options.settings = settings;
+    joiner.Start({members[0].get()});
+    network.Run(2000);
+    for (const auto &member : members) {
+        EXPECT_EQ(member->Count(SL_EVENT_MEMBER_ALIVE, "joiner"), 1u);
+        EXPECT_EQ(member->Count(SL_EVENT_MEMBER_UP, "joiner"), 0u);
+    }
+    ASSERT_EQ(sl_node_drain(joiner.node, network.now_ns, false), 0);
+    EXPECT_TRUE(network.Until([&] { return members[7]->Sees(joiner); }));
+}
+
+} // namespace
