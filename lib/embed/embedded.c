@@ -82,10 +82,8 @@ static void host_retire(void *context, struct sl_retire_ticket *ticket)
 static void host_check(void *context, const struct sl_input *input)
 {
     const struct sl_node *node = context;
-    struct sl_node_trust *trust = node->own->trust;
-    SL_ASSERT(!trust->waits);
-    memcpy(trust->unchecked, input, sizeof(*input) + input->records_bytes);
-    trust->waits = true;
+    if (!sl_node_trust_enqueue(node->own->trust, input))
+        sl_count(&node->own->counters.drops[SL_DROP_CHECKS_FULL], 1);
 }
 
 static void host_sign(void *context, const uint8_t *message, size_t bytes,
@@ -402,9 +400,9 @@ static void step(struct sl_node *node, const struct sl_input *input)
 {
     struct sl_node_own *own = node->own;
     own->step = sl_engine_step(node->engine, own->now_ns, input);
-    if (own->trust != NULL && !own->trust->waits)
-        (void)sl_pairing_work(&own->trust->pairing, true);
-    while (own->trust != NULL &&
+    if (own->trust != NULL && (own->trust->count == 0 || own->defers_verification))
+        (void)sl_pairing_work(&own->trust->pairing, own->trust->count == 0);
+    while (own->trust != NULL && !own->defers_verification &&
            (input = sl_node_trust_next(own->trust, own->zero_ns + own->now_ns)) != NULL)
         own->step = sl_engine_step(node->engine, own->now_ns, input);
     while (own->step.more)
@@ -412,6 +410,45 @@ static void step(struct sl_node *node, const struct sl_input *input)
     if (own->spare_bytes != 0)
         sl_engine_note_traffic(node->engine, own->now_ns, own->spare_bytes, 0);
     own->spare_bytes = 0;
+}
+
+/* Holds a full burst of all CPU budgets in long packets, which is about 120 of them. */
+#define VERIFY_QUEUE_INPUTS 256
+
+int sl_node_defer_verification(struct sl_node *node)
+{
+    struct sl_node_trust *trust = node->own->trust;
+    if (trust == NULL)
+        return 0;
+    node->own->defers_verification = true;
+    trust->check.lock = node->lock;
+    trust->check.lock_context = node->options.context;
+    return sl_node_trust_resize(&node->options, trust, VERIFY_QUEUE_INPUTS);
+}
+
+bool sl_node_has_unverified(const struct sl_node *node)
+{
+    return node->own->trust != NULL && node->own->trust->count > 0 &&
+           !sl_guard_is_off(&node->guard);
+}
+
+/* Other threads use the node during the verification, so it is entered only afterward. */
+static int verify_and_merge(void *argument)
+{
+    struct sl_node *node = argument;
+    struct sl_node_own *own = node->own;
+    const struct sl_input *input = sl_node_trust_next(own->trust, own->zero_ns + own->now_ns);
+    if (!sl_guard_is_off(&node->guard) && enter(own, sl_node_now_ns(node)))
+        step(node, input);
+    return 0;
+}
+
+void sl_node_verify_next(struct sl_node *node)
+{
+    if (!sl_node_has_unverified(node))
+        return;
+    (void)sl_guard_run(&node->guard, verify_and_merge, node);
+    leave(node);
 }
 
 struct command {

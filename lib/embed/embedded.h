@@ -36,6 +36,7 @@ struct sl_node_own {
     bool is_working;      /* a function is changing the node, and may call the options' functions */
     bool is_reporting;    /* events are being given to the embedder */
     bool must_end;        /* destroyed by the embedder's `event` */
+    bool defers_verification;    /* until sl_node_verify_next() */
     struct sl_input *input;      /* spare, for the fast path */
     uint8_t *frame;              /* the frame being written; NULL: the embedder lends */
     struct sl_node_trust *trust; /* NULL: nobody signs anything */
@@ -140,6 +141,21 @@ int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, co
 /* Like sl_node_run(), but never through node->run. The node must have `own`. */
 int sl_node_run_here(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
                      const void *arguments, uint32_t bytes);
+
+/**
+ * Queue signed records instead of verifying them on receipt, so that they do not delay the probes
+ * behind them. The node must have `own` and `lock`. Return 0 or -ENOMEM.
+ */
+int sl_node_defer_verification(struct sl_node *node);
+
+/** Return whether sl_node_verify_next() has work to do. */
+bool sl_node_has_unverified(const struct sl_node *node);
+
+/**
+ * Verify and merge the oldest queued input, if any. Only the receiving thread may call this. It
+ * must hold the node's lock exactly once, because the lock is released during each verification.
+ */
+void sl_node_verify_next(struct sl_node *node);
 
 /* A handle is memory for an object whose address a program keeps. After the object's end the
  * address stays readable and shows only zeros, so a call that comes too late is an error and no

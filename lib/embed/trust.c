@@ -85,8 +85,8 @@ int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *conf
 
 void sl_node_trust_destroy(const struct sl_node_options *o, struct sl_node_trust *t)
 {
-    if (t->unchecked != NULL)
-        sl_node_release(o, t->unchecked);
+    if (t->queue != NULL)
+        sl_node_release(o, t->queue);
     sl_secret_memory_free(&t->memory);
 }
 
@@ -100,8 +100,32 @@ int sl_node_trust_open(const struct sl_node_options *o, struct sl_node_trust *t,
     check->authority = config->authority;
     check->verify = sl_ed25519_verify;
     check->secret = sl_node_draw_secret(o);
-    t->unchecked = sl_node_allocate(o, sl_input_bytes(config->frame_bytes));
-    return t->unchecked != NULL ? 0 : -ENOMEM;
+    t->slot_bytes = (sl_input_bytes(config->frame_bytes) | (SL_CACHE_LINE - 1)) + 1;
+    return sl_node_trust_resize(o, t, 1);
+}
+
+int sl_node_trust_resize(const struct sl_node_options *o, struct sl_node_trust *t,
+                         uint32_t capacity)
+{
+    if (t->queue != NULL)
+        sl_node_release(o, t->queue);
+    t->queue = sl_node_allocate(o, capacity * t->slot_bytes);
+    t->capacity = t->queue != NULL ? capacity : 0;
+    return t->queue != NULL ? 0 : -ENOMEM;
+}
+
+static void *queue_slot(const struct sl_node_trust *t, uint32_t index)
+{
+    return t->queue + (t->head + index) % t->capacity * t->slot_bytes;
+}
+
+bool sl_node_trust_enqueue(struct sl_node_trust *t, const struct sl_input *input)
+{
+    if (t->count == t->capacity)
+        return false;
+    memcpy(queue_slot(t, t->count), input, sizeof(*input) + input->records_bytes);
+    t->count++;
+    return true;
 }
 
 void sl_node_trust_begin(struct sl_node_trust *t, const struct sl_view *view,
@@ -117,11 +141,13 @@ void sl_node_trust_begin(struct sl_node_trust *t, const struct sl_view *view,
 
 const struct sl_input *sl_node_trust_next(struct sl_node_trust *t, uint64_t unix_ns)
 {
-    if (!t->waits)
+    if (t->count == 0)
         return NULL;
-    t->waits = false;
-    sl_sign_check_input(&t->check, unix_ns / 1000, t->unchecked);
-    return t->unchecked;
+    struct sl_input *input = queue_slot(t, 0);
+    sl_sign_check_input(&t->check, unix_ns / 1000, input);
+    t->head = (t->head + 1) % t->capacity;
+    t->count--;
+    return input;
 }
 
 static int parse_renewal(const struct sl_config *config, const char *text,

@@ -14,8 +14,10 @@ struct sl_node_trust {
     struct sl_authority_keys authority;
     struct sl_sign_check check;
     struct sl_pairing pairing;
-    struct sl_input *unchecked; /* the input that the last step wants checked */
-    bool waits;                 /* `unchecked` holds something */
+    /* A ring of inputs that await verification. */
+    uint8_t *queue;
+    size_t slot_bytes;
+    uint32_t capacity, head, count;
 };
 
 /* Reads the credentials of the options and names them in the configuration. *out: NULL if there are
@@ -33,6 +35,13 @@ int sl_node_trust_open(const struct sl_node_options *options, struct sl_node_tru
 void sl_node_trust_begin(struct sl_node_trust *trust, const struct sl_view *view,
                          struct sl_pairs *pairs);
 
-/* Checks the waiting input and returns it without its refused records; NULL: none waits. unix_ns:
+/** Replace the empty queue with one for @p capacity inputs. Return 0 or -ENOMEM. */
+int sl_node_trust_resize(const struct sl_node_options *options, struct sl_node_trust *trust,
+                         uint32_t capacity);
+
+/** Copy an input to the queue. Return false if that is full. */
+bool sl_node_trust_enqueue(struct sl_node_trust *trust, const struct sl_input *input);
+
+/* Checks the oldest input and returns it without its refused records; NULL: none waits. unix_ns:
  * the time. */
 const struct sl_input *sl_node_trust_next(struct sl_node_trust *trust, uint64_t unix_ns);

@@ -140,6 +140,7 @@ static void serve_node(struct sl_source *source, short ready)
 {
     struct sl_agent *a = source->context;
     SL_NODE_LOCK(a->node);
+    sl_node_verify_next(a->node); /* first, because it releases the mutex */
     if (a->join_request != NULL)
         handle_join_request(a);
     if (ready != 0)
@@ -147,6 +148,8 @@ static void serve_node(struct sl_source *source, short ready)
     source->due_ns = sl_node_poll(a->node, sl_loop_now_ns());
     if (refresh_pools(a)) /* other threads get the mutex in between */
         source->due_ns = sl_loop_now_ns() + MS_NS;
+    if (sl_node_has_unverified(a->node))
+        source->due_ns = 0;
     if (!a->must_stop)
         return;
     sl_reporter_finish(&a->node->monitor->reporter, sl_loop_now_ns(), sl_time_ns(CLOCK_REALTIME));
@@ -269,6 +272,8 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
     a->node->run = run_command;
     a->node->adopt_pool = adopt_pool;
     a->node->read_clock = read_clock;
+    if (sl_node_defer_verification(a->node) != 0)
+        return sl_node_lacks_memory(why);
     SL_LOG(SL_LOG_NOTICE, "'%s' listens at %s", node.name, sl_endpoint_text(&node.bound).text);
     return tags.after[0] != '\0' ? run_command(a->node, sl_tags_reconfigure, &tags, sizeof(tags))
                                  : 0;

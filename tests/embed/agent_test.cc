@@ -15,6 +15,7 @@
 #include <future>
 #include <thread>
 
+#include "lib/embed/embedded.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/pools.h"
@@ -297,6 +298,34 @@ TEST(Agent, HasNotJoinedWhileItRefusesAllMembers)
     ASSERT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "c"));
     EXPECT_EQ(b.Wait(), 0);
     EXPECT_NE(sl_pool_pick_id(pool, 1), 0u);
+}
+
+TEST(Agent, CallsDoNotWaitForSignatureVerification)
+{
+    static sl_node *node;
+    static std::future<int> call;
+    Agent a("a"), b("b");
+    const Credentials of_a("a", 1, (uint32_t)time(nullptr)), of_b("b", 2, (uint32_t)time(nullptr));
+    of_a.Give(a.node);
+    of_b.Give(b.node);
+    ASSERT_EQ(a.Start(), 0);
+    node = a.Node();
+    {
+        SL_NODE_LOCK(node);
+        node->own->trust->check.verify = [](auto...) {
+            if (!call.valid()) {
+                call = std::async(std::launch::async,
+                                  [] { return sl_node_set(node, 0, "k", "v", 1, 0); });
+                EXPECT_EQ(call.wait_for(std::chrono::milliseconds(kPatienceMs)),
+                          std::future_status::ready);
+            }
+            return true;
+        };
+    }
+    ASSERT_EQ(b.Start(a.At()), 0);
+    ASSERT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
+    sl_agent_stop(a.agent, 0);
+    EXPECT_EQ(call.get(), 0);
 }
 
 TEST(Agent, FollowsItsKeyFileFromAnyFolderAndSurvivesABadOne)

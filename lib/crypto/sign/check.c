@@ -56,10 +56,15 @@ static bool verify(struct sl_sign_check *c, const uint8_t *key, const struct sl_
     if (*place == hash && hash != 0)
         return true;
     c->verified_count++;
-    if (!c->verify(key, message->text, message->bytes, signature))
-        return false;
-    *place = hash;
-    return true;
+    if (c->lock != NULL)
+        c->lock(c->lock_context, false);
+    /* `key` may point into the view, which can change now, so use its copy. */
+    const bool is_valid = c->verify(proof, message->text, message->bytes, signature);
+    if (c->lock != NULL)
+        c->lock(c->lock_context, true);
+    if (is_valid)
+        *place = hash;
+    return is_valid;
 }
 
 /* Did the authority give this key to this name and zone? The engine checks the dates

@@ -26,6 +26,9 @@ struct sl_sign_check {
                             known loses its signature instead of being refused */
     const struct sl_authority_keys *authority; /* checks facts; NULL: no fact is accepted */
     sl_verify_fn verify;
+    /* Releases and reacquires the lock that protects the view around each `verify`. May be NULL. */
+    void (*lock)(void *context, bool acquire);
+    void *lock_context;
     struct sl_hash_key secret; /* random, so that nobody can make two signatures look the same */
     uint64_t good[SL_CHECKED_MAX];
     uint64_t verified_count; /* calls of `verify` */
