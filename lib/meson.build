@@ -193,6 +193,7 @@ dep_starling = declare_dependency(link_with: libsl_protocol, include_directories
 
 # The library for other programs.
 embed_sources = files(
+  'embed/certificate.c',
   'embed/embedded.c',
   'embed/events.c',
   'embed/maglev.c',

@@ -8,6 +8,8 @@
 #include "dataplane/config/config_file.h"
 #include "dataplane/config/option_table.h"
 
+struct sl_option_check;
+
 __BEGIN_DECLS
 
 /* The one list: X(name). The module defines `sl_NAME_config_module`. */

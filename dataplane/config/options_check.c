@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Checks how the keys fit together, which no single key can say. */
-#include "dataplane/config/options.h"
+#include "dataplane/config/options_check.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -18,6 +18,25 @@
 #include "lib/base/hash.h"
 #include "lib/wire/identity.h"
 #include "lib/wire/stand_in.h"
+
+const char *sl_options_section(const struct sl_options *options, const char *section)
+{
+    return options->plane != 0 && strcmp(section, "port") == 0 ? "port.b" : section;
+}
+
+void sl_options_where(const struct sl_options *options, const char *section, const char *key,
+                      char *out, size_t out_bytes)
+{
+    section = sl_options_section(options, section);
+    int row = sl_option_find(section, key);
+    uint32_t origin = row < 0 ? 0 : options->origin[row];
+    if (origin != 0 && origin != SL_ORIGIN_FLAG)
+        snprintf(out, out_bytes, "%s:%u", options->file, origin);
+    else if (origin == 0 && options->file[0] != '\0')
+        snprintf(out, out_bytes, "%s", options->file);
+    else
+        snprintf(out, out_bytes, "--%s.%s", section, key);
+}
 
 int sl_check_refuse(const struct sl_option_check *c, const char *section, const char *key,
                     const char *format, ...)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "dataplane/config/options_check.h"
 #include "dataplane/platform/machine.h"
 #include "ports/device/share.h"
 #include "ports/os/log.h"

@@ -6,6 +6,8 @@
 #include <sys/prctl.h>
 
 #include "dataplane/config/machine_address.h"
+#include "dataplane/config/options_check.h"
+#include "dataplane/config/options_load.h"
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/signals.h"
 #include "ports/control/service_manager.h"

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "dataplane/config/option_value.h"
+#include "dataplane/config/options_load.h"
 #include "dataplane/daemon/module.h"
 #include "lib/api/certificates.h"
 #include "lib/api/macros.h"

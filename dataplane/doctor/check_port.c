@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "dataplane/config/machine_address.h"
+#include "dataplane/config/options_check.h"
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/platform/machine.h"
 #include "ports/device/host_guard.h"

@@ -9,6 +9,7 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
+#include "dataplane/config/options_load.h"
 #include "dataplane/doctor/doctor.h"
 #include "dataplane/platform/machine.h"
 #include "lib/api/word.h"

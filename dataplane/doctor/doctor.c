@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "dataplane/config/options_check.h"
 #include "dataplane/doctor/checks_private.h"
 #include "lib/api/macros.h"
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/monitor/seed_routes.h"
+#include "dataplane/config/options_check.h"
 
 /* On the port's link, or behind a gateway. With port udp the kernel knows the way. */
 static bool has_way(const struct sl_options *o, const struct sl_endpoint *to)

@@ -11,6 +11,7 @@
 #include <rte_errno.h>
 
 #include "dataplane/config/machine_address.h"
+#include "dataplane/config/options_check.h"
 #include "dataplane/datapath/packet_pool.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/platform/eal.h"

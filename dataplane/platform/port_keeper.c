@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "dataplane/config/machine_address.h"
+#include "dataplane/config/options_check.h"
 #include "dataplane/datapath/capture.h"
 #include "lib/api/macros.h"
 #include "lib/api/planes.h"

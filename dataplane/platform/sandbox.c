@@ -28,6 +28,7 @@
 #include <seccomp.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "ports/device/interface.h"

@@ -200,23 +200,6 @@ static int check_functions(const struct sl_node_options *o, char *why)
     return 0;
 }
 
-void *sl_node_allocate(const struct sl_node_options *o, size_t bytes)
-{
-    return o->allocate != NULL ? o->allocate(o->context, bytes) : calloc(1, bytes);
-}
-
-void sl_node_release(const struct sl_node_options *o, void *memory)
-{
-#ifdef SL_ARENA_HAS_RED_ZONES
-    /* The program's `release` may read or reuse the memory, so an arena's red zones go first. */
-    ASAN_UNPOISON_MEMORY_REGION(memory, memory != NULL ? sl_arena_heap_bytes(memory) : 0);
-#endif
-    if (o->release != NULL)
-        o->release(o->context, memory);
-    else
-        free(memory);
-}
-
 /* Takes the parts of a node's memory. With a dry arena it only counts. */
 static void carve(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c)
 {

@@ -1,125 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node of an embedder. Its engine is called by the functions of node.h, or runs in another thread
- * (dataplane/embed/). */
-#include <stddef.h>
-
-#include "lib/api/engine.h"
-#include "lib/base/guard.h"
-#include "lib/embed/node_options.h"
-#include "lib/embed/sealing.h"
-#include "lib/embed/sized.h"
-#include "lib/embed/trust.h"
-#include "lib/fastpath/lane.h"
-#include "lib/gossip/engine/command_ring.h"
-#include "lib/gossip/feed/feed.h"
-#include "lib/gossip/rumour/gossip.h"
-#include "lib/starling/node.h"
-#include "lib/wire/input.h"
+/* Operations on an embedded node that the library's parts and hosts share. */
+#include "lib/embed/node_state.h"
 
 __BEGIN_DECLS
-
-/* 256 KB, which remembers at least 256 events. */
-#define SL_EMBED_FEED_BITS 15
-
-/* Each store of an engine has one ticket, and so have its rumour blocks. */
-#define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_BLOCKS)
-
-/* The parts that a node has only if its engine runs in the caller's thread. */
-struct sl_node_own {
-    void *memory;        /* the allocation that this struct and the engine lie in */
-    struct sl_step step; /* what the last step left to do */
-    uint64_t now_ns;     /* never goes back; others load it relaxed */
-    uint64_t zero_ns;    /* CLOCK_REALTIME when the node's clock was 0 */
-    uint32_t frame_bytes;
-    uint32_t spare_bytes; /* of copies that the byte cap has not counted yet (spare.h) */
-    bool is_working;      /* a function is changing the node, and may call the options' functions */
-    bool is_reporting;    /* events are being given to the embedder */
-    bool must_end;        /* destroyed by the embedder's `event` */
-    bool defers_verification;    /* until sl_node_verify_next() */
-    struct sl_input *input;      /* spare, for the fast path */
-    uint8_t *frame;              /* the frame being written; NULL: the embedder lends */
-    struct sl_node_trust *trust; /* NULL: nobody signs anything */
-    struct sl_counters counters;
-    struct sl_lane lane;
-    const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* all that the embedder ever got */
-};
-
-struct sl_node_monitor;
-struct sl_pool;
-
-/* It lies in a handle, so it is all zero after its end. */
-struct sl_node {
-    struct sl_node_options options; /* its functions; texts were copied to the configuration */
-    struct sl_engine *engine;       /* NULL: the node has ended; any thread loads it */
-    struct sl_guard guard;
-    struct sl_cluster cluster;
-    struct sl_feed *feed;
-    struct sl_feed_reader cursor;
-    struct sl_node_event event;   /* passed to the event callback */
-    struct sl_key_store *sealing; /* NULL: frames are in the clear */
-    struct sl_node_own *own;      /* NULL: the engine runs in another thread */
-    /* An agent's lock, called with options.context; else NULL. One thread may take it twice. */
-    void (*lock)(void *context, bool takes);
-    /* These are set if the engine runs in another thread. An agent sets read_clock and run. */
-    uint64_t (*read_clock)(const struct sl_node *node);
-    void (*add_counters)(const struct sl_node *node,
-                         struct sl_counters *sum); /* adds the workers' counters */
-    int (*run)(struct sl_node *node, sl_command_run_fn run, const void *arguments, uint32_t bytes);
-    int (*copy_alarms)(struct sl_node *node, struct sl_alarm *out); /* a count, or -errno */
-    void (*settle)(void); /* waits until the host is done with all tickets of `retire` */
-    /* Judges next hops that are no members, for any thread; NULL: there are none. */
-    bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
-    uint64_t peer_changes; /* the engine's thread writes, any thread loads */
-    struct sl_fastprobe_config fastprobe;
-    struct sl_ownership_copy ownership;
-    struct sl_host_settings settings;
-    struct sl_node_monitor *monitor; /* set by ports/agent/node_monitor.h, or NULL */
-    /* Number of pools that have outgrown their table. Threads that refresh or destroy a pool update
-     * it atomically; any thread loads it. */
-    uint32_t outgrown_pools;
-    /* Set by an agent, which refreshes all pools. Its lock protects the two fields that follow. */
-    void (*adopt_pool)(void *context, struct sl_pool *pool);
-    struct sl_pool *pools;
-    bool are_pools_closed; /* the agent has stopped, so its pools read as empty */
-};
-
-/* NULL: the program has passed NULL, or a node that has ended. */
-static inline struct sl_engine *sl_node_engine(const struct sl_node *node)
-{
-    return node != NULL ? __atomic_load_n(&node->engine, __ATOMIC_RELAXED) : NULL;
-}
-
-static inline const struct sl_node *sl_node_lock(const struct sl_node *node)
-{
-    if (node == NULL || __builtin_expect(node->lock == NULL, 1))
-        return NULL;
-    node->lock(node->options.context, true);
-    return node;
-}
-
-static inline void sl_node_unlock(const struct sl_node *const *locked)
-{
-    if (*locked != NULL)
-        (*locked)->lock((*locked)->options.context, false);
-}
-
-/* Holds the node's lock, if it has one, until the end of the block. */
-#define SL_NODE_LOCK(node)                                                           \
-    const struct sl_node *locked_ __attribute__((cleanup(sl_node_unlock), unused)) = \
-        sl_node_lock(node)
-
-/* Microseconds since 1970 when the node's clock was 0, which may be before 1970. */
-static inline uint64_t sl_node_zero_us(uint64_t now_ns, uint64_t unix_time_ns)
-{
-    return unix_time_ns / 1000 - now_ns / 1000;
-}
-
-static inline uint32_t sl_word_liveness(uint64_t word)
-{
-    return word != 0 ? (uint32_t)SL_MEMBER_ALIVE + sl_word_status(word)
-                     : (uint32_t)SL_MEMBER_UNKNOWN;
-}
 
 /** Read all counters and gauges. Any thread that may read members. */
 void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engine,
@@ -127,10 +11,6 @@ void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engi
 
 /* The engine's time, any thread. */
 uint64_t sl_node_now_ns(const struct sl_node *node);
-
-/* Allocates by the embedder's function, if any: zeroed, and aligned for any type. */
-void *sl_node_allocate(const struct sl_node_options *options, size_t bytes);
-void sl_node_release(const struct sl_node_options *options, void *memory);
 
 /* Begins a grace period, as the engine's host. */
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket);

@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#include "lib/embed/embedded.h"
+#include "lib/embed/node_state.h"
 #include "lib/gossip/node/core.h"
 
 static bool is_sender_verified(const struct sl_node *node, const struct sl_engine *engine,

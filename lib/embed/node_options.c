@@ -3,10 +3,12 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
 
+#include "lib/api/arena.h"
 #include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/api/tags.h"
@@ -192,4 +194,21 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
         return sl_node_refuse(why, "getrandom() fails; allow it, or set options.random");
     const int rc = take_neighbours(copy, fastprobe, why);
     return rc != 0 ? rc : configure(copy, config, fastprobe, host, why);
+}
+
+void *sl_node_allocate(const struct sl_node_options *o, size_t bytes)
+{
+    return o->allocate != NULL ? o->allocate(o->context, bytes) : calloc(1, bytes);
+}
+
+void sl_node_release(const struct sl_node_options *o, void *memory)
+{
+#ifdef SL_ARENA_HAS_RED_ZONES
+    /* The program's `release` may read or reuse the memory, so an arena's red zones go first. */
+    ASAN_UNPOISON_MEMORY_REGION(memory, memory != NULL ? sl_arena_heap_bytes(memory) : 0);
+#endif
+    if (o->release != NULL)
+        o->release(o->context, memory);
+    else
+        free(memory);
 }

@@ -25,6 +25,9 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
 /* The first part of sl_node_configure(): only the copy. */
 int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
                          char *why);
+/* Allocates by the embedder's function, if any: zeroed, and aligned for any type. */
+void *sl_node_allocate(const struct sl_node_options *options, size_t bytes);
+void sl_node_release(const struct sl_node_options *options, void *memory);
 /* Draws a new secret. o: a copy that sl_node_configure() has accepted. */
 struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o);
 /* Returns -EINVAL. */

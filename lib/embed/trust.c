@@ -7,8 +7,8 @@
 
 #include "lib/api/certificates.h"
 #include "lib/api/macros.h"
-#include "lib/embed/embedded.h"
-#include "lib/gossip/node/core.h"
+#include "lib/embed/node_options.h"
+#include "lib/wire/input.h"
 
 static int read_one(const char *text, const char *option, enum sl_credential_kind kind,
                     struct sl_credential *out, char *why)
@@ -150,8 +150,8 @@ const struct sl_input *sl_node_trust_next(struct sl_node_trust *t, uint64_t unix
     return input;
 }
 
-static int parse_renewal(const struct sl_config *config, const char *text,
-                         struct sl_certificate *out, char why[SL_ERRBUF_SIZE])
+int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text,
+                                struct sl_certificate *out, char why[SL_ERRBUF_SIZE])
 {
     struct sl_credential parsed;
     int rc = read_one(text, "certificate", SL_CREDENTIAL_CERTIFICATE, &parsed, why);
@@ -161,22 +161,4 @@ static int parse_renewal(const struct sl_config *config, const char *text,
         *out = parsed.certificate;
     explicit_bzero(&parsed, sizeof(parsed)); /* the caller may have passed a private key */
     return rc;
-}
-
-int sl_node_set_certificate(struct sl_node *node, const char *text, char why[SL_ERRBUF_SIZE])
-{
-    const struct sl_engine *engine = sl_node_engine(node);
-    struct sl_certificate certificate;
-    char reason[SL_ERRBUF_SIZE];
-    if (engine == NULL)
-        return -EBADF;
-    if (text == NULL)
-        return sl_node_refuse(why, "argument 'certificate' must not be NULL");
-    if (parse_renewal(&engine->config, text, &certificate, reason) != 0)
-        return sl_node_refuse(why, reason);
-    const int rc =
-        sl_node_run(node, 0, sl_engine_set_certificate, &certificate, sizeof(certificate));
-    if (rc == -EKEYEXPIRED)
-        return sl_node_refuse(why, sl_certificate_strerror(rc));
-    return rc == -EALREADY ? 0 : rc;
 }

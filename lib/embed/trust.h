@@ -31,6 +31,11 @@ void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node
 int sl_node_trust_open(const struct sl_node_options *options, struct sl_node_trust *trust,
                        const struct sl_config *config);
 
+/** Parse a certificate that is to replace the one in `config`. Return 0, or -errno and set `why`.
+ */
+int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text,
+                                struct sl_certificate *out, char why[SL_ERRBUF_SIZE]);
+
 /* Call it once the engine exists. pairs: NULL: there are none. */
 void sl_node_trust_begin(struct sl_node_trust *trust, const struct sl_view *view,
                          struct sl_pairs *pairs);

@@ -4,7 +4,8 @@
 their README.md. A row `| `room/` | what lives there | rooms |` allows these rooms and all that they may include, except
 their modules. A folder without a row belongs to the room above it. Outside modules/, only KNOW_MODULES include a module.
 
-Folders of bench/sim/ have an order, too: each calls only those above it in its README's table, and no files call each other in a circle.
+Folders of bench/sim/ have an order, too: each calls only those above it in its README's table.
+Files in the directories of ACYCLIC must not call each other in a cycle.
 
 Also checks that a header declares only functions of its own file: x.h those of x.c and of x_*.c. Only api/ and starling/, which
 are the interfaces of many files, *_private.h and modules may declare others.
@@ -20,6 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 FOLDERS = {"lib": set(), "ports": {"lib"}, "dataplane": {"lib", "ports"},
            "bench": {"lib", "ports", "dataplane"}, "tests": {"lib", "ports", "dataplane", "bench"}}
 DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # defines a function that other files may call
+ACYCLIC = ["bench/sim", "dataplane/config", "dataplane/modules/lease/mover", "lib/embed"]
 EVERYWHERE = {"lib": {"api", "starling"}}  # rooms that every other room of the folder may include
 # The files of the core that include a header of a module. This list may only shrink.
 KNOW_MODULES = set("""dataplane/config/options.h dataplane/datapath/engine_loop.h dataplane/datapath/handoff.h
@@ -104,24 +106,34 @@ def strangers(folder):
             yield header.relative_to(ROOT), function, source.relative_to(ROOT)
 
 
-def wrong_calls(folder):
-    """Yields a line for each call to a folder in a lower row of the README's table, and for a circle of calls between files."""
+def calls_between_files(folder):
+    """Returns {file: {function: the other file of the directory that defines it}}."""
     top = ROOT / folder
-    order = re.findall(r"^\| `([\w/]+)/` \|", (top / "README.md").read_text(encoding="utf-8"), re.M) + ["."]
     texts = {path.relative_to(top): strip_comments(path.read_text(encoding="utf-8")) for path in sorted(top.rglob("*.c"))}
-    for room in sorted({str(file.parent) for file in texts} - set(order)):
-        sys.exit(f"{folder}/README.md: {room}/ has no row in the table of folders")
     defined = {name: file for file, text in texts.items() for name in re.findall(DEFINITION, text, re.M)}
-    called = {file: {name: defined[name] for name in re.findall(r"\w+", text) if defined.get(name, file) != file}
-              for file, text in texts.items()}
-    for file in texts:
+    return {file: {name: defined[name] for name in re.findall(r"\w+", text) if defined.get(name, file) != file}
+            for file, text in texts.items()}
+
+
+def wrong_calls(folder):
+    """Yields a line for each call to a folder in a lower row of the README's table."""
+    order = re.findall(r"^\| `([\w/]+)/` \|", (ROOT / folder / "README.md").read_text(encoding="utf-8"), re.M) + ["."]
+    called = calls_between_files(folder)
+    for room in sorted({str(file.parent) for file in called} - set(order)):
+        sys.exit(f"{folder}/README.md: {room}/ has no row in the table of folders")
+    for file in called:
         for name, other in called[file].items():
             if order.index(str(other.parent)) > order.index(str(file.parent)):
                 yield f"{folder}/{file}: calls {name}() of {other}, which stands in a lower row of README.md's table"
-    try:
-        graphlib.TopologicalSorter({file: called[file].values() for file in texts}).prepare()
-    except graphlib.CycleError as circle:
-        yield f"{folder}: these files call each other in a circle: {' <- '.join(map(str, circle.args[1]))}"
+
+
+def call_cycles():
+    """Yields a line for each directory in ACYCLIC whose files call each other in a cycle."""
+    for folder in ACYCLIC:
+        try:
+            graphlib.TopologicalSorter({file: calls.values() for file, calls in calls_between_files(folder).items()}).prepare()
+        except graphlib.CycleError as cycle:
+            yield f"{folder}: these files call each other in a cycle: {' <- '.join(map(str, cycle.args[1]))}"
 
 
 def namesakes(folder):
@@ -159,7 +171,7 @@ def main():
         for header, function, source in strangers(folder):
             print(f"{header}: declares {function}() of {source}: it belongs into that file's own header")
             bad += 1
-    for line in (*wrong_calls("bench/sim"), *wrong_module_includes()):
+    for line in (*wrong_calls("bench/sim"), *call_cycles(), *wrong_module_includes()):
         print(line)
         bad += 1
     for folder in FOLDERS:

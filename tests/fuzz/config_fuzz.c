@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "dataplane/config/options.h"
+#include "dataplane/config/options_load.h"
 #include "lib/base/assert.h"
 #include "tests/fuzz/fuzz.h"
 

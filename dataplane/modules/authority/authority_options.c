@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The section [authority] of the configuration. */
 #include "dataplane/config/config_module.h"
+#include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 #include "ports/modules/authority/store.h"
 

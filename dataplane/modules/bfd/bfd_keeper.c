@@ -9,6 +9,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "dataplane/config/options_check.h"
+#include "dataplane/config/options_load.h"
 #include "dataplane/modules/bfd/inspection_bfd.h"
 #include "dataplane/monitor/inspection.h"
 #include "ports/modules/bfd/bfd.h"

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
+#include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 
 static int parse_prefixes(const char *text, void *field, char *why, size_t why_bytes)

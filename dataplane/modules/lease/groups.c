@@ -9,6 +9,8 @@
 
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
+#include "dataplane/config/options_check.h"
+#include "dataplane/config/options_load.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/wire/identity.h"

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "dataplane/modules/lease/mover/spawn.h"
 #include "dataplane/platform/machine.h"
 #include "lib/api/macros.h"
 #include "ports/modules/lease/fence/fence.h"

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "dataplane/config/options_load.h"
 #include "dataplane/modules/bfd/bfd_keeper.h"
 #include "tests/unit/captured_log.h"
 #include "tests/unit/temp_dir.h"

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "dataplane/config/option_value.h"
+#include "dataplane/config/options_load.h"
 #include "ports/os/log.h"
 #include "tests/unit/temp_dir.h"
 #include "tests/unit/test_paths.h"

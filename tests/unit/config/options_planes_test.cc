@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 // The section [port.b].
+#include "dataplane/config/options_check.h"
 #include "tests/unit/config/options_fixture.h"
 
 using namespace options_test;

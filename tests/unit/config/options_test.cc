@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include <arpa/inet.h>
 
+#include "dataplane/config/options_check.h"
+#include "dataplane/config/options_load.h"
 #include "lib/base/version.h"
 #include "tests/unit/config/options_fixture.h"
 

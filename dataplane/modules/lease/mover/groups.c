@@ -30,20 +30,6 @@
 static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
 #define ANNOUNCE_PAUSES SL_COUNT_OF(ANNOUNCE_MS)
 
-uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link_address out[2])
-{
-    uint32_t count = 0;
-    for (int is_v6 = 0; is_v6 < 2 && g->link_count > 0; is_v6++) {
-        const struct sl_options_family *f = is_v6 ? &g->options->v6 : &g->options->v4;
-        const struct sl_endpoint at = sl_options_endpoint(f->address, is_v6);
-        out[count] =
-            (struct sl_link_address){.prefix_bits = f->prefix_bits, .link = g->links[0]->is.index};
-        memcpy(out[count].ip, at.ip, sizeof(at.ip));
-        count += f->set;
-    }
-    return count;
-}
-
 /* ---- the start ---- */
 
 /* The fence would silence an address that the machine needs for itself. */

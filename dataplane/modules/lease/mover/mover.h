@@ -79,11 +79,6 @@ bool sl_mover_has_fence(const struct sl_options *options);
 /* The mark that this node's fence has in each life. */
 uint32_t sl_mover_mark(const struct sl_options *options);
 
-/* Maps the deadlines, and starts the process if a group needs it. When this returns, the fence of
- * an earlier life is replaced by a closed one. Call it before the process has threads or secrets.
- * 0, or -errno after logging one line. */
-int sl_mover_start(struct sl_mover *mover, const struct sl_options *options);
-
 /* Sets a group's deadline. It makes a system call only if the group opens or closes. Engine's
  * thread. Returns true if the group was closed, and is open now. */
 bool sl_mover_set_deadline(const struct sl_mover *mover, uint32_t group, uint64_t until_ns);

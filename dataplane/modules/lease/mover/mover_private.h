@@ -99,6 +99,8 @@ static inline void sl_mover_wake_at(struct sl_mover_process *p, uint64_t at_ns)
 /* mover.c */
 void sl_mover_ring(const struct sl_mover *mover);
 int sl_mover_refuse_fence(int error); /* logs one line, and returns `error` */
+/* Writes the group's addresses in the kernel, IPv4 first, and returns how many. */
+uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link_address out[2]);
 
 /* process.c. deadlines: the fence's map; -1: no group needs the fence. */
 void sl_mover_run(const struct sl_mover *node, const struct sl_options *options, int deadlines)
@@ -139,6 +141,3 @@ int sl_mover_groups_start(struct sl_mover_process *p);
 uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add);
 union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
                                           const struct sl_mover_group *group);
-
-/* Writes the group's addresses in the kernel, IPv4 first, and returns how many. */
-uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link_address out[2]);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/config/options.h"
+#include "dataplane/config/options_load.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -12,6 +12,7 @@
 #include "dataplane/config/config_file.h"
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
+#include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/base/version.h"
@@ -412,23 +413,4 @@ int sl_options_load(struct sl_options *options, int argc, char *const argv[], FI
         }
     }
     return result == SL_OPTIONS_RUN && l.only_checks ? SL_OPTIONS_CHECK : result;
-}
-
-const char *sl_options_section(const struct sl_options *options, const char *section)
-{
-    return options->plane != 0 && strcmp(section, "port") == 0 ? "port.b" : section;
-}
-
-void sl_options_where(const struct sl_options *options, const char *section, const char *key,
-                      char *out, size_t out_bytes)
-{
-    section = sl_options_section(options, section);
-    int row = sl_option_find(section, key);
-    uint32_t origin = row < 0 ? 0 : options->origin[row];
-    if (origin != 0 && origin != SL_ORIGIN_FLAG)
-        snprintf(out, out_bytes, "%s:%u", options->file, origin);
-    else if (origin == 0 && options->file[0] != '\0')
-        snprintf(out, out_bytes, "%s", options->file);
-    else
-        snprintf(out, out_bytes, "--%s.%s", section, key);
 }

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/lease/mover/spawn.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "dataplane/modules/lease/mover/mover_private.h"
+#include "ports/os/log.h"
+
+static bool is_needed(const struct sl_options *o)
+{
+    bool is = false;
+    for (uint32_t i = 0; i < o->ownership.group_count; i++)
+        is |= sl_mover_has_group(o, i);
+    return is;
+}
+
+static int fail(const char *what)
+{
+    const int error = errno;
+    SL_LOG(SL_LOG_ERROR, "[owner]: %s: %s; see the limits of this process", what, strerror(error));
+    return -error;
+}
+
+/* The fence reads the host's clock, from which that of a time namespace may differ. */
+static int check_clock(void)
+{
+    char line[64];
+    long long s = 0, ns = 0;
+    FILE *offsets = fopen("/proc/self/timens_offsets", "re");
+    while (offsets != NULL && fgets(line, sizeof(line), offsets) != NULL)
+        sscanf(line, "boottime %lld %lld", &s, &ns);
+    if (offsets != NULL)
+        fclose(offsets);
+    if (s == 0 && ns == 0)
+        return 0;
+    SL_LOG(SL_LOG_ERROR,
+           "[owner]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the fence would close "
+           "at the wrong "
+           "time; start the node in the host's time namespace",
+           s);
+    return -EINVAL;
+}
+
+/* fd: -1 for memory that is no map of the kernel. */
+static void *share(int fd, size_t bytes)
+{
+    void *at =
+        mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | (fd < 0 ? MAP_ANONYMOUS : 0), fd, 0);
+    return at != MAP_FAILED ? at : NULL;
+}
+
+/* The process sends its first byte when the fence stands. If it fails, it logs why and ends. */
+static int fork_process(struct sl_mover *m, const struct sl_options *o, int deadlines)
+{
+    int ends[2];
+    char byte;
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+        return fail("socketpair");
+    const pid_t child = fork();
+    if (child == 0) {
+        m->socket = ends[1];
+        sl_mover_run(m, o, deadlines);
+    }
+    int error = child < 0 ? fail("fork") : 0;
+    close(ends[1]);
+    m->socket = ends[0];
+    return error != 0 || recv(m->socket, &byte, 1, 0) == 1 ? error : -ECHILD;
+}
+
+int sl_mover_start(struct sl_mover *m, const struct sl_options *o)
+{
+    const bool has_fence = sl_mover_has_fence(o);
+    *m = (struct sl_mover){.socket = -1};
+    if (has_fence && check_clock() != 0)
+        return -EINVAL;
+    const int deadlines = has_fence ? sl_fence_create_deadlines() : -1;
+    if (has_fence && deadlines < 0)
+        return sl_mover_refuse_fence(deadlines);
+    m->until_ns = share(deadlines, SL_FENCE_BYTES);
+    m->board = share(-1, sizeof(*m->board));
+    int error = m->until_ns == NULL || m->board == NULL ? fail("mmap") : 0;
+    if (error == 0 && is_needed(o))
+        error = fork_process(m, o, deadlines);
+    if (has_fence)
+        close(deadlines);
+    return error;
+}
