@@ -102,27 +102,30 @@ int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const cha
     return rc;
 }
 
+struct name_list {
+    char (*names)[SL_KEY_BYTES_MAX + 1];
+    unsigned capacity, total;
+};
+
+static void add_name(void *context, const struct sl_soft_item *item)
+{
+    struct name_list *list = context;
+    if (sl_soft_is_under(item->key, item->key_bytes, SL_RESERVED_PREFIX))
+        return;
+    if (list->total < list->capacity)
+        strcpy(list->names[list->total], item->key);
+    list->total++;
+}
+
 unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
                              char keys[][SL_KEY_BYTES_MAX + 1], unsigned count)
 {
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
-    const struct sl_soft *soft = engine != NULL && member_id != 0 ? sl_engine_soft(engine) : NULL;
-    struct sl_soft_query query = {.owner_id = member_id};
-    struct sl_soft_item page[16];
-    unsigned total = 0;
-    for (uint32_t found = SL_COUNT_OF(page); soft != NULL && found == SL_COUNT_OF(page);) {
-        found = sl_soft_list(soft, &query, sl_node_now_ns(node), page, SL_COUNT_OF(page));
-        for (uint32_t i = 0; i < found; i++) {
-            query.after_id = page[i].id;
-            if (sl_soft_is_under(page[i].key, page[i].key_bytes, SL_RESERVED_PREFIX))
-                continue;
-            if (keys != NULL && total < count)
-                strcpy(keys[total], page[i].key);
-            total++;
-        }
-    }
-    return total;
+    struct name_list list = {.names = keys, .capacity = keys != NULL ? count : 0};
+    if (engine != NULL && member_id != 0)
+        sl_soft_for_each(sl_engine_soft(engine), member_id, sl_node_now_ns(node), add_name, &list);
+    return list.total;
 }
 
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains)

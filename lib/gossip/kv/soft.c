@@ -353,6 +353,22 @@ static uint32_t list_of_owner(const struct sl_soft *soft, const struct sl_soft_q
     return copied;
 }
 
+void sl_soft_for_each(const struct sl_soft *soft, uint64_t owner_id, uint64_t now_ns,
+                      void (*visit)(void *context, const struct sl_soft_item *item), void *context)
+{
+    const struct sl_owned *o = owned_of(soft);
+    const uint32_t slot = o != NULL ? sl_store_find(o->members, owner_id, NULL) : SL_SLOT_NONE;
+    struct sl_soft_item item;
+    if (slot == SL_SLOT_NONE)
+        return;
+    uint32_t next = __atomic_load_n(&o->owners[slot].first, __ATOMIC_ACQUIRE);
+    for (; next != 0; next = __atomic_load_n(&o->next_of_owner[next - 1], __ATOMIC_ACQUIRE)) {
+        if (sl_soft_get_by_id(soft, sl_store_slot_id(&o->store, next - 1), now_ns, &item) &&
+            item.owner_id == owner_id)
+            visit(context, &item);
+    }
+}
+
 uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *query,
                       uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {

@@ -217,8 +217,11 @@ static void add_line(struct text *t, const char *line, size_t bytes)
     t->bytes += bytes;
 }
 
-static void add_tag(struct text *t, const struct sl_soft_item *item)
+static void add_tag(void *context, const struct sl_soft_item *item)
 {
+    struct text *t = context;
+    if (!sl_soft_is_under(item->key, item->key_bytes, SL_TAG_PREFIX))
+        return;
     char line[LINE_BYTES_MAX + 1];
     size_t at = item->key_bytes - (size_t)SL_TAG_PREFIX_BYTES;
     memcpy(line, item->key + SL_TAG_PREFIX_BYTES, at);
@@ -236,18 +239,8 @@ static void add_tag(struct text *t, const struct sl_soft_item *item)
 bool sl_tags_read(const struct sl_soft *soft, uint64_t owner_id, uint64_t now_ns,
                   char out[SL_TAGS_BYTES_MAX + 1])
 {
-    const struct sl_owned *o = (const struct sl_owned *)(const void *)soft;
-    const uint32_t slot = o != NULL ? sl_store_find(o->members, owner_id, NULL) : SL_SLOT_NONE;
     struct text text = {.lines = out};
-    struct sl_soft_item item;
-    /* sl_soft_list() would go through all the member's keys again for each page. */
-    uint32_t next =
-        slot != SL_SLOT_NONE ? __atomic_load_n(&o->owners[slot].first, __ATOMIC_ACQUIRE) : 0;
-    for (; next != 0; next = __atomic_load_n(&o->next_of_owner[next - 1], __ATOMIC_ACQUIRE)) {
-        if (sl_soft_get_by_id(soft, sl_store_slot_id(&o->store, next - 1), now_ns, &item) &&
-            item.owner_id == owner_id && sl_soft_is_under(item.key, item.key_bytes, SL_TAG_PREFIX))
-            add_tag(&text, &item);
-    }
+    sl_soft_for_each(soft, owner_id, now_ns, add_tag, &text);
     out[text.bytes > 0 ? text.bytes - 1 : 0] = '\0';
     return !text.is_cut;
 }
