@@ -89,7 +89,7 @@ struct sl_agent_options {
      */
     const char *key_file;
 
-    /** Initial tags, such as `role=cache,rack=7`, or NULL for none. */
+    /** Up to 12 initial tags, such as `role=cache,rack=7`, or NULL for none. */
     const char *tags;
 
     /** Disable encryption and authentication. */
@@ -124,7 +124,7 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **age
  * Add seeds to a running agent, like `starling join`.
  *
  * The node contacts them in the background, and merges with their cluster. This function returns
- * once the agent has accepted them; watch the members to learn whether they reply. An added seed
+ * once the agent has accepted them; sl_agent_check_seeds() shows the result. An added seed
  * stays until newer ones need its place.
  *
  * @param agent
@@ -141,6 +141,23 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **age
  *   - -EBADF: The agent is NULL.
  */
 int sl_agent_join(struct sl_agent *agent, const char *const *seeds, char errbuf[SL_ERRBUF_SIZE]);
+
+/**
+ * Check whether the node has found a live member at any of the given seeds.
+ *
+ * This function sends nothing and does not wait. Its cost is linear in the size of the cluster.
+ *
+ * @param agent
+ *   Agent handle.
+ * @param seeds
+ *   NULL-terminated array of seeds, spelled as in sl_agent_join() or sl_agent_options::seeds.
+ * @return
+ *   0 if a seed is another live member or all seeds are this node, or a negative errno value:
+ *   - -EINPROGRESS: No such member is known yet, or the agent does not have these seeds.
+ *   - -EINVAL: The array is NULL or empty.
+ *   - -EBADF: The agent is NULL.
+ */
+int sl_agent_check_seeds(struct sl_agent *agent, const char *const *seeds);
 
 /**
  * Wait until the node joins the cluster, a join error is detected, or the timeout expires.

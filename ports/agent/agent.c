@@ -244,6 +244,20 @@ static int take_options(struct sl_agent *a, const struct sl_agent_options *o,
     return 0;
 }
 
+/* Members wait only for the tags that a claim can name before they report this node as up. */
+static int parse_tags(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf)
+{
+    const int rc = sl_tags_add(tags, text, errbuf, SL_ERRBUF_SIZE);
+    uint32_t count = 1;
+    for (const char *at = tags; *at != '\0'; at++)
+        count += *at == '\n';
+    if (count > SL_TAGS_NAMED_MAX)
+        return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                         "%u tags exceed the limit of %d; publish the others as values", count,
+                         SL_TAGS_NAMED_MAX);
+    return rc;
+}
+
 static int create_node(struct sl_agent *a, const struct sl_agent_options *o, char *why)
 {
     char keys[SL_KEY_FILE_BYTES];
@@ -251,7 +265,7 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
     struct sl_tags_change tags = {"", ""};
     int rc = take_options(a, o, &node, why);
     if (rc == 0 && o->tags != NULL)
-        rc = sl_tags_add(tags.after, o->tags, why, SL_ERRBUF_SIZE);
+        rc = parse_tags(tags.after, o->tags, why);
     if (rc == 0)
         rc = sl_agent_udp_open(a, o, &node, why);
     if (rc == 0 && o->key_file != NULL) {

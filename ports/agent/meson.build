@@ -1,5 +1,5 @@
-libsl_agent = static_library('sl_agent', files('addresses.c', 'agent.c', 'node_monitor.c', 'udp.c', 'watch.c'), include_directories: root_inc,
-  dependencies: [dep_embed, dep_threads])
+libsl_agent = static_library('sl_agent', files('addresses.c', 'agent.c', 'node_monitor.c', 'seed_check.c', 'udp.c', 'watch.c'),
+  include_directories: root_inc, dependencies: [dep_embed, dep_threads])
 # What an agent shares with the daemon. These files need only the C library, and so libstarling needs no further package.
 libsl_ports_base = static_library('sl_ports_base', files(
     '../dns/address_select.c',

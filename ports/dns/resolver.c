@@ -255,6 +255,22 @@ uint32_t sl_resolver_take(struct sl_resolver *r, struct sl_endpoint out[SL_SEEDS
     return taken;
 }
 
+uint32_t sl_resolver_find(struct sl_resolver *r, const char *seed,
+                          struct sl_endpoint out[SL_SEEDS_MAX])
+{
+    uint32_t count = 0;
+    pthread_mutex_lock(&r->mutex);
+    for (uint32_t i = 0; i < r->count && count == 0; i++) {
+        const struct target *target = &r->targets[i];
+        if (strcmp(target->seed.text, seed) != 0)
+            continue;
+        count = target->count;
+        memcpy(out, target->found, count * sizeof(*out));
+    }
+    pthread_mutex_unlock(&r->mutex);
+    return count;
+}
+
 uint32_t sl_resolver_states(struct sl_resolver *r, struct sl_seed_state out[SL_SEEDS_MAX])
 {
     pthread_mutex_lock(&r->mutex);

@@ -3,7 +3,7 @@
 /*
  * Turns seeds from text into endpoints. Addresses need no lookup. Each DNS name is looked up in a
  * thread of its own, because a lookup may block for many seconds, and other names must not wait for
- * it. All calls come from the control thread.
+ * it. Unless stated otherwise, all calls come from the control thread.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -48,6 +48,10 @@ bool sl_resolver_lacks_names(struct sl_resolver *resolver);
 /* Writes all endpoints known now, each once, and makes the fd unreadable. A name whose lookup fails
    keeps its former endpoints. Returns how many. */
 uint32_t sl_resolver_take(struct sl_resolver *resolver, struct sl_endpoint out[SL_SEEDS_MAX]);
+
+/** Copy the known endpoints of one seed, and return their number. Any thread may call this. */
+uint32_t sl_resolver_find(struct sl_resolver *resolver, const char *seed,
+                          struct sl_endpoint out[SL_SEEDS_MAX]);
 
 /* State of a seed. */
 struct sl_seed_state {

@@ -181,7 +181,12 @@ TEST(Agent, JoinAfterStartMergesClusters)
     EXPECT_EQ(sl_agent_join(b.agent, nullptr, nullptr), -EINVAL);
     EXPECT_EQ(sl_agent_join(b.agent, invalid, b.why), -EINVAL);
     EXPECT_TRUE(strstr(b.why, "'10.0.0'")) << b.why;
+    EXPECT_EQ(sl_agent_check_seeds(nullptr, valid), -EBADF);
+    EXPECT_EQ(sl_agent_check_seeds(b.agent, nullptr), -EINVAL);
+    EXPECT_EQ(sl_agent_check_seeds(b.agent, valid), -EINPROGRESS);
     ASSERT_EQ(sl_agent_join(b.agent, valid, b.why), 0);
+    EXPECT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "a"));
+    EXPECT_EQ(sl_agent_check_seeds(b.agent, valid), 0);
     EXPECT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
     sl_agent_stop(b.agent, 0);
     EXPECT_EQ(sl_agent_join(b.agent, valid, b.why), -ESHUTDOWN);

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Determines whether an agent's seeds have become members of its cluster. */
+#include <errno.h>
+
+#include "lib/gossip/sync/sync_state.h"
+#include "ports/agent/agent_private.h"
+
+/* The engine uses no more seed addresses than fit here. */
+struct address_set {
+    struct sl_endpoint addresses[SL_SEEDS_MAX];
+    uint32_t count;
+};
+
+static bool contains(const struct address_set *set, const struct sl_endpoint *address)
+{
+    for (uint32_t i = 0; i < set->count; i++) {
+        if (sl_ip_and_port_equal(&set->addresses[i], address))
+            return true;
+    }
+    return false;
+}
+
+/* Add a seed's addresses, except this node's own. Return false if none is of this node's family. */
+static bool add_seed(const struct sl_agent *a, const char *seed, struct address_set *set)
+{
+    struct sl_endpoint found[SL_SEEDS_MAX];
+    const uint32_t count = sl_resolver_find(a->joiner.resolver, seed, found);
+    bool is_resolved = false;
+    for (uint32_t i = 0; i < count; i++) {
+        if (sl_endpoint_is_v4(&found[i]) != sl_endpoint_is_v4(&a->node->options.bound))
+            continue;
+        is_resolved = true;
+        if (set->count < SL_SEEDS_MAX && !contains(set, &found[i]) &&
+            !sl_self_has_endpoint(a->node->engine, &found[i]))
+            set->addresses[set->count++] = found[i];
+    }
+    return is_resolved;
+}
+
+/* Behind NAT or a load balancer, a member replies at an address that it does not advertise. */
+static bool has_member_replied(const struct sl_engine *e, const struct address_set *set)
+{
+    const struct sl_join *join = &e->sync->join;
+    for (uint32_t i = 0; i < join->seed_count; i++) {
+        if (sl_join_seed_is_live(e, i) && contains(set, &join->seeds[i]))
+            return true;
+    }
+    return false;
+}
+
+/* In a large cluster, a node rarely contacts its seeds, but it may know them already. */
+static bool has_member_at(const struct sl_engine *e, const struct address_set *set)
+{
+    struct sl_view_range range;
+    struct sl_view_item item;
+    sl_view_range_begin(&range, e->view, 1, UINT64_MAX);
+    while (sl_view_range_next(&range, &item)) {
+        const struct sl_identity member = sl_cold_identity(item.cold);
+        if (sl_word_is_live(item.word) && (contains(set, &member.v4) || contains(set, &member.v6)))
+            return true;
+    }
+    return false;
+}
+
+int sl_agent_check_seeds(struct sl_agent *a, const char *const *seeds)
+{
+    struct address_set others = {.count = 0};
+    bool are_resolved = true;
+    if (sl_agent_node(a) == NULL)
+        return -EBADF;
+    if (seeds == NULL || *seeds == NULL)
+        return -EINVAL;
+    SL_NODE_LOCK(a->node);
+    for (; *seeds != NULL; seeds++)
+        are_resolved &= add_seed(a, *seeds, &others);
+    if (others.count == 0)
+        return are_resolved ? 0 : -EINPROGRESS;
+    const struct sl_engine *e = a->node->engine;
+    return has_member_replied(e, &others) || has_member_at(e, &others) ? 0 : -EINPROGRESS;
+}
