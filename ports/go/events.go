@@ -4,72 +4,154 @@ package starling
 
 // #include <starling/agent.h>
 import "C"
-import "unsafe"
 
-// EventType is one of the constants below, or another name that starling-alarms(7) lists.
-type EventType string
-
-// The types that most programs need.
-const (
-	Up      EventType = "up"      // Member may get traffic now
-	Down    EventType = "down"    // Member has died, has left, drains, or is out of reach
-	Updated EventType = "updated" // Member may have a new address; call Member
-	Joined  EventType = "joined"  // this node has joined; Detail is "bootstrapped" if it is the first
-	Value   EventType = "value"   // Member has set the key Detail, or it is gone; call Get
-	Message EventType = "message" // Member has sent Payload to this node; see Messages
-	User    EventType = "user"    // Member has announced Detail with Payload to all
-	Lost    EventType = "lost"    // events are missing here; read members and values again
+import (
+	"context"
+	"net/netip"
+	"strconv"
+	"time"
+	"unsafe"
 )
 
-// Event is something that a node has learned.
+const (
+	// MaxMessageSize is the maximum payload of Node.Send: 512 bytes.
+	MaxMessageSize = C.SL_MESSAGE_BYTES_MAX
+	// MaxEventSize is the maximum payload of Node.SendEvent: 512 bytes.
+	MaxEventSize = C.SL_USER_EVENT_BYTES_MAX
+
+	queueSize = 4096
+)
+
+// EventType is an event's name, as starling-alarms(7) lists it. Ignore types that you do not know.
+type EventType string
+
+// The most common event types.
+const (
+	EventUp      EventType = "up"      // the member, possibly this node, should now receive traffic
+	EventDown    EventType = "down"    // the member died, left, is draining, or is unreachable
+	EventUpdated EventType = "updated" // the member may have a new address
+	EventAlive   EventType = "alive"   // the member was discovered, came back, or refuted a suspicion
+	EventSuspect EventType = "suspect" // the member is suspected of having failed
+	EventDead    EventType = "dead"    // the member was declared dead
+	EventLeft    EventType = "left"    // the member left gracefully
+	EventJoined  EventType = "joined"  // this node joined through Addr, or Detail is "bootstrapped"
+	EventValue   EventType = "value"   // the member's value named Detail was set, deleted, or expired
+	EventUser    EventType = "user"    // the member called SendEvent with the name Detail
+	EventLost    EventType = "lost"    // events were dropped; reread the members and values
+)
+
+// Event reports a change in the cluster. Fields that do not apply to its type are zero.
 type Event struct {
-	Type           EventType
-	Member, Detail string
-	Payload        []byte
+	Type    EventType
+	Time    time.Time      // when this node observed the change
+	Member  string         // the member's name
+	Addr    netip.AddrPort // the member's gossip address at that time
+	Detail  string
+	Payload []byte
 }
 
-// Events returns the channel of all events except messages, which Close closes. It need not be
-// read: once some thousand events wait, one of type Lost replaces further ones.
+// Message is a datagram from [Node.Send].
+type Message struct {
+	Time    time.Time      // when it arrived
+	From    string         // the sender's name
+	Addr    netip.AddrPort // the sender's gossip address
+	Payload []byte
+	// Verified reports that no other member could have sent the message, which requires signing and
+	// encryption. Otherwise, any holder of the cluster key can send under any name.
+	Verified bool
+}
+
+// Events returns the event channel, which is closed with the node. A slow or absent reader never
+// blocks the node: once 4,096 events are queued, a single [EventLost] replaces further ones.
 func (n *Node) Events() <-chan Event { return n.events }
 
-// Messages returns the channel of events of type Message, which Close closes. It is separate so
-// that messages never delay membership events. While it is full, new messages are dropped.
-func (n *Node) Messages() <-chan Event { return n.messages }
+// Messages returns the channel of incoming messages, which is closed with the node. While 4,096 are
+// queued, new ones are dropped and counted; see [Node.Counters].
+func (n *Node) Messages() <-chan Message { return n.messages }
 
-// put keeps the channel's last place for Lost. That stands for all events until the channel is half
-// empty, or else a slow reader would soon get nothing but Lost.
-func (n *Node) put(event Event) {
-	if event.Type == Message {
-		select {
-		case n.messages <- event:
-		default:
-		}
+// Send sends one unacknowledged datagram to a member. It can be lost, reordered, or duplicated.
+//
+// Send waits until the member's address is validated and the bandwidth limit allows the message.
+// Errors include [ErrNoMember], [ErrUnreachable], and [ErrTooLarge].
+func (n *Node) Send(ctx context.Context, member string, payload []byte) error {
+	op := "send to " + strconv.Quote(member)
+	if err := checkSize(op, payload, MaxMessageSize); err != nil {
+		return err
+	}
+	return retry(ctx, op, func() error {
+		return n.call(op, func(*C.char) C.int {
+			return C.sl_node_send(n.node, 0, n.memberID(member), cBytes(payload), C.size_t(len(payload)), 0)
+		})
+	})
+}
+
+// SendEvent broadcasts an event, which every member, including this node, receives once as
+// [EventUser]. By default, it returns [ErrQuota] after 1,024 events in ten minutes or 128 KiB in five.
+func (n *Node) SendEvent(name string, payload []byte) error {
+	op := "send event " + strconv.Quote(name)
+	if err := checkSize(op, payload, MaxEventSize); err != nil {
+		return err
+	}
+	return n.call(op, func(*C.char) C.int {
+		return C.sl_node_send_event(n.node, 0, cString(name), cBytes(payload), C.size_t(len(payload)))
+	})
+}
+
+// queueEvent reserves the channel's last slot for EventLost. It then drops events until the channel
+// is half empty, or a slow reader would soon receive nothing but EventLost.
+func (n *Node) queueEvent(event Event) {
+	if n.overflowing && len(n.events) > cap(n.events)/2 {
 		return
 	}
-	if n.losing && len(n.events) > cap(n.events)/2 {
-		return
-	}
-	if n.losing = len(n.events) == cap(n.events)-1; n.losing {
-		event = Event{Type: Lost}
+	n.overflowing = len(n.events) == cap(n.events)-1
+	if n.overflowing {
+		event = Event{Type: EventLost, Time: event.Time}
 	}
 	n.events <- event
 }
 
-func (n *Node) readEvents(log func(level, text string)) {
-	defer close(n.drained)
+func (n *Node) queueMessage(message Message) {
+	select {
+	case n.messages <- message:
+	default:
+		n.droppedMessages.Add(1)
+	}
+}
+
+func goEvent(e *C.struct_sl_node_event) Event {
+	event := Event{
+		Type:   EventType(C.GoString(C.sl_event_name(e._type))),
+		Time:   time.Unix(0, int64(e.time_ns)),
+		Member: C.GoString(&e.name[0]),
+		Addr:   goAddr(&e.endpoint),
+		Detail: C.GoString(&e.detail[0]),
+	}
+	if e.payload_bytes > 0 {
+		event.Payload = C.GoBytes(unsafe.Pointer(&e.payload), C.int(e.payload_bytes))
+	}
+	return event
+}
+
+// readEvents uses the agent without the mutex, because shutDown waits for it to return.
+func (n *Node) readEvents(log func(level, message string)) {
+	defer close(n.eventsDone)
 	defer close(n.events)
 	defer close(n.messages)
 	e := C.struct_sl_node_event{size_bytes: C.sizeof_struct_sl_node_event}
-	for last := e.sequence; C.sl_agent_next_event(n.agent, -1, &e) == 0; last = e.sequence {
-		if e.sequence != last+1 {
-			n.put(Event{Type: Lost})
+	for previous := e.sequence; C.sl_agent_next_event(n.agent, -1, &e) == 0; previous = e.sequence {
+		event := goEvent(&e)
+		if e.sequence != previous+1 {
+			n.queueEvent(Event{Type: EventLost, Time: event.Time})
 		}
-		kind, detail := EventType(C.GoString(C.sl_event_name(e._type))), C.GoString(&e.detail[0])
-		payload := C.GoBytes(unsafe.Pointer(&e.payload), C.int(e.payload_bytes))
-		if e._type != C.SL_EVENT_LOG {
-			n.put(Event{kind, C.GoString(&e.name[0]), detail, payload})
-		} else if log != nil {
-			log(detail, string(payload))
+		switch e._type {
+		case C.SL_EVENT_MESSAGE:
+			n.queueMessage(Message{event.Time, event.Member, event.Addr, event.Payload, bool(e.is_sender_verified)})
+		case C.SL_EVENT_LOG:
+			if log != nil {
+				log(event.Detail, string(event.Payload))
+			}
+		default:
+			n.queueEvent(event)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // A node that is alone gets all jobs. Real nodes have Seeds and a KeyFile.
 func Example() {
-	node, err := starling.Start(starling.Config{Cluster: "jobs", Name: "one", Listen: "127.0.0.1:0", Insecure: true})
+	node, err := starling.Start(starling.Config{Cluster: "jobs", Name: "node1", Listen: "127.0.0.1:0", Insecure: true})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -25,19 +25,19 @@ func Example() {
 		log.Fatal(err)
 	}
 	fmt.Println(workers.Pick(42))
-	// Output: one true
+	// Output: node1 true
 }
 
 func ExampleNode_Send() {
-	node, err := starling.Start(starling.Config{Cluster: "jobs", Name: "one", Listen: "127.0.0.1:0", Insecure: true})
+	node, err := starling.Start(starling.Config{Cluster: "jobs", Name: "node1", Listen: "127.0.0.1:0", Insecure: true})
 	if err != nil {
 		log.Fatal(err)
 	}
-	if err := node.Send(context.Background(), "one", []byte("job 42")); err != nil {
+	if err := node.Send(context.Background(), "node1", []byte("job 42")); err != nil {
 		log.Fatal(err)
 	}
-	event := <-node.Messages()
-	fmt.Printf("%s from %s\n", event.Payload, event.Member)
+	message := <-node.Messages()
+	fmt.Printf("%s from %s\n", message.Payload, message.From)
 	node.Close()
-	// Output: job 42 from one
+	// Output: job 42 from node1
 }

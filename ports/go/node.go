@@ -1,228 +1,213 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Package starling makes a program a member of a Starling cluster: it learns who is up, shares
-// values, sends messages, and divides work. It links libstarling, which pkg-config must find.
+// Package starling makes a program a member of a Starling cluster. It tracks which members are up,
+// publishes small values, sends messages, and shards work with consistent hashing.
 //
-// All methods are safe for concurrent use. The protocol runs on a thread of the library, so the
-// garbage collector does not delay it. Errors wrap the syscall.Errno that the C headers describe.
+// Call [Start] and [Node.WaitJoined] at startup, and [Node.Close] at shutdown. All methods are safe
+// for concurrent use. The protocol runs on its own threads, so garbage collection does not delay it.
+//
+// The package requires Linux, cgo, and libstarling, which it finds through pkg-config. To link
+// libstarling statically, build with the tag starling_static.
 package starling
 
-// #cgo pkg-config: starling
-// #include <stdlib.h>
-// #include <string.h>
 // #include <starling/agent.h>
 import "C"
 
 import (
 	"context"
 	"errors"
-	"strings"
+	"fmt"
 	"sync"
-	"syscall"
+	"sync/atomic"
 	"time"
-	"unsafe"
 )
 
-// Errors to compare with errors.Is.
-var (
-	ErrNoAnswer   error = syscall.EHOSTUNREACH // no seed answers, or a receiver is gone
-	ErrUnknownKey error = syscall.ENOKEY       // members seal with a key that this node lacks
-	ErrUnsigned   error = syscall.EKEYREJECTED // members do not sign, or under another authority
-	ErrNameTaken  error = syscall.EEXIST
-	ErrNoMember   error = syscall.ENXIO
-	ErrClosed     error = syscall.ESHUTDOWN
+const (
+	closeTimeout = 5 * time.Second
+	// joinTimeout covers three attempts to reach a seed, and the detection of a name conflict.
+	joinTimeout = 5 * time.Second
 )
 
-// Config describes a node. It needs Cluster, Name, and either KeyFile or Insecure.
-type Config struct {
-	Cluster    string   // equal at all members
-	Name       string   // unique in the cluster
-	Seeds      []string // addresses or DNS names, with or without a port; none begins a cluster
-	KeyFile    string   // made by `starling keygen`; the node follows its changes
-	Insecure   bool     // frames are neither encrypted nor authenticated
-	Listen     string   // host:port; by default the machine's main address, and port 7947
-	Advertise  string   // host:port at which others reach the node, if a router translates Listen
-	Zone       string   // failure domain
-	Tags       []string // such as "role=cache"; they are the keys that begin with "tag/"
-	Watch      string   // only keys with this prefix cause events of type Value
-	Profile    string   // "lan" (the default), "wan", "edge" or "metered"; equal at all members
-	MaxMembers uint32   // by default 16,384
-
-	// The contents of files that `starling cert` makes, if members sign.
-	NodeKey, Authority, Certificate string
-
-	// Log gets each line with its level: "error", "warning" or "notice". Events wait while it
-	// runs, and it must not call Close. Nil discards the lines.
-	Log func(level, text string)
-}
-
-// Node is this program's member of a cluster.
+// Node is the local member of a cluster. Create it with [Start].
 type Node struct {
-	events   chan Event
-	messages chan Event
-	drained  chan struct{} // closed after the last event
-	losing   bool          // the newest event is Lost; only put uses it
-	closing  sync.Once
+	name       string
+	hasKeyFile bool
 
-	mutex sync.Mutex         // guards all below
-	agent *C.struct_sl_agent // nil after Close, like node; the library refuses calls with nil
-	node  *C.struct_sl_node
-	names map[C.uint64_t]string // by id, so that Pick allocates nothing
+	events          chan Event
+	messages        chan Message
+	droppedMessages atomic.Uint64
+	overflowing     bool // the newest queued event is EventLost; used only by queueEvent
+
+	leaveOnce  sync.Once
+	eventsDone chan struct{} // closed after the last event
+	closed     chan struct{} // closed after the agent is destroyed
+
+	mu       sync.Mutex         // guards the fields below
+	agent    *C.struct_sl_agent // nil once closed; the library rejects nil handles
+	node     *C.struct_sl_node  // nil once closed
+	lastSelf Member             // the local member at the time of closing
+	names    map[C.uint64_t]string
 }
 
-type failure struct {
-	text  string
-	errno syscall.Errno
-}
-
-func (f failure) Error() string { return "starling: " + f.text }
-func (f failure) Unwrap() error { return f.errno }
-
-// reasons replaces the system's texts, which speak of disks, files and devices.
-var reasons = map[syscall.Errno]string{
-	syscall.ESHUTDOWN:    "the node is closed",
-	syscall.ENXIO:        "there is no such member",
-	syscall.EHOSTUNREACH: "the member is gone, or has no address of this node's IP family",
-	syscall.ENOENT:       "this node has no such key",
-	syscall.EPERM:        "keys that begin with starling/ are reserved",
-	syscall.EINVAL:       "a name is malformed, or it or a value is too long",
-	syscall.EDQUOT:       "this node has reached its limit of keys, or of recent announcements",
-	syscall.ENOSPC:       "the cluster has reached its limit of keys, or of recent announcements",
-	syscall.EMFILE:       "this node has 16 pools already",
-}
-
-// check turns a result of the library into an error.
-func check(action string, result C.int) error {
-	errno := syscall.Errno(-result)
-	if result >= 0 {
-		return nil
-	} else if errno == syscall.EBADF {
-		errno = syscall.ESHUTDOWN
-	}
-	if reason, ok := reasons[errno]; ok {
-		return failure{action + ": " + reason, errno}
-	}
-	return failure{action + ": " + errno.Error(), errno}
-}
-
-// retry repeats a call while it fails with the error `pending`.
-func retry(ctx context.Context, pending error, call func() error) error {
-	for ctx.Err() == nil {
-		if err := call(); !errors.Is(err, pending) {
-			return err
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
-	return ctx.Err()
-}
-
-// text returns a C string in Go's memory. A zero byte would cut it short, so it becomes a control
-// character, which the library refuses in names and keys.
-func text(s string) *C.char {
-	return (*C.char)(unsafe.Pointer(&[]byte(strings.ReplaceAll(s, "\x00", "\x01") + "\x00")[0]))
-}
-
-// arena is C memory for the options, because cgo forbids pointers to Go's memory in them.
-type arena []unsafe.Pointer
-
-func (a *arena) zeros(size int) unsafe.Pointer {
-	*a = append(*a, C.CBytes(make([]byte, size)))
-	return (*a)[len(*a)-1]
-}
-
-func (a *arena) text(s string) *C.char { return C.strcpy((*C.char)(a.zeros(len(s)+1)), text(s)) }
-
-func (a *arena) optional(s string) *C.char {
-	if s == "" {
-		return nil
-	}
-	return a.text(s)
-}
-
-func (a *arena) free() {
-	for _, memory := range *a {
-		C.free(memory)
-	}
-}
-
-func (c *Config) options(a *arena) *C.struct_sl_agent_options {
-	node := (*C.struct_sl_node_options)(a.zeros(C.sizeof_struct_sl_node_options))
-	*node = C.struct_sl_node_options{
-		size_bytes: C.sizeof_struct_sl_node_options, max_members: C.uint32_t(c.MaxMembers),
-		cluster: a.optional(c.Cluster), name: a.optional(c.Name), zone: a.optional(c.Zone),
-		profile: a.optional(c.Profile), watch: a.text(c.Watch), node_key: a.optional(c.NodeKey),
-		authority_key: a.optional(c.Authority), certificate: a.optional(c.Certificate),
-	}
-	seeds := (**C.char)(a.zeros((len(c.Seeds) + 1) * C.sizeof_uintptr_t))
-	for i, seed := range c.Seeds {
-		unsafe.Slice(seeds, len(c.Seeds))[i] = a.text(seed)
-	}
-	options := C.struct_sl_agent_options{
-		size_bytes: C.sizeof_struct_sl_agent_options, node: node, seeds: seeds,
-		listen: a.optional(c.Listen), advertise: a.optional(c.Advertise),
-		key_file: a.optional(c.KeyFile), tags: a.optional(strings.Join(c.Tags, ",")),
-	}
-	if c.Insecure {
-		options.is_insecure = true
-	}
-	return &options
-}
-
-// Start starts a node. It asks its seeds in the background until it has joined, or is closed.
+// Start creates a node, which joins through config.Seeds in the background.
+//
+// If the configuration is invalid, the error matches [ErrInvalid]. System errors are wrapped, so you
+// can also test for syscall.EADDRINUSE or fs.ErrNotExist.
 func Start(config Config) (*Node, error) {
+	if err := config.validate(); err != nil {
+		return nil, err
+	}
 	var memory arena
 	defer memory.free()
 	var agent *C.struct_sl_agent
-	var why [C.SL_ERRBUF_SIZE]C.char
-	if result := C.sl_agent_start(config.options(&memory), &agent, &why[0]); result != 0 {
-		return nil, failure{C.GoString(&why[0]), syscall.Errno(-result)}
+	var message errbuf
+	if result := C.sl_agent_start(config.options(&memory), &agent, &message[0]); result != 0 {
+		return nil, startError(result, &message)
 	}
-	n := &Node{agent: agent, node: C.sl_agent_node(agent), names: map[C.uint64_t]string{},
-		events: make(chan Event, 4096), messages: make(chan Event, 4096), drained: make(chan struct{})}
+	n := &Node{
+		name:       config.Name,
+		hasKeyFile: config.KeyFile != "",
+		events:     make(chan Event, queueSize),
+		messages:   make(chan Message, queueSize),
+		eventsDone: make(chan struct{}),
+		closed:     make(chan struct{}),
+		agent:      agent,
+		node:       C.sl_agent_node(agent),
+		names:      map[C.uint64_t]string{},
+	}
 	go n.readEvents(config.Log)
 	return n, nil
 }
 
-// WaitJoined waits until the node has joined, or knows why it cannot: ErrNoAnswer or ErrUnknownKey
-// after 3 s, ErrUnsigned or ErrNameTaken. The node keeps trying, so a later call may succeed.
+// WaitJoined waits until the node has joined or bootstrapped a cluster, or ctx is done.
+//
+// It returns [ErrUnreachable], [ErrUnknownKey], [ErrSigningMismatch], or [ErrNameTaken] once the node
+// knows why it cannot join. The node keeps trying, so a later call can succeed.
 func (n *Node) WaitJoined(ctx context.Context) error {
-	return retry(ctx, syscall.EINPROGRESS, func() error {
-		defer n.lock().Unlock()
-		var why [C.SL_ERRBUF_SIZE]C.char
-		result := C.sl_agent_wait_joined(n.agent, 0, &why[0])
-		if why[0] == 0 {
-			return check("join", result)
-		}
-		return failure{C.GoString(&why[0]), syscall.Errno(-result)}
+	return retry(ctx, "join", n.joinResult)
+}
+
+func (n *Node) joinResult() error {
+	return n.call("join", func(message *C.char) C.int {
+		return C.sl_agent_wait_joined(n.agent, 0, message)
 	})
 }
 
-// SetCertificate renews the node's certificate without a restart. The new one must be valid now,
-// and for the same key, cluster, name, and zone. Config.Log gets a daily warning in the last 30 days.
-func (n *Node) SetCertificate(certificate string) error {
-	defer n.lock().Unlock()
-	var why [C.SL_ERRBUF_SIZE]C.char
-	result := C.sl_node_set_certificate(n.node, text(certificate), &why[0])
-	if why[0] == 0 {
-		return check("set certificate", result)
+// Join adds seeds, in the format of Config.Seeds, and merges this node's cluster with theirs. You can
+// call it at any time.
+//
+// It waits until this node has joined and one of these seeds is a live member; other members can
+// appear slightly later. The node's own address counts only if there is no other. If no seed replies
+// for 5 seconds, Join returns [ErrUnreachable] or another error of [Node.WaitJoined]. The node keeps
+// trying the seeds afterward, and also after ctx is done.
+//
+// Call Join on the smaller side: a member of a large cluster contacts its seeds only occasionally.
+func (n *Node) Join(ctx context.Context, seeds ...string) error {
+	var memory arena
+	defer memory.free()
+	list := memory.strings(seeds)
+	err := retry(ctx, "join", func() error {
+		return n.call("join", func(message *C.char) C.int { return C.sl_agent_join(n.agent, list, message) })
+	})
+	if err != nil {
+		return err
 	}
-	return failure{C.GoString(&why[0]), syscall.Errno(-result)}
-}
-
-// Close leaves the cluster, which takes 5 s at most, and frees the node. Afterwards changes fail
-// with ErrClosed, and reads find nothing. It always returns nil.
-func (n *Node) Close() error {
-	n.closing.Do(func() {
-		C.sl_agent_stop(n.agent, 5000)
-		<-n.drained
-		defer n.lock().Unlock()
-		C.sl_agent_destroy(n.agent)
-		n.agent, n.node = nil, nil
+	deadline := time.Now().Add(joinTimeout)
+	return retry(ctx, "join", func() error {
+		found := n.call("join", func(*C.char) C.int { return C.sl_agent_check_seeds(n.agent, list) }) == nil
+		switch err := n.joinResult(); {
+		case found && err == nil, errors.Is(err, ErrClosed):
+			return err
+		case time.Now().Before(deadline): // err may still be about earlier seeds
+			return ErrBusy
+		case !found && (err == nil || errors.Is(err, ErrBusy)):
+			return newError("join", ErrUnreachable,
+				"no reply from %q; check the addresses, the firewall, the key, and the cluster name", seeds)
+		default:
+			return err
+		}
 	})
-	return nil
 }
 
-func (n *Node) lock() *sync.Mutex {
-	n.mutex.Lock()
-	return &n.mutex
+// SetKeys replaces Config.Keys. The node encrypts with the first key and accepts all of them.
+//
+// To rotate a key without losing packets, complete each step on all members before the next: append
+// the new key, move it to the front, and remove the old key. SetKeys returns [ErrInvalid] if the keys
+// are malformed, or if the node was not started with Config.Keys.
+func (n *Node) SetKeys(ctx context.Context, keys []byte) error {
+	const op = "set keys"
+	if n.hasKeyFile {
+		return newError(op, ErrInvalid, "the node follows Config.KeyFile; change that file instead")
+	}
+	var memory arena
+	defer memory.free()
+	text := memory.text(keys)
+	return retry(ctx, op, func() error {
+		return n.call(op, func(message *C.char) C.int { return C.sl_node_set_keys(n.node, text, message) })
+	})
+}
+
+// SetCertificate renews the node's certificate without a restart. It returns [ErrInvalid] unless the
+// certificate is valid now, and is for the same key, cluster, name, and zone.
+func (n *Node) SetCertificate(certificate []byte) error {
+	var memory arena
+	defer memory.free()
+	return n.call("set certificate", func(message *C.char) C.int {
+		return C.sl_node_set_certificate(n.node, memory.text(certificate), message)
+	})
+}
+
+// Drain removes this node from the pools of all members. It stays a member, but is no longer up.
+func (n *Node) Drain() error {
+	return n.call("drain", func(*C.char) C.int { return C.sl_node_drain(n.node, 0, true) })
+}
+
+// Resume undoes [Node.Drain] or Config.StartDrained.
+func (n *Node) Resume() error {
+	return n.call("resume", func(*C.char) C.int { return C.sl_node_drain(n.node, 0, false) })
+}
+
+// Leave announces that the node is leaving, which typically takes a few hundred milliseconds, and
+// then closes the node and its pools. It is safe to call more than once.
+//
+// If ctx is done first, Leave closes the node immediately and returns an error that wraps ctx.Err().
+// The other members may then declare the node dead. On a closed node, methods that return an error
+// return [ErrClosed], and lookups find nothing.
+func (n *Node) Leave(ctx context.Context) error {
+	shutDown := func() { go n.shutDown() }
+	if ctx.Err() == nil {
+		n.leaveOnce.Do(shutDown)
+		select {
+		case <-n.closed:
+			return nil
+		case <-ctx.Done():
+		}
+	}
+	n.mu.Lock()
+	C.sl_agent_stop(n.agent, 0) // also interrupts a leave that is in progress
+	n.mu.Unlock()
+	n.leaveOnce.Do(shutDown)
+	<-n.closed
+	return fmt.Errorf("starling: leave: %w", ctx.Err())
+}
+
+// Close calls [Node.Leave] with a timeout of 5 seconds.
+func (n *Node) Close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	return n.Leave(ctx)
+}
+
+// shutDown is the only writer of the handles, so it can read them without the mutex.
+func (n *Node) shutDown() {
+	defer close(n.closed)
+	C.sl_agent_stop(n.agent, -1)
+	<-n.eventsDone
+	self := n.LocalMember()
+	self.Status, self.Up = StatusLeft, false
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	C.sl_agent_destroy(n.agent)
+	n.agent, n.node, n.lastSelf = nil, nil, self
 }

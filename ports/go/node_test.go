@@ -5,184 +5,271 @@ package starling
 import (
 	"context"
 	"errors"
-	"fmt"
+	"io/fs"
+	"net"
 	"os"
+	"reflect"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 )
 
 var ctx = context.Background()
 
-func want(t *testing.T, err, wanted error) {
+func canceled() context.Context {
+	done, cancel := context.WithCancel(ctx)
+	cancel()
+	return done
+}
+
+func wantErr(t *testing.T, got, want error) {
 	t.Helper()
-	if !errors.Is(err, wanted) {
-		t.Fatalf("got %v, want %v", err, wanted)
+	if !errors.Is(got, want) {
+		t.Fatalf("got error %v, want %v", got, want)
 	}
 }
 
-// start runs a node whose key repeats one digit. seed, if any, has the name "a".
-func start(t *testing.T, c Config, digit string, seed *Node) *Node {
-	c.Cluster, c.Listen, c.KeyFile = "test", "127.0.0.1:0", t.TempDir()+"/keys"
-	want(t, os.WriteFile(c.KeyFile, []byte("AES-128-GCM "+strings.Repeat(digit, 64)), 0o600), nil)
-	if seed != nil {
-		member, _ := seed.Member("a")
-		c.Seeds = []string{member.Addr.String()}
+func wantEqual[T any](t *testing.T, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Fatalf("got %v, want %v", got, want)
 	}
-	node, err := Start(c)
-	want(t, err, nil)
-	t.Cleanup(func() { node.Close() })
+}
+
+// keys returns a key file with one key for each digit.
+func keys(digits string) (file []byte) {
+	for _, digit := range digits {
+		file = append(file, "AES-128-GCM "+strings.Repeat(string(digit), 64)+"\n"...)
+	}
+	return file
+}
+
+func address(n *Node) string { return n.LocalMember().Addr.String() }
+
+// start names the cluster after the test, so that a reused port cannot merge two tests' clusters.
+func start(t *testing.T, config Config, seeds ...*Node) *Node {
+	t.Helper()
+	config.Cluster, config.Listen = t.Name(), "127.0.0.1:0"
+	if config.Keys == nil && config.KeyFile == "" {
+		config.Keys = keys("1")
+	}
+	for _, seed := range seeds {
+		config.Seeds = append(config.Seeds, address(seed))
+	}
+	node, err := Start(config)
+	wantErr(t, err, nil)
+	t.Cleanup(func() { node.Leave(canceled()) })
 	return node
 }
 
-func await(node *Node, kind EventType, member string) (event Event) {
-	for event = range node.Events() {
+func await(node *Node, kind EventType, member string) Event {
+	for event := range node.Events() {
 		if event.Type == kind && event.Member == member {
-			break
+			return event
 		}
 	}
-	return event
+	panic("the node was closed")
 }
 
-func TestMembersShareValuesMessagesAndWork(t *testing.T) {
+// eventually polls for a condition that no event reports.
+func eventually(condition func() bool) {
+	for !condition() {
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+func TestJoinAfterStartWaitsForSeed(t *testing.T) {
 	t.Parallel()
-	a := start(t, Config{Name: "a", Watch: "load"}, "1", nil)
-	b := start(t, Config{Name: "b", Zone: "west", Tags: []string{"role=cache", "rack=7"}}, "1", a)
-	want(t, b.WaitJoined(ctx), nil)
-	await(a, Up, "b")
-	pool, _ := a.NewPool(PoolConfig{Zone: "west", Tag: "role=cache"})
-	if name, _ := pool.Pick(1); name != "b" || len(a.Members()) != 2 {
-		t.Error(name, a.Members())
+	a, b := start(t, Config{Name: "a"}), start(t, Config{Name: "b"})
+	wantErr(t, b.Join(ctx), ErrInvalid)
+	wantErr(t, b.Join(ctx, "10.0.0"), ErrInvalid)
+	wantErr(t, b.Join(canceled(), address(a)), context.Canceled)
+	wantErr(t, b.Join(ctx, address(b)), nil)
+	_, port, _ := net.SplitHostPort(address(a))
+	wantErr(t, b.Join(ctx, address(b), "localhost:"+port), nil)
+	wantEqual(t, len(b.Members()), 2)
+}
+
+func TestJoinFailsIfOnlyEarlierSeedsReply(t *testing.T) {
+	t.Parallel()
+	b := start(t, Config{Name: "b"}, start(t, Config{Name: "a"}))
+	stranger := start(t, Config{Name: "c", Keys: keys("2")})
+	wantErr(t, b.Join(ctx, address(b), address(stranger)), ErrUnreachable)
+}
+
+func TestFailedJoinIsReportedAndNewSeedRecovers(t *testing.T) {
+	t.Parallel()
+	var log strings.Builder
+	record := func(level, message string) { log.WriteString(level + ": " + message + "\n") }
+	b := start(t, Config{Name: "b", Log: record}, start(t, Config{Name: "a", Keys: keys("2")}))
+	wantErr(t, b.WaitJoined(canceled()), context.Canceled)
+	wantErr(t, b.WaitJoined(ctx), ErrUnreachable)
+	alarms := map[string]Alarm{}
+	for _, alarm := range b.Alarms() {
+		alarms[alarm.Name] = alarm
 	}
-	want(t, b.Set("load", []byte("7")), nil)
-	if value, _ := a.Get("b", await(a, Value, "b").Detail); string(value) != "7" {
-		t.Error(value)
+	alarm := alarms["joining"]
+	if !alarm.IsError || alarm.Advice == "" || time.Since(alarm.Since).Abs() > time.Hour {
+		t.Errorf("incomplete alarm in %+v", alarms)
 	}
-	want(t, b.Delete("load"), nil)
-	if value, ok := a.Get("b", await(a, Value, "b").Detail); ok {
-		t.Error(value)
-	}
-	want(t, b.Send(ctx, "nobody", nil), ErrNoMember)
-	want(t, b.Send(ctx, "a", make([]byte, MaxMessage)), nil)
-	if event := <-a.Messages(); event.Member != "b" || len(event.Payload) != MaxMessage {
-		t.Error(event)
-	}
-	want(t, b.Announce("deploy", nil), nil)
-	await(a, User, "b")
-	want(t, b.Drain(true), nil)
-	await(a, Down, "b")
-	if name, ok := pool.Pick(1); ok {
-		t.Error(name)
-	}
-	for i := 0; i < 20; i++ {
-		want(t, b.Set(fmt.Sprint(i), nil), nil)
-	}
-	if keys := b.Keys("b"); len(keys) != 22 {
-		t.Error(keys)
-	}
+	wantErr(t, b.Join(ctx, address(start(t, Config{Name: "c"}))), nil)
 	b.Close()
-	await(a, "left", "b")
+	if !strings.Contains(log.String(), "error: joining: "+alarm.Text) {
+		t.Errorf("the alarm is not in the log:\n%s", &log)
+	}
 }
 
-func TestAWrongKeyIsAnErrorAndALogLine(t *testing.T) {
+func TestRotatedKeyAdmitsNewMember(t *testing.T) {
 	t.Parallel()
-	a := start(t, Config{Name: "a"}, "1", nil)
-	began, lines := time.Now(), ""
-	b := start(t, Config{Name: "b", Log: func(level, text string) { lines += level + ": " + text }}, "2", a)
-	ended, cancel := context.WithCancel(ctx)
-	cancel()
-	want(t, b.WaitJoined(ended), context.Canceled)
-	err := b.WaitJoined(ctx)
-	t.Log(time.Since(began), err)
-	want(t, err, ErrNoAnswer)
-	if b.Close(); !strings.Contains(lines, "error: joining: ") {
-		t.Error(lines)
+	a := start(t, Config{Name: "a"})
+	wantErr(t, a.SetKeys(ctx, nil), ErrInvalid)
+	for _, step := range []string{"12", "21", "2"} {
+		wantErr(t, a.SetKeys(ctx, keys(step)), nil)
+	}
+	path := t.TempDir() + "/keys"
+	wantErr(t, os.WriteFile(path, keys("2"), 0o600), nil)
+	b := start(t, Config{Name: "b", KeyFile: path}, a)
+	await(a, EventUp, "b")
+	wantErr(t, b.SetKeys(ctx, keys("3")), ErrInvalid)
+}
+
+func TestMembersOmitsDepartedAndDead(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	start(t, Config{Name: "survivor"}, a)
+	await(a, EventUp, "survivor")
+	for status, leaveCtx := range map[Status]context.Context{StatusLeft: ctx, StatusDead: canceled()} {
+		name := status.String()
+		node := start(t, Config{Name: name}, a)
+		await(node, EventJoined, name)
+		addr := await(a, EventUp, name).Addr
+		wantErr(t, node.Leave(leaveCtx), leaveCtx.Err())
+		await(a, EventType(name), name)
+		member, _ := a.Member(name)
+		wantEqual(t, member, Member{Name: name, Zone: "default", Addr: addr, Status: status})
+		wantEqual(t, len(a.Members()), 2)
+		wantEqual(t, node.LocalMember().Addr, addr)
+		wantErr(t, a.Send(ctx, name, nil), ErrUnreachable)
 	}
 }
 
-func TestASlowReaderLearnsOfItsLoss(t *testing.T) {
-	a := &Node{events: make(chan Event, 100)}
-	for i := 0; i < 200; i++ {
-		a.put(Event{Type: Up})
-	}
-	close(a.events)
-	if last := await(a, "", ""); last.Type != Lost {
-		t.Error(last)
-	}
+func TestCanceledLeaveInterruptsEarlierLeave(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	b := start(t, Config{Name: "b"}, a)
+	await(b, EventJoined, "b")
+	a.Leave(canceled())
+	first := make(chan error)
+	go func() { first <- b.Leave(ctx) }()
+	eventually(func() bool { return errors.Is(b.WaitJoined(ctx), ErrClosed) })
+	wantErr(t, b.Leave(canceled()), context.Canceled)
+	wantErr(t, <-first, nil)
 }
 
-func TestUnreadMessagesDoNotDelayEvents(t *testing.T) {
-	n := Node{events: make(chan Event, 100), messages: make(chan Event, 100)}
-	for i := 0; i < 200; i++ {
-		n.put(Event{Type: Message})
+func TestInvalidConfigIsExplainedInGoTerms(t *testing.T) {
+	long, junk := strings.Repeat("x", 64), []byte("junk")
+	manyTags := map[string]string{}
+	for _, name := range "abcdefghijklm" {
+		manyTags[string(name)] = ""
 	}
-	n.put(Event{Type: Down})
-	if first := <-n.Events(); first.Type != Down {
-		t.Error(first)
-	}
-}
-
-func TestAReaderThatStaysSlowStillGetsEvents(t *testing.T) {
-	n, lost := Node{events: make(chan Event, 100)}, 0
-	for i := 0; i < 1000; i++ {
-		n.put(Event{Type: Up})
-		n.put(Event{Type: Up})
-		if (<-n.events).Type == Lost {
-			lost++
+	for want, change := range map[string]func(*Config){
+		"Config.Cluster":      func(c *Config) { c.Cluster = "" },
+		"Config.Name":         func(c *Config) { c.Name = "a\x00b" },
+		"Config.Zone":         func(c *Config) { c.Zone = long },
+		"Config.Watch":        func(c *Config) { c.Watch = long },
+		"Config.Profile":      func(c *Config) { c.Profile = "moon" },
+		"Config.Advertise":    func(c *Config) { c.Advertise = "224.0.0.1" },
+		"Config.Keys":         func(c *Config) { c.Keys = junk },
+		"Config.NodeKey":      func(c *Config) { c.NodeKey = junk },
+		"Config.AuthorityKey": func(c *Config) { c.AuthorityKey = junk },
+		"Config.Certificate":  func(c *Config) { c.Certificate = junk },
+		"Config.MaxPause":     func(c *Config) { c.MaxPause = -1 },
+		"cn=x,role=admin":     func(c *Config) { c.Tags = map[string]string{"subject": "cn=x,role=admin"} },
+		"x role=admin":        func(c *Config) { c.Tags = map[string]string{"subject": "x role=admin"} },
+		"role=admin":          func(c *Config) { c.Tags = map[string]string{"role=admin": ""} },
+		"13 tags":             func(c *Config) { c.Tags = manyTags },
+		"byte_cap=lots":       func(c *Config) { c.Settings = map[string]string{"byte_cap": "lots"} },
+		"max_pause":           func(c *Config) { c.MaxPause = 1000 * time.Hour },
+		"starling keygen":     func(c *Config) { c.Keys = nil },
+	} {
+		config := Config{Cluster: "test", Name: "a", Listen: "127.0.0.1:0", Keys: keys("1")}
+		change(&config)
+		_, err := Start(config)
+		if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "options.") {
+			t.Errorf("got %v, want ErrInvalid that mentions %q", err, want)
 		}
 	}
-	if lost == 0 || lost > 20 {
-		t.Error(lost)
+}
+
+func TestStartWrapsSystemErrors(t *testing.T) {
+	_, err := Start(Config{Cluster: "test", Name: "b", Listen: address(start(t, Config{Name: "a"})), Insecure: true})
+	wantErr(t, err, syscall.EADDRINUSE)
+	_, err = Start(Config{Cluster: "test", Name: "b", Listen: "127.0.0.1:0", KeyFile: t.TempDir() + "/missing"})
+	wantErr(t, err, fs.ErrNotExist)
+}
+
+func TestInvalidCallsMatchTheirErrors(t *testing.T) {
+	a := start(t, Config{Name: "a"})
+	wantErr(t, a.Delete("load"), ErrNoValue)
+	wantEqual(t, a.Delete("load").Error(), `starling: delete "load": no such value`)
+	wantErr(t, a.Set("", nil), ErrInvalid)
+	wantErr(t, a.Set("starling/x", nil), ErrInvalid)
+	wantErr(t, a.Set("x", make([]byte, MaxValueSize+1)), ErrTooLarge)
+	wantErr(t, a.SetWithTTL("x", nil, 0), ErrInvalid)
+	wantErr(t, a.SetWithTTL("x", nil, MaxTTL), nil)
+	wantErr(t, a.Send(ctx, "nobody", nil), ErrNoMember)
+	wantErr(t, a.Send(ctx, "a", make([]byte, MaxMessageSize+1)), ErrTooLarge)
+	wantErr(t, a.SetCertificate([]byte("junk")), ErrInvalid)
+	_, err := a.NewPool(PoolConfig{TableSize: 1000})
+	wantErr(t, err, ErrInvalid)
+	for err = nil; err == nil; {
+		err = a.SendEvent("x", make([]byte, MaxEventSize))
+	}
+	wantErr(t, err, ErrQuota)
+}
+
+func TestProbesAppearInCountersAndRTT(t *testing.T) {
+	t.Parallel()
+	b := start(t, Config{Name: "b"}, start(t, Config{Name: "a"}))
+	eventually(func() bool { return b.RTT().Count > 0 })
+	if rtt := b.RTT(); rtt.P50 <= 0 || rtt.P90 < rtt.P50 || rtt.P99 < rtt.P90 || rtt.Max <= 0 || rtt.Sum <= 0 {
+		t.Errorf("inconsistent summary %+v", rtt)
+	}
+	for _, name := range []string{"health", "probes.failed", "drops.count/CHECKSUM"} {
+		if _, ok := b.Counters()[name]; !ok {
+			t.Errorf("counter %q is missing", name)
+		}
 	}
 }
 
-func TestWrongCallsSayWhatIsWrong(t *testing.T) {
-	if _, err := Start(Config{Cluster: "test", Name: "a\x00b", Listen: "127.0.0.1:0", Insecure: true}); err == nil {
-		t.Error("a zero byte has cut the name short")
-	}
-	if err := start(t, Config{Name: "a"}, "1", nil).Delete("k"); !strings.Contains(err.Error(), "no such key") {
-		t.Error(err)
-	}
-}
-
-func TestCloseWhileOthersCall(t *testing.T) {
-	a := start(t, Config{Name: "a"}, "1", nil)
-	pool, _ := a.NewPool(PoolConfig{})
+func TestCloseIsSafeDuringOtherCalls(t *testing.T) {
+	a := start(t, Config{Name: "a"})
+	pool := newPool(t, a, PoolConfig{})
 	var callers sync.WaitGroup
 	for i := 0; i < 8; i++ {
 		callers.Add(1)
 		go func() {
 			defer callers.Done()
-			for !errors.Is(a.Set("k", nil), ErrClosed) {
-				pool.Pick(1)
+			for !errors.Is(a.Set("x", nil), ErrClosed) {
+				pool.PickN(1, 2)
 				a.Members()
+				a.Alarms()
+				a.Counters()
+				a.Join(ctx, address(a))
 			}
 			a.Close()
 		}()
 	}
-	await(a, Value, "a")
-	a.Close()
+	await(a, EventValue, "a")
+	wantErr(t, a.Leave(ctx), nil)
 	callers.Wait()
-	want(t, a.WaitJoined(ctx), ErrClosed)
-	if _, ok := pool.Pick(1); ok || a.Members() != nil || a.Keys("a") != nil {
-		t.Error("a closed node still reads")
+	for _, err := range []error{a.WaitJoined(ctx), a.Join(ctx, "seed"), a.SetKeys(ctx, keys("1")), a.SetCertificate(nil)} {
+		wantErr(t, err, ErrClosed)
 	}
-}
-
-func TestPickDoesNotAllocate(t *testing.T) {
-	pool, _ := start(t, Config{Name: "alone"}, "1", nil).NewPool(PoolConfig{})
-	if count := testing.AllocsPerRun(1000, func() { pool.Pick(1) }); count != 0 {
-		t.Error(count)
+	if _, ok := pool.Pick(1); ok || a.Members() != nil || a.ValueNames("a") != nil || a.Alarms() != nil {
+		t.Error("a closed node still returns data")
 	}
-}
-
-func TestSetCertificateExplainsARefusal(t *testing.T) {
-	t.Parallel()
-	a := start(t, Config{Name: "a"}, "1", nil)
-	if err := a.SetCertificate("nonsense"); err == nil || !strings.HasPrefix(err.Error(), "starling: certificate: ") {
-		t.Error(err)
-	}
-	a.Close()
-	want(t, a.SetCertificate("nonsense"), ErrClosed)
+	pool.Close()
 }

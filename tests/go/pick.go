@@ -34,7 +34,7 @@ func main() {
 		}
 	}
 	for up := 0; up < 20; {
-		if (<-node.Events()).Type == starling.Up {
+		if (<-node.Events()).Type == starling.EventUp {
 			up++
 		}
 	}

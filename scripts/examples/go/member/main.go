@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A sealed member that prints who comes and goes: member NAME HOST:PORT KEYFILE [SEED...]
+// Joins an encrypted cluster and prints its events: member NAME HOST:PORT KEYFILE [SEED...]
 package main
 
 import (

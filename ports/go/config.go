@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: BSD-3-Clause
+
+package starling
+
+// #include <starling/agent.h>
+import "C"
+
+import (
+	"sort"
+	"strings"
+	"time"
+)
+
+// Config configures a node. Set Cluster, Name, and exactly one of KeyFile, Keys, and Insecure.
+type Config struct {
+	// Cluster is the cluster's name, which must be the same on all members.
+	Cluster string
+	// Name is the node's name, which must be unique in the cluster. Names have up to 63 bytes.
+	Name string
+	// Zone is the node's failure domain. The default is "default".
+	Zone string
+	// Tags describe the node, for example {"role": "cache"}. Other members have them before they
+	// report the node as up. Use up to 12, with 256 bytes in total, and no commas or whitespace.
+	Tags map[string]string
+
+	// Seeds lists up to 64 IP addresses or DNS names of members, with an optional port that defaults
+	// to that of Listen. Without seeds, the node bootstraps a cluster of its own.
+	Seeds []string
+	// Listen is the UDP address to bind. The default is ":7947", and port 0 selects an ephemeral port.
+	// The node always binds a single IP address. For an empty or wildcard host, that is Advertise if
+	// it is local, or else the source address of the route to the seeds or of the default route.
+	Listen string
+	// Advertise is the address at which other members reach the node, with an optional port. The
+	// default is the bound address.
+	Advertise string
+
+	// KeyFile is the path of a file from "starling keygen". The node reloads it when it changes.
+	KeyFile string
+	// Keys is the contents of a key file: one line per key, such as "AES-128-GCM", a space, and 32
+	// random bytes in hexadecimal. Rotate them with Node.SetKeys.
+	Keys []byte
+	// Insecure disables encryption and authentication.
+	Insecure bool
+	// NodeKey, AuthorityKey, and Certificate are the contents of the files from "starling cert", for
+	// clusters whose members sign. AuthorityKey is the authority's public key.
+	NodeKey, AuthorityKey, Certificate []byte
+
+	// Profile is "lan" (the default), "wan", "edge", or "metered". Use the same on all members.
+	Profile string
+	// MaxMembers is the capacity of the member table. The default is 16,384.
+	MaxMembers uint32
+	// MaxPause is how long a member can stall without being declared dead. The default depends on the
+	// profile. Use the same value on all members.
+	MaxPause time.Duration
+	// StartDrained keeps the node out of all pools until you call Node.Resume.
+	StartDrained bool
+	// Settings sets "dscp" and any protocol option of starlingd by name, for example
+	// {"byte_cap": "1MB"}. It overrides MaxMembers and MaxPause.
+	Settings map[string]string
+
+	// Watch limits EventValue to values whose names have this prefix.
+	Watch string
+	// Log receives log messages, including alarms, with the level "error", "warning", or "notice".
+	// It delays events and closing while it runs, and must not call Node.Close or Node.Leave. If it
+	// is nil, the messages are discarded.
+	Log func(level, message string)
+}
+
+// fieldNames rewrites the library's error messages in terms of Config.
+var fieldNames = strings.NewReplacer(
+	"options.cluster", "Config.Cluster",
+	"options.name", "Config.Name",
+	"options.zone", "Config.Zone",
+	"options.keys", "Config.Keys",
+	"options.node_key", "Config.NodeKey",
+	"options.authority_key", "Config.AuthorityKey",
+	"options.certificate", "Config.Certificate",
+	"options.profile", "Config.Profile",
+	"options.max_members", "Config.MaxMembers",
+	"options.watch", "Config.Watch",
+	"options.v4 or v6", "Config.Listen or Config.Advertise",
+	", IPv4 in v4 and IPv6 in v6", "",
+	", or set options.random", "",
+)
+
+// tagSeparators would split one tag into several in the library's list syntax.
+const tagSeparators = ", \t"
+
+// validate rejects what the conversion to C would distort. The library checks the rest.
+func (c *Config) validate() error {
+	if c.MaxPause < 0 {
+		return newError("start", ErrInvalid, "Config.MaxPause is %v; it must not be negative", c.MaxPause)
+	}
+	for name, value := range c.Tags {
+		if name == "" || strings.Contains(name, "=") || strings.ContainsAny(name+value, tagSeparators) {
+			return newError("start", ErrInvalid,
+				"invalid tag %q: %q in Config.Tags: use a name without '=', and no commas or whitespace", name, value)
+		}
+	}
+	return nil
+}
+
+// pairs returns NAME=VALUE strings, sorted so that errors are reproducible.
+func pairs(values map[string]string) []string {
+	var list []string
+	for name, value := range values {
+		list = append(list, name+"="+value)
+	}
+	sort.Strings(list)
+	return list
+}
+
+func (c *Config) options(a *arena) *C.struct_sl_agent_options {
+	settings := pairs(c.Settings)
+	if c.StartDrained {
+		settings = append(settings, "start_drained=yes")
+	}
+	node := (*C.struct_sl_node_options)(a.alloc(C.sizeof_struct_sl_node_options))
+	*node = C.struct_sl_node_options{
+		size_bytes:    C.sizeof_struct_sl_node_options,
+		cluster:       a.optional([]byte(c.Cluster)),
+		name:          a.optional([]byte(c.Name)),
+		zone:          a.optional([]byte(c.Zone)),
+		profile:       a.optional([]byte(c.Profile)),
+		watch:         a.text([]byte(c.Watch)),
+		keys:          a.optional(c.Keys),
+		node_key:      a.optional(c.NodeKey),
+		authority_key: a.optional(c.AuthorityKey),
+		certificate:   a.optional(c.Certificate),
+		max_members:   C.uint32_t(c.MaxMembers),
+		max_pause_ns:  C.uint64_t(c.MaxPause),
+		settings:      a.strings(settings),
+	}
+	return &C.struct_sl_agent_options{
+		size_bytes:  C.sizeof_struct_sl_agent_options,
+		node:        node,
+		seeds:       a.strings(c.Seeds),
+		listen:      a.optional([]byte(c.Listen)),
+		advertise:   a.optional([]byte(c.Advertise)),
+		key_file:    a.optional([]byte(c.KeyFile)),
+		tags:        a.optional([]byte(strings.Join(pairs(c.Tags), ","))),
+		is_insecure: C.bool(c.Insecure),
+	}
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: BSD-3-Clause
+
+package starling
+
+// #include <starling/sizes.h>
+import "C"
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+)
+
+// Test for these errors with errors.Is. The errors that the package returns add the details.
+var (
+	ErrInvalid = errors.New("invalid argument")
+	ErrClosed  = errors.New("node is closed")
+	ErrFailed  = errors.New("node was disabled by an internal error; close it and start a new one")
+	ErrBusy    = errors.New("node is temporarily busy; try again")
+
+	// ErrUnreachable means that a message's recipient is gone, or that no seed replies. A wrong key or
+	// cluster name also causes the latter, because members drop such packets silently.
+	ErrUnreachable     = errors.New("peer is unreachable")
+	ErrUnknownKey      = errors.New("cluster encrypts with a key that this node lacks")
+	ErrSigningMismatch = errors.New("other members do not sign, or use a different authority")
+	ErrNameTaken       = errors.New("a live member already uses this node's name")
+
+	ErrNoMember = errors.New("no such member")
+	ErrNoValue  = errors.New("no such value")
+	ErrTooLarge = errors.New("payload is too large")
+	ErrQuota    = errors.New("quota exceeded")
+)
+
+// causes translates the library's error codes. The message applies if the library provides none, and
+// defaults to that of the kind.
+var causes = map[syscall.Errno]struct {
+	kind    error
+	message string
+}{
+	syscall.EINVAL:          {ErrInvalid, "the name must be 1 to 63 bytes of UTF-8 without control characters"},
+	syscall.EPERM:           {ErrInvalid, `names that start with "starling/" are reserved`},
+	syscall.EBADF:           {kind: ErrClosed},
+	syscall.ESHUTDOWN:       {kind: ErrClosed},
+	syscall.ENOTRECOVERABLE: {kind: ErrFailed},
+	syscall.EAGAIN:          {kind: ErrBusy},
+	syscall.EINPROGRESS:     {kind: ErrBusy},
+	syscall.EHOSTUNREACH:    {ErrUnreachable, "the member is dead, has left, is revoked, or uses another IP family"},
+	syscall.ENOKEY:          {kind: ErrUnknownKey},
+	syscall.EKEYREJECTED:    {kind: ErrSigningMismatch},
+	syscall.EEXIST:          {kind: ErrNameTaken},
+	syscall.ENXIO:           {kind: ErrNoMember},
+	syscall.ENOENT:          {kind: ErrNoValue},
+	syscall.EMSGSIZE:        {ErrTooLarge, "the name and payload together do not fit in one packet"},
+	syscall.EDQUOT:          {ErrQuota, "this node has too many values or recent events; see Config.Settings"},
+	syscall.ENOSPC:          {ErrQuota, "the cluster has too many values or recent events; see Config.Settings"},
+}
+
+type opError struct {
+	op, message string
+	kind        error
+}
+
+func (e *opError) Error() string { return "starling: " + e.op + ": " + e.message }
+func (e *opError) Unwrap() error { return e.kind }
+
+func newError(op string, kind error, format string, args ...any) error {
+	return &opError{op, fmt.Sprintf(format, args...), kind}
+}
+
+func checkSize(op string, payload []byte, limit int) error {
+	if len(payload) > limit {
+		return newError(op, ErrTooLarge, "%d bytes exceed the limit of %d", len(payload), limit)
+	}
+	return nil
+}
+
+// errbuf receives an error message from the library.
+type errbuf [C.SL_ERRBUF_SIZE]C.char
+
+func (b *errbuf) String() string { return fieldNames.Replace(C.GoString(&b[0])) }
+
+// startError bypasses causes, because at startup codes such as ENOENT come from the system.
+func startError(result C.int, message *errbuf) error {
+	var kind error = syscall.Errno(-result)
+	if kind == syscall.EINVAL {
+		kind = ErrInvalid
+	}
+	return &opError{"start", message.String(), kind}
+}
+
+// call runs a library function under the mutex, and converts its result and message to an error.
+func (n *Node) call(op string, function func(message *C.char) C.int) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	var message errbuf
+	result := function(&message[0])
+	if result >= 0 {
+		return nil
+	}
+	cause, known := causes[syscall.Errno(-result)]
+	if !known {
+		cause.kind = syscall.Errno(-result)
+	}
+	if message[0] != 0 {
+		cause.message = message.String()
+	} else if cause.message == "" {
+		cause.message = cause.kind.Error()
+	}
+	return &opError{op, cause.message, cause.kind}
+}
+
+// retry repeats an attempt while it returns ErrBusy. It polls because a context cannot interrupt a
+// blocking C call.
+func retry(ctx context.Context, op string, attempt func() error) error {
+	const maxDelay = 32 * time.Millisecond
+	for delay := time.Millisecond; ctx.Err() == nil; {
+		if err := attempt(); !errors.Is(err, ErrBusy) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(delay):
+		}
+		if delay < maxDelay {
+			delay *= 2
+		}
+	}
+	return fmt.Errorf("starling: %s: %w", op, ctx.Err())
+}

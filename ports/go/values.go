@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: BSD-3-Clause
+
+package starling
+
+// #include <starling/state.h>
+import "C"
+
+import (
+	"sort"
+	"strconv"
+	"strings"
+	"time"
+	"unsafe"
+)
+
+const (
+	// MaxValueSize is the maximum length of a value: 1,024 bytes. A value and its name must also fit
+	// in one packet.
+	MaxValueSize = C.SL_VALUE_BYTES_MAX
+	// MaxTTL is the longest TTL that Node.SetWithTTL accepts.
+	MaxTTL = 24 * 24 * time.Hour
+	// TagPrefix marks the values that are tags. To change the tag "role", set TagPrefix+"role".
+	TagPrefix = "tag/"
+)
+
+// Set publishes a value of this node, which all members can eventually read. The value is lost when
+// this node restarts. Errors include [ErrTooLarge], [ErrQuota], and [ErrBusy].
+func (n *Node) Set(name string, value []byte) error { return n.set(name, value, 0) }
+
+// SetWithTTL is like [Node.Set], but the value expires after ttl unless you set it again.
+func (n *Node) SetWithTTL(name string, value []byte, ttl time.Duration) error {
+	if ttl <= 0 || ttl > MaxTTL {
+		return newError("set "+strconv.Quote(name), ErrInvalid, "TTL %v must be positive and at most %v", ttl, MaxTTL)
+	}
+	return n.set(name, value, ttl)
+}
+
+func (n *Node) set(name string, value []byte, ttl time.Duration) error {
+	op := "set " + strconv.Quote(name)
+	if err := checkSize(op, value, MaxValueSize); err != nil {
+		return err
+	}
+	return n.call(op, func(*C.char) C.int {
+		return C.sl_node_set(n.node, 0, cString(name), cBytes(value), C.size_t(len(value)), C.uint64_t(ttl))
+	})
+}
+
+// Delete deletes a value of this node, or returns [ErrNoValue].
+func (n *Node) Delete(name string) error {
+	return n.call("delete "+strconv.Quote(name), func(*C.char) C.int {
+		return C.sl_node_unset(n.node, 0, cString(name))
+	})
+}
+
+// Get reads a member's value from the local view. Numeric values, which the daemon and C programs can
+// set, are returned in decimal. Except for tags, values can arrive after the member's [EventUp].
+func (n *Node) Get(member, name string) ([]byte, bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	id, cName := n.memberID(member), cString(name)
+	buffer := unsafe.Pointer(new([MaxValueSize]byte))
+	if size := C.sl_node_get(n.node, id, cName, buffer, MaxValueSize); size >= 0 {
+		return C.GoBytes(buffer, size), true
+	}
+	var number C.int64_t
+	if C.sl_node_get_number(n.node, id, cName, &number) == 0 {
+		return strconv.AppendInt(nil, int64(number), 10), true
+	}
+	return nil, false
+}
+
+// ValueNames returns the sorted names of a member's values, including its tags.
+func (n *Node) ValueNames(member string) []string {
+	type cName = [C.SL_VALUE_NAME_BYTES_MAX + 1]C.char
+	n.mu.Lock()
+	list := readAll(cName{}, 16, func(array *cName, capacity C.uint) int {
+		return int(C.sl_node_list_values(n.node, n.memberID(member), array, capacity))
+	})
+	n.mu.Unlock()
+	var names []string
+	for i := range list {
+		names = append(names, C.GoString(&list[i][0]))
+	}
+	sort.Strings(names)
+	return names
+}
+
+// Tags returns a copy of a member's tags. The cost grows with the number of the member's values; to
+// read a single tag, use [Node.Get] with [TagPrefix].
+func (n *Node) Tags(member string) map[string]string {
+	tags := map[string]string{}
+	for _, name := range n.ValueNames(member) {
+		if !strings.HasPrefix(name, TagPrefix) {
+			continue
+		}
+		if value, ok := n.Get(member, name); ok {
+			tags[strings.TrimPrefix(name, TagPrefix)] = string(value)
+		}
+	}
+	return tags
+}
