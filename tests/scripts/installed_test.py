@@ -59,8 +59,10 @@ class Installed(unittest.TestCase):
         return out
 
     def start(self, program, name, address, *seed):
-        process = subprocess.Popen(["stdbuf", "-oL", program, name, address, *seed], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+        process = subprocess.Popen(["stdbuf", "-oL", program, name, address, *seed], text=True,
+                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                    env=dict(os.environ, LD_LIBRARY_PATH=str(self.libraries)))
+        self.addCleanup(process.stdin.close)
         self.addCleanup(process.stdout.close)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
@@ -100,14 +102,27 @@ class Installed(unittest.TestCase):
     def test_the_go_package_passes_vet_and_its_tests_with_the_race_detector(self):
         self.assertEqual("", self.with_go(".", "gofmt", "-l", "ports/go", "scripts/examples/go", "tests/go"))
         # The race detector needs its own standard library, which compiles faster without optimization.
-        self.with_go("ports/go", "go", "test", "-race", "-gcflags=std=-N -l -dwarf=false", "-vet=all", "-timeout=60s")
+        self.with_go("ports/go", "go", "test", "-race", "-gcflags=std=-N -l -dwarf=false", "-vet=all", "-timeout=60s", "-parallel=8")
         self.with_go("tests/go", "go", "build", "-o", self.top / "pick")
 
     def test_members_in_go_and_c_meet(self):
-        self.with_go("scripts/examples/go", "go", "build", "-o", self.top / "member-go", "./member")
+        self.with_go("scripts/examples/go", "go", "build", "-tags=starling_static", "-o", self.top / "member-go", "./member")
+        self.assertNotIn("libstarling", run("readelf", "--dynamic", self.top / "member-go"))
         first = self.start(self.top / "member-go", "first", "127.74.4.1:7947", self.keys)
         self.start(self.compile("member.c", ["gcc"], *self.flags("--libs")), "second", ":0", self.keys, "127.74.4.1")
         self.await_line(first, " up second")
+
+    def test_large_record_sent_over_tcp_outlives_its_writer(self):
+        program = self.top / "replicate"
+        self.with_go("scripts/examples/go", "go", "build", "-o", program, "./replicate")
+        writer = self.start(program, "node1", "127.74.5.1:7947", self.keys)
+        peer = self.start(program, "node2", "127.74.5.2:7947", self.keys, "127.74.5.1")
+        print("x" * 100000, file=writer.stdin, flush=True)
+        self.await_line(peer, "stored .*100000 bytes")
+        writer.kill()
+        writer.wait()
+        latecomer = self.start(program, "node3", "127.74.5.3:7947", self.keys, "127.74.5.2")
+        self.await_line(latecomer, "stored .*100000 bytes")
 
     def test_the_demo_counts_lost_jobs_with_both_libraries(self):
         said = self.with_go(".", "scripts/demos/demo-shard", "--processes=3", "--kills=1")
