@@ -17,7 +17,7 @@ struct sl_engine;
 
 struct sl_certificate_status {
     uint32_t until_s;    /**< Unix time when this node's certificate expires, or 0 without one. */
-    bool is_mass_expiry; /**< Most live members' certificates appear expired. */
+    bool is_mass_expiry; /**< Most members' certificates appear expired. */
 };
 
 /** Return the current status. Any thread. */

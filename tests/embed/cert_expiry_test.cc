@@ -116,6 +116,18 @@ TEST_P(CertificateExpiry, OfAllMembersKeepsThemUp)
     Until([&] { return !IsMassExpiry(a) && !IsMassExpiry(e) && UpAt(d) == 5; });
 }
 
+TEST_P(CertificateExpiry, OfMostMembersKeepsThemUpAfterAPartition)
+{
+    for (Member *member : {&c, &d, &e})
+        Certify(*member, SHORT_S);
+    Form();
+    Until([&] { return IsMassExpiry(a); });
+    Cut(c);
+    EXPECT_EQ(Until([&] { return !a.Sees(c); }) + Run(3000), 0u);
+    network.cut.clear();
+    Until([&] { return UpAt(c) == 5 && UpAt(d) == 5; });
+}
+
 TEST_P(CertificateExpiry, ClockAYearAheadKeepsMembersButReadmitsNone)
 {
     Certify(c, SHORT_S);

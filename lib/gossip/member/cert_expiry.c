@@ -69,7 +69,7 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
     struct sl_certificate certificate;
     if (e->is_expired == NULL)
         return;
-    if (expiry->invalid_count > 0) /* the majority may have changed */
+    if (expiry->live_or_dead.invalid > 0) /* the majority may have changed */
         schedule_scan(expiry, expiry->scan_s + 1);
     if (word == 0 || !read_certificate(e, slot, &certificate)) {
         set_expired(e, slot, false);
@@ -86,17 +86,34 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
 
 /* ---- the scan ---- */
 
+static void add_to_tally(struct sl_cert_tally *tally, const struct sl_certificate *certificate,
+                         uint64_t now_s)
+{
+    tally->total++;
+    if (!is_valid_at(certificate, now_s))
+        tally->invalid++;
+    else if (now_s + BATCH_S > certificate->until_s)
+        tally->expiring++;
+}
+
+static bool is_mostly_expired(const struct sl_cert_tally *tally)
+{
+    return tally->invalid > 0 && tally->invalid + tally->expiring > tally->total / 2;
+}
+
+/* An exclusion lasts until the member renews, so a partition must not end a mass expiry by hiding
+ * part of the majority. Dead members therefore count in a second tally. Those that are excluded
+ * already cannot start a mass expiry, because retired machines would add up to one. */
 static void count_member(struct sl_engine *e, uint32_t slot,
                          const struct sl_certificate *certificate)
 {
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
-    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)))
-        return;
-    expiry->live_count++;
-    if (!is_valid_at(certificate, expiry->scan_s))
-        expiry->invalid_count++;
-    else if (expiry->scan_s + BATCH_S > certificate->until_s)
-        expiry->expiring_count++;
+    const uint64_t word = sl_view_slot_word(e->view, slot);
+    const bool is_retired = e->is_expired[slot] && !expiry->status.is_mass_expiry;
+    if (sl_word_is_live(word))
+        add_to_tally(&expiry->live, certificate, expiry->scan_s);
+    if (sl_word_is_live(word) || (sl_word_status(word) == SL_DEAD && !is_retired))
+        add_to_tally(&expiry->live_or_dead, certificate, expiry->scan_s);
 }
 
 static void apply_dates(struct sl_engine *e, uint32_t slot,
@@ -122,15 +139,14 @@ static bool start_scan(struct sl_cert_expiry *expiry, uint64_t now_s)
     expiry->scan = SL_CERT_SCAN_COUNT;
     expiry->scan_s = now_s;
     expiry->due_s = UINT64_MAX;
-    expiry->live_count = expiry->invalid_count = expiry->expiring_count = 0;
+    expiry->live = expiry->live_or_dead = (struct sl_cert_tally){0};
     return true;
 }
 
 static void finish_pass(struct sl_cert_expiry *expiry)
 {
     const bool is_mass_expiry =
-        expiry->invalid_count > 0 &&
-        expiry->invalid_count + expiry->expiring_count > expiry->live_count / 2;
+        is_mostly_expired(&expiry->live) || is_mostly_expired(&expiry->live_or_dead);
     __atomic_store_n(&expiry->status.is_mass_expiry, is_mass_expiry, __ATOMIC_RELAXED);
     expiry->scan = expiry->scan == SL_CERT_SCAN_COUNT ? SL_CERT_SCAN_APPLY : SL_CERT_SCAN_IDLE;
     expiry->next_slot = 0;

@@ -19,12 +19,16 @@ struct sl_record;
 /* A scan first counts all certificates, to detect a mass expiry, and then applies their dates. */
 enum sl_cert_scan { SL_CERT_SCAN_IDLE, SL_CERT_SCAN_COUNT, SL_CERT_SCAN_APPLY };
 
+struct sl_cert_tally {
+    uint32_t total, invalid, expiring;
+};
+
 struct sl_cert_expiry {
     struct sl_certificate_status status; /* other threads load its fields relaxed */
     uint64_t scan_s, due_s;              /* Unix times of the latest scan and of the next one */
     enum sl_cert_scan scan;
     uint32_t next_slot;
-    uint32_t live_count, invalid_count, expiring_count;
+    struct sl_cert_tally live, live_or_dead;
 };
 
 /** Allocate the per-member flags if the node has a certificate. */
