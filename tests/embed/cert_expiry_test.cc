@@ -3,6 +3,7 @@
 #include <starling/state.h>
 
 #include "lib/api/certificates.h"
+#include "lib/modules/authority/freshness.h"
 #include "tests/embed/owner_fixture.h"
 #include "tests/embed/pools.h"
 
@@ -126,6 +127,15 @@ TEST_P(CertificateExpiry, OfMostMembersKeepsThemUpAfterAPartition)
     EXPECT_EQ(Until([&] { return !a.Sees(c); }) + Run(3000), 0u);
     network.cut.clear();
     Until([&] { return UpAt(c) == 5 && UpAt(d) == 5; });
+}
+
+TEST_P(CertificateExpiry, OfTheStoreReaderKeepsPolicyFresh)
+{
+    Certify(c, SHORT_S);
+    Form();
+    Until([&] { return UpAt(c) == 0; });
+    sl_freshness_heartbeat(c.node->engine, 1);
+    Until([&] { return sl_freshness_age_ns(a.node->engine, network.now_ns) != UINT64_MAX; });
 }
 
 TEST_P(CertificateExpiry, ClockAYearAheadKeepsMembersButReadmitsNone)

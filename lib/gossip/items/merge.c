@@ -208,10 +208,18 @@ static void spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owne
         sl_news_pass_on(e, o, place, r->hops, is_nameable);
 }
 
+static bool lacks_valid_certificate(const struct sl_engine *e, const struct sl_owned *o,
+                                    const struct sl_state_record *r)
+{
+    return sl_engine_id_is_expired(e, r->owner_id) &&
+           (o->config.ignores_cert_expiry == NULL ||
+            !o->config.ignores_cert_expiry(r->text, r->key_bytes));
+}
+
 static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *place,
                 const struct sl_state_record *r, enum way way)
 {
-    if (sl_engine_id_is_expired(e, r->owner_id)) {
+    if (lacks_valid_certificate(e, o, r)) {
         sl_engine_drop(e, SL_DROP_CERT_EXPIRED);
         e->refused[o->config.kind]++; /* anti-entropy backs off */
         return;

@@ -94,6 +94,8 @@ struct sl_owned_config {
     /* Is the item of this key sent before others, and taken even if there is no room for others?
      * NULL: none is. */
     bool (*is_urgent)(const char *key, uint32_t key_bytes);
+    /* Return whether the key is accepted from a member with an expired certificate. May be NULL. */
+    bool (*ignores_cert_expiry)(const char *key, uint32_t key_bytes);
     const struct sl_owned_shared *shared; /* NULL: this node has cold records of its own */
 };
 

@@ -105,14 +105,19 @@ const struct sl_histogram *sl_engine_state_age(const struct sl_engine *e)
     return o == NULL ? NULL : o->age_ns;
 }
 
+static bool is_heartbeat(const char *key, uint32_t key_bytes)
+{
+    static const char heartbeat[] = SL_RESERVED_PREFIX "heartbeat";
+    return key_bytes == sizeof(heartbeat) - 1 && memcmp(key, heartbeat, key_bytes) == 0;
+}
+
 /* Keys that members write for each other, and wait for. All nodes pass them on first, whichever
  * modules they use. Thousands of members may change starling/freshness at once, so it is none. */
 static bool is_urgent(const char *key, uint32_t key_bytes)
 {
-    static const char heartbeat[] = SL_RESERVED_PREFIX "heartbeat";
     return sl_service_is_key(key, key_bytes) ||
            sl_soft_is_under(key, key_bytes, SL_RESERVED_PREFIX "want/") ||
-           (key_bytes == sizeof(heartbeat) - 1 && memcmp(key, heartbeat, key_bytes) == 0);
+           is_heartbeat(key, key_bytes);
 }
 
 static bool is_reserved(const char *key, uint32_t key_bytes)
@@ -148,6 +153,8 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .digest_of = sl_pending_digest,
         .keeps_limits = keeps_limits,
         .is_urgent = is_urgent, /* else users' endless writes could crowd such keys out */
+        /* All nodes drain without the heartbeats of the member that reads the authority's store. */
+        .ignores_cert_expiry = is_heartbeat,
         .urgent_items = URGENT_ITEMS + c->max_keys / URGENT_SHARE,
         .shared = shared,
     };
