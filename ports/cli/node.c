@@ -251,6 +251,10 @@ static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
     if (info->self.service != SL_SERVICE_SERVING)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "this node announces: %s",
                            sl_service_name((enum sl_service)info->self.service));
+    if (info->self.status == SL_STATUS_EXPIRED)
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "this node's certificate has expired; renew it and run `starling reload`");
     if (info->self.status == SL_STATUS_UNREACHABLE)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "other members cannot reach this node; see `starling info`");

@@ -181,4 +181,13 @@ TEST_F(CliEvent, HealthSaysToAProbeWhetherTheNodeTakesWork)
     EXPECT_NE(err_.find("announces: draining"), std::string::npos) << err_;
 }
 
+TEST_F(CliEvent, HealthCheckFailsWithAnExpiredCertificate)
+{
+    fake_.phase = SL_PHASE_MEMBER;
+    fake_.members[0].status = SL_STATUS_EXPIRED;
+    serve();
+    EXPECT_EQ(run({"health", "--check"}), 1);
+    EXPECT_NE(err_.find("certificate has expired"), std::string::npos) << err_;
+}
+
 } // namespace
