@@ -86,7 +86,7 @@ static __attribute__((noinline)) void take_state(struct sl_pass *pass, const uin
     pass->has_parcels = true;
 }
 
-/* Only anti-entropy frames are checked for conflicting contents. Most records in other frames are
+/* Anti-entropy frames are checked for conflicting contents. Most records in other frames are
  * duplicates, which must cost no more than a lookup. */
 static bool is_anti_entropy(const struct sl_pass *pass)
 {
@@ -122,8 +122,11 @@ static const uint8_t *filter_state(struct sl_pass *pass, const uint8_t *at, cons
             break;
         uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID);
         uint64_t word = sl_be64_load(at + SL_RECORD_AT_WORD);
-        if (store == NULL || (word <= sl_table_word(&store->table, id) &&
-                              !(checks_content && is_conflicting_item(store, at, length))))
+        const uint64_t held = store != NULL ? sl_table_word(&store->table, id) : 0;
+        /* Anti-entropy skips the items of a dead originator, so gossip has to break their ties. */
+        const bool may_conflict = checks_content || (held & SL_ITEM_HIDDEN) != 0;
+        if (store == NULL ||
+            (word <= held && !(may_conflict && is_conflicting_item(store, at, length))))
             stale_count++;
         else
             take_state(pass, at, length);

@@ -237,7 +237,8 @@ static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *
     note_delay(e, o, r);
     if (sl_state_record_is_floor(r))
         sl_owners_note(e, o, place->owner_slot);
-    if (r->word > place->held) /* receivers drop a rumor whose word they already have */
+    /* Receivers drop a rumor whose word they already have, unless its originator is gone. */
+    if (r->word > place->held || (place->held & SL_ITEM_HIDDEN) != 0)
         spread(e, o, place, r, way);
 }
 

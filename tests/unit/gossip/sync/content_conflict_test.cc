@@ -109,6 +109,29 @@ TEST_P(ContentConflict, StoreHashesConvergeAfterOriginatorDies)
     EXPECT_TRUE(stores_are_equal());
 }
 
+TEST_P(ContentConflict, ValuesForgedAfterOriginatorDiesConverge)
+{
+    ASSERT_EQ(set(kOriginator, "k", "real"), 0);
+    ASSERT_TRUE(cluster.run_until([&] { return all_read(kOriginator, "k", "real"); }, 5 * kS));
+    const uint64_t id = sl_item_id(&cluster.node(1).engine->cluster, id_of(kOriginator), "k", 1);
+    cluster.pause(kOriginator);
+    cluster.run(30 * kS);
+    for (int number : {1, kVictim}) {
+        uint64_t word;
+        const struct sl_owned_cold *cold = sl_owned_read(owned(number), id, &word);
+        sl_state_record r = sl_owned_record(cold, word, cluster.now());
+        r.word += 1u << SL_ITEM_STATUS_BITS;
+        r.text = (number == kVictim) == GetParam() ? "kfake" : "kevil";
+        uint8_t record[SL_STATE_BYTES_MAX];
+        const uint32_t bytes = sl_state_record_write(record, sizeof(record), SL_RECORD_STATE, &r);
+        sl_owned_merge(cluster.node(number).engine, record, bytes, {});
+    }
+    cluster.run(10 * kS);
+    EXPECT_NE(get(1, kOriginator, "k"), "real");
+    for (int number = kOriginator + 1; number <= kNodes; number++)
+        EXPECT_EQ(get(number, kOriginator, "k"), get(1, kOriginator, "k")) << number;
+}
+
 TEST_P(ContentConflict, ForgedClaimIsReplacedByRealClaim)
 {
     forge_claim();
