@@ -3,6 +3,7 @@
 #include <starling/state.h>
 
 #include "lib/api/certificates.h"
+#include "lib/api/message.h"
 #include "lib/modules/authority/freshness.h"
 #include "tests/embed/owner_fixture.h"
 #include "tests/embed/pools.h"
@@ -84,6 +85,24 @@ TEST_P(CertificateExpiry, ExcludesTheMemberEverywhereUntilItRenews)
     ASSERT_EQ(0, Renew(d));
     Until([&] { return UpAt(d) == 5; });
     EXPECT_TRUE(network.Until([&] { return a.node->engine->stats.state_keys > keys; }, 120000));
+}
+
+TEST_P(CertificateExpiry, RefusesMessages)
+{
+    Certify(d, SHORT_S);
+    Form();
+    sl_user_message message = {};
+    message.to_id = sl_node_member_id(d.node, "a");
+    const auto send = [&] {
+        Until([&] {
+            return sl_message_send(d.node->engine, network.now_ns, &message, sizeof(message)) == 0;
+        });
+        Run(10);
+    };
+    send();
+    Until([&] { return UpAt(d) == 0; });
+    send();
+    EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "d"), 1u);
 }
 
 TEST_P(CertificateExpiry, RenewalInTimeCausesNoInterruption)

@@ -160,7 +160,7 @@ TEST_F(Control, AClientThatMayOnlyReadIsRefusedEveryChangeAndNamedInTheLog)
 {
     testing::internal::CaptureStderr();
     for (const char *name : {"join", "leave", "tags", "remove", "set", "del", "health", "event",
-                             "capture", "reload", "move"})
+                             "capture", "reload", "move", "send"})
         EXPECT_EQ(status_for_reader(fake_.node(), request(name)), EACCES) << name;
     std::string said = testing::internal::GetCapturedStderr();
     EXPECT_NE(said.find("leave by uid 12345, process 0: this user may only read"),
