@@ -4,6 +4,7 @@
 
 #include "lib/api/certificates.h"
 #include "lib/api/message.h"
+#include "lib/gossip/member/self.h"
 #include "lib/modules/authority/freshness.h"
 #include "tests/embed/owner_fixture.h"
 #include "tests/embed/pools.h"
@@ -46,6 +47,18 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
         member.Kill();
         member.options.unix_time_ns = sl_engine_wall_us(a.node->engine) * 1000;
         member.Start({&a});
+    }
+
+    void StartWithOldKeyOfC(Member &thief)
+    {
+        thief.name = "c";
+        thief.options.name = "c";
+        thief.options.keys = KEYS;
+        thief.options.ownership = nullptr;
+        thief.options.unix_time_ns += 1000 * MS;
+        thief.credentials = Credentials("c", 'x', START_S, 2);
+        thief.credentials.Give(thief.options);
+        thief.Start({&a});
     }
 
     /* The number of nodes that give the member traffic, itself included. */
@@ -206,18 +219,26 @@ TEST_P(CertificateExpiry, KeepsAnOldKeyFromTakingOverItsName)
 {
     Form();
     Member thief(network, 'x');
-    thief.name = "c";
-    thief.options.name = "c";
-    thief.options.keys = KEYS;
-    thief.options.ownership = nullptr;
-    thief.options.unix_time_ns += 1000 * MS;
-    thief.credentials = Credentials("c", 'x', START_S, 2);
-    thief.credentials.Give(thief.options);
     c.Kill();
-    thief.Start({&a});
+    StartWithOldKeyOfC(thief);
     Until([&] { return a.node->engine->counters.drops[SL_DROP_CERT_EXPIRED] > 0; });
     EXPECT_EQ(
         sl_word_generation(sl_view_word(a.node->engine->view, sl_node_member_id(a.node, "c"))),
         START_S);
+}
+
+TEST_P(CertificateExpiry, KeepsAnOldKeyFromRaisingTheGenerationOfItsName)
+{
+    Form();
+    Member thief(network, 'x');
+    StartWithOldKeyOfC(thief);
+    Run(100);
+    uint8_t claim[SL_FRAME_BYTES];
+    sl_engine *stolen = thief.node->engine;
+    Give(c, thief, claim,
+         sl_claim_write(stolen, claim, sizeof(claim), stolen->self_slot, SL_RECORD_ALIVE, 0));
+    Run(100);
+    EXPECT_GT(c.node->engine->counters.drops[SL_DROP_CERT_EXPIRED], 0u);
+    EXPECT_EQ(sl_word_generation(c.node->engine->self_word), START_S);
 }
 } // namespace owner_test

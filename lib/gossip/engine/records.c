@@ -20,10 +20,19 @@ static bool is_at_my_address(const struct sl_engine *e, const struct sl_identity
     return sl_self_has_endpoint(e, &second);
 }
 
-static void merge_about_self(struct sl_engine *e, const struct sl_input *input,
+static bool is_from_unexpired_peer(const struct sl_engine *e, const struct sl_member_source *source)
+{
+    const uint32_t slot = sl_view_find(e->view, source->input->header.sender_id, NULL);
+    if (slot == e->self_slot || sl_engine_slot_is_expired(e, slot))
+        return false;
+    return source->asked_for ||
+           (slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, &source->input->from));
+}
+
+static void merge_about_self(struct sl_engine *e, const struct sl_member_source *source,
                              const struct sl_record *r)
 {
-    if (!sl_work_admit_refutation(e, input, r->word))
+    if (!sl_work_admit_refutation(e, source->input, r->word))
         return;
     if (sl_record_is_accusation(r->type) && !sl_refute_heeds(e, r->word))
         return;
@@ -32,9 +41,12 @@ static void merge_about_self(struct sl_engine *e, const struct sl_input *input,
         sl_engine_drop(e, SL_DROP_FRAME_FIELD);
         return;
     }
-    /* Members that lack this node's claim may hold that one. It has no right to the name. */
+    /* An expired key has no right to the name. Refute its claim only if a peer holds it, so that
+     * the key's holder cannot choose this node's generation. */
     if (r->type == SL_RECORD_ALIVE && sl_cert_expiry_is_superseded(e, e->self_slot, r)) {
-        sl_refute_claim(e, r->word);
+        sl_engine_drop(e, SL_DROP_CERT_EXPIRED);
+        if (is_from_unexpired_peer(e, source))
+            sl_refute_claim(e, r->word);
         return;
     }
     /* A new node may be the one that has no right to the name, and must find that out. */
@@ -124,7 +136,7 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
     if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
         sl_merge_leaver(e, source, &record);
     else if (record.id == e->self_id)
-        merge_about_self(e, source->input, &record);
+        merge_about_self(e, source, &record);
     else if (!sl_record_is_accusation(record.type) || !sl_cert_expiry_refuses(e, record.accuser_id))
         merge_by_type[record.type](e, source, &record);
     if (e->member->admission.wants_room)
