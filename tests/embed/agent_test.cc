@@ -474,6 +474,7 @@ TEST(Agent, CallsFailInForkedChild)
         const bool all_fail = sl_agent_fd(a.agent) == -EBADF && a.Wait() == -EBADF &&
                               sl_agent_next_event(a.agent, 0, &event) == -EBADF &&
                               a.Pool() == nullptr && sl_node_leave(node, 0) == -EBADF &&
+                              sl_node_send(node, 0, 1, "x", 1, 0) == -EBADF &&
                               sl_node_poll(node, 0) == UINT64_MAX;
         execlp(all_fail ? "true" : "false", "child", nullptr);
         _exit(1);
