@@ -7,7 +7,7 @@
  */
 #include <string.h>
 
-#include "lib/gossip/detect/detect_state.h"
+#include "lib/gossip/detect/probe_private.h"
 
 /* On the wire the number's low bits are the try, the next ones the probe's index. */
 #define NUMBERS (SL_PROBES_MAX * SL_TRIES_MAX)
@@ -15,7 +15,7 @@
 _Static_assert(SL_PROBES_MAX == 64, "one bit each says which probes are under way");
 _Static_assert(SL_HELPERS_MAX <= 16, "one bit each says who sent a receipt");
 
-static struct sl_probe *by_number(struct sl_engine *e, uint32_t number)
+struct sl_probe *sl_probe_find(struct sl_engine *e, uint32_t number)
 {
     struct sl_probe *p = &e->detect->probes[number % NUMBERS / SL_TRIES_MAX];
     const uint32_t first = number - number % SL_TRIES_MAX;
@@ -163,8 +163,6 @@ static bool find_address(struct sl_engine *e, uint32_t slot, enum sl_probe_purpo
     return sl_endpoint_is_set(at) && may_begin(e, slot, purpose, at);
 }
 
-static void probe_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns);
-
 bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
                     uint64_t word)
 {
@@ -184,7 +182,7 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
     prepare(e, p, purpose, slot, word);
     if (sl_endpoint_is_set(&endpoint)) {
         sl_count(&e->detect->counts.started_v4, sl_endpoint_is_v4(&endpoint));
-        probe_try(e, p, e->now_ns);
+        sl_probe_send_try(e, p, e->now_ns);
     } else {
         sl_bridges_begin(e, &p->bridges, slot);
         sl_timer_set(&e->timers, &p->timer, e->now_ns);
@@ -240,253 +238,6 @@ void sl_probe_put_off_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost
         else
             sl_timer_set(&e->timers, &p->timer, p->timer.deadline_ns + by_ns);
     }
-}
-
-/* ---- frames: PINGs to the target, PING_REQs to helpers, and who has answered ---- */
-
-/* The word that the PING shows its target: the greater of the probe's word and the current one. */
-static uint64_t shown_word(const struct sl_engine *e, const struct sl_probe *p)
-{
-    if (p->slot == SL_SLOT_NONE || sl_view_slot_id(e->view, p->slot) != p->target_id)
-        return p->purpose == SL_PROBE_CONFLICT ? 0 : p->word;
-    return sl_word_merge(p->word, sl_view_slot_word(e->view, p->slot));
-}
-
-/* Adds rumours, or padding that tests whether longer frames pass. */
-static uint32_t load_first(struct sl_engine *e, const struct sl_probe *p, uint8_t *frame,
-                           uint32_t length_bytes, struct sl_payload *payload)
-{
-    uint32_t zone = sl_pmtu_zone(e, p->slot);
-    uint32_t test_bytes = sl_pmtu_test_bytes(e, zone);
-    if (test_bytes == 0)
-        return sl_gossip_load(e, frame, length_bytes, sl_pmtu_bytes(e, zone), payload);
-    sl_record_write_pad(frame + length_bytes, test_bytes - length_bytes);
-    return test_bytes;
-}
-
-/* Members do not pass this node's claim on if they hold another node's claim of this name with the
- * same word, or that node's key. So the PING itself shows the claim to that node. */
-static bool shows_claim(const struct sl_engine *e, const struct sl_probe *p)
-{
-    return p->purpose == SL_PROBE_CONFLICT && e->phase == SL_PHASE_MEMBER &&
-           p->word <= e->self_word;
-}
-
-/* An address that has not answered gets one PING a second. A probe that waits for its first PING
- * has not really begun. */
-static bool is_due(struct sl_engine *e, struct sl_probe *p)
-{
-    if (!p->is_bare)
-        return true;
-    if (p->first_bytes == 0)
-        p->started_ns = e->now_ns;
-    return sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns,
-                                    p->purpose != SL_PROBE_RECONNECT);
-}
-
-uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
-                       uint32_t number, bool may_be_long)
-{
-    struct sl_buffer buffer;
-    uint32_t length;
-    if (!sl_engine_begin(e, SL_FRAME_PING, number | sl_answers_way(e, p->slot), &buffer, &length))
-        return 0;
-    struct sl_probe_body body = {p->target_id, e->self_id, shown_word(e, p)};
-    sl_probe_body_write(buffer.bytes, &body);
-    struct sl_payload payload = {.count = 0};
-    if (may_be_long)
-        length = load_first(e, p, buffer.bytes, length, &payload);
-    if (shows_claim(e, p))
-        length += sl_claim_write(e, buffer.bytes + length, SL_FRAME_BYTES_MIN - length,
-                                 e->self_slot, SL_RECORD_ALIVE, 0);
-    buffer.flow = number % SL_TRIES_MAX;
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to,
-                       p->slot != SL_SLOT_NONE ? p->target_id : 0);
-    sl_meter_add(&e->ping_meter, e->now_ns, length);
-    sl_gossip_charge(e, &payload, 1);
-    return length;
-}
-
-static bool send_ping(struct sl_engine *e, struct sl_probe *p)
-{
-    bool is_mute = e->is_revoked && !p->cheap; /* else it would accuse the members that refuse it */
-    if (is_mute || !sl_budget_ping(e) || !is_due(e, p))
-        return false;
-    /* Further tries are short, because the path may have dropped a long first one. An address that
-     * has not answered gets no news. */
-    const bool may_be_long =
-        p->purpose == SL_PROBE_ROUND && !p->cheap && p->tries == 0 && !p->is_bare;
-    const uint32_t length = sl_probe_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
-    if (length == 0)
-        return false;
-    if (sl_probe_wants_both(p))
-        sl_probe_try_other(e, p);
-    if (p->tries == 0) {
-        p->first_bytes = length;
-        p->first_try_ns = e->now_ns;
-    }
-    p->sent_us[p->tries++] = (uint32_t)((e->now_ns - p->first_try_ns) / 1000);
-    return true;
-}
-
-/* Sends the next PING, which was due at `due_ns`, and sets the time of the probe's next step. */
-static void probe_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns)
-{
-    /* Without a buffer, at the byte cap, or before the address's turn, no PING was sent, so the try
-     * is put off and not counted. */
-    bool is_last = send_ping(e, p) && p->tries == p->plan.tries;
-    sl_timer_set(&e->timers, &p->timer,
-                 due_ns + (is_last ? p->plan.last_wait_ns : p->plan.try_interval_ns));
-}
-
-static bool is_taken(const struct sl_probe *p, const struct sl_endpoint *chosen, uint32_t count,
-                     const struct sl_endpoint *endpoint)
-{
-    bool taken =
-        sl_endpoint_equal(endpoint, &p->endpoint) || sl_endpoint_equal(endpoint, &p->other.at);
-    for (uint32_t i = 0; i < count; i++)
-        taken |= sl_endpoint_equal(endpoint, &chosen[i]);
-    return taken;
-}
-
-/* The helper's place among those asked; SL_HELPERS_MAX if it was not. */
-static uint32_t helper_place(const struct sl_probe *p, uint64_t id)
-{
-    uint32_t i = 0;
-    while (i < p->helper_count && p->helper_ids[i] != id)
-        i++;
-    return i < p->helper_count ? i : SL_HELPERS_MAX;
-}
-
-static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint32_t *slots,
-                             uint32_t wanted)
-{
-    if (!sl_endpoint_is_set(&p->endpoint))
-        return sl_bridges_pick(e, &p->bridges, slots, wanted);
-    uint32_t picked = p->purpose == SL_PROBE_CANARY ? sl_choice_outsiders(e, p->slot, slots, wanted)
-                                                    : sl_choice_helpers(e, p->slot, slots, wanted);
-    return sl_choice_validated(e, p->slot, slots, picked);
-}
-
-/* Adds new helpers, distinct by id and address. A member at this node's or the target's address is
- * of no help. */
-static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wanted,
-                               struct sl_endpoint *to, uint64_t *slowest_ns)
-{
-    uint32_t slots[SL_HELPERS_MAX];
-    uint32_t picked = pick_helpers(e, p, slots, wanted);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < picked && p->helper_count < SL_HELPERS_MAX; i++) {
-        uint64_t id = sl_view_slot_id(e->view, slots[i]);
-        uint32_t zone = sl_zones_of(&e->zones, slots[i]);
-        uint64_t timeout_ns = sl_round_trip_timeout_ns(&e->detect->round_trips[zone]);
-        struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
-        if (!sl_endpoint_is_set(&endpoint) || sl_self_has_endpoint(e, &endpoint) ||
-            helper_place(p, id) != SL_HELPERS_MAX || is_taken(p, to, count, &endpoint))
-            continue;
-        if (zone == sl_zones_of(&e->zones, e->self_slot))
-            p->near_helpers |= (uint16_t)(1u << p->helper_count);
-        p->second_helpers |= (uint16_t)(endpoint.plane << p->helper_count);
-        if (timeout_ns > *slowest_ns)
-            *slowest_ns = timeout_ns;
-        p->helper_ids[p->helper_count++] = id;
-        to[count++] = endpoint;
-    }
-    return count;
-}
-
-static bool ask_helper(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
-                       uint32_t place)
-{
-    const uint64_t id = p->helper_ids[place];
-    struct sl_buffer buffer;
-    uint32_t length;
-    if (!sl_engine_begin(e, SL_FRAME_PING_REQ, p->number | sl_answers_way(e, p->slot), &buffer,
-                         &length))
-        return false;
-    struct sl_probe_body body = {p->target_id, e->self_id, shown_word(e, p)};
-    sl_probe_body_write(buffer.bytes, &body);
-    if (e->now_ns < e->validated_ns) {
-        sl_record_write_pad(buffer.bytes + length, SL_PING_REQ_PADDED_BYTES - length);
-        length = SL_PING_REQ_PADDED_BYTES;
-    }
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to,
-                       sl_answers_way(e, sl_view_find(e->view, id, NULL)) == 0 ? id : 0);
-    return true;
-}
-
-/* Asks the next round of helpers. Returns the time to wait for them, or for a buffer; 0: no helper
- * is left. */
-static uint64_t ask_helpers(struct sl_engine *e, struct sl_probe *p)
-{
-    if (p->helper_rounds == p->plan.helper_rounds || p->slot == SL_SLOT_NONE)
-        return 0;
-    struct sl_endpoint to[SL_HELPERS_MAX];
-    uint32_t rounds_left = p->plan.helper_rounds - p->helper_rounds;
-    uint32_t wanted = p->plan.helpers - p->helper_count;
-    uint32_t asked_before = p->helper_count;
-    uint64_t slowest_ns = 0;
-    uint32_t now = sl_budget_helpers(e, (wanted + rounds_left - 1) / rounds_left);
-    uint32_t count = choose_helpers(e, p, now, to, &slowest_ns);
-    if (count == 0)
-        return 0;
-    uint32_t asked = 0;
-    while (asked < count && ask_helper(e, p, &to[asked], asked_before + asked))
-        asked++;
-    p->helper_count = asked_before + asked;
-    p->near_helpers &= (uint16_t)((1u << p->helper_count) - 1);
-    p->second_helpers &= (uint16_t)((1u << p->helper_count) - 1);
-    if (asked == 0)
-        return p->plan.try_interval_ns;
-    p->helper_rounds++;
-    uint64_t target_ns = sl_round_trip_timeout_ns(sl_probe_round_trip(e, p->slot));
-    return sl_probe_plan_helper_wait(&e->config, &p->plan, slowest_ns, target_ns);
-}
-
-static bool is_from_target(const struct sl_probe *p, const struct sl_endpoint *asked,
-                           const struct sl_input *input)
-{
-    /* Only the address counts: an answer leaves from the port of the lane that took the PING. */
-    return input->header.sender_id == p->target_id && sl_ip_equal(&input->from, asked);
-}
-
-/* The sender's index among the helpers that were asked; SL_HELPERS_MAX: it is none of them, or sent
- * from another address. */
-static uint32_t helper_of(const struct sl_engine *e, const struct sl_probe *p,
-                          const struct sl_input *input)
-{
-    uint32_t place = helper_place(p, input->header.sender_id);
-    uint64_t word;
-    uint32_t slot = place == SL_HELPERS_MAX ? SL_SLOT_NONE
-                                            : sl_view_find(e->view, input->header.sender_id, &word);
-    return slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, &input->from) ? place : SL_HELPERS_MAX;
-}
-
-/* The asker may have lost its other plane, and the target's ACK is to reach it. If the path of the
- * request is held silent, it may be the asker's last one, so its test does not wait for a turn. */
-static void prefer_plane(struct sl_engine *e, const struct sl_input *input)
-{
-    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (slot == SL_SLOT_NONE)
-        return;
-    sl_planes_prefer(e->planes, slot, input->from.plane);
-    if (sl_paths_is_down(&e->planes->paths, slot, input->from.plane))
-        sl_path_tests_begin(e, slot, input->from.plane, SL_TEST_TURN);
-}
-
-void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input)
-{
-    struct sl_buffer buffer;
-    uint32_t length;
-    if (e->planes != NULL)
-        prefer_plane(e, input);
-    sl_errands_take(e, input);
-    if (sl_engine_answer_bytes(e, input, SL_CLASS_PROBE) < sl_frame_records_at(SL_FRAME_NACK) ||
-        !sl_engine_begin(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
-        return;
-    sl_probe_body_write(buffer.bytes, &input->body.probe);
-    sl_engine_answer(e, input, &buffer, length, SL_CLASS_PROBE,
-                     input->is_by_group ? 0 : input->header.sender_id);
 }
 
 /* ---- steps: tries, then helpers, then what follows if nobody has answered ---- */
@@ -626,7 +377,7 @@ static void step_by_bridges(struct sl_engine *e, struct sl_probe *p)
     if (!sl_bridges_search(e, &p->bridges, needs_help))
         wait_ns = SL_BRIDGE_STEP_NS;
     else if (p->bridges.has_found)
-        wait_ns = needs_help ? ask_helpers(e, p) : 0;
+        wait_ns = needs_help ? sl_probe_send_indirect(e, p) : 0;
     else if (p->tries++ == 0)
         wait_ns = sl_probe_plan_window_ns(&p->plan);
     if (wait_ns == 0)
@@ -645,7 +396,7 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
         return;
     }
     if (p->tries < p->plan.tries) {
-        probe_try(e, p, due_ns);
+        sl_probe_send_try(e, p, due_ns);
         return;
     }
     const bool awaits_other = sl_probe_awaits_other(e, p);
@@ -653,222 +404,15 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
         sl_probe_try_other(e, p);
     if (p->helper_rounds == 0 && sl_probe_measures_health(p)) /* else it accuses nobody */
         sl_zone_rule_unanswered(e, p->slot, p->started_ns);
-    uint64_t wait_ns = ask_helpers(e, p);
+    uint64_t wait_ns = sl_probe_send_indirect(e, p);
     if (wait_ns != 0) {
         sl_timer_set(&e->timers, &p->timer, due_ns + wait_ns);
     } else if (needs_another_try(e, p)) {
         p->plan.tries = p->tries + 1;
-        probe_try(e, p, due_ns);
+        sl_probe_send_try(e, p, due_ns);
     } else if (awaits_other) {
         sl_timer_set(&e->timers, &p->timer, due_ns + p->plan.last_wait_ns);
     } else {
         failed(e, p);
     }
-}
-
-/* ---- answers, and helpers' receipts ---- */
-
-static void note_agreement(struct sl_engine *e, const struct sl_header *header)
-{
-    const struct sl_view_summary *mine = sl_view_summary(e->view);
-    if (header->view_hash != mine->view_hash) {
-        e->member->settle.differed_ns = e->now_ns;
-        return;
-    }
-    e->member->settle.agreed_ns = e->now_ns;
-    if (!e->member->settle.awaiting_agreement)
-        return;
-    e->member->settle.awaiting_agreement = false;
-    sl_histogram_record(e->detect->convergence, e->now_ns - e->member->settle.changed_ns);
-}
-
-/* Members send no rumours to a node that they have not probed yet, and in a large cluster that
- * takes hours. Meanwhile most of this node's own probes are first ones, too. So after a first probe
- * it pulls from a member with another view. The padding makes room for the answer. */
-static void pull_news(struct sl_engine *e, const struct sl_probe *p, const struct sl_header *ack)
-{
-    struct sl_buffer buffer;
-    uint32_t length;
-    if (!p->is_bare || p->purpose != SL_PROBE_ROUND || e->phase != SL_PHASE_MEMBER ||
-        ack->view_hash == sl_view_summary(e->view)->view_hash)
-        return;
-    if (!sl_engine_has_room(e, 2 * SL_SMALL_FRAME_BYTES) ||
-        !sl_engine_begin(e, SL_FRAME_PULL, 0, &buffer, &length))
-        return;
-    sl_record_write_pad(buffer.bytes + length, SL_SMALL_FRAME_BYTES - length);
-    sl_engine_send(e, &buffer, SL_SMALL_FRAME_BYTES, SL_CLASS_MEMBERSHIP, &p->endpoint, 1);
-}
-
-/* A member that is back after a long pause answers all probers at once. On average, this many of
- * them request its claim and spread it. */
-#define FETCHERS 8
-
-/* The ACK shows a newer word than the one held, but it is no claim: request the claim. */
-static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t its_word)
-{
-    const uint64_t held = sl_view_slot_word(e->view, p->slot);
-    bool is_newer = sl_word_status(its_word) == SL_ALIVE && its_word > held;
-    /* Few nodes try to reconnect at once. A member that restarted may know nobody to gossip to. */
-    bool is_my_turn = p->purpose == SL_PROBE_RECONNECT ||
-                      sl_word_generation(its_word) != sl_word_generation(held) ||
-                      sl_random_below(&e->random, e->peers.count + 1) < FETCHERS;
-    if (is_newer && is_my_turn && sl_view_is_validated_in(e->view, p->slot, p->endpoint.plane) &&
-        sl_endpoint_is_set(&p->endpoint))
-        sl_request_range(e, &p->endpoint, p->target_id, p->target_id, 0, true,
-                         SL_CLAIM_QUESTION_BYTES);
-}
-
-/* Only a probe's first try is long. */
-static void learn_of_length(struct sl_engine *e, const struct sl_probe *p, uint32_t answered_try)
-{
-    uint32_t zone = sl_pmtu_zone(e, p->slot);
-    if (answered_try == 1)
-        sl_pmtu_confirm(e, zone, p->first_bytes);
-    if (p->first_bytes > sl_pmtu_bytes(e, zone))
-        sl_pmtu_tested(e, zone, p->first_bytes, answered_try == 0);
-    else if (answered_try == 0)
-        sl_pmtu_passed(e, zone, p->first_bytes);
-    else
-        sl_pmtu_long_lost(e, zone);
-}
-
-/* Each try has its own number, so even a late answer shows which try arrived. Earlier tries count
- * as lost if their answers would be late by now. Answers through helpers are not counted. If all
- * tries were lost, the path is probably cut, and if all nodes then used more tries, they would
- * overload the member. */
-static void learn_of_path(struct sl_engine *e, const struct sl_probe *p,
-                          const struct sl_input *input)
-{
-    /* The answer may have waited in this node's own queue. */
-    if (p->first_try_ns < e->detect->stalled_ns)
-        return;
-    struct sl_round_trip *trip = sl_probe_round_trip(e, p->slot);
-    uint64_t timeout_ns = sl_round_trip_timeout_ns(trip);
-    uint32_t answered_try = input->header.probe % SL_TRIES_MAX;
-    uint32_t lost = 0;
-    for (uint32_t i = 0; i < p->tries; i++) {
-        uint64_t sent_ns = p->first_try_ns + p->sent_us[i] * 1000ull;
-        uint64_t took_ns = input->received_ns > sent_ns ? input->received_ns - sent_ns : 0;
-        if (i == answered_try) {
-            sl_histogram_record(e->detect->probe_rtt, took_ns);
-            sl_round_trip_note(trip, took_ns);
-            sl_round_trip_note_tries(trip, 0, 1);
-        } else if (i < answered_try && timeout_ns != 0 && took_ns > timeout_ns) {
-            lost++;
-        }
-    }
-    sl_round_trip_note_tries(trip, lost, 0);
-    sl_engine_publish_paths(e);
-    if (p->first_bytes > SL_FRAME_BYTES_MIN)
-        learn_of_length(e, p, answered_try);
-}
-
-/* The target itself has answered, in one of its planes. */
-static void validate_target(struct sl_engine *e, const struct sl_probe *p, bool is_by_other)
-{
-    const struct sl_endpoint *at = is_by_other ? &p->other.at : &p->endpoint;
-    sl_count(&e->detect->counts.answered, 1);
-    sl_count(&e->detect->counts.answered_v4, sl_endpoint_is_v4(at));
-    sl_member_validate(e, p->target_id, at);
-    if (p->is_bare)
-        sl_errands_run(e, p->target_id, at);
-    sl_probe_hand_over(e, p, is_by_other);
-}
-
-/* What an answer means for the member, which may have been forgotten meanwhile. */
-static void conclude(struct sl_engine *e, const struct sl_probe *p, const struct sl_input *input,
-                     bool direct)
-{
-    bool same_member = sl_view_slot_id(e->view, p->slot) == p->target_id;
-    if (same_member) {
-        if (!input->is_by_group || sl_word_is_live(sl_view_slot_word(e->view, p->slot)))
-            sl_zone_rule_answered(e, p->slot);
-        if (sl_endpoint_is_set(&p->endpoint))
-            sl_indirect_note(e, p, direct);
-    }
-    if (p->purpose == SL_PROBE_CANARY)
-        sl_zone_rule_probe_ended(e, p->zone);
-    if (!same_member)
-        return;
-    fetch_claim(e, p, input->body.probe.target_word);
-    /* A dead member that replies without the pair key has forgotten this node. */
-    if (direct && input->is_by_group && sl_word_status(p->word) == SL_DEAD)
-        sl_self_introduce(e, &p->endpoint);
-    if (p->purpose != SL_PROBE_FINAL)
-        return;
-    if (e->evidence.is_signed && (input->is_by_group || !direct))
-        sl_suspicion_withdraw(e, p->slot);
-    else
-        sl_suspicion_final(e, p->slot, p->started_ns, true);
-}
-
-static void take_answer(struct sl_engine *e, struct sl_probe *p, const struct sl_input *input,
-                        bool direct, bool is_by_other)
-{
-    if (direct)
-        validate_target(e, p, is_by_other);
-    note_agreement(e, &input->header);
-    struct sl_probe answered = *p;
-    sl_probe_release(e, p);
-    if (answered.purpose == SL_PROBE_CONFLICT) {
-        sl_name_conflict_answer(e, &answered, input);
-        return;
-    }
-    if (!direct)
-        SL_STAT(e, probes_saved);
-    if (sl_probe_measures_health(&answered))
-        sl_stall_note_health(e, -1);
-    if (answered.purpose == SL_PROBE_ROUND)
-        sl_health_note_probe(&e->health, true);
-    /* A plane that is down says nothing about losses and lengths in the one that works. */
-    if (is_by_other)
-        answered.endpoint = answered.other.at;
-    else if (direct)
-        learn_of_path(e, &answered, input);
-    if (direct) {
-        sl_name_conflict_check(e, &answered.endpoint);
-        pull_news(e, &answered, &input->header);
-    }
-    conclude(e, &answered, input, direct);
-}
-
-void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
-{
-    struct sl_probe *p = by_number(e, sl_answers_asked(e, input));
-    if (p == NULL || input->body.probe.target_id != p->target_id) {
-        if (sl_path_tests_answered(e, input))
-            return;
-        sl_answers_note_late(e, input);
-        sl_engine_drop(e, SL_DROP_UNSOLICITED);
-        return;
-    }
-    sl_budget_answered(e, input);
-    const bool is_by_other = sl_probe_is_by_other(e, p, input);
-    const bool direct = is_from_target(p, is_by_other ? &p->other.at : &p->endpoint, input);
-    if (!direct && (is_by_other || helper_of(e, p, input) == SL_HELPERS_MAX))
-        sl_engine_drop(e, SL_DROP_SENDER_UNVALIDATED);
-    else if (sl_answers_count(e, p->slot, input))
-        take_answer(e, p, input, direct, is_by_other);
-}
-
-void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input)
-{
-    struct sl_probe *p = by_number(e, sl_answers_asked(e, input));
-    uint32_t place = p == NULL || input->body.probe.target_id != p->target_id
-                         ? SL_HELPERS_MAX
-                         : helper_of(e, p, input);
-    if (place == SL_HELPERS_MAX) {
-        sl_engine_drop(e, SL_DROP_UNSOLICITED);
-        return;
-    }
-    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (!sl_answers_count(e, slot, input))
-        return;
-    /* The helper knows the number, so it could send it in the name of its other address, or of one
-     * that it has claimed since. It was asked where it was validated. */
-    if (input->from.plane == (p->second_helpers >> place & 1) && slot != SL_SLOT_NONE &&
-        sl_engine_is_validated_at(e, slot, &input->from))
-        sl_member_validate(e, input->header.sender_id, &input->from);
-    p->receipts |= (uint16_t)(1u << place);
-    sl_zone_rule_answered(e, slot);
 }

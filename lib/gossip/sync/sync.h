@@ -101,7 +101,7 @@ struct sl_sync {
     bool has_settled;        /* this session's member has its view */
     bool is_quiet;           /* the last session brought little */
     bool is_known;           /* the last answer showed that this node is validated to its sender */
-    uint32_t window;         /* exchanges at once; see assign_pulls() in sync.c */
+    uint32_t window;         /* exchanges at once; see sl_sync_fill_window() */
     uint64_t slowest_ns;     /* time of the slowest answer so far */
     uint32_t sessions;       /* sessions in this row so far */
     uint32_t agreed;         /* number of the latest sessions in a row that brought few changes */

@@ -44,4 +44,24 @@ static inline const struct sl_store_totals *sl_sync_totals(const struct sl_engin
     return &e->stores[sync->subject->kind]->totals;
 }
 
+/* Advances next_part to a differing part that no exchange covers. Returns false if there is none.
+ */
+bool sl_sync_find_part(struct sl_sync *sync);
+
+/* Sends an exchange's request, or schedules a retry if the bandwidth limit does not allow it. */
+void sl_sync_send_request(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
+
+/* Assigns the remaining ranges to free exchanges, and closes the session if none is left. The
+ * window grows by one per reply and halves on a timeout (Jacobson 1988). It starts at one, because
+ * thousands of nodes that start together know the same few members and would overload them. */
+void sl_sync_fill_window(struct sl_engine *e, struct sl_sync *sync);
+
+/* Records the size of the peer's store, which also serves as the join's progress target. */
+void sl_sync_set_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_t count);
+
+static inline bool sl_sync_is_initial_view(const struct sl_sync *sync)
+{
+    return sync->joining && sl_sync_is_of_members(sync);
+}
+
 __END_DECLS

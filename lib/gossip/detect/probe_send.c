@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Sends the frames of a probe: PINGs, PING_REQs, and a helper's NACK. Engine thread. */
+#include "lib/gossip/detect/probe_private.h"
+
+/* The word that the PING shows its target: the greater of the probe's word and the current one. */
+static uint64_t shown_word(const struct sl_engine *e, const struct sl_probe *p)
+{
+    if (p->slot == SL_SLOT_NONE || sl_view_slot_id(e->view, p->slot) != p->target_id)
+        return p->purpose == SL_PROBE_CONFLICT ? 0 : p->word;
+    return sl_word_merge(p->word, sl_view_slot_word(e->view, p->slot));
+}
+
+/* Adds rumours, or padding that tests whether longer frames pass. */
+static uint32_t load_first(struct sl_engine *e, const struct sl_probe *p, uint8_t *frame,
+                           uint32_t length_bytes, struct sl_payload *payload)
+{
+    uint32_t zone = sl_pmtu_zone(e, p->slot);
+    uint32_t test_bytes = sl_pmtu_test_bytes(e, zone);
+    if (test_bytes == 0)
+        return sl_gossip_load(e, frame, length_bytes, sl_pmtu_bytes(e, zone), payload);
+    sl_record_write_pad(frame + length_bytes, test_bytes - length_bytes);
+    return test_bytes;
+}
+
+/* Members do not pass this node's claim on if they hold another node's claim of this name with the
+ * same word, or that node's key. So the PING itself shows the claim to that node. */
+static bool shows_claim(const struct sl_engine *e, const struct sl_probe *p)
+{
+    return p->purpose == SL_PROBE_CONFLICT && e->phase == SL_PHASE_MEMBER &&
+           p->word <= e->self_word;
+}
+
+/* An address that has not answered gets one PING a second. A probe that waits for its first PING
+ * has not really begun. */
+static bool is_due(struct sl_engine *e, struct sl_probe *p)
+{
+    if (!p->is_bare)
+        return true;
+    if (p->first_bytes == 0)
+        p->started_ns = e->now_ns;
+    return sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns,
+                                    p->purpose != SL_PROBE_RECONNECT);
+}
+
+uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
+                       uint32_t number, bool may_be_long)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (!sl_engine_begin(e, SL_FRAME_PING, number | sl_answers_way(e, p->slot), &buffer, &length))
+        return 0;
+    struct sl_probe_body body = {p->target_id, e->self_id, shown_word(e, p)};
+    sl_probe_body_write(buffer.bytes, &body);
+    struct sl_payload payload = {.count = 0};
+    if (may_be_long)
+        length = load_first(e, p, buffer.bytes, length, &payload);
+    if (shows_claim(e, p))
+        length += sl_claim_write(e, buffer.bytes + length, SL_FRAME_BYTES_MIN - length,
+                                 e->self_slot, SL_RECORD_ALIVE, 0);
+    buffer.flow = number % SL_TRIES_MAX;
+    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to,
+                       p->slot != SL_SLOT_NONE ? p->target_id : 0);
+    sl_meter_add(&e->ping_meter, e->now_ns, length);
+    sl_gossip_charge(e, &payload, 1);
+    return length;
+}
+
+static bool send_ping(struct sl_engine *e, struct sl_probe *p)
+{
+    bool is_mute = e->is_revoked && !p->cheap; /* else it would accuse the members that refuse it */
+    if (is_mute || !sl_budget_ping(e) || !is_due(e, p))
+        return false;
+    /* Further tries are short, because the path may have dropped a long first one. An address that
+     * has not answered gets no news. */
+    const bool may_be_long =
+        p->purpose == SL_PROBE_ROUND && !p->cheap && p->tries == 0 && !p->is_bare;
+    const uint32_t length = sl_probe_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
+    if (length == 0)
+        return false;
+    if (sl_probe_wants_both(p))
+        sl_probe_try_other(e, p);
+    if (p->tries == 0) {
+        p->first_bytes = length;
+        p->first_try_ns = e->now_ns;
+    }
+    p->sent_us[p->tries++] = (uint32_t)((e->now_ns - p->first_try_ns) / 1000);
+    return true;
+}
+
+void sl_probe_send_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns)
+{
+    /* Without a buffer, at the byte cap, or before the address's turn, no PING was sent, so the try
+     * is put off and not counted. */
+    bool is_last = send_ping(e, p) && p->tries == p->plan.tries;
+    sl_timer_set(&e->timers, &p->timer,
+                 due_ns + (is_last ? p->plan.last_wait_ns : p->plan.try_interval_ns));
+}
+
+static bool is_taken(const struct sl_probe *p, const struct sl_endpoint *chosen, uint32_t count,
+                     const struct sl_endpoint *endpoint)
+{
+    bool taken =
+        sl_endpoint_equal(endpoint, &p->endpoint) || sl_endpoint_equal(endpoint, &p->other.at);
+    for (uint32_t i = 0; i < count; i++)
+        taken |= sl_endpoint_equal(endpoint, &chosen[i]);
+    return taken;
+}
+
+uint32_t sl_probe_helper_index(const struct sl_probe *p, uint64_t id)
+{
+    uint32_t i = 0;
+    while (i < p->helper_count && p->helper_ids[i] != id)
+        i++;
+    return i < p->helper_count ? i : SL_HELPERS_MAX;
+}
+
+static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint32_t *slots,
+                             uint32_t wanted)
+{
+    if (!sl_endpoint_is_set(&p->endpoint))
+        return sl_bridges_pick(e, &p->bridges, slots, wanted);
+    uint32_t picked = p->purpose == SL_PROBE_CANARY ? sl_choice_outsiders(e, p->slot, slots, wanted)
+                                                    : sl_choice_helpers(e, p->slot, slots, wanted);
+    return sl_choice_validated(e, p->slot, slots, picked);
+}
+
+/* Adds new helpers, distinct by id and address. A member at this node's or the target's address is
+ * of no help. */
+static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wanted,
+                               struct sl_endpoint *to, uint64_t *slowest_ns)
+{
+    uint32_t slots[SL_HELPERS_MAX];
+    uint32_t picked = pick_helpers(e, p, slots, wanted);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < picked && p->helper_count < SL_HELPERS_MAX; i++) {
+        uint64_t id = sl_view_slot_id(e->view, slots[i]);
+        uint32_t zone = sl_zones_of(&e->zones, slots[i]);
+        uint64_t timeout_ns = sl_round_trip_timeout_ns(&e->detect->round_trips[zone]);
+        struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
+        if (!sl_endpoint_is_set(&endpoint) || sl_self_has_endpoint(e, &endpoint) ||
+            sl_probe_helper_index(p, id) != SL_HELPERS_MAX || is_taken(p, to, count, &endpoint))
+            continue;
+        if (zone == sl_zones_of(&e->zones, e->self_slot))
+            p->near_helpers |= (uint16_t)(1u << p->helper_count);
+        p->second_helpers |= (uint16_t)(endpoint.plane << p->helper_count);
+        if (timeout_ns > *slowest_ns)
+            *slowest_ns = timeout_ns;
+        p->helper_ids[p->helper_count++] = id;
+        to[count++] = endpoint;
+    }
+    return count;
+}
+
+static bool ask_helper(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
+                       uint32_t place)
+{
+    const uint64_t id = p->helper_ids[place];
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (!sl_engine_begin(e, SL_FRAME_PING_REQ, p->number | sl_answers_way(e, p->slot), &buffer,
+                         &length))
+        return false;
+    struct sl_probe_body body = {p->target_id, e->self_id, shown_word(e, p)};
+    sl_probe_body_write(buffer.bytes, &body);
+    if (e->now_ns < e->validated_ns) {
+        sl_record_write_pad(buffer.bytes + length, SL_PING_REQ_PADDED_BYTES - length);
+        length = SL_PING_REQ_PADDED_BYTES;
+    }
+    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to,
+                       sl_answers_way(e, sl_view_find(e->view, id, NULL)) == 0 ? id : 0);
+    return true;
+}
+
+uint64_t sl_probe_send_indirect(struct sl_engine *e, struct sl_probe *p)
+{
+    if (p->helper_rounds == p->plan.helper_rounds || p->slot == SL_SLOT_NONE)
+        return 0;
+    struct sl_endpoint to[SL_HELPERS_MAX];
+    uint32_t rounds_left = p->plan.helper_rounds - p->helper_rounds;
+    uint32_t wanted = p->plan.helpers - p->helper_count;
+    uint32_t asked_before = p->helper_count;
+    uint64_t slowest_ns = 0;
+    uint32_t now = sl_budget_helpers(e, (wanted + rounds_left - 1) / rounds_left);
+    uint32_t count = choose_helpers(e, p, now, to, &slowest_ns);
+    if (count == 0)
+        return 0;
+    uint32_t asked = 0;
+    while (asked < count && ask_helper(e, p, &to[asked], asked_before + asked))
+        asked++;
+    p->helper_count = asked_before + asked;
+    p->near_helpers &= (uint16_t)((1u << p->helper_count) - 1);
+    p->second_helpers &= (uint16_t)((1u << p->helper_count) - 1);
+    if (asked == 0)
+        return p->plan.try_interval_ns;
+    p->helper_rounds++;
+    uint64_t target_ns = sl_round_trip_timeout_ns(sl_probe_round_trip(e, p->slot));
+    return sl_probe_plan_helper_wait(&e->config, &p->plan, slowest_ns, target_ns);
+}
+
+/* The asker may have lost its other plane, and the target's ACK is to reach it. If the path of the
+ * request is held silent, it may be the asker's last one, so its test does not wait for a turn. */
+static void prefer_plane(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (slot == SL_SLOT_NONE)
+        return;
+    sl_planes_prefer(e->planes, slot, input->from.plane);
+    if (sl_paths_is_down(&e->planes->paths, slot, input->from.plane))
+        sl_path_tests_begin(e, slot, input->from.plane, SL_TEST_TURN);
+}
+
+void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (e->planes != NULL)
+        prefer_plane(e, input);
+    sl_errands_take(e, input);
+    if (sl_engine_answer_bytes(e, input, SL_CLASS_PROBE) < sl_frame_records_at(SL_FRAME_NACK) ||
+        !sl_engine_begin(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
+        return;
+    sl_probe_body_write(buffer.bytes, &input->body.probe);
+    sl_engine_answer(e, input, &buffer, length, SL_CLASS_PROBE,
+                     input->is_by_group ? 0 : input->header.sender_id);
+}
