@@ -98,24 +98,17 @@ void sl_accusation_left(struct sl_engine *e, const struct sl_member_source *sour
         sl_merge_gone(e, slot, r->word, 0, sl_merge_rumour_of(source));
 }
 
-/* Number of members that probe after syncs brought a death. While changes spread, thousands may get
- * the same death by sync before its rumour, and after a cut each side learns at once of all deaths
- * that the other declared. A live member refutes to these few; if it is dead, their verdict
- * spreads. */
-#define CHECKERS 8u
-
-/* How many of all members should probe. Many nodes get the same death at once only if many members
- * have this node's view, and many have another one. If no member agrees with this node, it may be
- * the only one that missed the death. If all agree, the sender may be the only one that knows of
- * it. The longer either state lasts, the more likely this node probes. */
-static uint32_t checkers(const struct sl_engine *e, const struct sl_member_source *source)
+/* Returns how many nodes should verify a reported death. If all peers agree with this view, or none
+ * does, this node may be the only one that receives the report, so the number doubles while that
+ * lasts. With a constant, found/accusers_of_a_leaver needs 75% longer to converge. */
+static uint32_t verifier_count(const struct sl_engine *e, const struct sl_member_source *source)
 {
     const struct sl_settle *s = &e->member->settle;
     uint64_t since_ns = s->agreed_ns < s->differed_ns ? s->agreed_ns : s->differed_ns;
     uint64_t doublings = (e->now_ns - since_ns) / (e->config.repair_patience_ns / 2);
     if (source->input->header.unsettled > 0 || sl_view_summary(e->view)->unsettled > 0)
-        return CHECKERS;
-    return doublings < 24 ? CHECKERS << doublings : UINT32_MAX; /* SL_MEMBERS_MAX is 2^24 */
+        return SL_VERIFIERS;
+    return doublings < 24 ? SL_VERIFIERS << doublings : UINT32_MAX; /* SL_MEMBERS_MAX is 2^24 */
 }
 
 /* Bytes for checking a death: PING, ACK with piggyback, request for the claim, claim. */
@@ -145,21 +138,12 @@ static void check_death(struct sl_engine *e, const struct sl_member_source *sour
                         uint64_t word)
 {
     bool is_long = sl_suspicion_is_long(e, slot, word);
-    if (!is_long && sl_random_below(&e->random, e->peers.count + 1) >= checkers(e, source))
+    if (!is_long && !sl_choice_is_verifier(e, verifier_count(e, source)))
         return;
     if (has_room_to_check(e))
         sl_probe_start(e, slot, is_long ? SL_PROBE_FINAL : SL_PROBE_CHECK, word);
     else
         sl_engine_drop(e, SL_DROP_BYTE_CAP);
-}
-
-/* How many members probe after a second-hand report of a death, if they did not suspect the member
- * before. */
-#define ASKED_AT_SECOND_HAND 8
-
-static bool is_asked_by_me(struct sl_engine *e, bool first_hand)
-{
-    return first_hand || sl_random_below(&e->random, e->peers.count) < ASKED_AT_SECOND_HAND;
 }
 
 /* Holds a DEAD back as a suspicion. If that has lasted long enough, or there is no room for it, the
@@ -170,7 +154,7 @@ static void hold_death(struct sl_engine *e, const struct sl_member_source *sourc
     bool news, first_hand = source->input->header.sender_id == accuser.id;
     if (!sl_suspicion_holds_death(e, slot, word, accuser, first_hand, &news))
         sl_merge_gone(e, slot, word, accuser.id, sl_merge_rumour_of(source));
-    else if (news && sl_zones_is_open(&e->zones, slot) && is_asked_by_me(e, first_hand))
+    else if (news && sl_zones_is_open(&e->zones, slot))
         check_death(e, source, slot, word);
 }
 
@@ -193,8 +177,7 @@ void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *s
         sl_merge_gone(e, slot, r->word, r->accuser_id, sl_merge_rumour_of(source));
     else if (source->by_sync && open)
         check_death(e, source, slot, r->word);
-    else if (sl_suspicion_holds_removal(e, slot, r->word, r->accuser_id) && open &&
-             is_asked_by_me(e, source->input->header.sender_id == r->accuser_id))
+    else if (sl_suspicion_holds_removal(e, slot, r->word, r->accuser_id) && open)
         check_death(e, source, slot, r->word);
 }
 

@@ -6,9 +6,6 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
-/* About this many members probe a member that others have declared dead. */
-#define SEEKERS 8
-
 /* A member that answers nobody is accused within one longest suspicion time. */
 #define SETTLED_SUSPICIONS 4
 
@@ -148,21 +145,11 @@ bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s
     return e->evidence.accusers_needed == 0 || s->mine || sl_accusers_are_enough(e, s);
 }
 
-/* The number of members from which the SEEKERS are drawn: all, or those outside the only zone that
- * has an accuser. */
-static uint32_t seek_among(const struct sl_engine *e, const struct sl_suspicion *s)
-{
-    uint32_t zones = zones_of(e, s), own = zone_of(e, e->self_id);
-    if (zones == SL_ZONE_NONE || zones == SEVERAL || zones == own || zones_in_reach(e) != SEVERAL)
-        return e->peers.count;
-    return e->peers.count + 1 - e->zones.all[zones].live_count;
-}
-
 void sl_accusers_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
                       bool first_hand)
 {
     if (!sl_accusers_suffice(e, s) && sl_zones_is_open(&e->zones, slot) &&
-        (first_hand || sl_random_below(&e->random, seek_among(e, s)) < SEEKERS))
+        (first_hand || sl_choice_is_verifier(e, SL_VERIFIERS)))
         sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
 }
 

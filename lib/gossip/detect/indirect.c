@@ -39,7 +39,7 @@ static void set(struct sl_engine *e, struct sl_indirect *d, uint64_t id, uint32_
 static void note_direct(struct sl_engine *e, struct sl_indirect *d)
 {
     if (d->lost_tries < TRIES_WANTED) {
-        sl_round_trip_note_tries(sl_probe_round_trip(e, d->slot), d->lost_tries - d->counted, 0);
+        sl_round_trip_note_tries(sl_probe_round_trip(e, d->slot), d->lost_tries, 0);
         sl_engine_publish_paths(e);
     }
     set(e, d, 0, 0);
@@ -49,17 +49,13 @@ static void note_helped(struct sl_engine *e, struct sl_indirect *d, const struct
 {
     const uint32_t tries = p->tries < TRIES_OF_A_PROBE_MAX ? p->tries : TRIES_OF_A_PROBE_MAX;
     d->slot = p->slot;
-    /* Each probe of a young node has one try. If its loss counted only after the next probe, the
-     * node would ask too few helpers in its first seconds. */
-    if (d->lost_tries == 0) {
-        d->counted = p->is_bare && sl_round_trip_note_perhaps_lost(sl_probe_round_trip(e, p->slot));
+    if (d->lost_tries == 0)
         d->since_ns = e->now_ns;
-    }
     if (d->lost_tries < TRIES_WANTED)
         set(e, d, p->target_id, d->lost_tries + tries);
-    /* An open question is settled soon. An address that has not answered gets one PING a second. */
+    /* An open question is settled soon. */
     if (d->lost_tries < TRIES_WANTED)
-        d->due_ns = e->now_ns + (p->is_bare ? AGAIN_NS_MIN : 0);
+        d->due_ns = e->now_ns;
 }
 
 void sl_indirect_note(struct sl_engine *e, const struct sl_probe *p, bool direct)

@@ -19,7 +19,6 @@ struct sl_indirect {
     uint32_t slot;
     uint32_t lost_tries; /* of the probes in a row that were answered only through a helper; others
                             load it relaxed */
-    uint32_t counted;    /* how many of these tries are already counted as the path's loss */
     uint64_t since_ns;   /* when the first of these probes ended */
     uint64_t due_ns;     /* time of its next probe out of turn */
 };

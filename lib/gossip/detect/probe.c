@@ -98,27 +98,19 @@ uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone)
            canary_helpers(e);
 }
 
-/* Helpers that replace one try of a bare probe. Without them, a young cluster that loses
- * frames would accuse members all the time. */
-#define HELPERS_PER_TRY 2
-
-/* A cheap probe, which expects no answer, sends one try and waits as long as for all of them. So
- * does a bare one. A probe of a whole zone asks helpers once. */
+/* A cheap probe expects no reply, so it sends one PING and waits as long as for all of them. A zone
+ * check has only one round of helpers. */
 static void limit_plan(struct sl_engine *e, struct sl_probe *p)
 {
     if (p->purpose == SL_PROBE_CANARY) {
         p->plan.helper_rounds = 1;
         p->plan.helpers = canary_helpers(e);
     }
-    if (!p->cheap && !p->is_bare)
+    if (!p->cheap)
         return;
-    if (!p->cheap && p->purpose != SL_PROBE_CANARY && p->plan.helpers > 0) {
-        const uint32_t helpers = p->plan.helpers + HELPERS_PER_TRY * (p->plan.tries - 1);
-        p->plan.helpers = helpers < SL_HELPERS_MAX ? helpers : SL_HELPERS_MAX;
-    }
     p->plan.last_wait_ns += (p->plan.tries - 1) * p->plan.try_interval_ns;
     p->plan.tries = 1;
-    if (p->cheap && p->purpose != SL_PROBE_CANARY)
+    if (p->purpose != SL_PROBE_CANARY)
         p->plan.helpers = 0;
 }
 
@@ -338,7 +330,8 @@ static bool are_probes_scarce(const struct sl_engine *e)
 
 /* PINGs that the target must have missed, from this node and from helpers together. One lost frame
  * must not be enough for an accusation, so these are as many as a usual probe has tries. A death
- * needs more on a lossy path, and twice that if no other node vouches for it. */
+ * needs more on a lossy path, and twice that if no other node vouches for it: without the
+ * doubling, found/joiners_accuse_joiners has a false death in 3 of 20 seeds. */
 static uint32_t pings_wanted(struct sl_engine *e, const struct sl_probe *p)
 {
     const uint32_t usual = e->config.probe_tries;
@@ -348,8 +341,8 @@ static uint32_t pings_wanted(struct sl_engine *e, const struct sl_probe *p)
     return sl_suspicion_is_lone(e, p->slot) ? 2 * tries : tries;
 }
 
-/* A bare probe has one try, and a joining node has few helpers and has not measured the loss yet.
- * Their probes go on until they are evidence enough; a bare one with a PING a second. */
+/* The token bucket can cut a probe of an unvalidated address short, and a joining node has few
+ * helpers and no loss estimate. Such probes continue until the target has missed enough PINGs. */
 static bool needs_another_try(struct sl_engine *e, const struct sl_probe *p)
 {
     const bool is_weak = p->is_bare || e->phase == SL_PHASE_JOINING;

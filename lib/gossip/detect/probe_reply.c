@@ -36,10 +36,6 @@ static void pull_news(struct sl_engine *e, const struct sl_probe *p, const struc
     sl_engine_send(e, &buffer, SL_SMALL_FRAME_BYTES, SL_CLASS_MEMBERSHIP, &p->endpoint, 1);
 }
 
-/* A member that is back after a long pause answers all probers at once. On average, this many of
- * them request its claim and spread it. */
-#define FETCHERS 8
-
 /* The ACK shows a newer word than the one held, but it is no claim: request the claim. */
 static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t its_word)
 {
@@ -48,7 +44,7 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
     /* Few nodes try to reconnect at once. A member that restarted may know nobody to gossip to. */
     bool is_my_turn = p->purpose == SL_PROBE_RECONNECT ||
                       sl_word_generation(its_word) != sl_word_generation(held) ||
-                      sl_random_below(&e->random, e->peers.count + 1) < FETCHERS;
+                      sl_choice_is_verifier(e, SL_VERIFIERS);
     if (is_newer && is_my_turn && sl_view_is_validated_in(e->view, p->slot, p->endpoint.plane) &&
         sl_endpoint_is_set(&p->endpoint))
         sl_request_range(e, &p->endpoint, p->target_id, p->target_id, 0, true,

@@ -30,8 +30,7 @@ static bool shows_claim(const struct sl_engine *e, const struct sl_probe *p)
            p->word <= e->self_word;
 }
 
-/* An address that has not answered gets one PING a second. A probe that waits for its first PING
- * has not really begun. */
+/* Applies the rate limit of an unvalidated address. A probe starts only with its first PING. */
 static bool is_due(struct sl_engine *e, struct sl_probe *p)
 {
     if (!p->is_bare)
@@ -89,9 +88,11 @@ static bool send_ping(struct sl_engine *e, struct sl_probe *p)
 
 void sl_probe_send_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns)
 {
-    /* Without a buffer, at the byte cap, or before the address's turn, no PING was sent, so the try
-     * is put off and not counted. */
-    bool is_last = send_ping(e, p) && p->tries == p->plan.tries;
+    /* A PING that cannot be sent is postponed. With an empty token bucket that would delay
+     * detection by seconds, so the helpers go first (found/made_up_suspects). */
+    if (!send_ping(e, p) && p->is_bare && p->tries > 0 && p->helper_rounds == 0)
+        p->plan.tries = p->tries;
+    const bool is_last = p->tries == p->plan.tries;
     sl_timer_set(&e->timers, &p->timer,
                  due_ns + (is_last ? p->plan.last_wait_ns : p->plan.try_interval_ns));
 }

@@ -45,7 +45,7 @@ uint32_t sl_suspicion_confirmations(const struct sl_engine *e)
 
 /* PINGs a second that a suspect gets from all nodes that do not accuse it themselves. A live
  * suspect refutes to the first few; if it is dead, their verdict spreads. All at once would
- * overload it. */
+ * overload it. At the lower rate of SL_VERIFIERS, three_liars detects a crash 11% later. */
 #define ASKED_BY_OTHERS       20
 /* This many times more nodes probe if a DEAD lacks accusers, because signatures spread slowly when
  * many members die. */

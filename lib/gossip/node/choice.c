@@ -168,7 +168,7 @@ uint32_t sl_choice_validated(struct sl_engine *e, uint32_t except, uint32_t *slo
  * all, because the few live members would flood each other. */
 static uint32_t with_responder(struct sl_engine *e, uint32_t except, uint32_t *out, uint32_t count)
 {
-    if (count == 0 || !sl_health_draw_silent(&e->health, &e->random))
+    if (count == 0 || !sl_health_is_mass_death(&e->health))
         return count;
     uint32_t slot = sl_choice_responder(e);
     if (slot != SL_SLOT_NONE && slot != except && !contains(out, count, slot))
@@ -247,4 +247,9 @@ uint32_t sl_choice_outsiders(struct sl_engine *e, uint32_t target, uint32_t *out
     for (uint32_t i = 0; i < count && e->peers.count > 0; i++)
         picked = add(out, picked, draw(e, i == 0 ? &third : &outside, target, out, picked));
     return picked;
+}
+
+bool sl_choice_is_verifier(struct sl_engine *e, uint32_t verifiers)
+{
+    return sl_random_below(&e->random, e->peers.count + 1) < verifiers;
 }

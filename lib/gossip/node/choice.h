@@ -24,4 +24,11 @@ uint32_t sl_choice_validated(struct sl_engine *e, uint32_t except, uint32_t *slo
 /* A random member of a zone; SL_SLOT_NONE if none is found. */
 uint32_t sl_choice_member(struct sl_engine *e, uint32_t zone, uint32_t except);
 
+/* Number of nodes in the whole cluster that contact a member to verify a report about it, or, for
+ * periodic checks, that do so per second. Enough to tolerate loss, too few to overload it. */
+#define SL_VERIFIERS 8u
+
+/* Returns true on `verifiers` nodes of the cluster, on average. */
+bool sl_choice_is_verifier(struct sl_engine *e, uint32_t verifiers);
+
 __END_DECLS

@@ -10,8 +10,7 @@
  */
 #include <stdbool.h>
 #include <stdint.h>
-
-#include "lib/base/random.h"
+#include <sys/cdefs.h>
 
 __BEGIN_DECLS
 
@@ -42,14 +41,9 @@ void sl_health_note_probe(struct sl_health *health, bool answered);
 bool sl_health_is_mass_death(const struct sl_health *health);
 
 /* A mass death is under way, or ended less than about twenty answers ago, so that some members may
- * not know of all deaths yet. */
+ * not know of all deaths yet. Without this hysteresis, half_dead_lan detects the last deaths 17%
+ * later. */
 bool sl_health_had_mass_death(const struct sl_health *health);
-
-/* A random choice: true with the probability that a member is silent, if more than a quarter is. */
-bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *random);
-
-/* More than half of the members are silent. */
-bool sl_health_is_mostly_silent(const struct sl_health *health);
 
 /* Number of members to probe in one period. */
 uint32_t sl_health_probes_per_period(const struct sl_health *health);

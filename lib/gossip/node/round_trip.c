@@ -58,14 +58,6 @@ void sl_round_trip_note_tries(struct sl_round_trip *trip, uint32_t lost, uint32_
         note_try(trip, false);
 }
 
-bool sl_round_trip_note_perhaps_lost(struct sl_round_trip *trip)
-{
-    if (trip->lost >= FLOOR_MAX)
-        return false;
-    note_try(trip, true);
-    return true;
-}
-
 uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *trip)
 {
     return trip->smoothed_ns + 4 * trip->deviation_ns;

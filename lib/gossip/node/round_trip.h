@@ -25,10 +25,6 @@ void sl_round_trip_note(struct sl_round_trip *trip, uint64_t took_ns);
 /* Counts the lost and the answered tries of a probe. */
 void sl_round_trip_note_tries(struct sl_round_trip *trip, uint32_t lost, uint32_t answered);
 
-/* A try got no answer, by chance or because the path to one member is broken. It counts as lost
- * while the share of lost tries is below an eighth. false: it was not counted. */
-bool sl_round_trip_note_perhaps_lost(struct sl_round_trip *trip);
-
 /* Time after which an answer is late: smoothed + 4 deviations; 0: not known. */
 uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *trip);
 

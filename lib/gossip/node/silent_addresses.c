@@ -5,9 +5,11 @@
 #include "lib/base/bytes.h"
 #include "lib/base/mix.h"
 
-#define PAUSE_NS   SL_SECOND_NS /* between two PINGs */
+#define PAUSE_NS    SL_SECOND_NS /* to refill one token */
+/* Capacity of the token bucket: enough for the first probe to be an ordinary one. */
+#define BURST_PINGS 3
 /* The pause between probes of a shared address grows fourfold, this many times. */
-#define GROWTH_MAX 2
+#define GROWTH_MAX  2
 
 static uint64_t hash_of(const struct sl_endpoint *at)
 {
@@ -35,17 +37,17 @@ static struct sl_silent_address *enter(struct sl_silent_addresses *s, const stru
     return a;
 }
 
-/* Has a probe just sent a PING there, or does one wait to? */
+/* The bucket has not refilled since the last probe. */
 static bool is_busy(const struct sl_silent_address *a, uint64_t now_ns)
 {
-    return now_ns < a->kept_ns || (a->was_probe && now_ns < a->free_ns);
+    return a->was_probe && now_ns < a->free_ns;
 }
 
 bool sl_silent_addresses_is_free(struct sl_silent_addresses *s, const struct sl_endpoint *to,
                                  uint64_t now_ns)
 {
     const struct sl_silent_address *a = place_of(s, hash_of(to));
-    return now_ns >= a->kept_ns && now_ns >= a->free_ns;
+    return now_ns >= a->free_ns;
 }
 
 bool sl_silent_addresses_is_crowded(struct sl_silent_addresses *s, const struct sl_endpoint *to,
@@ -81,16 +83,11 @@ bool sl_silent_addresses_ping(struct sl_silent_addresses *s, const struct sl_end
 {
     const uint64_t ip_hash = hash_of(to);
     struct sl_silent_address *a = place_of(s, ip_hash);
-    if (!is_probe && now_ns < a->kept_ns)
+    const uint64_t burst_ns = is_probe ? (BURST_PINGS - 1) * PAUSE_NS : 0;
+    if (now_ns + burst_ns < a->free_ns)
         return false;
-    if (now_ns < a->free_ns) {
-        if (is_probe)
-            a->kept_ns = a->free_ns + PAUSE_NS;
-        return false;
-    }
-    a->pinged_hash = ip_hash;
-    a->free_ns = now_ns + PAUSE_NS;
-    a->kept_ns = 0;
+    a->pinged_hash = now_ns >= a->free_ns || a->pinged_hash == ip_hash ? ip_hash : 0;
+    a->free_ns = (a->free_ns > now_ns ? a->free_ns : now_ns) + PAUSE_NS;
     a->was_probe = is_probe;
     return true;
 }
@@ -110,5 +107,5 @@ void sl_silent_addresses_heard(struct sl_silent_addresses *s, const struct sl_en
     if (a->ip_hash == ip_hash)
         forget_probes(a);
     if (a->pinged_hash == ip_hash)
-        a->free_ns = a->kept_ns = 0;
+        a->free_ns = 0;
 }

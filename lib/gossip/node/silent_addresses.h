@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * IP addresses that this node has sent to, and that have not answered yet. A member can claim the
- * address of anybody, also for many made-up members. So such an address gets bare PINGs, at most
- * one a second, whoever claims it and whatever they are for. If several members claim it, their
- * turns to be probed come only once in 16 seconds. An answer from the address ends all this. Pure;
- * one thread.
+ * Rate limits for unvalidated IP addresses. A member can claim a third party's address, also under
+ * many invented names, so each address has one token bucket of three PINGs that refills at one per
+ * second. If several members claim an address, its routine probes back off to one in 16 seconds. A
+ * reply lifts the limits. Engine thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,11 +15,10 @@ __BEGIN_DECLS
 
 #define SL_SILENT_ADDRESSES 256
 
-/* Addresses that share a place also share its one PING a second. */
+/* Addresses that share a place also share its bucket. */
 struct sl_silent_address {
-    uint64_t pinged_hash; /* the address that got the last PING */
-    uint64_t free_ns;     /* the next PING waits until then */
-    uint64_t kept_ns;     /* until then the next PING is kept for a probe that waits */
+    uint64_t pinged_hash; /* the address that used all missing tokens, or 0 if several did */
+    uint64_t free_ns;     /* when the bucket is full again */
     bool was_probe;       /* the last PING was sent with is_probe */
 
     /* The rest is about one address. */
@@ -51,8 +49,8 @@ bool sl_silent_addresses_is_free(struct sl_silent_addresses *s, const struct sl_
 /* Do several members claim the address, and has it left a probe unanswered? */
 bool sl_silent_addresses_is_crowded(struct sl_silent_addresses *s, const struct sl_endpoint *to,
                                     uint64_t now_ns);
-/* May a PING be sent there now? If so, it is noted. is_probe: it belongs to a probe that
- * sl_silent_addresses_probe() has allowed, which gets the next turn if it has to wait. */
+/* Consumes a token, or returns false. Probes have priority: they may drain the bucket, while other
+ * traffic needs a full one. */
 bool sl_silent_addresses_ping(struct sl_silent_addresses *s, const struct sl_endpoint *to,
                               uint64_t now_ns, bool is_probe);
 /* May a joining node ask this address for its view? It may once. Notes the request. */

@@ -12,9 +12,6 @@
 
 #include "lib/api/macros.h"
 
-/* PINGs a second that a dead member, or a lost seed, gets from all nodes together. */
-#define RECONNECTS_PER_SECOND 8
-
 /* Slots searched in one step (each reads one cell), and the pause until the next step of the same
  * turn. */
 #define SLOTS_PER_STEP 256
@@ -23,7 +20,7 @@
 /* Duration of a lap around the table: a node tries each dead member once in it. */
 static uint64_t lap_ns(const struct sl_engine *e)
 {
-    uint64_t turns_ns = e->peers.count * SL_SECOND_NS / RECONNECTS_PER_SECOND;
+    uint64_t turns_ns = e->peers.count * SL_SECOND_NS / SL_VERIFIERS;
     return turns_ns > e->config.reconnect_interval_ns ? turns_ns : e->config.reconnect_interval_ns;
 }
 

@@ -55,7 +55,7 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
 #define SMALL_STORE            64
 /* Stores agree, apart from churn, if a session changed at most one in AGREEMENT_SHARE items. */
 #define AGREEMENT_SHARE        1024
-/* A joiner uses this share while most members are silent. They die by the hundred or were invented,
+/* A joiner uses this share during a mass failure. Members die by the hundred or were invented,
  * and such churn continues. */
 #define AGREEMENT_SHARE_SILENT 4
 /* Stores of other state still agree if at most this many items changed. A session costs little if
@@ -159,7 +159,7 @@ static bool counts(const struct sl_engine *e, const struct sl_sync *sync)
 static void close_session(struct sl_engine *e, struct sl_sync *sync)
 {
     count_session(e, sync);
-    bool is_churning = sync->joining && sl_health_is_mostly_silent(&e->health);
+    bool is_churning = sync->joining && sl_health_is_mass_death(&e->health);
     uint32_t share = is_churning ? AGREEMENT_SHARE_SILENT : AGREEMENT_SHARE;
     uint32_t few =
         sl_sync_is_of_members(sync) ? 1 + sl_sync_totals(e, sync)->live_count / share : FEW_ITEMS;

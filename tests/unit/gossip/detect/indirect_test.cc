@@ -75,30 +75,18 @@ TEST_F(DetourProbes, OneProbeThatAHelperSavedMayBeChance)
     EXPECT_TRUE(cluster.run_until([&] { return !NeedsDetour(cluster, 1, "m"); }, kS));
 }
 
-TEST_F(DetourProbes, ProbesWithOneTryShowADetourOnlyAfterFourLostPings)
-{
-    StartUnvalidated();
-    for (int lost = 1; lost <= 4; lost++) {
-        ProbeByHelper();
-        EXPECT_EQ(NeedsDetour(cluster, 1, "m"), lost == 4) << lost;
-        cluster.run(kS);
-    }
-    node().step(nullptr);
-    sl_indirect_turn(&engine());
-    EXPECT_TRUE(sl_probe_is_under_way(&engine(), SlotOf("m"), SL_PROBE_RECONNECT));
-}
-
-TEST_F(DetourProbes, AMemberThatHasLostOnePingIsProbedAgainAsSoonAsItsAddressAllows)
+TEST_F(DetourProbes, UnvalidatedMemberIsProbedAgainOnceItsBucketHasRefilled)
 {
     StartUnvalidated();
     ProbeByHelper();
     m.received.clear();
-    sl_indirect_turn(&engine());
-    cluster.run(kS);
-    EXPECT_EQ(NumberOfPing(), 0u);
-    node().step(nullptr);
-    sl_indirect_turn(&engine());
-    cluster.run(10 * kMs);
+    for (int second = 0; second <= 4; second++) { // retries back off: 0, 1, 2 and 4 s
+        EXPECT_EQ(NumberOfPing(), 0u);
+        node().step(nullptr);
+        sl_indirect_turn(&engine());
+        node().step(nullptr);
+        cluster.run(kS);
+    }
     EXPECT_NE(NumberOfPing(), 0u);
 }
 
@@ -152,47 +140,6 @@ TEST_F(DetourProbes, LostTriesCountAsLossOnceTheMemberHasAnsweredDirectly)
     ProbeDirectly();
     ProbeByHelper();
     EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 0u) << "the path may be cut";
-    ProbeDirectly();
-    EXPECT_EQ(node().stats().path_lost_permille, 90u) << "each of three tries weighs 1/32";
-}
-
-TEST_F(DetourProbes, TheOnlyTryOfAProbeCountsAsLossAtOnceAndNotAgain)
-{
-    StartUnvalidated();
-    ProbeByHelper();
-    EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 65536u / 32);
-    ProbeDirectly();
-    EXPECT_EQ(node().stats().path_lost_permille, 30u);
-}
-
-TEST_F(DetourProbes, TheOnlyTryOfAProbeDoesNotRaiseALossAboveAnEighth)
-{
-    StartUnvalidated();
-    sl_round_trip *path = sl_probe_round_trip(&engine(), SlotOf("m"));
-    sl_round_trip_note_tries(path, 5, 0);
-    const uint32_t before = path->lost;
-    ProbeByHelper();
-    EXPECT_EQ(path->lost, before) << "the paths to a whole zone may be cut";
-    ProbeDirectly();
-    EXPECT_GT(path->lost, before) << "the path works, so the try was lost";
-}
-
-TEST_F(DetourProbes, OnlyTheFirstLostTryToAMemberCountsAtOnce)
-{
-    StartUnvalidated();
-    ProbeByHelper();
-    cluster.run(kS);
-    ProbeByHelper();
-    EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 65536u / 32);
-}
-
-TEST_F(DetourProbes, ATryThatCountedAtOnceIsNotTakenOffLaterLosses)
-{
-    StartUnvalidated();
-    ProbeByHelper();
-    ProbeDirectly();
-    sl_probe_round_trip(&engine(), SlotOf("m"))->lost = 0;
-    ProbeByHelper();
     ProbeDirectly();
     EXPECT_EQ(node().stats().path_lost_permille, 90u) << "each of three tries weighs 1/32";
 }

@@ -231,10 +231,10 @@ TEST_F(Planes, ANewAddressInOnePlaneLeavesTheProofInTheOther)
 }
 
 // The liar answers each PING of plane a in the name of its second address, too, and sooner.
-TEST_F(Planes, AnAddressThatAMemberOnlyClaimsGetsOneBarePingASecondAtMost)
+TEST_F(Planes, UnvalidatedSecondAddressGetsOnlyRateLimitedPings)
 {
     liar = 3;
-    std::map<int, uint64_t> last_ns;
+    std::map<int, uint64_t> full_ns; // when each sender's token bucket is full again
     cluster.tap = [&](const ClusterPacket &p) {
         const int from = p.from.ip[15];
         const uint8_t type = p.bytes[SL_HEADER_TYPE_AT];
@@ -245,8 +245,8 @@ TEST_F(Planes, AnAddressThatAMemberOnlyClaimsGetsOneBarePingASecondAtMost)
             return;
         EXPECT_EQ(type, SL_FRAME_PING);
         EXPECT_EQ(p.bytes.size(), size_t{SL_HEADER_BYTES + SL_PROBE_BODY_BYTES});
-        EXPECT_GE(cluster.now() - last_ns[from], kS);
-        last_ns[from] = cluster.now();
+        full_ns[from] = std::max(full_ns[from], cluster.now()) + kS;
+        EXPECT_LE(full_ns[from] - cluster.now(), 3 * kS);
     };
     // Only what the liar forges leaves from the victim's address; others would answer the rest.
     cluster.passes = [](int, int, int plane) { return plane == 0; };
@@ -256,7 +256,7 @@ TEST_F(Planes, AnAddressThatAMemberOnlyClaimsGetsOneBarePingASecondAtMost)
     cluster.run(30 * kS);
     cluster.kill(5); // so that the liar is asked as a helper
     cluster.run(30 * kS);
-    EXPECT_EQ(last_ns.size(), 4u);
+    EXPECT_EQ(full_ns.size(), 4u);
     for (int viewer : {1, 2, 4})
         EXPECT_EQ(Path(viewer, liar, 1), SL_PATH_DOWN);
 }

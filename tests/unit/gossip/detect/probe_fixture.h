@@ -31,7 +31,7 @@ class ProbeFixture : public ::testing::Test
             Meet(h);
     }
 
-    // Starts with an m that has never answered, so that each of its probes has one try.
+    // Starts with an m that has never answered, so that PINGs to it are rate-limited.
     void StartUnvalidated()
     {
         cluster.start(1, {1});

@@ -43,22 +43,26 @@ TEST(SilentAddresses, GetAProbeASecondOrFewerIfManyMembersClaimThem)
     EXPECT_EQ(probed_s(7), (std::vector<uint64_t>{0, 4, 20, 36}));
 }
 
-TEST(SilentAddresses, KeepTheNextPingForAProbeThatWaits)
+TEST(SilentAddresses, AllowBurstOfThreeProbePingsThenOnePerSecond)
 {
     sl_silent_addresses all = {};
     const sl_endpoint one = at(1);
-    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 0, false));
-    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 1, kMs, SL_URGENCY_NONE));
-    EXPECT_FALSE(sl_silent_addresses_ping(&all, &one, kMs, true));
-    EXPECT_FALSE(sl_silent_addresses_ping(&all, &one, kS, false));
-    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, kS + kMs, true));
+    std::vector<uint64_t> sent_ms;
+    for (uint64_t ms = 0; ms < 2500; ms += 100) {
+        if (sl_silent_addresses_ping(&all, &one, ms * kMs, true))
+            sent_ms.push_back(ms);
+    }
+    EXPECT_EQ(sent_ms, (std::vector<uint64_t>{0, 100, 200, 1000, 2000}));
+    EXPECT_FALSE(sl_silent_addresses_ping(&all, &one, 4 * kS, false)) << "needs a full bucket";
+    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 5 * kS, false));
 }
 
 TEST(SilentAddresses, GetNoMoreBecauseOfOtherAddressesInTheirPlace)
 {
     sl_silent_addresses all = {};
     const sl_endpoint one = at(0);
-    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 0, true));
+    for (int i = 0; i < 2; i++)
+        EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 0, true));
     for (uint32_t host = 1; host < 20 * SL_SILENT_ADDRESSES; host++) {
         const sl_endpoint other = at(host);
         sl_silent_addresses_probe(&all, &other, host, kMs, SL_URGENCY_FINAL);
@@ -81,14 +85,15 @@ TEST(SilentAddresses, AreAskedOnceForTheirView)
 void expect_bare_pings(Cluster &cluster, int *count)
 {
     cluster.tap = [&cluster, count,
-                   last_ns = std::map<int, uint64_t>()](const ClusterPacket &packet) mutable {
+                   full_ns = std::map<int, uint64_t>()](const ClusterPacket &packet) mutable {
         const sl_endpoint victim = Cluster::address_of(kVictim);
         if (!sl_endpoint_equal(&packet.to, &victim))
             return;
         EXPECT_EQ(packet.bytes[SL_HEADER_TYPE_AT], SL_FRAME_PING);
         EXPECT_EQ(packet.bytes.size(), SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
-        EXPECT_GE(cluster.now() - last_ns[packet.from.ip[15]], kS);
-        last_ns[packet.from.ip[15]] = cluster.now();
+        uint64_t &bucket_full_ns = full_ns[packet.from.ip[15]];
+        bucket_full_ns = std::max(bucket_full_ns, cluster.now()) + kS;
+        EXPECT_LE(bucket_full_ns - cluster.now(), 3 * kS);
         ++*count;
     };
 }
@@ -106,7 +111,7 @@ TEST(SilentAddresses, GetLittleThoughManyMadeUpMembersClaimThem)
                     {liar.alive("m" + std::to_string(i), liar.word, kVictim)});
     cluster.run(15 * kS);
     EXPECT_GT(count, 0);
-    EXPECT_LT(count, 3 * 12);
+    EXPECT_LT(count, 3 * (3 + 12));
 }
 
 // Else a sync would not make two views equal.
@@ -123,7 +128,7 @@ TEST(SilentAddresses, ThatManyMembersClaimDoNotDelayAVerdict)
 }
 
 // The member is everybody's fast neighbour and refutes all the time, and a liar asks for help.
-TEST(SilentAddresses, GetOneBarePingASecondFromEachNodeWhateverItIsFor)
+TEST(SilentAddresses, ShareOneRateLimitForAllKindsOfPing)
 {
     sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 50 * kMs;
