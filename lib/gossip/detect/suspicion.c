@@ -311,16 +311,15 @@ static void accuse_too(struct sl_engine *e, struct sl_suspicion *s)
     (void)sl_accusers_add(e, s, (struct sl_accuser){e->self_id, NULL, true});
 }
 
-/* Restarts the suspicion, because it was an error, or because there can be no verdict now. accuses:
- * this node remains an accuser. */
-static void begin_again(struct sl_engine *e, struct sl_suspicion *s, uint32_t slot, bool mine,
-                        bool accuses)
+/* Restarts a suspicion that was wrong or cannot be decided now. If `mine`, this node remains its
+ * only accuser. */
+static void begin_again(struct sl_engine *e, struct sl_suspicion *s, uint32_t slot, bool mine)
 {
     s->started_ns = e->now_ns;
     s->accuser_count = 0;
     s->death_passed_on = false;
     s->mine = mine;
-    if (accuses)
+    if (mine)
         accuse_too(e, s);
     arm(e, s, slot);
 }
@@ -336,14 +335,13 @@ static bool is_early(const struct sl_engine *e, const struct sl_suspicion *s)
 void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, bool answered)
 {
     struct sl_suspicion *s = sl_suspicion_of(e, slot);
-    bool needs_accusers = e->evidence.accusers_needed != 0;
     if (s == NULL)
         return;
     if (answered) {
         /* The member is alive. It will refute, because the probe showed it the suspicion. */
-        begin_again(e, s, slot, false, !needs_accusers);
+        begin_again(e, s, slot, false);
     } else if (sl_engine_is_cut_off(e, began_ns) || sl_engine_is_excused(e, slot)) {
-        begin_again(e, s, slot, s->mine, s->mine || !needs_accusers);
+        begin_again(e, s, slot, s->mine);
     } else if (is_early(e, s)) {
         s->mine = true;
         accuse_too(e, s);
@@ -372,7 +370,7 @@ void sl_suspicion_restart(struct sl_engine *e, uint32_t zone)
         uint32_t slot = e->detect->suspicion_map.slots[i];
         bool is_meant = zone == SL_ZONES_MAX || sl_zones_of(&e->zones, slot) == zone;
         if (sl_timer_is_set(&s->timer) && is_meant)
-            begin_again(e, s, slot, false, false); /* this node's next accusation is news */
+            begin_again(e, s, slot, false); /* this node's next accusation is news */
     }
 }
 

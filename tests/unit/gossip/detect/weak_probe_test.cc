@@ -150,4 +150,17 @@ TEST_F(WeakProbe, AJoiningNodeMakesUpForHelpersEvenIfTheMemberHasAnswered)
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
+using AnsweredFinalProbe = ProbeFixture;
+
+TEST_F(AnsweredFinalProbe, DoesNotMakeTheProberAnAccuser)
+{
+    Start();
+    helpers[0].gossip(node(),
+                      {helpers[0].accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
+    node().step(nullptr);
+    ASSERT_TRUE(Suspected());
+    sl_suspicion_final(&engine(), SlotOf("m"), cluster.now(), true);
+    EXPECT_EQ(sl_suspicion_of(&engine(), SlotOf("m"))->accuser_count, 0u);
+}
+
 } // namespace
