@@ -168,7 +168,7 @@ uint32_t sl_choice_validated(struct sl_engine *e, uint32_t except, uint32_t *slo
  * all, because the few live members would flood each other. */
 static uint32_t with_responder(struct sl_engine *e, uint32_t except, uint32_t *out, uint32_t count)
 {
-    if (count == 0 || !sl_health_is_mass_death(&e->health))
+    if (count == 0 || !sl_health_draw_silent(&e->health, &e->random))
         return count;
     uint32_t slot = sl_choice_responder(e);
     if (slot != SL_SLOT_NONE && slot != except && !contains(out, count, slot))

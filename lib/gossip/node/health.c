@@ -50,6 +50,11 @@ bool sl_health_had_mass_death(const struct sl_health *health)
     return health->had_mass_death && health->contradicted == 0;
 }
 
+bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *random)
+{
+    return health->silence > ONE / 4 && sl_random_below(random, ONE) < health->silence;
+}
+
 uint32_t sl_health_probes_per_period(const struct sl_health *health)
 {
     return sl_health_is_mass_death(health) && health->silence > ONE / 4 * 3 ? PROBES_OF_FEW : 1;

@@ -10,7 +10,8 @@
  */
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/cdefs.h>
+
+#include "lib/base/random.h"
 
 __BEGIN_DECLS
 
@@ -44,6 +45,10 @@ bool sl_health_is_mass_death(const struct sl_health *health);
  * not know of all deaths yet. Without this hysteresis, half_dead_lan detects the last deaths 17%
  * later. */
 bool sl_health_had_mass_death(const struct sl_health *health);
+
+/* Returns true with the probability that a member is silent, if that exceeds a quarter. With
+ * sl_health_is_mass_death() instead, found/back_from_a_clog has 5% more false positives. */
+bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *random);
 
 /* Number of members to probe in one period. */
 uint32_t sl_health_probes_per_period(const struct sl_health *health);

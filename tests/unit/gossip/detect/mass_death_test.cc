@@ -125,7 +125,7 @@ TEST_F(MassDeath, RumoursGoToThoseWhoMayHearThem)
     }
 }
 
-TEST_F(MassDeath, RecentResponderIsAmongGossipTargetsAndHelpers)
+TEST_F(MassDeath, OneThatAnsweredLatelyIsTurnedToAsOftenAsTheOthersAreSilent)
 {
     sl_endpoint there = address(7);
     sl_responders_note(&e->responders, id_of(7), &there);
@@ -140,8 +140,9 @@ TEST_F(MassDeath, RecentResponderIsAmongGossipTargetsAndHelpers)
         helps += is_among(sl_choice_helpers(e, slot_of(8), slots, 3));
         helps_itself += is_among(sl_choice_helpers(e, slot_of(7), slots, 3));
     }
-    EXPECT_EQ(told, 1000u);
-    EXPECT_EQ(helps, 1000u);
+    double silent = 1000.0 * e->health.silence / 65536;
+    EXPECT_NEAR(told, silent, 50);
+    EXPECT_NEAR(helps, silent, 50);
     EXPECT_EQ(helps_itself, 0u);
 }
 
