@@ -100,8 +100,6 @@ func (n *Node) joinResult() error {
 // appear slightly later. The node's own address counts only if there is no other. If no seed replies
 // for 5 seconds, Join returns [ErrUnreachable] or another error of [Node.WaitJoined]. The node keeps
 // trying the seeds afterward, and also after ctx is done.
-//
-// Call Join on the smaller side: a member of a large cluster contacts its seeds only occasionally.
 func (n *Node) Join(ctx context.Context, seeds ...string) error {
 	var memory arena
 	defer memory.free()

@@ -284,7 +284,8 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
         end_standalone(e);
     /* Joiners start at different seeds. */
     join->next_seed = join->seed_count ? sl_random_below(&e->random, join->seed_count) : 0;
-    if (e->phase == SL_PHASE_MEMBER || e->has_view)
+    e->sync->reconnect.has_new_seeds = e->phase == SL_PHASE_MEMBER || e->has_view;
+    if (e->sync->reconnect.has_new_seeds)
         sl_reconnect_expedite(e);
     else if (join->seed_count + join->former_count == 0)
         join_done(e);

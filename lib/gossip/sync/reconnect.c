@@ -150,9 +150,12 @@ static void begin_turn(struct sl_engine *e)
     if (e->phase != SL_PHASE_MEMBER)
         return;
     /* In a large cluster, only a few nodes try the contacts in each interval. Seeds always do: they
-     * are few, and a seed with the wrong key can only detect that from their packets. */
-    if (e->is_seed || e->is_revoked || sl_random_next(&e->random) % lap_ns(e) < interval_ns)
+     * are few, and a seed with the wrong key can only detect that from their packets. So does a
+     * node with new seeds, because it may be the only one that knows them. */
+    if (e->is_seed || e->is_revoked || r->has_new_seeds ||
+        sl_random_next(&e->random) % lap_ns(e) < interval_ns)
         r->contacts_left = e->sync->join.seed_count + e->sync->join.former_count;
+    r->has_new_seeds &= r->wait_ns < 2 * interval_ns;
     if (e->member->gone_count > 0)
         r->slots_left = slots_per_turn(e);
     if (e->is_revoked)

@@ -19,6 +19,7 @@ struct sl_reconnect {
     uint32_t slots_left;    /* to search in this turn */
     uint32_t contacts_left; /* seeds and saved members still to be tried in this turn */
     uint64_t wait_ns;       /* between turns; doubles up to the reconnect interval */
+    bool has_new_seeds;     /* until wait_ns reaches that interval */
 };
 
 /* Sets the first turn, at a random time and slot. */

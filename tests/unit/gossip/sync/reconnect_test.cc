@@ -165,4 +165,21 @@ TEST_F(EndWhileAway, WhoLivesIsNeverAskedAbout)
     EXPECT_EQ(questions, 0u);
 }
 
+TEST(NewSeed, IsContactedAtOnceByMemberOfLargeCluster)
+{
+    Cluster cluster("lan");
+    // With this interval, a node tries its seeds in only one turn of 25.
+    cluster.configure = [](sl_config &c) { c.reconnect_interval_ns = 100 * kMs; };
+    form(cluster, 21);
+    for (int member = 2; member <= 5; member++) {
+        const int seed = 100 + member;
+        cluster.start(seed, {seed});
+        const sl_endpoint address = Cluster::address_of(seed);
+        ASSERT_EQ(sl_engine_join(cluster.node(member).engine, cluster.now(), &address, 1), 0);
+        cluster.node(member).step(nullptr);
+        EXPECT_TRUE(
+            cluster.run_until([&] { return cluster.node(seed).live_count() > 1; }, 300 * kMs));
+    }
+}
+
 } // namespace
