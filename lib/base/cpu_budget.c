@@ -5,9 +5,7 @@
  * lets the start of a flood delay the frames that are queued behind it for longer. */
 #define BURST_NS 200000000ull
 
-/* Three compromised members leave a quarter of a budget to the others. */
-#define SENDER_PARTS    4
-#define SENDER_BURST_NS (BURST_NS * SENDER_PARTS / 2)
+#define SENDER_BURST_NS (BURST_NS * SL_CPU_SENDER_PARTS / 2)
 
 /* Return the sender's entry or, if it has none, the entry with the least debt. */
 static uint32_t find_entry(const struct sl_cpu_budget *budget, uint64_t sender)
@@ -34,12 +32,17 @@ static void remove_debt(uint64_t *repaid_ns, uint64_t debt_ns)
 
 bool sl_cpu_has_credit(struct sl_cpu_account account, uint64_t now_ns)
 {
+    return sl_cpu_has_reserve(account, now_ns, 0);
+}
+
+bool sl_cpu_has_reserve(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns)
+{
     const struct sl_cpu_budget *budget = account.budget;
-    if (budget->repaid_ns >= now_ns + BURST_NS)
+    if (budget->repaid_ns + reserve_ns >= now_ns + BURST_NS)
         return false;
     const uint32_t i = find_entry(budget, account.sender);
     return budget->senders[i] != account.sender ||
-           budget->sender_repaid_ns[i] < now_ns + SENDER_BURST_NS;
+           budget->sender_repaid_ns[i] + reserve_ns < now_ns + SENDER_BURST_NS;
 }
 
 void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost_ns)
@@ -52,7 +55,7 @@ void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost
         budget->sender_repaid_ns[i] = 0;
     }
     add_debt(&budget->repaid_ns, now_ns, debt_ns);
-    add_debt(&budget->sender_repaid_ns[i], now_ns, debt_ns * SENDER_PARTS);
+    add_debt(&budget->sender_repaid_ns[i], now_ns, debt_ns * SL_CPU_SENDER_PARTS);
 }
 
 void sl_cpu_refund(struct sl_cpu_account account, uint64_t cost_ns)
@@ -62,5 +65,5 @@ void sl_cpu_refund(struct sl_cpu_account account, uint64_t cost_ns)
     const uint32_t i = find_entry(budget, account.sender);
     remove_debt(&budget->repaid_ns, debt_ns);
     if (budget->senders[i] == account.sender)
-        remove_debt(&budget->sender_repaid_ns[i], debt_ns * SENDER_PARTS);
+        remove_debt(&budget->sender_repaid_ns[i], debt_ns * SL_CPU_SENDER_PARTS);
 }

@@ -20,6 +20,9 @@ __BEGIN_DECLS
 /* Only the senders with the most debt are tracked. At most four can stay at their limit. */
 #define SL_CPU_BUDGET_SENDERS 8
 
+/* Three compromised members leave a quarter of a budget to the others. */
+#define SL_CPU_SENDER_PARTS 4
+
 /* Percent of a core for all unvalidated senders together, and for each class of members. */
 #define SL_CPU_PERCENT_UNVALIDATED 5
 #define SL_CPU_PERCENT_MEMBERS     20
@@ -45,6 +48,9 @@ static inline uint64_t sl_cpu_sender_of_address(const struct sl_endpoint *from)
 
 /** Return whether the sender may start more work. That work may overdraw the account. */
 bool sl_cpu_has_credit(struct sl_cpu_account account, uint64_t now_ns);
+
+/** Like sl_cpu_has_credit(), but require unused credit that takes @p reserve_ns to accrue. */
+bool sl_cpu_has_reserve(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns);
 
 /** Charge @p cost_ns of CPU time to the sender and to the whole budget. */
 void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost_ns);

@@ -11,6 +11,9 @@
 #define BURST_FRAMES 64
 #define BURST_NS     500000
 
+/* Bursts of updates and messages must not displace probes. The kernel may allow less. */
+#define RECEIVE_BUFFER_BYTES (4 << 20)
+
 /* IPv4 has sockets of its own family, because a kernel may lack IPv6. */
 union address {
     struct sockaddr any;
@@ -65,6 +68,8 @@ int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
                          "cannot listen at '%.80s': %s; choose another address or port",
                          o->listen != NULL ? o->listen : ":7947", strerror(-rc));
     a->socket.fd = rc;
+    const int buffer_bytes = RECEIVE_BUFFER_BYTES;
+    (void)setsockopt(rc, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof(buffer_bytes));
     if (claimed.port == 0)
         claimed.port = node->bound.port;
     *(sl_endpoint_is_v4(&claimed) ? &node->v4 : &node->v6) = claimed;

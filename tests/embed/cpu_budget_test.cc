@@ -83,6 +83,31 @@ class CpuBudget : public Owner
         return record;
     }
 
+    Bytes Item(uint8_t type, uint64_t owner_id, uint32_t n, const uint8_t *tail = nullptr) const
+    {
+        const bool is_event = type == SL_RECORD_EVENT;
+        const uint64_t version = sl_engine_wall_us(engine) + n;
+        uint8_t text[16] = {'k'};
+        if (is_event) {
+            sl_be64_store(text, n);
+            sl_be32_store(text + 8, (uint32_t)version);
+            text[12] = 1;
+            text[13] = 'e';
+        } else if (type == SL_RECORD_FACT) {
+            memcpy(text + 1, engine->config.authority->first, SL_FACT_SIGNER_BYTES);
+        }
+        sl_state_record r = {0,        version << SL_ITEM_STATUS_BITS,
+                             owner_id, 60000,
+                             0,        (uint8_t)(is_event ? 12 : 1),
+                             2,        is_event,
+                             false,    (const char *)text,
+                             tail};
+        r.id = sl_item_id(&engine->cluster, owner_id, r.text, r.key_bytes);
+        Bytes record(200);
+        record.resize(sl_state_record_write(record.data(), 200, type, &r));
+        return record;
+    }
+
     Bytes ForgedLeft() const
     {
         return Forge(Record(SL_RECORD_LEFT, 20, {IdOf("b"), sl_word(LATER_S, 0, SL_LEFT)}));
@@ -137,6 +162,18 @@ TEST_F(CpuBudget, ChangingAndSpoofedIdsShareOneAccountAndANodeStillJoins)
               }),
               2u);
     EXPECT_EQ(a.Count(SL_EVENT_MEMBER_UP, "j"), 1u);
+}
+
+TEST_F(CpuBudget, StateFloodLeavesBudgetForMembershipRecords)
+{
+    FormWithoutByteCap(true);
+    const Bytes tail = Forge(Bytes(4));
+    const uint64_t &drops = engine->counters.drops[SL_DROP_CPU_BUDGET];
+    for (uint32_t n = 0; n < 1000 && drops == 0; n++)
+        Inject(IdOf("e"), e.endpoint, Item(SL_RECORD_STATE, IdOf("b"), n, tail.data()));
+    ASSERT_EQ(drops, 1u);
+    Inject(IdOf("e"), e.endpoint, ForgedLeft());
+    EXPECT_EQ(drops, 1u);
 }
 
 TEST_F(CpuBudget, SpoofedAddressesShareOneBudgetAndANodeStillJoins)
@@ -267,31 +304,6 @@ class RecordCost : public CpuBudget
         Bytes record(100);
         record.resize(sl_record_write_alive(record.data(), 100, IdOf(name),
                                             sl_word(LATER_S, 0, SL_ALIVE), &identity));
-        return record;
-    }
-
-    Bytes Item(uint8_t type, uint64_t owner_id, uint32_t n, const uint8_t *tail = nullptr) const
-    {
-        const bool is_event = type == SL_RECORD_EVENT;
-        const uint64_t version = sl_engine_wall_us(engine) + n;
-        uint8_t text[16] = {'k'};
-        if (is_event) {
-            sl_be64_store(text, n);
-            sl_be32_store(text + 8, (uint32_t)version);
-            text[12] = 1;
-            text[13] = 'e';
-        } else if (type == SL_RECORD_FACT) {
-            memcpy(text + 1, engine->config.authority->first, SL_FACT_SIGNER_BYTES);
-        }
-        sl_state_record r = {0,        version << SL_ITEM_STATUS_BITS,
-                             owner_id, 60000,
-                             0,        (uint8_t)(is_event ? 12 : 1),
-                             2,        is_event,
-                             false,    (const char *)text,
-                             tail};
-        r.id = sl_item_id(&engine->cluster, owner_id, r.text, r.key_bytes);
-        Bytes record(200);
-        record.resize(sl_state_record_write(record.data(), 200, type, &r));
         return record;
     }
 

@@ -118,7 +118,7 @@ static uint64_t cap_of(const struct sim_node *node)
 {
     const struct sl_config *c = &node->world->scenario->options.config;
     if (node->is_seed)
-        return SIM_SEED_CAP_BYTES;
+        return c->byte_cap > SIM_SEED_CAP_BYTES ? c->byte_cap : SIM_SEED_CAP_BYTES;
     return node->world->now_ns < node->young_until_ns && c->byte_cap != SL_BYTE_CAP_NONE
                ? c->byte_cap_joining
                : c->byte_cap;

@@ -48,13 +48,29 @@ static bool has_signed_records(const struct sl_engine *e)
 /* A cached or skipped signature still has to be parsed and hashed. */
 #define COST_SKIPPED_NS 2000
 
+/* The part of a CPU budget's burst that gossip of keys and events cannot use. Otherwise a high
+ * write rate would displace suspicions, refutations, and revocations. */
+#define RESERVED_BURST_NS 50000000ull
+
+static bool is_state_gossip(const struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    const uint32_t length = sl_record_next_parcel(&cursor);
+    const uint8_t *record = cursor.at - length;
+    return input->header.type == SL_FRAME_GOSSIP && length != 0 &&
+           (*record == SL_RECORD_STATE || *record == SL_RECORD_EVENT);
+}
+
 /* Charge the worst case in advance, so that the host's queue cannot hold more than the budget. A
  * joining node serves nobody yet and paces its own requests, so the replies are not limited. */
 static void submit_check(struct sl_engine *e, const struct sl_input *input, uint32_t signatures)
 {
     const bool is_reply = sl_sync_is_reply(e, input);
-    if ((is_reply && e->phase == SL_PHASE_JOINING) ||
-        sl_work_admit(e, sl_work_account(e, input, is_reply), signatures * SL_COST_VERIFY_NS))
+    const struct sl_cpu_account account = sl_work_account(e, input, is_reply);
+    if (is_state_gossip(input) && !sl_cpu_has_reserve(account, e->now_ns, RESERVED_BURST_NS))
+        sl_engine_drop(e, SL_DROP_CPU_BUDGET);
+    else if ((is_reply && e->phase == SL_PHASE_JOINING) ||
+             sl_work_admit(e, account, signatures * SL_COST_VERIFY_NS))
         e->host.check(e->host.context, input);
 }
 

@@ -43,11 +43,16 @@ static const struct {
 };
 
 /* Kinds with many timers each; their numbers follow those of the single timers. */
-enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP };
+enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, EXTRA_ROUND };
 
 static void fire_round(struct sl_engine *e, uint32_t kind)
 {
     sl_rounds_fire(e, sl_owned_of(e, (enum sl_store_kind)kind));
+}
+
+static void fire_extra_round(struct sl_engine *e, uint32_t kind)
+{
+    sl_rounds_fire_extra(e, sl_owned_of(e, (enum sl_store_kind)kind));
 }
 
 static void fire_sweep(struct sl_engine *e, uint32_t kind)
@@ -59,13 +64,13 @@ static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
     [PROBE] = sl_probe_fire, [SESSION] = sl_sync_session_fire,
     [PULL] = sl_sync_fire,   [SUSPICION] = sl_suspicion_fire,
     [ROUND] = fire_round, /* indexed by kind of store, like SWEEP */
-    [SWEEP] = fire_sweep,
+    [SWEEP] = fire_sweep,    [EXTRA_ROUND] = fire_extra_round,
 };
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
 {
     uint32_t count = (uint32_t)SL_COUNT_OF(single) + SL_PROBES_MAX +
-                     SL_STORE_KINDS * (3 + sl_sync_pulls_for(e->config.max_members)) +
+                     SL_STORE_KINDS * (4 + sl_sync_pulls_for(e->config.max_members)) +
                      e->config.max_suspicions;
     SL_MODULES_WITH (sl_modules, count_timers, m)
         count += m->count_timers(&e->config);
@@ -98,6 +103,7 @@ void sl_engine_name_timers(struct sl_engine *e)
             continue;
         name(&o->round_timer, ROUND, kind);
         name(&o->sweep_timer, SWEEP, kind);
+        name(&o->extra_timer, EXTRA_ROUND, kind);
     }
 }
 

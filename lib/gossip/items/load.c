@@ -148,6 +148,12 @@ void sl_load_news(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
         load_items(e, o, load, SL_CLASS_SOFT, reached, limit_bytes);
 }
 
+bool sl_load_is_full(const struct sl_owned *o, const struct sl_load *load)
+{
+    return load->records.count == SL_STEP_RECORDS_MAX || load->named_count == SL_LOAD_HAVES_MAX ||
+           (o->misfit != 0 && load->records.count + load->named_count > 0);
+}
+
 /* One HAVE to the next member is enough while frames arrive. Comparisons leave out the items of
  * gone owners, so HAVEs alone must bring these to all members. */
 static uint32_t sends_limit(const struct sl_engine *e, const struct sl_owned *o, uint32_t entry)

@@ -25,6 +25,8 @@ void sl_load_news(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
 /* Appends only records of own changes that no other member has. */
 void sl_load_own(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
                  uint32_t limit_bytes);
+/** Return whether sl_load_news() made progress, but had no space for all rumors. */
+bool sl_load_is_full(const struct sl_owned *o, const struct sl_load *load);
 /* Counts `sends` for each rumour in the frame. */
 void sl_load_charge(struct sl_engine *e, struct sl_owned *o, const struct sl_load *load,
                     uint32_t sends);

@@ -184,8 +184,11 @@ struct sl_owned {
     struct sl_meter changes;     /* counts changes, not bytes */
     uint64_t last_round_ns;
     struct sl_timer round_timer, sweep_timer;
-    uint64_t clock_ns;       /* time of the last change, for workers that write; load relaxed */
-    struct sl_delays delays; /* only of soft state */
+    struct sl_timer extra_timer; /* for extra rounds (rounds.h) */
+    uint64_t next_extra_ns;      /* when the bandwidth limit allows the next one */
+    uint32_t queued_bytes;       /* of the records that were queued since the last round */
+    uint64_t clock_ns;           /* time of the last change, for workers that write; load relaxed */
+    struct sl_delays delays;     /* only of soft state */
     struct sl_wants wants;
     uint64_t
         piggyback_ns; /* earliest time of the next frame that has only the piggyback (rounds.h) */

@@ -28,6 +28,7 @@ struct sl_pace {
     uint64_t gap_ns;        /* mean time between an owner's turns; 0: the cap carries all changes */
     uint64_t turn_ns;       /* this node's last turn */
     uint32_t turn_bytes;    /* cost of what it released in that turn */
+    bool is_turn_open;      /* the turn has bytes left, but reached the work limit of a step */
     uint32_t gap_percent;   /* this node's next turn follows after this share of gap_ns */
 };
 

@@ -5,6 +5,61 @@
 #include "lib/gossip/items/load.h"
 #include "lib/gossip/items/owned_state.h"
 
+/* Peers of a round while there is much news: a random one and the next member (ring.h). */
+#define BUSY_PEERS 2
+
+/* ---- pacing of extra rounds ---- */
+
+/* Full frames to BUSY_PEERS use 1/ROUNDS_SHARE of the bandwidth limit. */
+#define ROUNDS_SHARE 4
+
+/* Bounds the work of an engine step, and the burst after a late one. */
+#define STEP_ROUNDS_MAX 4
+
+/* Sending signatures faster than a receiver verifies them for one sender only causes drops. */
+static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_owned *o,
+                                 uint64_t frame_bytes)
+{
+    const uint64_t send_ns =
+        ROUNDS_SHARE * BUSY_PEERS * frame_bytes * SL_SECOND_NS / e->config.byte_cap;
+    const uint64_t signatures =
+        o->keeps_signatures ? frame_bytes / sl_state_record_bytes(0, 0, true) : 0;
+    const uint64_t verify_ns =
+        signatures * SL_COST_VERIFY_NS * SL_CPU_SENDER_PARTS * 100 / SL_CPU_PERCENT_MEMBERS;
+    return send_ns > verify_ns ? send_ns : verify_ns;
+}
+
+/* Jitter already shortens the gossip interval by up to an eighth. The profiles are tuned for one
+ * round per interval, so a small frame_bytes alone does not enable extra rounds. */
+bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_owned *o)
+{
+    const uint32_t bytes =
+        e->config.frame_bytes > SL_FRAME_BYTES ? e->config.frame_bytes : SL_FRAME_BYTES;
+    return !sl_owned_is_hard(o) &&
+           round_spacing_ns(e, o, bytes) < e->config.gossip_interval_ns * 7 / 8;
+}
+
+/* The deadline is in the future, so the host handles received frames before the next round. */
+static void schedule_extra_round(struct sl_engine *e, struct sl_owned *o)
+{
+    if (!sl_timer_is_set(&o->extra_timer) && sl_rounds_allow_extra(e, o))
+        sl_timer_set(&e->timers, &o->extra_timer,
+                     o->next_extra_ns > e->now_ns ? o->next_extra_ns : e->now_ns + 1);
+}
+
+/* Regular rounds count too, but they never wait, so they must not accumulate debt. */
+static void charge_round(struct sl_engine *e, struct sl_owned *o)
+{
+    const uint64_t spacing_ns = round_spacing_ns(e, o, e->config.frame_bytes);
+    const uint64_t credit_ns = (STEP_ROUNDS_MAX - 1) * spacing_ns;
+    if (o->next_extra_ns + credit_ns < e->now_ns)
+        o->next_extra_ns = e->now_ns - credit_ns;
+    if (o->next_extra_ns <= e->now_ns + spacing_ns)
+        o->next_extra_ns += spacing_ns;
+    o->queued_bytes = 0;
+    sl_timer_cancel(&e->timers, &o->extra_timer);
+}
+
 /* ---- how urgent an item is ---- */
 
 /* An owner's first BUSY_CHANGES changes in a second go before those of busier owners. */
@@ -57,11 +112,28 @@ void sl_news_hasten(struct sl_engine *e, struct sl_owned *o)
         sl_timer_set(&e->timers, &o->round_timer, next_ns);
 }
 
+static uint32_t record_bytes(const struct sl_owned *o, uint32_t slot)
+{
+    const struct sl_owned_cold *cold = cold_at(o, slot);
+    return sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed);
+}
+
+/* The last third of a frame is for its header and HAVEs. */
+static void count_queued(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
+{
+    if (sl_timer_is_set(&o->extra_timer))
+        return;
+    o->queued_bytes += record_bytes(o, slot);
+    if (o->queued_bytes >= e->config.frame_bytes * 2 / 3)
+        schedule_extra_round(e, o);
+}
+
 /* Returns the new rumour, whose item came by no hop so far; NULL: there is no room for it. */
 static struct sl_rumour *add(struct sl_engine *e, struct sl_owned *o, uint32_t slot,
                              enum sl_class traffic, uint32_t sends)
 {
     sl_news_hasten(e, o);
+    count_queued(e, o, slot);
     if (!sl_rumours_add(&o->rumours, slot, o->config.record_type, traffic, 0, sends)) {
         sl_engine_drop(e, SL_DROP_RUMOURS_FULL);
         return NULL;
@@ -127,11 +199,9 @@ void sl_news_name_rest(struct sl_owned *o)
 /* Returns the cost of the change. */
 static uint32_t begin(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place)
 {
-    const struct sl_owned_cold *cold = cold_at(o, place->slot);
     (void)add(e, o, place->slot, urgency(e, o, place), 0);
     o->has_own_news = true;
-    return sl_pace_count(
-        e, &o->pace, sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed));
+    return sl_pace_count(e, &o->pace, record_bytes(o, place->slot));
 }
 
 static bool is_held(const struct sl_owned *o, uint32_t slot)
@@ -153,23 +223,23 @@ void sl_news_add_own(struct sl_engine *e, struct sl_owned *o, const struct sl_ow
 void sl_news_release(struct sl_engine *e, struct sl_owned *o)
 {
     const struct sl_rumour_list *held = &o->rumours.lists[SL_CLASS_BULK][SL_SENDS_HELD];
+    const bool was_open = o->pace.is_turn_open;
+    o->pace.is_turn_open = false;
     if (held->tail == SL_ENTRY_NONE)
         return;
-    if (e->phase < SL_PHASE_LEAVING && !sl_pace_take_turn(e, &o->pace))
+    if (e->phase < SL_PHASE_LEAVING && !was_open && !sl_pace_take_turn(e, &o->pace))
         return;
     for (uint32_t i = 0; i < TURN_ITEMS && held->tail != SL_ENTRY_NONE; i++) {
         const struct sl_owned_place place = {.owner_slot = e->self_slot,
                                              .slot = sl_rumour_item(&o->rumours, held->tail)};
         o->pace.turn_bytes += begin(e, o, &place);
         if (o->pace.turn_bytes >= e->config.byte_cap / TURN_SHARE)
-            break;
+            return;
     }
+    o->pace.is_turn_open = held->tail != SL_ENTRY_NONE && sl_rounds_allow_extra(e, o);
 }
 
 /* ---- sending a round ---- */
-
-/* Peers of a round while there is much news: a random one and the next member (ring.h). */
-#define BUSY_PEERS 2
 
 /* First copies go to many peers. So their frame is short, and after FIRST_BURST such frames an
  * owner sends only one in FIRST_ROUNDS rounds. */
@@ -249,14 +319,15 @@ static uint32_t write_piggyback(struct sl_engine *e, const struct sl_owned *o, u
     return end_bytes - length_bytes;
 }
 
-/* Sends one frame to each of these peers. A busy node's round counts as a whole one of three. */
-static void send(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip_peers *peers,
+/* Sends one frame to each of these peers. A busy node's round counts as a whole one of three.
+ * Returns whether the frame was full. */
+static bool send(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip_peers *peers,
                  uint32_t budget_bytes, bool with_piggyback)
 {
     struct sl_buffer buffer;
     struct sl_load load;
     if (!begin_frame(e, o, &buffer, &load))
-        return;
+        return false;
     uint32_t ridden =
         with_piggyback ? write_piggyback(e, o, buffer.bytes, load.length_bytes, peers) : 0;
     load.length_bytes += ridden;
@@ -268,6 +339,7 @@ static void send(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip
     sl_owned_charge(e, o, (uint64_t)(load.length_bytes - ridden) * peers->count);
     sl_engine_send(e, &buffer, load.length_bytes, sl_owned_class(o), peers->to, peers->count);
     sl_load_charge(e, o, &load, sl_owned_is_busy(e, o) ? SL_SENDS_WHOLE : peers->count);
+    return sl_load_is_full(o, &load);
 }
 
 /* The piggyback needs random peers, and half of a busy node's frames go to the same one. So it gets
@@ -283,10 +355,12 @@ static void send_piggyback_alone(struct sl_engine *e, struct sl_owned *o)
         send(e, o, &peers, 0, true);
 }
 
-static void send_round(struct sl_engine *e, struct sl_owned *o, bool is_news)
+/* Returns whether more updates are ready than the round could carry. */
+static bool send_round(struct sl_engine *e, struct sl_owned *o, bool is_news, bool is_extra)
 {
     const bool is_busy = sl_owned_is_busy(e, o);
     const bool rides_alone = is_busy && has_piggyback(e, o);
+    const bool with_piggyback = !rides_alone && !is_extra;
     if (rides_alone)
         send_piggyback_alone(e, o);
     const uint32_t budget = sl_owned_round_bytes(e, o);
@@ -297,10 +371,37 @@ static void send_round(struct sl_engine *e, struct sl_owned *o, bool is_news)
     sl_gossip_pick(e, fanout, &peers);
     sl_ring_add_next(e, &o->ring, fanout, &peers);
     o->pace.lacked_room |= is_news && budget < SL_SMALL_FRAME_BYTES;
-    if (peers.count > 0 && (budget > 0 || (!rides_alone && has_piggyback(e, o))))
-        send(e, o, &peers, budget, !rides_alone);
+    bool is_full = false;
+    if (peers.count > 0 && (budget > 0 || (with_piggyback && has_piggyback(e, o))))
+        is_full = send(e, o, &peers, budget, with_piggyback);
     if (is_busy)
         sl_news_name_rest(o);
+    charge_round(e, o);
+    return is_full || o->pace.is_turn_open;
+}
+
+static bool has_released_rumors(const struct sl_owned *o)
+{
+    const uint64_t *lists = o->rumours.used_lists;
+    return (lists[SL_CLASS_HARD] | lists[SL_CLASS_SOFT] |
+            (lists[SL_CLASS_BULK] & ~(1ull << SL_SENDS_HELD))) != 0;
+}
+
+void sl_rounds_fire_extra(struct sl_engine *e, struct sl_owned *o)
+{
+    if (e->phase >= SL_PHASE_LEFT)
+        return;
+    sl_news_release(e, o);
+    (void)sl_wants_repeat(e, o);
+    for (uint32_t i = 0; i < STEP_ROUNDS_MAX && o->next_extra_ns <= e->now_ns; i++) {
+        if (!has_released_rumors(o)) {
+            charge_round(e, o);
+            return;
+        }
+        if (!send_round(e, o, true, true))
+            return;
+    }
+    schedule_extra_round(e, o);
 }
 
 /* The usual change waits for half of the gap. The slowest of the measured ones have waited for all
@@ -338,10 +439,11 @@ void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
         send_first_copies(e, o);
     o->has_own_news = false;
     const bool is_asking = sl_wants_repeat(e, o);
-    if (o->store.totals.item_count > 0)
-        send_round(e, o, is_news);
-    else if (!is_asking && o->pace.gap_ns == 0)
+    const bool is_empty = o->store.totals.item_count == 0;
+    if (is_empty && !is_asking && o->pace.gap_ns == 0)
         return;
+    if (!is_empty && send_round(e, o, is_news, false))
+        schedule_extra_round(e, o);
     uint64_t wait_ns =
         is_news || is_asking ? e->config.gossip_interval_ns : e->config.gossip_idle_interval_ns;
     if (has_piggyback(e, o) && wait_ns > SL_PIGGYBACK_INTERVAL_NS)

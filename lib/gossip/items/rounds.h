@@ -5,6 +5,10 @@
  * other, and have a byte budget of their own. Each frame begins with a summary of the sender's
  * store, so that lasting differences are noticed. One thread.
  *
+ * A round sends one frame to each of its peers. If the bandwidth limit pays for more than one round
+ * per gossip interval, extra rounds run whenever a frame's worth of updates is queued. They are
+ * evenly paced, so a high limit causes neither long engine steps nor bursts that displace probes.
+ *
  * A rumour's number of sends says what happens to it next:
  *
  *   SL_SENDS_HELD         an own change waits for this node's turn (pace.h)
@@ -24,6 +28,12 @@ struct sl_owned;
 #define SL_PIGGYBACK_INTERVAL_NS 200000000ull
 
 void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o);
+
+/** Run the extra rounds that are due, up to a fixed number per engine step. */
+void sl_rounds_fire_extra(struct sl_engine *e, struct sl_owned *o);
+
+/** Return whether the bandwidth limit is high enough for extra rounds of this store. */
+bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_owned *o);
 
 /* ---- news: the items that this node spreads ---- */
 

@@ -122,12 +122,48 @@ static bool is_due(const struct sl_engine *e, const struct sl_want *q)
            (now_us(e) - q->sent_us) * 1000ull >= (round_ns > path_ns ? round_ns : path_ns);
 }
 
+static uint32_t mean_record_bytes(const struct sl_owned *o)
+{
+    const uint64_t mean_bytes = o->text_bytes / (o->store.totals.item_count + 1);
+    return sl_state_record_bytes(0, (uint32_t)mean_bytes, o->keeps_signatures);
+}
+
+/* A peer replies to each WANT_ITEMS record with one frame, and the items that do not fit wait for a
+ * retry. Under a high bandwidth limit, that wait would limit throughput, so requests are split. */
+static uint32_t items_per_request(const struct sl_engine *e, const struct sl_owned *o)
+{
+    if (!sl_rounds_allow_extra(e, o))
+        return SL_HAVES_MAX;
+    const uint32_t count = (e->config.frame_bytes - SL_HEADER_BYTES) / (mean_record_bytes(o) + 1);
+    return count > 0 ? count : 1;
+}
+
+static uint32_t request_frame_bytes(const struct sl_engine *e, const struct sl_owned *o,
+                                    uint32_t count)
+{
+    const uint32_t each = items_per_request(e, o);
+    return SL_HEADER_BYTES + (count + each - 1) / each * SL_HAVES_HEAD + count * SL_HAVE_BYTES;
+}
+
+/* Returns the new length of the frame. */
+static uint32_t append_requests(const struct sl_engine *e, const struct sl_owned *o, uint8_t *frame,
+                                uint32_t length, const struct sl_haves *wanted)
+{
+    const uint32_t each = items_per_request(e, o);
+    for (uint32_t i = 0; i < wanted->count;) {
+        struct sl_haves request = {.type = SL_RECORD_WANT_ITEMS, .kind = wanted->kind};
+        while (i < wanted->count && request.count < each)
+            request.all[request.count++] = wanted->all[i++];
+        length += sl_haves_write(frame + length, e->config.frame_bytes - length, &request);
+    }
+    return length;
+}
+
 /* Answers cannot be refused, so a node asks only for as many items as it has room for, beside
  * those that are on their way. */
 static uint32_t affordable_items(struct sl_engine *e, struct sl_owned *o)
 {
-    const uint64_t mean_bytes = o->text_bytes / (o->store.totals.item_count + 1);
-    const uint32_t each = sl_state_record_bytes(0, (uint32_t)mean_bytes, o->keeps_signatures);
+    const uint32_t each = mean_record_bytes(o);
     const uint32_t items = (sl_owned_asked_bytes(e, o) + each - 1) / each;
     return items > o->wants.awaited ? items - o->wants.awaited : 0;
 }
@@ -159,8 +195,7 @@ static uint32_t write_wants(struct sl_engine *e, struct sl_owned *o, struct sl_b
         if (++q->tries == TRIES_MAX)
             shut(&o->wants, place);
     }
-    haves->type = SL_RECORD_WANT_ITEMS;
-    return length + sl_haves_write(buffer->bytes + length, e->config.frame_bytes - length, haves);
+    return append_requests(e, o, buffer->bytes, length, haves);
 }
 
 void sl_wants_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
@@ -181,7 +216,7 @@ void sl_wants_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
         if (is_due(e, q))
             named->all[due++] = named->all[i];
     }
-    const uint32_t bytes = SL_HEADER_BYTES + SL_HAVES_HEAD + (uint32_t)due * SL_HAVE_BYTES;
+    const uint32_t bytes = request_frame_bytes(e, o, due);
     named->count = bytes <= sl_engine_answer_bytes(e, input, sl_owned_class(o)) ? due : 0;
     const uint32_t length = write_wants(e, o, &buffer, named, &affordable);
     if (length > 0)

@@ -230,4 +230,39 @@ TEST(Delays, TheEstimateLeavesOutTheSlowestHundredthAndFollowsTheLatest)
     EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 100e6, 10e6);
 }
 
+TEST_F(SoftRate, BacklogWithoutLimitDrainsInBoundedStepsWithinOneInterval)
+{
+    cluster.configure = [](sl_config &c) {
+        c.byte_cap = SL_BYTE_CAP_NONE;
+        c.max_rumours = 4096;
+    };
+    form_validated(2);
+    std::map<uint64_t, int> frames_by_time;
+    cluster.tap = [&](const ClusterPacket &p) {
+        frames_by_time[cluster.now()] += is_between(p, 1, 2) && begins_with(p, SL_RECORD_SUMMARY);
+    };
+    for (int i = 0; i < 2000; i++)
+        ASSERT_EQ(set(1, "key" + std::to_string(i), std::string(32, 'v')), 0);
+    cluster.run(50 * kMs);
+    EXPECT_TRUE(stores_are_equal());
+    for (const auto &[time_ns, frames] : frames_by_time)
+        EXPECT_LE(frames, 5) << time_ns;
+}
+
+TEST_F(SoftRate, LargeItemsAreFetchedInOneRoundTripUnderHighLimit)
+{
+    cluster.configure = [](sl_config &c) { c.byte_cap = SL_BYTE_CAP_NONE; };
+    form_validated(2);
+    fill(1);
+    sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 0, {}};
+    while (haves.count < SL_HAVES_MAX) {
+        const std::string key = "key" + std::to_string(haves.count);
+        set_silently(1, key, std::string(1000, 'v'));
+        haves.all[haves.count++] = note_of(1, key).all[0];
+    }
+    name(1, 2, haves);
+    cluster.run(3 * cluster.delay_ns);
+    EXPECT_TRUE(stores_are_equal());
+}
+
 } // namespace
