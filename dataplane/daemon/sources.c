@@ -245,7 +245,7 @@ static size_t source_count;
 
 static bool is_quiet(const struct sl_daemon *d, uint64_t now_ns)
 {
-    return d->runtime.bell.fd != 0 && now_ns - d->loop.news_ns > QUIET_AFTER_NS &&
+    return !d->runtime.bell.must_poll && now_ns - d->loop.news_ns > QUIET_AFTER_NS &&
            (d->service.sign_every_ns == 0 || d->service.sign_every_ns > QUIET_TICK_NS);
 }
 

@@ -26,7 +26,7 @@ int sl_idle_bell_open(struct sl_idle_bell *bell)
     const int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (fd < 0)
         return -errno;
-    *bell = (struct sl_idle_bell){{.armed = 1, .wake = ring, .context = bell}, fd};
+    *bell = (struct sl_idle_bell){.wake = {.armed = 1, .wake = ring, .context = bell}, .fd = fd};
     return 0;
 }
 
@@ -57,7 +57,8 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
         rte_pause();
         return 0;
     }
-    const bool is_woken = idler->bell != NULL && idler->doorbell_fds[0] != 0;
+    const bool is_woken =
+        idler->bell != NULL && !idler->bell->must_poll && idler->doorbell_fds[0] != 0;
     uint64_t sleep_ns = is_woken ? SL_IDLE_WAIT_LONG_NS : idler->sleep_ns;
     uint64_t longest_ns = idler->doorbell_fds[0] != 0 ? SL_IDLE_WAIT_MAX_NS : SL_IDLE_SLEEP_MAX_NS;
     idler->sleep_ns = 2 * sleep_ns < longest_ns ? 2 * sleep_ns : longest_ns;

@@ -33,7 +33,8 @@ __BEGIN_DECLS
 /* The control thread calls `wake` to end a worker's wait for the doorbell. */
 struct sl_idle_bell {
     struct sl_wake wake;
-    int fd; /* an eventfd; 0: there is no bell */
+    int fd;         /* an eventfd; 0: there is no bell */
+    bool must_poll; /* some work arrives without a wake-up, so sleeps must stay short */
 };
 
 /* Returns 0 or -errno. The bell may not move, and the caller closes its descriptor. */

@@ -396,13 +396,15 @@ static void runtime_worker(struct sl_runtime *r, unsigned index, const struct sl
  * a quick profile has to look at its link more often. */
 static int runtime_bell(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
-    if (c->first_lcore == LCORE_ID_ANY || c->workers > 1 || needs_checker(c->config) ||
-        c->bfd != NULL || c->config->ownership != NULL || c->second.net != NULL ||
-        r->loop.watch.every_ns < SL_IDLE_WAIT_LONG_NS)
+    if (c->first_lcore == LCORE_ID_ANY)
         return 0;
     r->workers[0]->bell = &r->bell;
     r->commands.wake_engine = &r->bell.wake;
-    return sl_idle_bell_open(&r->bell);
+    const int rc = sl_idle_bell_open(&r->bell);
+    r->bell.must_poll = c->workers > 1 || needs_checker(c->config) || c->bfd != NULL ||
+                        c->config->ownership != NULL || c->second.net != NULL ||
+                        r->loop.watch.every_ns < SL_IDLE_WAIT_LONG_NS;
+    return rc;
 }
 
 static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c)

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include <unistd.h>
 
 #include "lib/api/soft_state.h"
+#include "lib/wire/identity.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
@@ -124,6 +126,7 @@ struct wishes {
     const char *path; /* the file with the value, if `value` is NULL */
     uint64_t ttl_ns;
     bool is_text;
+    bool from_stdin;
 };
 
 /* A whole number as `starling get` prints it; "007" or "+1" would not come back as written. */
@@ -162,6 +165,7 @@ static uint64_t parse_ttl(const struct sl_cli *cli, const char *text)
 
 static const struct option set_options[] = {{"ttl", required_argument, NULL, 'l'},
                                             {"text", no_argument, NULL, 'x'},
+                                            {"stdin", no_argument, NULL, 'i'},
                                             {"file", required_argument, NULL, 'f'},
                                             SL_CLI_OPTIONS};
 
@@ -173,6 +177,8 @@ static void take_options(struct sl_cli *cli, int argc, char **argv, struct wishe
             wishes->ttl_ns = parse_ttl(cli, optarg);
         else if (letter == 'f')
             wishes->path = optarg;
+        else if (letter == 'i')
+            wishes->from_stdin = true;
         else
             wishes->is_text = true;
     }
@@ -182,6 +188,11 @@ static struct wishes take_write(struct sl_cli *cli, int argc, char **argv)
 {
     struct wishes wishes = {.value = sl_payload_take_negative(&argc, argv)};
     take_options(cli, argc, argv, &wishes);
+    if (wishes.from_stdin) {
+        if (optind < argc || wishes.value != NULL || wishes.path != NULL)
+            sl_cli_usage(cli, "--stdin cannot be combined with a key, a value, or --file");
+        return wishes;
+    }
     if (optind == argc)
         sl_cli_usage(cli, "which key?");
     wishes.key = argv[optind++];
@@ -195,9 +206,94 @@ static struct wishes take_write(struct sl_cli *cli, int argc, char **argv)
     return wishes;
 }
 
+static json_t *build_write(const struct wishes *wishes, const char *key, const char *value,
+                           size_t bytes)
+{
+    int64_t number;
+    json_t *write = json_pack("{s:s, s:I}", "key", key, "ttl_ns", (json_int_t)wishes->ttl_ns);
+    if (wishes->path == NULL && !wishes->is_text && strlen(value) == bytes &&
+        is_number(value, &number))
+        json_object_set_new(write, "value", json_integer(number));
+    else
+        sl_json_set_bytes(write, "value", value, bytes);
+    return write;
+}
+
+/* Maximum unanswered writes. Their replies must fit the socket's buffer, or both sides would block.
+ */
+#define WRITE_WINDOW 128
+
+/* Parse "KEY VALUE". Returns NULL if the line is invalid. */
+static json_t *parse_line(const struct wishes *wishes, char *line, size_t bytes)
+{
+    if (line[bytes - 1] == '\n')
+        line[--bytes] = '\0';
+    const size_t key_bytes = strcspn(line, " \t");
+    if (line[key_bytes] == '\0' || !sl_name_is_valid(line, key_bytes) ||
+        bytes - key_bytes - 1 > SL_VALUE_BYTES_MAX)
+        return NULL;
+    line[key_bytes] = '\0';
+    return build_write(wishes, line, line + key_bytes + 1, bytes - key_bytes - 1);
+}
+
+/* Read replies until the first `count` lines are confirmed. */
+static int confirm_lines(struct sl_cli *cli, size_t *confirmed, size_t count)
+{
+    char reason[SL_CLI_FAILURE_BYTES];
+    json_auto_t *reply = NULL;
+    bool more;
+    int code = SL_CLI_OK;
+    cli->failure = reason;
+    for (; code == SL_CLI_OK && *confirmed < count; ++*confirmed)
+        code = sl_cli_receive(cli, &reply, &more);
+    cli->failure = NULL;
+    if (code != SL_CLI_OK)
+        return sl_cli_fail(cli, (enum sl_cli_exit)code, "line %zu: %s", *confirmed, reason);
+    return SL_CLI_OK;
+}
+
+static int set_from_stdin(struct sl_cli *cli, const struct wishes *wishes)
+{
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    char *line = NULL;
+    size_t capacity = 0, sent = 0, confirmed = 0;
+    ssize_t bytes = 0;
+    int code = SL_CLI_OK;
+    while (code == SL_CLI_OK && (bytes = getline(&line, &capacity, stdin)) > 0) {
+        json_t *write = parse_line(wishes, line, (size_t)bytes);
+        if (write == NULL)
+            break;
+        code = sl_cli_send(cli, "set", write);
+        sent++;
+        /* Report a failure before waiting for a slow producer. */
+        if (code == SL_CLI_OK && (sent - confirmed == WRITE_WINDOW || poll(&input, 1, 0) == 0))
+            code = confirm_lines(cli, &confirmed, sent);
+    }
+    const int read_error = errno;
+    free(line);
+    if (code == SL_CLI_OK)
+        code = confirm_lines(cli, &confirmed, sent);
+    if (code != SL_CLI_OK)
+        return code;
+    if (bytes > 0)
+        return sl_cli_fail(
+            cli, SL_CLI_USAGE,
+            "line %zu: expected a key of 1 to %d bytes, a space, and a value of up to %d bytes",
+            sent + 1, SL_KEY_BYTES_MAX, SL_VALUE_BYTES_MAX);
+    if (!feof(stdin))
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot read standard input: %s",
+                           strerror(read_error));
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:I}", "count", (json_int_t)sent), 0);
+    printf("Set %zu key%s.\n", sent, sent == 1 ? "" : "s");
+    return SL_CLI_OK;
+}
+
 static int run_set(struct sl_cli *cli, int argc, char **argv)
 {
     const struct wishes wishes = take_write(cli, argc, argv);
+    if (wishes.from_stdin)
+        return set_from_stdin(cli, &wishes);
     const struct sl_payload_source source = {
         .what = "value", .word = wishes.value, .path = wishes.path, .most = SL_VALUE_BYTES_MAX};
     char value[SL_ITEM_VALUE_BYTES] = "";
@@ -208,12 +304,7 @@ static int run_set(struct sl_cli *cli, int argc, char **argv)
         return code;
     const bool may_be_number = wishes.value != NULL && !wishes.is_text;
     const bool is_whole = may_be_number && is_number(value, &number);
-    json_t *write = json_pack("{s:s, s:I}", "key", wishes.key, "ttl_ns", (json_int_t)wishes.ttl_ns);
-    if (is_whole)
-        json_object_set_new(write, "value", json_integer(number));
-    else
-        sl_json_set_bytes(write, "value", value, bytes);
-    code = sl_cli_ask(cli, "set", write, NULL);
+    code = sl_cli_ask(cli, "set", build_write(&wishes, wishes.key, value, bytes), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -232,6 +323,7 @@ const struct sl_cli_command sl_cli_set = {
         "  --ttl TIME     forgets the value after this time, such as 30s, unless it is set again\n"
         "  --text         keeps a whole number as text\n"
         "  --file PATH    takes the value from a file, as it is; - is standard input\n"
+        "  --stdin        sets many keys: reads one KEY VALUE pair per line from standard input\n"
         "  A VALUE such as 42 or -7 is kept as a number, which `starling aggregate` can sum up.\n"
         "  Anything else is text, also 0.75, +1, 007, 42 with a blank or a newline, and\n"
         "  anything from a file. Write shares as percent or per mille.\n"

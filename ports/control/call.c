@@ -156,6 +156,18 @@ static void free_call(struct sl_call *call)
     free(call);
 }
 
+static void detach_call(struct sl_call *call)
+{
+    struct sl_control_session *s = call->session;
+    call->session = NULL;
+    if (call == s->call) {
+        s->call = NULL;
+        return;
+    }
+    LIST_REMOVE(call, link);
+    --*s->pipelined_count;
+}
+
 void sl_call_done(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
@@ -164,8 +176,9 @@ void sl_call_done(void *context, uint64_t token, int status)
     log_call(call, status, why);
     if (call->session != NULL) {
         put_end(call->session, status, why, call->result);
-        call->session->call = NULL;
         call->session->source.due_ns = 0;
+        end_watch(call);
+        detach_call(call);
     }
     free_call(call);
 }
@@ -278,6 +291,7 @@ int sl_call_submit(struct sl_call *call, sl_command_run_fn run, const void *argu
 
 enum turn {
     TURN_AGAIN, /* go on as soon as the loop's other sources have run */
+    TURN_NEXT,  /* a write was pipelined, so start the next request immediately */
     TURN_READ,  /* wait for more input */
     TURN_WRITE, /* wait until the client has read */
     TURN_WAIT,  /* wait for the node */
@@ -315,16 +329,37 @@ static int parse(struct sl_call *call, const char *line, size_t bytes)
     return call->request->needs_admin && !call->may_change ? -EACCES : 0;
 }
 
+/* Move the current call to the pipeline, if possible, so that the next request can start. */
+static bool pipeline_call(struct sl_control_session *s)
+{
+    if (!s->call->request->is_routine || *s->pipelined_count == SL_CALL_PIPELINE_MAX)
+        return false;
+    LIST_INSERT_HEAD(&s->pipeline, s->call, link);
+    ++*s->pipelined_count;
+    s->call = NULL;
+    return true;
+}
+
+/* Only a write may start behind other writes, so that reads see their effects. If it fails, it runs
+ * again later, which keeps replies in order. */
 static enum turn run(struct sl_control_session *s)
 {
+    const bool is_behind = !LIST_EMPTY(&s->pipeline);
+    const int error = s->call->parse_error;
+    if (is_behind && (error != 0 || !s->call->request->is_routine))
+        return TURN_WAIT;
     if (s->call->retry_ns != 0 && sl_loop_now_ns() < s->call->retry_ns)
         return TURN_WAIT;
     s->call->retry_ns = 0;
-    const int status = s->call->request->run(s->call);
+    const int status = error != 0 ? error : s->call->request->run(s->call);
     if (s->call == NULL) /* the node has called sl_call_done() at once */
         return TURN_AGAIN;
+    if (is_behind && status < 0)
+        return TURN_WAIT;
     s->call->is_first = false;
     s->call->is_pending = status == SL_CALL_PENDING && s->call->retry_ns == 0;
+    if (s->call->is_pending && pipeline_call(s))
+        return TURN_NEXT;
     if (status <= 0)
         sl_call_done(s->call, 0, status);
     return status > SL_CALL_MORE ? TURN_WAIT : TURN_AGAIN;
@@ -342,14 +377,11 @@ static enum turn begin(struct sl_control_session *s, size_t bytes)
                                 .session = s,
                                 .uid = s->uid,
                                 .pid = s->pid};
-    const int error = parse(s->call, s->in, bytes);
+    s->call->parse_error = parse(s->call, s->in, bytes);
     s->in_bytes -= bytes;
     memmove(s->in, s->in + bytes, s->in_bytes);
     s->has_asked = true;
-    if (error == 0)
-        return run(s);
-    sl_call_done(s->call, 0, error);
-    return TURN_AGAIN;
+    return run(s);
 }
 
 static enum turn take_line(struct sl_control_session *s)
@@ -358,12 +390,16 @@ static enum turn take_line(struct sl_control_session *s)
     while ((end = memchr(s->in, '\n', s->in_bytes)) == NULL && s->in_bytes < sizeof(s->in)) {
         const ssize_t got =
             sl_local_peer_receive(s->source.fd, s->in + s->in_bytes, sizeof(s->in) - s->in_bytes);
+        if (got == 0 && !LIST_EMPTY(&s->pipeline)) /* a half-closed client still reads replies */
+            return TURN_WAIT;
         if (got <= 0)
             return got == -EAGAIN ? TURN_READ : TURN_CLOSE;
         s->in_bytes += (size_t)got;
     }
     if (end != NULL)
         return begin(s, (size_t)(end + 1 - s->in));
+    if (!LIST_EMPTY(&s->pipeline))
+        return TURN_WAIT;
     s->end = SL_CONTROL_END_PROTOCOL;
     put_end(s, -EMSGSIZE, "the line is longer than any request", NULL);
     return TURN_AGAIN;
@@ -388,8 +424,10 @@ static enum turn take_turn(struct sl_control_session *s)
     int error = s->end > SL_CONTROL_END_PROTOCOL ? -ECANCELED : flush(s);
     if (error == 0 && s->end != SL_CONTROL_OPEN)
         return TURN_CLOSE;
-    if (error == 0 && (s->call == NULL || !s->call->is_pending)) {
+    if (error == 0 && (s->call == NULL || !s->call->is_pending || pipeline_call(s))) {
         turn = s->call != NULL ? run(s) : take_line(s);
+        while (turn == TURN_NEXT)
+            turn = take_line(s);
         error = s->end == SL_CONTROL_END_MEMORY ? -ENOMEM : flush(s);
     }
     return error == 0 ? turn : error == -EAGAIN ? TURN_WRITE : TURN_CLOSE;
@@ -398,7 +436,7 @@ static enum turn take_turn(struct sl_control_session *s)
 bool sl_control_session_serve(struct sl_control_session *s, short ready, uint32_t unread_ms)
 {
     const enum turn turn = take_turn(s);
-    if (turn == TURN_CLOSE || (s->call != NULL && (ready & (POLLHUP | POLLERR)) != 0))
+    if (turn == TURN_CLOSE || (sl_control_session_is_busy(s) && (ready & (POLLHUP | POLLERR)) != 0))
         return false;
     const bool is_unread = turn == TURN_WRITE && (s->call == NULL || !s->call->is_endless);
     if (s->has_asked && !is_unread)
@@ -417,8 +455,10 @@ void sl_control_session_close(struct sl_control_session *s)
 {
     if (s->end == SL_CONTROL_OPEN)
         flush(s);
+    while (!LIST_EMPTY(&s->pipeline))
+        detach_call(LIST_FIRST(&s->pipeline));
     if (s->call != NULL && s->call->is_pending)
-        s->call->session = NULL;
+        detach_call(s->call);
     else if (s->call != NULL)
         free_call(s->call);
     sl_local_peer_close(s->source.fd);

@@ -2,6 +2,8 @@
 #pragma once
 /* One client of the control socket, and how its requests are answered. To add a request, write its
  * function and a row in a table, and describe it in PROTOCOL.md. Control thread. */
+#include <sys/queue.h>
+
 #include "ports/control/json.h"
 #include "ports/control/protocol.h"
 #include "ports/os/log_rate.h"
@@ -11,6 +13,10 @@ __BEGIN_DECLS
 
 /* Most items that one run of a function should put, so that others soon have their turn. */
 #define SL_CALL_ITEMS 64
+
+/* Maximum pipelined writes of all clients. The rest of the command ring is for each client's
+ * current request, and for the node's own commands. */
+#define SL_CALL_PIPELINE_MAX 64
 
 /* A request's function returns 0 when it is done, -errno to refuse, or one of these. */
 enum {
@@ -46,14 +52,18 @@ struct sl_call {
     struct sl_control_session *session; /* NULL: the client has disconnected */
     uint32_t uid, pid;
     bool is_pending;
-    uint64_t retry_ns; /* when to run the request again; 0 if no retry is scheduled */
+    int parse_error;          /* reported once all earlier requests have been answered */
+    LIST_ENTRY(sl_call) link; /* in the session's pipeline, unless this is its current call */
+    uint64_t retry_ns;        /* when to run the request again; 0 if no retry is scheduled */
 };
 
 struct sl_request {
     const char *name; /* NULL ends a table */
     bool needs_admin; /* clients that may only read are refused; each call is logged */
     int (*run)(struct sl_call *call);
-    bool is_routine; /* it is frequent, so it is logged only at level debug */
+    /* A frequent write, which is pipelined and logged only at level debug. Its function must either
+     * return the result of sl_call_submit() or fail without side effects. */
+    bool is_routine;
 };
 
 extern const struct sl_request sl_node_requests[], sl_state_requests[];
@@ -135,12 +145,20 @@ struct sl_control_session {
     bool has_asked;       /* it has sent a whole line */
     uint64_t deadline_ns; /* for its first line, or for reading on; UINT64_MAX: none */
     enum sl_control_end end;
-    struct sl_call *call; /* under way; further requests wait for it */
+    struct sl_call *call;          /* under way; further requests wait for it */
+    LIST_HEAD(, sl_call) pipeline; /* earlier writes, whose results arrive in order */
+    uint32_t *pipelined_count;     /* shared by all sessions of the server */
     char *out;
     size_t out_at, out_end, out_room; /* out_at..out_end waits to be sent */
     size_t in_bytes;
     char in[SL_CONTROL_REQUEST_BYTES_MAX];
 };
+
+/** Return whether any request of the session is in progress. */
+static inline bool sl_control_session_is_busy(const struct sl_control_session *session)
+{
+    return session->call != NULL || !LIST_EMPTY(&session->pipeline);
+}
 
 /* Sends what waits. If all is sent, runs a request's function once. Then sets what the source waits
  * for. An answer may stay unread for unread_ms. ready: what poll() reported. false: close the

@@ -47,6 +47,7 @@ struct sl_control_server {
     struct client *clients[PLACES]; /* admins, then readers; NULL = free */
     const int32_t *hook_pid; /* the hook's process writes *hook_pid; NULL: there is no hook */
     struct sl_control_readers readers;
+    uint32_t pipelined_count;
     struct sl_source next_turn; /* runs before the clients, if a reader was due in the last turn */
     uint64_t round, readers_ns;
     struct sl_control_server_counts counts;
@@ -121,7 +122,7 @@ static void refuse_client(struct sl_control_server *server, int fd)
 
 static bool is_idle(const struct sl_control_server *server, const struct client *client)
 {
-    return client->session.call == NULL && client->session.out_end == 0 &&
+    return !sl_control_session_is_busy(&client->session) && client->session.out_end == 0 &&
            client->number + NEWCOMERS < server->counts.accepted;
 }
 
@@ -186,6 +187,7 @@ static void accept_client(struct sl_control_server *server, int fd)
     session->pid = (uint32_t)peer.pid;
     session->may_change = rank != RANK_READER;
     session->node = server->node;
+    session->pipelined_count = &server->pipelined_count;
     session->readers = &server->readers;
     session->deadline_ns = client->active_ns + server->patience.first_ms * 1000000ull;
     session->source = (struct sl_source){

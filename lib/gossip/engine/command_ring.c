@@ -6,9 +6,18 @@
 
 #include "lib/base/assert.h"
 
+#define WAKE_BATCH (SL_COMMANDS_MAX / 4)
+
 static struct sl_command_place *place_of(struct sl_command_ring *ring, uint64_t number)
 {
     return &ring->places[number & (SL_COMMANDS_MAX - 1)];
+}
+
+/* The submitter's loop rate-limits its wake-ups, but a result must not wait for that timer. */
+static void arm_wake(struct sl_command_ring *ring)
+{
+    if (ring->wake != NULL)
+        sl_wake_arm(ring->wake);
 }
 
 int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *command)
@@ -24,6 +33,8 @@ int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *com
     place->bytes = command->bytes;
     if (command->bytes > 0)
         memcpy(place->arguments, command->arguments, command->bytes);
+    if (ring->delivered == ring->submitted)
+        arm_wake(ring);
     __atomic_store_n(&ring->submitted, ring->submitted + 1, __ATOMIC_RELEASE);
     sl_wake_call(ring->wake_engine);
     return 0;
@@ -41,12 +52,17 @@ bool sl_command_run_next(struct sl_command_ring *ring, struct sl_engine *engine,
         return false;
     const struct sl_command_place *place = place_of(ring, ring->finished);
     finish(ring, place->run(engine, now_ns, place->arguments, place->bytes));
-    sl_wake_call(ring->wake);
+    /* Waking costs a system call, so a batch of commands shares one. */
+    if (ring->finished % WAKE_BATCH == 0 ||
+        ring->finished == __atomic_load_n(&ring->submitted, __ATOMIC_ACQUIRE))
+        sl_wake_call(ring->wake);
     return true;
 }
 
 void sl_command_deliver(struct sl_command_ring *ring)
 {
+    if (ring->delivered != ring->submitted)
+        arm_wake(ring);
     while (ring->delivered != __atomic_load_n(&ring->finished, __ATOMIC_ACQUIRE)) {
         const struct sl_command_place *place = place_of(ring, ring->delivered);
         sl_command_done_fn done = place->done;

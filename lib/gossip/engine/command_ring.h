@@ -14,7 +14,7 @@
 
 __BEGIN_DECLS
 
-#define SL_COMMANDS_MAX 64 /* submitted and not yet delivered; a power of two */
+#define SL_COMMANDS_MAX 128 /* submitted and not yet delivered; a power of two */
 
 struct sl_command_place {
     sl_command_run_fn run;

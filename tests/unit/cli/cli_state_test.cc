@@ -143,6 +143,51 @@ TEST_F(CliState, ValuesAsJsonKeepTheirType)
     EXPECT_TRUE(json_is_null(json_object_get(item.get(), "value")));
 }
 
+class CliStateStdin : public CliState
+{
+  protected:
+    int set_from(const std::string &lines)
+    {
+        const int input = open(dir_.write("input", lines).c_str(), O_RDONLY | O_CLOEXEC);
+        const int before = dup(STDIN_FILENO);
+        dup2(input, STDIN_FILENO);
+        serve();
+        const int code = run({"set", "--stdin"});
+        server_.reset();
+        dup2(before, STDIN_FILENO);
+        close(before);
+        close(input);
+        return code;
+    }
+};
+
+TEST_F(CliStateStdin, SetsOneKeyPerLine)
+{
+    std::string lines = "a two words\nb\t42\nc \n";
+    for (int i = 0; i < 996; i++)
+        lines += "k v\n";
+    ASSERT_EQ(set_from(lines + "z no newline"), 0) << err_;
+    ASSERT_EQ(out_, "Set 1000 keys.\n");
+    EXPECT_EQ(written(0), "two words");
+    EXPECT_EQ(written(1), "number 42");
+    EXPECT_EQ(written(2), "");
+    EXPECT_EQ(written(999), "no newline");
+}
+
+TEST_F(CliStateStdin, StopsAtMalformedLine)
+{
+    EXPECT_EQ(set_from("a 1\nb\nc 3\n"), 2);
+    EXPECT_NE(err_.find("line 2: expected a key"), std::string::npos) << err_;
+    EXPECT_EQ(fake_.soft.writes.size(), 1u);
+}
+
+TEST_F(CliStateStdin, ReportsFirstRefusedLine)
+{
+    fake_.soft.write_status = -EDQUOT;
+    EXPECT_EQ(set_from("a 1\nb 2\n"), 1);
+    EXPECT_NE(err_.find("line 1: the node refused"), std::string::npos) << err_;
+}
+
 TEST_F(CliState, SetKeepsWholeNumbersAsNumbers)
 {
     serve();

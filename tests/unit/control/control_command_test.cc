@@ -70,6 +70,52 @@ TEST_F(Control, ACommandHoldsUpItsClientAndNobodyElse)
     EXPECT_EQ(answer(waits).text("cluster"), "test");
 }
 
+const char kWrite[] = R"("key": "k", "value": 1)";
+
+TEST_F(Control, WritesArePipelinedAndRepliesStayInOrder)
+{
+    const std::string set = request("set", kWrite);
+    const std::pair<std::string, int> barriers[] = {
+        {request("set"), EILSEQ}, {"?\n", EBADMSG}, {request("info"), 0}};
+    for (const auto &[barrier, status] : barriers) {
+        const int fd = greeted();
+        fake_.holds_results = true;
+        fake_.soft.writes.clear();
+        say(fd, set + set + barrier + set);
+        shutdown(fd, SHUT_WR);
+        greeted();
+        EXPECT_EQ(fake_.soft.writes.size(), 2u);
+        fake_.holds_results = false;
+        sl_wake_call(&loop_.wake);
+        for (int expected : {0, 0, status, 0})
+            EXPECT_EQ(answer(fd).status, expected) << barrier;
+        EXPECT_TRUE(closed(fd));
+    }
+}
+
+TEST_F(Control, FullPipelineAdmitsOtherClientsAndIsReleasedOnDisconnect)
+{
+    std::string writes;
+    for (int i = 0; i < 2 * SL_CALL_PIPELINE_MAX; i++)
+        writes += request("set", kWrite);
+    for (int round = 0; round < 2; round++) {
+        const int greedy = greeted(), other = greeted();
+        fake_.holds_results = true;
+        fake_.soft.writes.clear();
+        say(greedy, writes);
+        greeted();
+        say(other, writes);
+        greeted();
+        EXPECT_EQ(fake_.soft.writes.size(), SL_CALL_PIPELINE_MAX + 2u);
+        shutdown(greedy, SHUT_RDWR);
+        greeted();
+        fake_.holds_results = false;
+        sl_wake_call(&loop_.wake);
+        for (int i = 0; i < 2 * SL_CALL_PIPELINE_MAX; i++)
+            ASSERT_EQ(answer(other).status, 0);
+    }
+}
+
 TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
 {
     fake_.holds_results = true;

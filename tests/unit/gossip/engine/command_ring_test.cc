@@ -100,4 +100,19 @@ TEST_F(CommandRing, WhatTheEngineDidNotRunEndsAsShutDown)
     EXPECT_EQ(results_.size(), 2u);
 }
 
+TEST_F(CommandRing, LastResultWakesSubmitterEvenIfAnEventUsedTheWakeUp)
+{
+    int wakes = 0;
+    sl_wake wake = {0, [](void *count) { ++*static_cast<int *>(count); }, &wakes};
+    ring_->wake = &wake;
+    ASSERT_EQ(submit(0), 0);
+    ASSERT_EQ(submit(0), 0);
+    ASSERT_TRUE(run());
+    sl_wake_call(&wake);
+    EXPECT_EQ(wakes, 1);
+    sl_command_deliver(ring_.get());
+    ASSERT_TRUE(run());
+    EXPECT_EQ(wakes, 2);
+}
+
 } // namespace
