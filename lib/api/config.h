@@ -120,6 +120,8 @@ struct sl_config {
     uint32_t byte_cap_joining;    /* the byte cap while joining, and for join_grace_ns after */
     uint64_t join_grace_ns;
     uint32_t byte_cap_seed; /* the byte cap of a seed, because joiners need its answers */
+    /* Bytes per second of messages that this node sends, or SL_BYTE_CAP_NONE. */
+    uint32_t message_bandwidth_limit;
 
     /* Joining, retention, repair. */
     uint64_t join_retry_min_ns; /* first wait for a seed's answer; doubles up to the maximum */

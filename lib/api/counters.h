@@ -81,7 +81,8 @@
     X(BFD_ECHO_OLD, "BFD: own echo packet that came back late, or twice")             \
     X(BFD_RING_FULL, "BFD: hand-off ring to the engine full")                         \
     X(LEASE_REFUSED, "lease: sender not known or not validated, or no room here")     \
-    X(MESSAGE_REFUSED, "message: sender not known, not for this node, or no room")    \
+    X(MESSAGE_REFUSED, "message: sender not known, or not for this node")             \
+    X(MESSAGE_RATE, "message: over the bandwidth limit")                              \
     X(PING_SURPLUS, "PING not answered: its prober has had answers, as after a pause")
 
 enum sl_drop {

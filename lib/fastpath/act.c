@@ -306,17 +306,25 @@ static inline bool is_message(const struct sl_pass *pass)
            pass->io->bytes[SL_HEADER_BYTES] == SL_RECORD_MESSAGE;
 }
 
-/* Many members may send to one. It accepts messages only under a low load, and does not charge the
- * others, so its rumours and repairs keep their room. */
+/* A worker accepts this percentage of the message bandwidth limit from each sender. The margin
+ * keeps a sender at its limit from losing messages that were delayed on the way. */
+#define MESSAGE_SENDER_PERCENT 125
+
 static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_pass *pass)
 {
+    const struct sl_cpu_account account = {&pass->lane->messages,
+                                           MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
+                                           sl_share_id(&pass->frame->header)};
     if (sl_pass_sender(pass)->standing < SL_STANDING_KNOWN || pass->novel_bytes != 0 ||
-        !sl_pass_has_room(pass, 0, SL_LOW_LOAD_SIXTEENTHS) ||
         !sl_pass_keep(pass, pass->io->bytes + SL_HEADER_BYTES,
                       sl_be16_load(pass->io->bytes + SL_HEADER_BYTES + 2)))
         return sl_pass_drop(pass, SL_DROP_MESSAGE_REFUSED);
-    pass->is_load_low = true; /* charges it, also if its sender is not validated yet */
-    charge(pass);
+    if (!sl_cpu_has_credit(account, pass->now_ns)) {
+        sl_frame_refuse(pass->lane, pass->frame, SL_DROP_MESSAGE_RATE);
+        return SL_VERDICT_DROP;
+    }
+    sl_cpu_charge(account, pass->now_ns, sl_message_cost_ns(pass->fast, pass->received_bytes));
+    pass->is_load_low = true; /* the engine has no bytes to charge to the byte cap */
     hand_over(pass);
     return SL_VERDICT_DONE;
 }

@@ -66,6 +66,7 @@ struct sl_lane {
     struct sl_shares ping_shares; /* counts each sender's PINGs by the key of a pair */
     struct sl_refused refused[SL_DROP_COUNT]; /* senders, by reason of refusal */
     struct sl_cpu_budget comparisons, unvalidated_comparisons;
+    struct sl_cpu_budget messages; /* charged with sl_message_cost_ns() */
 };
 
 /* Makes a written frame of the engine ready to leave by this lane. to_id: as in struct sl_host. */

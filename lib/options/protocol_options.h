@@ -58,6 +58,10 @@ __BEGIN_DECLS
     X(SIZE, byte_cap_joining, byte_cap_joining, NULL,                                             \
       "Cap in bytes a second that replaces byte_cap until the node has joined, and in its "       \
       "first minute.")                                                                            \
+    X(CAP, message_bandwidth_limit, message_bandwidth_limit, NULL,                                \
+      "Maximum bytes per second of messages that this node sends, in addition to byte_cap, or "   \
+      "none. Each worker accepts 1.25 times this rate from one sender, and 5 times from all. "    \
+      "Use the same value on all nodes.")                                                         \
     X(DURATION, join_retry_max, join_retry_max_ns, NULL,                                          \
       "Longest wait between tries to reach a seed. The wait starts at 200ms, and doubles.")       \
     X(DURATION, dead_retention, dead_retention_ns, NULL,                                          \

@@ -158,9 +158,9 @@ int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
 /**
  * Send a message to one member, possibly this node, which receives #SL_EVENT_MESSAGE.
  *
- * A message is a single unacknowledged datagram, so it can be lost or reordered. With the "lan"
- * profile, a node sends up to 18 KB of messages per second, including their headers, and drops
- * incoming messages while its traffic exceeds 25 KB/s.
+ * A message is a single unacknowledged datagram, so it can be lost or reordered. The setting
+ * protocol.message_bandwidth_limit limits the rate, by default to 200 KB/s with the "lan" profile.
+ * Each message counts its payload plus 92 bytes.
  *
  * @warning The sender is verified, and the payload hidden from other members, only if the cluster
  * uses both signing and encryption. Otherwise, any holder of the cluster key can send under any

@@ -101,8 +101,8 @@ const struct sl_cli_command sl_cli_event = {
 static const char *send_refusal(int error)
 {
     if (error == EAGAIN || error == EHOSTUNREACH)
-        return "the member does not answer, or the byte cap leaves no room; see `starling "
-               "members`, and try again";
+        return "the member does not answer, or protocol.message_bandwidth_limit is reached; "
+               "see `starling members`, and try again";
     return NULL;
 }
 

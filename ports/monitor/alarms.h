@@ -32,6 +32,7 @@ __BEGIN_DECLS
     X(SETTINGS, "settings-differ", WARNING)    /* a member has another profile, or the like */     \
     X(BYTE_CAP, "byte-cap", WARNING)         /* frames are not sent, because the cap is reached */ \
     X(TAGS_MISSING, "tags-missing", WARNING) /* members are not up, for lack of their tags */      \
+    X(MESSAGE_RATE, "message-rate", WARNING) /* received messages are dropped */                   \
     X(STATE_RATE, "state-rate", WARNING)     /* members write more than the cap carries */         \
     X(STATE_FULL, "state-full", WARNING)     /* keys or events of members are refused */           \
     X(OVERLOAD, "overload", WARNING)         /* frames are lost inside this node */                \

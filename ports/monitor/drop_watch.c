@@ -112,16 +112,14 @@ static const struct rule rules[SL_DROP_COUNT] = {
          "`starling members` shows whose (REFUSED); write less, or raise max_events, max_keys, "
          "state_bytes, max_member_keys, member_state_bytes or max_facts in [protocol] on all "
          "nodes, and restart them one by one"},
+    [SL_DROP_MESSAGE_RATE] = {SL_ALARM_MESSAGE_RATE, false, "",
+                              "received messages exceed the bandwidth limit and are dropped",
+                              "send fewer messages to this node, or raise its "
+                              "protocol.message_bandwidth_limit and restart it"},
     [SL_DROP_BYTE_CAP] = {SL_ALARM_BYTE_CAP, false, "",
                           "frames are held back, because the byte cap is reached",
                           "see which class fills it (`starling stats`); if this lasts, raise "
                           "protocol.byte_cap on all nodes, and restart them one by one"},
-    /* A single message may come from a sender that is not known yet. */
-    [SL_DROP_MESSAGE_REFUSED] =
-        {SL_ALARM_BYTE_CAP, true, "messages",
-         "incoming messages are dropped: they exceed their share of the byte cap, or their sender "
-         "is not known",
-         "send fewer or shorter messages to this node, or raise protocol.byte_cap on all nodes"},
 };
 
 static const struct rule rule_in_clear = {

@@ -93,6 +93,7 @@ __BEGIN_DECLS
     X(ALARM_OTHER_CLUSTER, 211, "alarm-other-cluster")                                      \
     X(ALARM_SETTINGS, 272, "alarm-settings-differ")                                         \
     X(ALARM_BYTE_CAP, 212, "alarm-byte-cap")                                                \
+    X(ALARM_MESSAGE_RATE, 277, "alarm-message-rate")                                        \
     X(ALARM_STATE_RATE, 270, "alarm-state-rate")                                            \
     X(ALARM_STATE_FULL, 271, "alarm-state-full")                                            \
     X(ALARM_OVERLOAD, 213, "alarm-overload")                                                \

@@ -173,12 +173,12 @@ TEST(Message, AFloodByAllStaysInTheBudgetsAndAMemberStillJoins)
     Network network;
     auto hosts = Cluster(network, 9);
     Host &a = *hosts[0], late(network, "late", 20);
-    const uint64_t cap = a.node->engine->config.byte_cap, seconds = 3;
+    const uint64_t cap = a.node->engine->config.message_bandwidth_limit, seconds = 3;
     uint64_t sent_bytes = 0, taken_bytes = 0;
     network.Run(1000); /* a node refuses messages in its first second */
     for (uint64_t ms = 0; ms < 1000 * seconds; ms += 10, network.Run(10)) {
         for (size_t i = 1; i < hosts.size(); i++) {
-            for (int k = 0; k < 10 && Send(*hosts[i], IdOf(a), 500) == 0; k++)
+            for (int k = 0; k < 20 && Send(*hosts[i], IdOf(a), 500) == 0; k++)
                 sent_bytes += 592;
         }
         if (ms == 1500)
@@ -189,10 +189,50 @@ TEST(Message, AFloodByAllStaysInTheBudgetsAndAMemberStillJoins)
         EXPECT_EQ(host->Count(SL_EVENT_MEMBER_SUSPECT, "a"), 0u);
         EXPECT_TRUE(late.Sees(*host));
     }
-    EXPECT_LE(sent_bytes, 8 * seconds * cap * 3 / 16);
-    EXPECT_GT(sent_bytes, seconds * cap);
-    EXPECT_LE(taken_bytes, seconds * cap / 4);
-    EXPECT_GT(taken_bytes, seconds * cap / 8);
+    EXPECT_LE(sent_bytes, 8 * seconds * cap * 11 / 10);
+    EXPECT_GT(sent_bytes, 7 * seconds * cap);
+    EXPECT_LE(taken_bytes, 5 * seconds * cap * 11 / 10);
+    EXPECT_GT(taken_bytes, 4 * seconds * cap);
+}
+
+TEST(Message, DefaultRateIsLosslessAndIndependentOfGossipAndUptime)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    Host &a = *hosts[0], &b = *hosts[1];
+    const uint32_t limit = a.node->engine->config.message_bandwidth_limit;
+    size_t total = 0;
+    for (uint64_t idle_ms : {2000, 60000}) {
+        network.Run(idle_ms);
+        size_t sent = 0;
+        for (int ms = 0; ms < 500; ms += 10, network.Run(10)) {
+            while (sent < 10000 && Send(a, IdOf(b), 32) == 0)
+                sent++;
+            ASSERT_EQ(Send(a, IdOf(b), 32), -EAGAIN);
+        }
+        EXPECT_NEAR((double)sent, 0.6 * limit / (92 + 32), 250);
+        total += sent;
+        EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), total);
+        for (sl_engine *e : {a.node->engine, b.node->engine})
+            EXPECT_LT(sl_meter_sum(&e->meter, e->now_ns), e->config.byte_cap / 10);
+    }
+}
+
+TEST(Message, ReceiverLimitsEachSenderSeparately)
+{
+    Network network;
+    auto hosts = Cluster(network, 3);
+    Host &a = *hosts[0], &flooder = *hosts[1], &honest = *hosts[2];
+    network.Run(2000);
+    for (int ms = 0; ms < 1000; ms += 10, network.Run(10)) {
+        for (int i = 0; i < 100; i++)
+            Forge(flooder, a, IdOf(a), 520);
+        ASSERT_EQ(Send(honest, IdOf(a), 500), 0);
+    }
+    const size_t accepted = a.Count(SL_EVENT_MESSAGE, flooder.name);
+    EXPECT_LT(accepted * 592, 2 * a.node->engine->config.message_bandwidth_limit);
+    EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_RATE), 10000 - accepted);
+    EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, honest.name), 100u);
 }
 
 } // namespace

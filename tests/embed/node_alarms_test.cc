@@ -110,22 +110,21 @@ TEST_F(NodeAlarms, DifferingSettingNamesTheMember)
     EXPECT_TRUE(Logs(a, "settings-differ: member 'b'"));
 }
 
-TEST_F(NodeAlarms, DroppedMessagesRaiseByteCapUntilSendersSlowDown)
+TEST_F(NodeAlarms, DroppedMessagesRaiseAlarmUntilSendersSlowDown)
 {
-    const char *small_cap[] = {"byte_cap=50KB", "byte_cap_joining=50KB", nullptr};
+    const char *small_cap[] = {"message_bandwidth_limit=50KB", nullptr};
     const char payload[400] = {};
     a.options.settings = small_cap;
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
-    network.Run(61000); /* until then, a seed has a higher cap */
-    for (int i = 0; i < 5000 && AlarmText(a.node, "byte-cap").empty(); i++) {
+    for (int i = 0; i < 5000 && AlarmText(a.node, "message-rate").empty(); i++) {
         sl_node_send(b.node, network.now_ns, sl_node_member_id(b.node, "a"), payload,
                      sizeof(payload), 0);
         network.Run(2);
     }
-    EXPECT_TRUE(Logs(a, "byte-cap: incoming messages are dropped"));
-    EXPECT_TRUE(Becomes(a, "byte-cap", false));
+    EXPECT_TRUE(Logs(a, "message-rate: received messages exceed"));
+    EXPECT_TRUE(Becomes(a, "message-rate", false));
 }
 
 TEST_F(NodeAlarms, OutgrownPoolIsReportedUntilItIsRecreated)

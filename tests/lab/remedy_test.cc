@@ -281,6 +281,25 @@ TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
     EXPECT_TRUE(node->recovers("state-rate"));
 }
 
+TEST_F(Remedy, HigherMessageLimitStopsDrops)
+{
+    const auto send_burst = [&](char fill) {
+        for (int i = 0; i < 4; i++)
+            first->ask({"send", "n2", std::string(500, fill)})->ends();
+    };
+    node->start({"--protocol.message_bandwidth_limit=722"});
+    ASSERT_TRUE(joins());
+    EXPECT_TRUE(await("messages are dropped", [&] {
+        send_burst('a');
+        return node->alarm("message-rate") != "";
+    }));
+    restart({node.get()}, {"--protocol.message_bandwidth_limit=none"});
+    ASSERT_TRUE(joins());
+    send_burst('b');
+    EXPECT_TRUE(node->says({"events", "--user"}, "bbbb"));
+    EXPECT_EQ(node->dropped("MESSAGE_RATE"), 0);
+}
+
 TEST_F(Remedy, TagsThatFindNoRoomAreNamedAndRoomIsMade)
 {
     first->crash();

@@ -15,6 +15,10 @@ enum { AT_GENERATION = 12, AT_FLAGS = 17, AT_TOPIC_BYTES = 19, HEAD_BYTES = 20 }
 #define CRITICAL_FLAGS   0xff00u
 #define TOPIC_BYTES_MAX  63
 
+/* An idle sender may burst this much of its bandwidth limit. A longer burst could overflow the
+ * receiver's queue, which probes share. */
+#define BURST_NS 100000000ull
+
 _Static_assert(SL_HEADER_BYTES + HEAD_BYTES + TOPIC_BYTES_MAX + SL_MESSAGE_BYTES_MAX +
                        SL_FRAME_RESERVE_BYTES <=
                    SL_FRAME_BYTES_MIN,
@@ -89,6 +93,7 @@ void sl_message_take(struct sl_engine *e, const struct sl_input *input)
 static int ask_for_answer(struct sl_engine *e, uint32_t slot)
 {
     if (__builtin_popcountll(e->detect->probes_used) < SL_PROBES_MAX / 4 &&
+        sl_budget_message_probe(e, SL_SMALL_FRAME_BYTES) &&
         sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot)))
         sl_meter_add(&e->message_meter, e->now_ns, SL_SMALL_FRAME_BYTES);
     return -EAGAIN;
@@ -104,7 +109,7 @@ static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_m
     uint32_t at;
     if (!sl_endpoint_is_set(&to))
         return -EHOSTUNREACH;
-    if (e->phase != SL_PHASE_MEMBER || !sl_budget_message(e, frame_bytes))
+    if (e->phase != SL_PHASE_MEMBER || e->messages_paid_ns >= e->now_ns + BURST_NS)
         return -EAGAIN;
     if (!sl_engine_is_validated_at(e, slot, &to) || sl_answers_lack_pair(e, slot))
         return ask_for_answer(e, slot);
@@ -118,8 +123,10 @@ static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_m
     sl_be64_store(buffer.bytes + at + SL_RECORD_AT_ID, m->to_id);
     sl_be64_store(buffer.bytes + at + AT_GENERATION, generation << GENERATION_SHIFT);
     memcpy(buffer.bytes + at + HEAD_BYTES, m->payload, m->payload_bytes);
-    sl_meter_add(&e->message_meter, e->now_ns, frame_bytes);
-    sl_engine_send_for(e, &buffer, frame_bytes, SL_CLASS_BULK, &to, m->to_id);
+    if (e->messages_paid_ns < e->now_ns)
+        e->messages_paid_ns = e->now_ns;
+    e->messages_paid_ns += sl_message_cost_ns(&e->fast, frame_bytes);
+    sl_engine_send_unmetered(e, &buffer, frame_bytes, SL_CLASS_BULK, &to, m->to_id);
     return 0;
 }
 

@@ -137,6 +137,9 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .byte_cap = sl_budget_cap(e),
         .word_most = sl_self_word_most(e),
         .piggyback_bytes_per_second = e->config.byte_cap / 16,
+        .message_bandwidth_limit = e->config.message_bandwidth_limit != SL_BYTE_CAP_NONE
+                                       ? e->config.message_bandwidth_limit
+                                       : 0,
     };
     memcpy(e->fast.stores, e->stores, sizeof(e->fast.stores));
     publish_addresses(e);

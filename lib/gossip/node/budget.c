@@ -11,7 +11,7 @@ enum traffic {
     SOFT_FIRST, /* first copies of a change, answers with items, and events while they are few */
     HARD,       /* rounds of hard facts, and requests that make them equal */
     SAMPLES,    /* samples for aggregates, which can wait */
-    MESSAGES,   /* of users, to one member */
+    MESSAGES,   /* probes that validate the recipients of messages */
     PINGS,
     HELPERS, /* requests to probe a member from elsewhere */
     ANSWERS, /* the engine's answers to validated members, for each class of traffic */
@@ -48,7 +48,7 @@ static const struct rule {
     /* Hard facts are few, and are sent also while soft state has used all that it may. */
     [HARD] = {.share = 2, .load = 12, .rounds = 2, .borrows = 2},
     [SAMPLES] = {.load = 12, .borrows = 3},
-    /* Messages stop first, so they never take the room of the protocol's own frames. */
+    /* These probes stop first, so they never take the room of the protocol's own frames. */
     [MESSAGES] = {.share = 3, .load = 7},
     /* A node that was cut off probes many members a second; once it is reachable again, each may
        answer with ten times as many bytes. The share also limits a node that lost a third of its
@@ -264,7 +264,7 @@ bool sl_budget_samples(struct sl_engine *e, uint64_t bytes)
     return bytes <= room_for(e, SAMPLES);
 }
 
-bool sl_budget_message(struct sl_engine *e, uint64_t bytes)
+bool sl_budget_message_probe(struct sl_engine *e, uint64_t bytes)
 {
     const uint64_t sent = sl_meter_sum(&e->message_meter, e->now_ns);
     return sent + bytes <= sixteenths(usual_cap(e), rules[MESSAGES].share) &&

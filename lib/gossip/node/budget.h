@@ -45,8 +45,8 @@ void sl_budget_soft_sent(struct sl_engine *e, uint64_t bytes);
 void sl_budget_hard_sent(struct sl_engine *e, uint64_t bytes);
 /* May this node send samples, which can wait, if they take this many bytes? */
 bool sl_budget_samples(struct sl_engine *e, uint64_t bytes);
-/* May this node send a user's message now, in a frame of this many bytes? */
-bool sl_budget_message(struct sl_engine *e, uint64_t bytes);
+/** Return whether this node may spend @p bytes to validate the recipient of a message. */
+bool sl_budget_message_probe(struct sl_engine *e, uint64_t bytes);
 /* May this node send a PING of its own now? */
 bool sl_budget_ping(struct sl_engine *e);
 /* May the engine answer a validated member now? */

@@ -59,6 +59,14 @@ void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t 
     send(e, buffer, length_bytes, traffic, to, 1, to_id);
 }
 
+void sl_engine_send_unmetered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
+                              enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id)
+{
+    sl_count(&e->counters.tx_frames[traffic], 1);
+    sl_count(&e->counters.tx_bytes[traffic], length_bytes);
+    e->host.send(e->host.context, buffer, length_bytes, traffic, to, 1, to_id);
+}
+
 bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);

@@ -109,12 +109,13 @@ struct sl_engine {
     struct sl_meter soft_meter;    /* part of `meter`: rounds of members' state */
     struct sl_meter hard_meter;    /* part of `meter`: rounds of hard facts */
     struct sl_meter repair_meter;  /* part of `meter`: own questions about members' state */
-    struct sl_meter message_meter; /* part of `meter`: users' messages */
+    struct sl_meter message_meter; /* part of `meter`: probes of message recipients */
     struct sl_meter ping_meter;    /* part of `meter`: own PINGs */
     struct sl_meter
         answer_meters[SL_CLASS_COUNT]; /* part of `meter`: answers to validated members */
     struct sl_meter unvalidated_meter; /* part of `meter`: answers to all others */
-    uint32_t answered_bytes;           /* sent in answer to the step's input */
+    uint64_t messages_paid_ns; /* when their bandwidth limit has paid for all sent messages */
+    uint32_t answered_bytes;   /* sent in answer to the step's input */
 
     const struct sl_counters *lanes[SL_WORKERS_MAX]; /* written by the workers; load relaxed */
     uint32_t lane_count;
@@ -169,6 +170,9 @@ void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t leng
 /* Sends a frame to one member. to_id: see struct sl_host. */
 void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                         enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
+/** Like sl_engine_send_for(), for traffic that does not count toward the byte cap. */
+void sl_engine_send_unmetered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
+                              enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
 /* Did the frame come from a validated member, and from its address? */
 bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_input *input);
 /* The longest frame that may answer `input` now; 0: none. Anybody can forge a source address, so an

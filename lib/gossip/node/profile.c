@@ -62,6 +62,7 @@ static void load_lan(struct sl_config *c)
     c->spread_ns = 300 * MS;
     c->gossip_interval_ns = 100 * MS;
     c->byte_cap = 100000;
+    c->message_bandwidth_limit = 200000;
     c->byte_cap_joining = 250000;
     c->reconnect_interval_ns = 5 * S;
     c->repair_patience_ns = 1 * S;
@@ -78,6 +79,7 @@ static void load_wan(struct sl_config *c)
     c->spread_ns = 900 * MS;
     c->gossip_interval_ns = 200 * MS;
     c->byte_cap = 50000;
+    c->message_bandwidth_limit = 50000;
     c->byte_cap_joining = 250000;
     c->reconnect_interval_ns = 10 * S;
     c->repair_patience_ns = 3 * S;
@@ -92,6 +94,7 @@ static void load_edge(struct sl_config *c)
     c->spread_ns = 60 * MS;
     c->gossip_interval_ns = 10 * MS;
     c->byte_cap = 1000000;
+    c->message_bandwidth_limit = 1000000;
     c->byte_cap_joining = 1000000;
     c->reconnect_interval_ns = 1 * S;
     c->repair_patience_ns = 500 * MS;
@@ -104,6 +107,7 @@ static void load_metered(struct sl_config *c)
     load_wan(c);
     c->probe_period_ns = 10 * S;
     c->gossip_idle_interval_ns = 30 * S;
+    c->message_bandwidth_limit = 10000;
 }
 
 /* A profile's byte_cap_joining brings the view of this many members in about a second. */
@@ -221,6 +225,8 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"transmit_multiplier", c->transmit_multiplier, 1, 64, COUNT, NULL},
         {"byte_cap", c->byte_cap, 4 * SL_FRAME_BYTES_MIN, SL_BYTE_CAP_NONE, COUNT, NULL},
         {"byte_cap_joining", c->byte_cap_joining, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
+        {"message_bandwidth_limit", c->message_bandwidth_limit, SL_FRAME_BYTES_MIN,
+         SL_BYTE_CAP_NONE, COUNT, NULL},
         {"byte_cap_seed", c->byte_cap_seed, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
     };
     if (c->table_load_percent > 0 && c->table_load_percent < SL_LOAD_PERCENT_MIN) {

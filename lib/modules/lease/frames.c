@@ -21,10 +21,8 @@ static void send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uin
     SL_ASSERT(length + bytes <= e->config.frame_bytes);
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
-    sl_count(&e->counters.tx_frames[SL_CLASS_MEMBERSHIP], 1);
-    sl_count(&e->counters.tx_bytes[SL_CLASS_MEMBERSHIP], length);
     sl_count(&e->stats.owners_tx_bytes, length);
-    e->host.send(e->host.context, &buffer, length, SL_CLASS_MEMBERSHIP, to, 1, id);
+    sl_engine_send_unmetered(e, &buffer, length, SL_CLASS_MEMBERSHIP, to, id);
 }
 
 void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,

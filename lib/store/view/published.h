@@ -47,6 +47,7 @@ struct sl_fast {
     uint64_t byte_cap;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
     uint64_t word_most; /* greatest word that is accepted now; load relaxed */
     uint32_t piggyback_bytes_per_second; /* rumours that all lanes' answers may carry */
+    uint32_t message_bandwidth_limit;    /* bytes per second, or 0 if there is no limit */
     uint32_t soft_sixteenths; /* of the cap: soft state that gives way to repairs; load relaxed */
     uint64_t *unreachable_zones; /* ids, by index; 0 = none here. Relaxed loads and stores */
     uint32_t unreachable_end;    /* no zone from this index on was ever unreachable; load relaxed */
@@ -61,6 +62,13 @@ struct sl_fast {
      * started. Load relaxed. */
     bool has_cluster;
 };
+
+/** Return the time in which the message bandwidth limit pays for a frame of @p bytes. */
+static inline uint64_t sl_message_cost_ns(const struct sl_fast *fast, uint32_t bytes)
+{
+    const uint32_t limit = fast->message_bandwidth_limit;
+    return limit != 0 ? bytes * SL_SECOND_NS / limit : 0;
+}
 
 /* Hash the IP address only, because a node sends from several UDP ports. */
 static inline uint32_t sl_seed_hash(const struct sl_endpoint *address)
