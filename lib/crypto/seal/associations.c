@@ -27,6 +27,8 @@ bool sl_associations_create(struct sl_associations *table, struct sl_arena *aren
         .key_bytes = prepared_bytes,
         .now_s = SL_GENERATION_EPOCH_S};
     table->each = sl_arena_take(arena, count, sizeof(table->each[0]));
+    if (max_members > SL_PREPARED_KEYS_MAX)
+        table->derived = sl_arena_take(arena, count, sizeof(table->derived[0]));
     table->holders = sl_arena_take(arena, table->slot_count, sizeof(table->holders[0]));
     table->replays = sl_arena_take(arena, table->slot_count + 1, sizeof(table->replays[0]));
     table->keys = sl_arena_take(arena, table->slot_count, table->key_bytes);
@@ -128,6 +130,8 @@ static bool move_away(const struct sl_associations *table, struct sl_association
             continue;
         if (a->slot != table->slot_count)
             table->holders[a->slot] = (uint32_t)(places[i] - table->each);
+        if (table->derived != NULL)
+            *sl_association_derived(table, places[i]) = *sl_association_derived(table, a);
         *places[i] = *a;
         a->sender_id = 0;
         return true;
@@ -176,6 +180,8 @@ struct sl_association *sl_associations_add(struct sl_associations *table,
                                  .lane = header->lane,
                                  .is_ahead = is_ahead,
                                  .slot = slot};
+    if (table->derived != NULL)
+        sl_association_derived(table, a)->key_id = 0;
     return a;
 }
 
@@ -199,6 +205,7 @@ void sl_associations_give_slot(struct sl_associations *table, struct sl_associat
 
 void sl_associations_forget_keys(struct sl_associations *table)
 {
+    table->key_epoch++;
     for (uint32_t slot = 0; slot < table->slots_used; slot++)
         table->each[table->holders[slot]].key_id = 0;
 }

@@ -14,7 +14,8 @@
  * The table is divided into buckets of four, two cache lines, and a lane's associations lie in one
  * of two buckets. A prepared key and the ring of a replay window take a kilobyte, so only the
  * latest SL_PREPARED_KEYS_MAX senders have a slot for these. Any other one keeps its greatest
- * counter, and its next frame prepares its key again. Owner: one thread.
+ * counter and its derived key, so its next frame needs a key schedule but no HKDF. Owner: one
+ * thread.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -47,10 +48,19 @@ struct sl_association {
     uint32_t slot;      /* in `replays` and `keys`; `slot_count`: it has none, and key_id is 0 */
 };
 
+/* The key of an association's newest frame, before the cipher's key schedule. */
+struct sl_derived_key {
+    uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
+    uint32_t epoch;  /* the entry is stale unless this is the table's key_epoch */
+    uint16_t key_id; /* of the group key, or 0 if the entry is empty */
+};
+
 /* The larger parts of an association lie apart, in the order of the senders' first frames, so that
  * they take as few pages as possible. */
 struct sl_associations {
     struct sl_association *each;
+    struct sl_derived_key *derived; /* parallel to `each`; NULL if all members can have a slot */
+    uint32_t key_epoch;
     struct sl_replay *replays;
     uint8_t *keys;     /* prepared keys: a struct sl_aead_key every key_bytes bytes */
     uint32_t *holders; /* by slot: the index in `each` of the association that has it */
@@ -77,6 +87,13 @@ static inline struct sl_replay *sl_association_replay(const struct sl_associatio
                                                       const struct sl_association *a)
 {
     return &table->replays[a->slot];
+}
+
+/** Return the association's entry in the cache of derived keys, or NULL if there is no cache. */
+static inline struct sl_derived_key *sl_association_derived(const struct sl_associations *table,
+                                                            const struct sl_association *a)
+{
+    return table->derived != NULL ? &table->derived[a - table->each] : NULL;
 }
 
 /* The hash is a keyed folded multiply, because SipHash is too slow for every packet. A second

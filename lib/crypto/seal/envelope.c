@@ -8,15 +8,13 @@
 #define LABEL_BYTES  16
 #define SENDER_BYTES (SL_HEADER_LANE_AT - AT_CLUSTER) /* cluster, sender, boot salt */
 
-void sl_envelope_key(const struct sl_aead *aeads, const struct sl_group_key *group,
-                     const uint8_t *pair_secret, const uint8_t *frame, uint32_t number,
-                     struct sl_aead_key *key)
+void sl_envelope_derive(const struct sl_group_key *group, const uint8_t *pair_secret,
+                        const uint8_t *frame, uint32_t number, uint8_t raw[SL_AEAD_KEY_BYTES_MAX])
 {
     struct {
         uint8_t label[LABEL_BYTES], suite, sender[SENDER_BYTES], number[4];
         uint8_t group_secret[SL_SECRET_BYTES]; /* for a pair only: who lacks the group key is out */
     } info = {.suite = group->suite};
-    uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
     const uint32_t raw_bytes = sl_suite_key_bytes((enum sl_suite)group->suite);
     memcpy(info.label, "starling 1 frame", LABEL_BYTES);
     memcpy(info.sender, frame + AT_CLUSTER, SENDER_BYTES);
@@ -26,8 +24,17 @@ void sl_envelope_key(const struct sl_aead *aeads, const struct sl_group_key *gro
         sl_derive(pair_secret, &info, sizeof(info), raw, raw_bytes);
     else
         sl_derive(group->secret, &info, sizeof(info) - SL_SECRET_BYTES, raw, raw_bytes);
-    sl_aead_key_set(&aeads[group->suite], key, raw);
     explicit_bzero(&info, sizeof(info));
+    sl_secret_scrub();
+}
+
+void sl_envelope_key(const struct sl_aead *aeads, const struct sl_group_key *group,
+                     const uint8_t *pair_secret, const uint8_t *frame, uint32_t number,
+                     struct sl_aead_key *key)
+{
+    uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
+    sl_envelope_derive(group, pair_secret, frame, number, raw);
+    sl_aead_key_set(&aeads[group->suite], key, raw);
     explicit_bzero(raw, sizeof(raw));
     sl_secret_scrub();
 }

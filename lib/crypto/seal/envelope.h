@@ -65,4 +65,8 @@ void sl_envelope_key(const struct sl_aead *aeads, const struct sl_group_key *gro
                      const uint8_t *pair_secret, const uint8_t *frame, uint32_t number,
                      struct sl_aead_key *key);
 
+/** Derive the key that sl_envelope_key() prepares. The caller must wipe @p raw. */
+void sl_envelope_derive(const struct sl_group_key *group, const uint8_t *pair_secret,
+                        const uint8_t *frame, uint32_t number, uint8_t raw[SL_AEAD_KEY_BYTES_MAX]);
+
 __END_DECLS

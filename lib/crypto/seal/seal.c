@@ -19,6 +19,7 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
     *seal = (struct sl_seal){.node = node, .lane = lane};
     seal->own = sl_arena_take(arena, 1, prepared_bytes);
     seal->trial_key = sl_arena_take(arena, 1, prepared_bytes);
+    seal->trial_raw = sl_arena_take(arena, 1, SL_AEAD_KEY_BYTES_MAX);
     seal->old_quotas = sl_arena_take(arena, SL_OLD_QUOTAS, sizeof(*seal->old_quotas));
     bool whole = sl_associations_create(&seal->heard, arena, max_members, prepared_bytes);
     if (node->pairs != NULL) {
@@ -233,10 +234,19 @@ static bool prepare_key(struct sl_seal *s, const struct candidate *c)
     uint8_t secret[SL_SECRET_BYTES];
     if (is_pair && !sl_pairs_read(s->node->pairs, header->sender_id, secret))
         return false;
-    sl_envelope_key(s->node->aeads, c->group, is_pair ? secret : NULL, c->frame->frame,
-                    sl_key_number(header->counter), s->trial_key);
+    sl_envelope_derive(c->group, is_pair ? secret : NULL, c->frame->frame,
+                       sl_key_number(header->counter), s->trial_raw);
+    sl_aead_key_set(&s->node->aeads[c->group->suite], s->trial_key, s->trial_raw);
     explicit_bzero(secret, sizeof(secret));
     return true;
+}
+
+static void record_pair_sender(struct sl_seal *s, const struct sl_sealed *f)
+{
+    if (!is_of_pair(f))
+        return;
+    const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, f->header->sender_id);
+    s->pair_keys.each[slot].boot_salt = f->header->boot_salt;
 }
 
 static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
@@ -246,10 +256,44 @@ static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_ass
         return; /* a late frame: its sender has gone on to the next key */
     a->key_id = c->group->id;
     memcpy(sl_association_key(c->heard, a), s->trial_key, c->heard->key_bytes);
-    if (is_of_pair(c->frame)) {
-        const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, header->sender_id);
-        s->pair_keys.each[slot].boot_salt = header->boot_salt;
+    record_pair_sender(s, c->frame);
+    struct sl_derived_key *derived = sl_association_derived(c->heard, a);
+    if (derived != NULL) {
+        memcpy(derived->raw, s->trial_raw, sizeof(derived->raw));
+        derived->epoch = c->heard->key_epoch;
+        derived->key_id = c->group->id;
     }
+}
+
+/* Returns NULL if the frame's key is not in the cache. */
+static const struct sl_derived_key *find_derived_key(const struct candidate *c)
+{
+    const struct sl_association *a = c->association;
+    if (a == NULL || sl_key_number(a->accepted.newest) != sl_key_number(c->frame->header->counter))
+        return NULL;
+    const struct sl_derived_key *key = sl_association_derived(c->heard, a);
+    return key != NULL && key->epoch == c->heard->key_epoch && key->key_id == c->group->id ? key
+                                                                                           : NULL;
+}
+
+/* Opens a frame of a sender that has lost its slot. Only a frequent sender, which needs a replay
+ * window, gets one again. Rare senders would merely evict each other. */
+static __attribute__((noinline)) enum sl_drop
+open_with_derived_key(struct sl_seal *s, const struct candidate *c,
+                      const struct sl_derived_key *key)
+{
+    const struct sl_aead *aead = &s->node->aeads[c->group->suite];
+    struct sl_association *a = c->association;
+    sl_aead_key_set(aead, s->trial_key, key->raw);
+    if (!opens(aead, s->trial_key, c->frame))
+        return SL_DROP_FORGED;
+    if (!sl_replay_jumps(a->accepted, c->frame->header->counter)) {
+        sl_associations_give_slot(c->heard, a);
+        a->key_id = c->group->id;
+        memcpy(sl_association_key(c->heard, a), s->trial_key, c->heard->key_bytes);
+    }
+    record_pair_sender(s, c->frame);
+    return note(c, a);
 }
 
 /* Returns whether a frame with an old counter may be opened. Anybody can replay such frames, so
@@ -377,8 +421,10 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
     if (__builtin_expect(is_first || b->suite != c->group->suite, 0))
         open_batch(s, b); /* the batch may use an association that this frame changes */
     if (__builtin_expect(is_first, 0)) {
-        b->has_changed = true;
-        c->frame->refused = open_first(s, c);
+        const struct sl_derived_key *derived = find_derived_key(c);
+        b->has_changed |= derived == NULL;
+        c->frame->refused =
+            derived != NULL ? open_with_derived_key(s, c, derived) : open_first(s, c);
         return;
     }
     b->suite = c->group->suite;
@@ -411,6 +457,11 @@ find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sea
         c->association = a;
         if (a != NULL && !sl_replay_jumps(a->accepted, counter))
             __builtin_prefetch(sl_replay_word(sl_association_replay(heard, a), counter), 1);
+        if (a != NULL && a->key_id == 0 && heard->derived != NULL) {
+            const struct sl_derived_key *derived = sl_association_derived(heard, a);
+            __builtin_prefetch(derived->raw);
+            __builtin_prefetch(&derived->key_id);
+        }
     }
     return found;
 }

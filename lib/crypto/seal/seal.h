@@ -82,6 +82,7 @@ struct sl_seal {
     uint32_t life_from, key_number;
     struct sl_aead_key *own;       /* prepared */
     struct sl_aead_key *trial_key; /* the key of a sender whose first frame is being opened */
+    uint8_t *trial_raw;            /* the same key as it was derived */
 
     struct sl_associations heard;
     uint64_t heard_ring_number; /* the keys of all associations come from this ring */

@@ -504,4 +504,28 @@ TEST(Seal, WithMoreSendersThanPreparedKeysNoFrameOpensTwice)
     EXPECT_EQ(b.seal.heard.slots_used, (uint32_t)SL_PREPARED_KEYS_MAX);
 }
 
+TEST(Seal, DerivedKeysOutliveTheirSlotsButNotTheKeyRing)
+{
+    constexpr uint32_t SENDERS = SL_PREPARED_KEYS_MAX + 1000;
+    Node b(11, BORN, 1, 0, nullptr, SENDERS);
+    for (uint32_t i = 0; i < SENDERS; i++)
+        ASSERT_EQ(b.receive(frame_of(i, 1)), SL_DROP_COUNT);
+    b.ring.keys[0].secret[0] ^= 1; /* any further derivation yields a wrong key */
+    const uint32_t next_slot = b.seal.heard.next_slot;
+    for (uint32_t i = 0; i < SENDERS; i++) {
+        const Bytes frame = frame_of(i, 5000);
+        Bytes forged = frame;
+        forged.back() ^= 1;
+        ASSERT_EQ(b.receive(forged), SL_DROP_FORGED) << i;
+        ASSERT_EQ(b.receive(frame), SL_DROP_COUNT) << i;
+        ASSERT_EQ(b.receive(frame), SL_DROP_REPLAYED) << i;
+    }
+    EXPECT_EQ(b.seal.heard.next_slot, next_slot) << "rare senders evict nobody";
+    EXPECT_EQ(b.receive(frame_of(0, 4999)), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(frame_of(0, 4999)), SL_DROP_REPLAYED);
+    EXPECT_EQ(b.receive(frame_of(1, 1 << SL_KEY_FRAMES_BITS)), SL_DROP_FORGED);
+    b.ring.number++;
+    EXPECT_EQ(b.receive(frame_of(2, 10000)), SL_DROP_FORGED);
+}
+
 } // namespace
