@@ -83,7 +83,6 @@ net_sources = files(
   'net/neighbour_table.c',
   'net/net.c',
   'net/next_hop.c',
-  'net/predicted_headers.c',
   'modules/bfd/bfd.c',
   'modules/lease/served.c',
 )

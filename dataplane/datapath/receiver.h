@@ -15,7 +15,7 @@
 #include "lib/fastpath/predicted_ping.h"
 #include "lib/store/view/published.h"
 #include "ports/net/neighbour.h"
-#include "ports/net/predicted_headers.h"
+#include "ports/net/net.h"
 
 __BEGIN_DECLS
 
@@ -31,9 +31,7 @@ struct sl_receiver {
     uint16_t ethdev_id;
     uint16_t queue;
     struct sl_predicted predicted;
-    struct sl_net_predicted net_predicted;
     uint32_t answered;    /* frames answered since the worker last recorded their latency */
-    bool was_predicted;   /* the last burst had predicted packets */
     uint16_t freed_count; /* finished packets of this burst */
     struct rte_mbuf *freed[SL_BURST];
 };
@@ -72,13 +70,8 @@ void sl_receiver_stop(struct sl_receiver *r);
  * packets. */
 unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns);
 
-/* Handles up to SL_BURST packets that the caller has received. Their order may change. */
+/* Handles up to SL_BURST packets that the caller has received. */
 void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
                       uint64_t now_ns);
-
-/* Answers the predicted PINGs of a burst. Moves the other packets to the front, and
- * returns how many there are. */
-unsigned sl_receiver_predicted(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
-                               uint64_t now_ns);
 
 __END_DECLS

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/fastpath/predicted_ping.h"
 
-#include "lib/base/assert.h"
-#include "lib/base/sum.h"
 #include "lib/fastpath/backlog.h"
 #include "lib/fastpath/pass_private.h"
 
@@ -23,16 +21,8 @@ static void make_match(struct sl_predicted *u)
     must_be(u, AT_VERSION, SL_WIRE_VERSION, 1);
     must_be(u, SL_HEADER_TYPE_AT, SL_FRAME_PING, 1);
     must_be(u, AT_CLUSTER, u->fast->cluster_id, 4);
-    if (u->lane->seal == NULL) {    /* else these fields were checked when the frame was opened */
-        must_be(u, AT_FLAGS, 0, 2); /* and the suite */
-        must_be(u, SL_HEADER_KEY_AT, 0, 4); /* key id and check */
-        u->mask[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
-        must_be(u, AT_TAG, 0, 8);
-        must_be(u, AT_TAG + 8, 0, 8);
-    }
     must_be(u, AT_TARGET, u->fast->self_id, 8);
     must_be(u, SL_PROBE_WORD_AT, u->self_word, 8);
-    memcpy(&u->start, u->match, sizeof(u->start));
 }
 
 static void make_ack(struct sl_predicted *u)
@@ -50,7 +40,6 @@ static void make_ack(struct sl_predicted *u)
     sl_header_turn(u->ack, &header);
     sl_be64_store(u->ack + AT_TARGET, u->fast->self_id);
     sl_be64_store(u->ack + SL_PROBE_WORD_AT, u->self_word);
-    u->ack_sum = sl_sum(u->ack, sizeof(u->ack));
 }
 
 static void make_templates(struct sl_predicted *u)
@@ -92,10 +81,6 @@ static void note_block(struct sl_predicted *u)
     uint64_t sent = sl_meter_sum(&u->lane->piggybacked, u->now_ns);
     u->blocks_room_bytes = quota > sent ? quota - sent : 0;
     u->blocks_load_bytes = room_of(u, SL_BLOCKS_SIXTEENTHS);
-    if (u->block->number == u->block_number)
-        return;
-    u->block_number = u->block->number;
-    u->block_sum = sl_sum(u->block->records, u->block->bytes);
 }
 
 void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
@@ -108,7 +93,6 @@ void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, stru
     sl_backlog_note_frame(lane, now_ns);
     const uint64_t room_bytes = room_of(u, SL_LOW_LOAD_SIXTEENTHS);
     u->room_bytes = sl_backlog_is_read(lane, now_ns) ? 0 : room_bytes;
-    u->denied = lane->seal == NULL ? __atomic_load_n(&fast->denied, __ATOMIC_ACQUIRE) : NULL;
     make_templates(u);
     note_block(u);
 }
@@ -128,22 +112,6 @@ void sl_predicted_end(struct sl_predicted *u)
     sl_count(&counters->pings_fastpath, u->frames);
     sl_count(&counters->records_stale, u->stale_count);
     sl_count(&counters->settled_frames, u->settled_count);
-}
-
-void sl_predicted_prefetch_senders(const struct sl_predicted *u, const uint64_t *ids,
-                                   uint32_t count)
-{
-    const struct sl_store *store = sl_view_store(u->fast->view);
-    uint32_t slots[SL_PREDICTED_GROUP];
-    SL_ASSERT(count <= SL_PREDICTED_GROUP);
-    for (uint32_t i = 0; i < count; i++)
-        sl_store_prefetch_item(store, ids[i]);
-    for (uint32_t i = 0; i < count; i++) {
-        slots[i] = sl_store_find(store, ids[i], NULL);
-        sl_store_prefetch_slot(store, slots[i]);
-    }
-    for (uint32_t i = 0; i < count; i++)
-        sl_store_prefetch_cold(store, slots[i]);
 }
 
 bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,

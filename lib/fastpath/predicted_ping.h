@@ -6,9 +6,10 @@
  * left unchanged for the stages (stages.h). Both paths must decide alike about predicted frames.
  *
  * These functions work on plain bytes, as act does between open and seal. For each burst:
- * sl_predicted_begin(); for each frame sl_predicted_matches(), sl_predicted_are_stale(),
- * sl_predicted_answer() and sl_predicted_count(); sl_predicted_end(). Threads as in fast.h.
+ * sl_predicted_begin(); sl_predicted_act() for each frame; sl_predicted_end(). Threads as in
+ * fast.h.
  */
+#include "lib/fastpath/act.h"
 #include "lib/fastpath/lane.h"
 #include "lib/wire/frame_take.h"
 #include "lib/wire/record_prefix.h"
@@ -27,21 +28,14 @@ struct sl_predicted {
     uint8_t match[SL_PREDICTED_BYTES]; /* a predicted frame's bytes where `mask` has ones */
     uint8_t mask[SL_PREDICTED_BYTES];
     uint8_t ack[SL_PREDICTED_BYTES]; /* zeros where it repeats the PING's bytes */
-    uint64_t ack_sum;                /* sum of its 32-bit words, in memory's order */
-    uint16_t start;                  /* a predicted frame's version and type, in memory's order */
     uint64_t view_hash, authority_revision, self_word;
     uint32_t unsettled;
     bool is_made;
-
-    /* The block of rumours last seen. */
-    uint64_t block_number; /* 0: none yet */
-    uint64_t block_sum;    /* the block's sum, like ack_sum */
 
     /* State of the current burst. */
     const struct sl_fast *fast;
     struct sl_lane *lane;
     const struct sl_rumour_block *block; /* NULL: there are no rumours */
-    const struct sl_denied *denied;      /* NULL: nobody is denied, or that was checked before */
     uint64_t now_ns;
     uint64_t
         room_bytes; /* bytes that may still be received and sent while the load counts as low */
@@ -59,12 +53,6 @@ struct sl_predicted_ping {
     uint64_t prober_id;
     uint32_t probe; /* in memory's order, because it is only copied */
     bool is_settled;
-};
-
-/* What an ACK's checksum needs, so that the ACK need not be read again. */
-struct sl_predicted_ack {
-    uint32_t length_bytes;
-    uint64_t sum; /* sum of its 32-bit words, in memory's order; carries not folded */
 };
 
 void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
@@ -98,37 +86,21 @@ sl_predicted_matches(const struct sl_predicted *u, const uint8_t *frame, uint32_
     ping->prober_id = sl_be64_load(frame + AT_PROBER);
     ping->is_settled =
         ((sl_be32_load(frame + SL_HEADER_SUMMARY_AT + 4) & SL_UNSETTLED_MASK) | u->unsettled) == 0;
-    if (__builtin_expect(u->denied != NULL, 0) && sl_denied_has(u->denied, ping->sender_id))
-        return false;
     /* One verdict over all fields, because a jump for each costs more. */
     return ((wrong[0] | wrong[1]) == 0) & (counter != 0) & (ping->sender_id != 0) &
            (ping->sender_id != self_id) & (ping->prober_id != 0) & (ping->prober_id != self_id) &
            (!ping->is_settled | (hash == u->view_hash)) & sl_predicted_has_room(u, length_bytes);
 }
 
-/* Members outside their home line: about one in eleven if the table is two thirds full. */
-#define SL_PREDICTED_LATE 6
-
-/* The result of filtering a frame's records. */
-struct sl_predicted_records {
-    uint64_t count;
-    uint32_t late_count;
-    /* Records whose look-ups wait for memory. `word` is raised by 1 if an equal word is news. */
-    struct {
-        uint64_t id, word;
-    } late[SL_PREDICTED_LATE];
-};
-
-/* Are all records behind the body valid, of members, and stale? is_far: the table exceeds the
- * caches, so some look-ups are left for sl_predicted_late_are_stale(). */
+/* Returns whether all records behind the body are valid, about members, and stale. */
 static inline __attribute__((always_inline)) bool
 sl_predicted_are_stale(const struct sl_predicted *u, const uint8_t *at, const uint8_t *end,
-                       bool is_far, struct sl_predicted_records *records)
+                       uint64_t *stale_count)
 {
     const struct sl_view *view = u->fast->view;
     const uint64_t self_id = u->fast->self_id;
     uint64_t count = 0;
-    uint32_t length, late_count = 0;
+    uint32_t length;
     uint8_t type;
     uint64_t id, word;
     for (; at < end; at += length, count++) {
@@ -139,29 +111,11 @@ sl_predicted_are_stale(const struct sl_predicted *u, const uint8_t *at, const ui
         word += SL_RECORDS_NEWS_IF_EQUAL >> type & 1;
         if (__builtin_expect(id == self_id, 0))
             return false;
-        uint64_t held;
-        if (!is_far || late_count == SL_PREDICTED_LATE) {
-            held = sl_view_word(view, id);
-        } else if (__builtin_expect(!sl_view_word_or_prefetch(view, id, &held), 0)) {
-            records->late[late_count].id = id;
-            records->late[late_count++].word = word;
-            continue;
-        }
-        if (__builtin_expect(word > held, 0))
+        if (__builtin_expect(word > sl_view_word(view, id), 0))
             return false;
     }
-    records->count = count;
-    records->late_count = late_count;
+    *stale_count = count;
     return true;
-}
-
-static inline bool sl_predicted_late_are_stale(const struct sl_predicted *u,
-                                               const struct sl_predicted_records *records)
-{
-    bool news = false;
-    for (uint32_t i = 0; i < records->late_count; i++)
-        news |= records->late[i].word > sl_view_word(u->fast->view, records->late[i].id);
-    return !news;
 }
 
 /* Does this peer have the block of rumours already, or is there none for it? *key is set to the key
@@ -172,47 +126,32 @@ static inline bool sl_predicted_has_block(const struct sl_predicted *u,
 {
     if (u->block == NULL || ping->sender_id != ping->prober_id)
         return true;
-    *key = sl_lane_block_key(ping->sender_id, from, u->block_number);
+    *key = sl_lane_block_key(ping->sender_id, from, u->block->number);
     return u->lane->blocks_sent[*key >> 54] == *key;
 }
-
-/* Frames whose look-ups wait for memory together. */
-#define SL_PREDICTED_GROUP 16
-
-/* Loads what sl_predicted_take_block() reads of these senders. */
-void sl_predicted_prefetch_senders(const struct sl_predicted *u, const uint64_t *ids,
-                                   uint32_t count);
 
 /* May this peer be sent the whole block? If so, it counts as sent. false: only the stages can
  * decide how much of it may be sent. key: from sl_predicted_has_block(). */
 bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
                              const struct sl_frame_io *io, uint64_t key);
 
-/* Writes the ACK over the PING, with the block of rumours behind it if that was taken. */
-static inline __attribute__((always_inline)) struct sl_predicted_ack
+/* Writes the ACK over the PING, with the block of rumours behind it if that was taken. Returns its
+ * length. */
+static inline __attribute__((always_inline)) uint32_t
 sl_predicted_answer(struct sl_predicted *u, uint8_t *frame, const struct sl_predicted_ping *ping,
                     bool with_block)
 {
-    struct sl_predicted_ack ack = {SL_PREDICTED_BYTES, u->ack_sum};
-    struct sl_lane *lane = u->lane;
-    uint64_t stamp = htobe64((uint64_t)lane->id << 56 | ++lane->counter);
-    uint64_t prober = htobe64(ping->prober_id);
     for (uint32_t i = 0; i < SL_PREDICTED_BYTES; i += sizeof(sl_predicted_chunk)) {
         sl_predicted_chunk chunk; /* a memcpy of all may become a slow string instruction */
         memcpy(&chunk, u->ack + i, sizeof(chunk));
         memcpy(frame + i, &chunk, sizeof(chunk));
     }
-    memcpy(frame + SL_HEADER_LANE_AT, &stamp, sizeof(stamp));
     memcpy(frame + SL_HEADER_PROBE_AT, &ping->probe, sizeof(ping->probe));
-    memcpy(frame + AT_PROBER, &prober, sizeof(prober));
-    ack.sum +=
-        (stamp & UINT32_MAX) + (stamp >> 32) + ping->probe + (prober & UINT32_MAX) + (prober >> 32);
-    if (__builtin_expect(with_block, 0)) {
-        memcpy(frame + SL_PREDICTED_BYTES, u->block->records, u->block->bytes);
-        ack.length_bytes += u->block->bytes;
-        ack.sum += u->block_sum;
-    }
-    return ack;
+    sl_be64_store(frame + AT_PROBER, ping->prober_id);
+    if (__builtin_expect(!with_block, 1))
+        return SL_PREDICTED_BYTES;
+    memcpy(frame + SL_PREDICTED_BYTES, u->block->records, u->block->bytes);
+    return SL_PREDICTED_BYTES + u->block->bytes;
 }
 
 /* Counts a frame that was answered. */
@@ -227,6 +166,33 @@ static inline void sl_predicted_count(struct sl_predicted *u, const struct sl_pr
     u->sent_bytes += sent_bytes;
     u->stale_count += stale_count;
     u->settled_count += ping->is_settled;
+}
+
+/**
+ * Reply to an admitted and opened frame, in place, if it is a predicted PING.
+ *
+ * @return
+ *   False if the frame is unchanged and must go to sl_fast_act().
+ */
+static inline bool sl_predicted_act(struct sl_predicted *u, struct sl_frame *frame)
+{
+    struct sl_frame_io *io = frame->io;
+    struct sl_predicted_ping ping;
+    const uint32_t length_bytes = io->length_bytes;
+    uint64_t key, stale_count;
+    if (frame->header.type != SL_FRAME_PING || length_bytes < SL_PREDICTED_BYTES ||
+        !sl_predicted_matches(u, io->bytes, length_bytes, &ping) ||
+        !sl_predicted_are_stale(u, io->bytes + SL_PREDICTED_BYTES, io->bytes + length_bytes,
+                                &stale_count))
+        return false;
+    const bool with_block = !sl_predicted_has_block(u, &ping, &io->from, &key);
+    if (__builtin_expect(with_block, 0) && !sl_predicted_take_block(u, ping.sender_id, io, key))
+        return false;
+    io->length_bytes = sl_predicted_answer(u, io->bytes, &ping, with_block);
+    io->to_engine = false;
+    sl_predicted_count(u, &ping, length_bytes, io->length_bytes, stale_count);
+    frame->verdict = SL_VERDICT_ANSWER;
+    return true;
 }
 
 __END_DECLS

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/datapath/receiver.h"
 #include "lib/base/assert.h"
+#include "tests/dpdk/datapath/predicted_path.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/merlin.h"
 
@@ -72,17 +72,11 @@ static void reset(struct merlin *node)
 
 static void go_the_predicted_way(struct merlin *node, const struct sl_net *net, struct outcome *out)
 {
-    struct sl_transmitter transmitter = {0};
-    struct sl_receiver receiver = {.fast = &node->fast,
-                                   .net = net,
-                                   .transmitter = &transmitter,
-                                   .lane = &node->lane,
-                                   .counters = &node->counters,
-                                   .was_predicted = true};
-    struct rte_mbuf *m = &out->packet.m;
+    struct sl_predicted predicted = {.is_made = false};
     reset(node);
-    sl_net_predicted_init(&receiver.net_predicted, net);
-    out->is_answered = sl_receiver_predicted(&receiver, &m, 1, 1) == 0;
+    sl_predicted_begin(&predicted, &node->fast, &node->lane, 1);
+    out->is_answered = answer_if_predicted(&predicted, net, &out->packet.m);
+    sl_predicted_end(&predicted);
     out->lane = node->lane;
     out->counters = node->counters;
 }

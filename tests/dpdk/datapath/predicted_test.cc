@@ -10,7 +10,7 @@
 #include <cstdlib>
 #include <random>
 
-#include "dataplane/datapath/receiver.h"
+#include "tests/dpdk/datapath/predicted_path.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 
 namespace
@@ -76,15 +76,6 @@ class Predicted : public FastTest
         net.udp_ports = 2;
         net.mtu = 1500;
         net.rx_checksum = true; // for packets whose flags say that the device has checked them
-        transmitter = {};
-        receiver = {};
-        receiver.fast = &fast;
-        receiver.net = &net;
-        receiver.transmitter = &transmitter;
-        receiver.lane = &lane;
-        receiver.counters = &counters;
-        receiver.was_predicted = true;
-        sl_net_predicted_init(&receiver.net_predicted, &net);
     }
 
     uint64_t draw(uint64_t below)
@@ -226,9 +217,9 @@ class Predicted : public FastTest
         sl_lane lane_before = lane, other_lane = lane;
         sl_counters before = counters, other_counters = counters;
         other_lane.counters = &other_counters;
-        transmitter.count = 0;
-        receiver.was_predicted = true;
-        bool taken = sl_receiver_predicted(&receiver, &m, 1, now) == 0;
+        sl_predicted_begin(&path, &fast, &lane, now);
+        bool taken = answer_if_predicted(&path, &net, m);
+        sl_predicted_end(&path);
         bool answered = go_the_long_way(&other, &other_lane);
         other_lane.counters = &counters;
         if (taken) {
@@ -282,32 +273,26 @@ class Predicted : public FastTest
     unsigned compare_burst(const std::vector<Packet> &burst)
     {
         std::vector<Packet> predicted = burst, other = burst;
-        std::vector<rte_mbuf *> packets;
-        for (Packet &packet : predicted)
-            packets.push_back(&packet.m);
-        const std::vector<rte_mbuf *> all = packets;
         for (sl_meter *meter : {&lane.meter, &lane.piggybacked})
             sl_meter_sum(meter, now);
         sl_lane other_lane = lane;
         sl_counters other_counters = counters;
         other_lane.counters = &other_counters;
-        transmitter.count = 0;
-        receiver.was_predicted = true;
-        packets.resize(
-            sl_receiver_predicted(&receiver, packets.data(), (unsigned)packets.size(), now));
-        packets.insert(packets.end(), transmitter.packets, transmitter.packets + transmitter.count);
-        EXPECT_TRUE(std::is_permutation(packets.begin(), packets.end(), all.begin(), all.end()));
-        for (unsigned i = 0; i < transmitter.count; i++) {
-            size_t at =
-                (size_t)(std::find(all.begin(), all.end(), transmitter.packets[i]) - all.begin());
+        unsigned answered = 0;
+        sl_predicted_begin(&path, &fast, &lane, now);
+        for (size_t at = 0; at < burst.size(); at++) {
+            if (!answer_if_predicted(&path, &net, &predicted[at].m))
+                continue;
+            answered++;
             EXPECT_TRUE(go_the_long_way(&other[at], &other_lane));
             EXPECT_EQ(predicted[at].bytes(), other[at].bytes());
         }
         other_lane.counters = &counters;
-        other_counters.pings_fastpath += transmitter.count;
+        sl_predicted_end(&path);
+        other_counters.pings_fastpath += answered;
         EXPECT_EQ(memcmp(&lane, &other_lane, sizeof(lane)), 0);
         EXPECT_EQ(memcmp(&counters, &other_counters, sizeof(counters)), 0);
-        return transmitter.count;
+        return answered;
     }
 
     /* Returns how many were predicted. */
@@ -345,7 +330,7 @@ class Predicted : public FastTest
         uint64_t predicted = 0;
         lane.lane_count = 3;
         for (uint64_t i = 0; i < count && !HasFailure(); i++) {
-            std::vector<Packet> burst(1 + draw(SL_BURST - 1)); // a full one would be sent
+            std::vector<Packet> burst(1 + draw(SL_BURST));
             for (Packet &packet : burst) {
                 uint32_t peer = (uint32_t)draw(40);
                 wrap(draw_ping(MANY + peer), v4(100 + peer), &packet);
@@ -362,8 +347,7 @@ class Predicted : public FastTest
     static constexpr uint64_t MANY = 0x1000, SIX = 0x6666;
     std::mt19937_64 random{7};
     sl_net net{};
-    sl_transmitter transmitter{};
-    sl_receiver receiver{};
+    sl_predicted path{};
 };
 
 uint64_t packets()

@@ -2,7 +2,6 @@
 /* Members whose frames are refused before they are parsed. */
 #include <set>
 
-#include "lib/fastpath/predicted_ping.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 
 namespace
@@ -36,17 +35,6 @@ TEST_F(Denied, OnlyDeniedMembersGetNoAnswer)
     EXPECT_EQ(run(ping(B)), SL_VERDICT_ANSWER);
     ASSERT_TRUE(sl_denied_set(&denied, A, false));
     EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
-}
-
-TEST_F(Denied, TheShortWayRefusesThemToo)
-{
-    sl_predicted predicted{};
-    sl_predicted_ping taken;
-    const Bytes frame = probe(SL_FRAME_PING, A, SELF, A, word(5, SL_ALIVE));
-    sl_predicted_begin(&predicted, &fast, &lane, now);
-    ASSERT_TRUE(sl_predicted_matches(&predicted, frame.data(), (uint32_t)frame.size(), &taken));
-    ASSERT_TRUE(sl_denied_set(&denied, A, true));
-    EXPECT_FALSE(sl_predicted_matches(&predicted, frame.data(), (uint32_t)frame.size(), &taken));
 }
 
 /* Ids that share bits and places of the list, added and removed in any order. */
