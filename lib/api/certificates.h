@@ -26,8 +26,11 @@ struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine
 /** Return whether the member in @p slot is excluded for its certificate's dates. Any thread. */
 bool sl_engine_is_expired(const struct sl_engine *engine, uint32_t slot);
 
-/** Return whether this node does not sign, but has received a signed record. Any thread. */
+/** Return whether this node lacks a signature or certificate that a peer has. Any thread. */
 bool sl_engine_is_unsigned_among_signers(const struct sl_engine *engine);
+
+/** Return whether such peers may be rejecting this node: none has probed it. Engine thread only. */
+bool sl_engine_awaits_admission(const struct sl_engine *engine);
 
 /** Describe in @p text an expiry that is near or past. Return false if no warning is due. */
 bool sl_certificate_format_warning(uint32_t until_s, uint64_t now_s,

@@ -88,6 +88,27 @@ TEST_F(NodeAlarms, UnsignedNodeAmongSignersReportsItAndTakesNoTraffic)
     EXPECT_FALSE(c.Sees(c));
 }
 
+TEST_F(NodeAlarms, NodeWithoutRequiredCertificateReportsItAndTakesNoTraffic)
+{
+    const Credentials of_a("a", 1, kNowS), of_b("b", 2, kNowS);
+    of_a.Give(a.options);
+    b.options.node_key = of_b.texts[0].c_str();
+    a.Start();
+    b.Start({&a});
+    EXPECT_TRUE(Becomes(b, "not-signed", true));
+    EXPECT_FALSE(b.Sees(b));
+}
+
+TEST_F(NodeAlarms, BootstrappedNodeStaysUpIfOneJoinerRejectsIt)
+{
+    const Credentials of_b("b", 2, kNowS);
+    of_b.Give(b.options);
+    a.Start();
+    b.Start({&a});
+    ASSERT_TRUE(network.Until([&] { return a.Sees(a) && a.Sees(b); }));
+    EXPECT_FALSE(network.Until([&] { return !a.Sees(a); }, 5000));
+}
+
 TEST_F(NodeAlarms, UnsignedNodeStaysUpWhileSignersAcceptIt)
 {
     const Credentials of_a("a", 1, kNowS);

@@ -52,6 +52,16 @@ bool sl_engine_is_unsigned_among_signers(const struct sl_engine *e)
     return __atomic_load_n(&e->detect->reachability.has_signing_peers, __ATOMIC_RELAXED);
 }
 
+bool sl_engine_awaits_admission(const struct sl_engine *e)
+{
+    /* One misconfigured joiner must not take the cluster's first node out of service. */
+    const bool is_first =
+        !e->detect->reachability.is_joiner && !sl_endpoint_is_set(&e->up.joined_by);
+    const uint32_t min_peers = is_first ? 2 : 1;
+    return sl_engine_is_unsigned_among_signers(e) && e->peers.count >= min_peers &&
+           SL_LANE_TOTAL(e, pings_answered) == 0;
+}
+
 bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
 {
     const uint64_t claimed_ns = e->started_ns + e->member->ages.since_s[slot] * SL_SECOND_NS;
@@ -75,7 +85,7 @@ static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
     /* Peers with slower timers would be silent too, but would not accuse this node. A node that has
      * never been probed, although a peer shares its view, does not wait for an accusation. Nor does
      * an unsigned node among signing peers, which never admit it and so never accuse it. */
-    const bool expects_probes = e->member->settle.agreed_ns != 0 || r->has_signing_peers;
+    const bool expects_probes = e->member->settle.agreed_ns != 0 || sl_engine_awaits_admission(e);
     const bool is_confirmed =
         e->stats.refutations > r->refutations || (pings == 0 && expects_probes);
     return is_confirmed && acks - r->acks >= ACKS_NEEDED &&

@@ -28,7 +28,8 @@ struct sl_reachability {
     uint64_t silent_since_ns; /* the last poll before the first ACK since then */
     uint64_t claimed_ns;      /* when the field was last added, renewed, or removed */
     uint32_t pings_needed;    /* to count as reachable again */
-    bool has_signing_peers;   /* although this node does not sign; other threads load relaxed */
+    bool is_joiner;           /* this node has seeds, and is not one of them */
+    bool has_signing_peers;   /* see sl_engine_is_unsigned_among_signers(); loaded relaxed */
 };
 
 /* Update this node's claim and the unreachable gauge. Call it once per probe period. */

@@ -105,11 +105,18 @@ static bool is_unsigned_claim(const struct sl_engine *e, const struct sl_record_
            !sl_record_is_signed(r->at);
 }
 
-/* Only a node that keeps signatures has them checked, so other nodes drop them. */
-static void strip(struct sl_engine *e, struct sl_record *r)
+/* Return whether the record has a signature or a certificate, and this node's claims do not. */
+static bool has_stronger_credentials(const struct sl_engine *e, const struct sl_record *r)
 {
-    if (r->signature != NULL)
-        __atomic_store_n(&e->detect->reachability.has_signing_peers, true, __ATOMIC_RELAXED);
+    if (!e->evidence.keeps_signatures)
+        return r->signature != NULL;
+    return r->type == SL_RECORD_ALIVE && !e->config.credentials->has_authority &&
+           r->identity.signed_last.tail_bytes == SL_TAIL_BYTES_MAX;
+}
+
+/* Only a node that keeps signatures has them checked, so other nodes drop them. */
+static void strip(struct sl_record *r)
+{
     r->signature = NULL;
     r->identity.signed_last = (struct sl_signed){.tail_bytes = 0};
 }
@@ -131,8 +138,10 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
         return true;
     if (!sl_record_next(&cursor, &record, &error))
         return false;
+    if (has_stronger_credentials(e, &record))
+        __atomic_store_n(&e->detect->reachability.has_signing_peers, true, __ATOMIC_RELAXED);
     if (!e->evidence.keeps_signatures)
-        strip(e, &record);
+        strip(&record);
     if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
         sl_merge_leaver(e, source, &record);
     else if (record.id == e->self_id)

@@ -280,6 +280,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     e->now_ns = now_ns;
     struct sl_join *join = &e->sync->join;
     take_seeds(e, seeds, seed_count);
+    e->detect->reachability.is_joiner = !may_begin(e);
     if (seed_count > 0)
         end_standalone(e);
     /* Joiners start at different seeds. */
