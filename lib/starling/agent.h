@@ -178,7 +178,8 @@ int sl_agent_check_seeds(struct sl_agent *agent, const char *const *seeds);
  *   - -ENOKEY: No seed has responded, and packets encrypted with an unknown key are arriving.
  *   - -EEXIST: A live member already uses this node's name.
  *   - -EKEYREJECTED: This node requires signing, but the other members do not sign or use a
- *     different authority.
+ *     different authority. Or this node lacks the signature or certificate that they have, and none
+ *     of them has probed it for 10 probe periods.
  *   - -ESHUTDOWN: The agent is stopped, or the node is leaving or has left.
  *   - -ENOTRECOVERABLE: The node was disabled by an internal error.
  *   - -EBADF: @p agent is NULL.

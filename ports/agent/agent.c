@@ -7,6 +7,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "lib/api/certificates.h"
 #include "lib/api/managed_pool.h"
 #include "lib/embed/events.h"
 #include "lib/gossip/node/core.h"
@@ -258,6 +259,15 @@ static int parse_tags(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *
     return rc;
 }
 
+static int publish_tags(struct sl_agent *a, const struct sl_tags_change *tags, char *errbuf)
+{
+    const int rc = run_command(a->node, sl_tags_reconfigure, tags, sizeof(*tags));
+    if (rc == -ENOTSUP || rc == -EDQUOT || rc == -ENOSPC)
+        return sl_node_refuse(errbuf, "the tags exceed the quota for values; raise max_keys, "
+                                      "max_member_keys, state_bytes, or member_state_bytes");
+    return rc;
+}
+
 static int create_node(struct sl_agent *a, const struct sl_agent_options *o, char *why)
 {
     char keys[SL_KEY_FILE_BYTES];
@@ -289,8 +299,7 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
     if (sl_node_defer_verification(a->node) != 0)
         return sl_node_lacks_memory(why);
     SL_LOG(SL_LOG_NOTICE, "'%s' listens at %s", node.name, sl_endpoint_text(&node.bound).text);
-    return tags.after[0] != '\0' ? run_command(a->node, sl_tags_reconfigure, &tags, sizeof(tags))
-                                 : 0;
+    return tags.after[0] != '\0' ? publish_tags(a, &tags, why) : 0;
 }
 
 /* The threads wait for the mutex, so they see all that is written here. */
@@ -416,19 +425,36 @@ int sl_agent_join(struct sl_agent *a, const char *const *seeds, char errbuf[SL_E
     return request.result;
 }
 
+/* Members send their view even to a node that they reject. Only a probe proves its admission. */
+static int admission_result(const struct sl_agent *a)
+{
+    const int rc = join_result(a);
+    if (rc != 0 || !sl_engine_awaits_admission(a->node->engine))
+        return rc;
+    return a->node->engine->stats.unreachable != 0 ? -EKEYREJECTED : -EINPROGRESS;
+}
+
+static const char *describe_join_error(const struct sl_agent *a, int error)
+{
+    if (error == a->join_error)
+        return a->join_why;
+    if (error == -EKEYREJECTED)
+        return "no member probes this node, which lacks the signature or certificate that they "
+               "have; give it a node key and, if they use an authority, a certificate";
+    return error == -EINPROGRESS ? "the node is still joining" : "the node has ended";
+}
+
 int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char why[SL_ERRBUF_SIZE])
 {
     const struct timespec deadline = deadline_in(timeout_ms);
     if (!is_valid(a))
         return -EBADF;
     SL_NODE_LOCK(a->node);
-    while (join_result(a) == -EINPROGRESS && await_change(a, &deadline))
+    while (admission_result(a) == -EINPROGRESS && await_change(a, &deadline))
         continue;
-    const int rc = join_result(a);
+    const int rc = admission_result(a);
     if (rc != 0)
-        (void)sl_node_refuse(why, rc == a->join_error  ? a->join_why
-                                  : rc == -EINPROGRESS ? "the node is still joining"
-                                                       : "the node has ended");
+        (void)sl_node_refuse(why, describe_join_error(a, rc));
     return rc;
 }
 

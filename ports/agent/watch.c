@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "lib/api/certificates.h"
 #include "lib/gossip/node/core.h"
 #include "ports/agent/agent_private.h"
 
@@ -127,6 +128,7 @@ void sl_agent_watch(struct sl_agent *a)
     /* Events set and clear these two errors. */
     if (a->join_error != -EEXIST && a->join_error != -EKEYREJECTED)
         a->join_error = explain_join(a);
-    if (a->join_error != 0)
+    /* No event reports the first probe, for which sl_agent_wait_joined() may be waiting. */
+    if (a->join_error != 0 || sl_engine_is_unsigned_among_signers(a->node->engine))
         pthread_cond_broadcast(&a->changed);
 }

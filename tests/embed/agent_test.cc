@@ -233,6 +233,12 @@ TEST(Agent, SaysWhyItDoesNotStart)
         {"one family", [](Agent &a) { a.options.advertise = "[::1]:0"; }},
         {"options.name", [](Agent &a) { a.node.name = nullptr; }},
         {"NULL", [](Agent &a) { a.options.node = nullptr; }},
+        {"max_keys",
+         [](Agent &a) {
+             static const char *const settings[] = {"max_keys=0", nullptr};
+             a.node.settings = settings;
+             a.options.tags = "role=cache";
+         }},
         {"size_bytes", [](Agent &a) { a.options.size_bytes = 0; }},
     };
     for (const auto &[text, spoil] : cases) {
@@ -303,6 +309,20 @@ TEST(Agent, HasNotJoinedWhileItRefusesAllMembers)
     ASSERT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "c"));
     EXPECT_EQ(b.Wait(), 0);
     EXPECT_NE(sl_pool_pick_id(pool, 1), 0u);
+}
+
+TEST(Agent, UnsignedNodeJoinsOnlyIfSignersAcceptIt)
+{
+    for (const bool is_permissive : {false, true}) {
+        Agent a("a"), b("b");
+        const Credentials of_a("a", 1, (uint32_t)time(nullptr));
+        of_a.Give(a.node);
+        a.node.unsigned_for_ns = is_permissive ? 600 * SL_SECOND_NS : 0;
+        ASSERT_EQ(a.Start(), 0) << a.why;
+        ASSERT_EQ(b.Start(a.At()), 0) << b.why;
+        ASSERT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
+        EXPECT_EQ(b.Wait(), is_permissive ? 0 : -EKEYREJECTED) << b.why;
+    }
 }
 
 TEST(Agent, CallsDoNotWaitForSignatureVerification)
