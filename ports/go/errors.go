@@ -24,7 +24,7 @@ var (
 	// cluster name also causes the latter, because members drop such packets silently.
 	ErrUnreachable     = errors.New("peer is unreachable")
 	ErrUnknownKey      = errors.New("cluster encrypts with a key that this node lacks")
-	ErrSigningMismatch = errors.New("other members do not sign, or use a different authority")
+	ErrSigningMismatch = errors.New("this node and the other members differ in signing or in their authority")
 	ErrNameTaken       = errors.New("a live member already uses this node's name")
 
 	ErrNoMember = errors.New("no such member")
@@ -41,6 +41,7 @@ var causes = map[syscall.Errno]struct {
 }{
 	syscall.EINVAL:          {ErrInvalid, "the name must be 1 to 63 bytes of UTF-8 without control characters"},
 	syscall.EPERM:           {ErrInvalid, `names that start with "starling/" are reserved`},
+	syscall.ENOTSUP:         {ErrInvalid, "max_keys or max_events is 0 in Config.Settings, which disables this call"},
 	syscall.EBADF:           {kind: ErrClosed},
 	syscall.ESHUTDOWN:       {kind: ErrClosed},
 	syscall.ENOTRECOVERABLE: {kind: ErrFailed},

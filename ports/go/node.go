@@ -104,6 +104,7 @@ func (n *Node) Join(ctx context.Context, seeds ...string) error {
 	var memory arena
 	defer memory.free()
 	list := memory.strings(seeds)
+	rejectedBefore := n.rejectedClaims()
 	err := retry(ctx, "join", func() error {
 		return n.call("join", func(message *C.char) C.int { return C.sl_agent_join(n.agent, list, message) })
 	})
@@ -119,6 +120,10 @@ func (n *Node) Join(ctx context.Context, seeds ...string) error {
 		case time.Now().Before(deadline): // err may still be about earlier seeds
 			return ErrBusy
 		case !found && (err == nil || errors.Is(err, ErrBusy)):
+			if n.rejectedClaims() > rejectedBefore {
+				return newError("join", ErrSigningMismatch,
+					"no member at %q has a valid signature; all members must sign, under one authority", seeds)
+			}
 			return newError("join", ErrUnreachable,
 				"no reply from %q; check the addresses, the firewall, the key, and the cluster name", seeds)
 		default:
@@ -126,6 +131,8 @@ func (n *Node) Join(ctx context.Context, seeds ...string) error {
 		}
 	})
 }
+
+func (n *Node) rejectedClaims() uint64 { return n.Counters()["drops.count/CLAIM_UNSIGNED"] }
 
 // SetKeys replaces Config.Keys. The node encrypts with the first key and accepts all of them.
 //

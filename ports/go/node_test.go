@@ -99,6 +99,27 @@ func TestJoinFailsIfOnlyEarlierSeedsReply(t *testing.T) {
 	wantErr(t, b.Join(ctx, address(b), address(stranger)), ErrUnreachable)
 }
 
+func TestJoinReportsSigningMismatch(t *testing.T) {
+	t.Parallel()
+	nodeKey := []byte("starling node key 1\nprivate " + strings.Repeat("1", 64) + "\n")
+	for name, nodeKeys := range map[string][2][]byte{"seed": {nodeKey, nil}, "joiner": {nil, nodeKey}} {
+		nodeKeys := nodeKeys
+		t.Run(name+" signs", func(t *testing.T) {
+			t.Parallel()
+			seed := start(t, Config{Name: "a", NodeKey: nodeKeys[0]})
+			joiner := start(t, Config{Name: "b", NodeKey: nodeKeys[1]})
+			wantErr(t, joiner.Join(ctx, address(seed)), ErrSigningMismatch)
+		})
+	}
+}
+
+func TestDisabledFeatureIsInvalid(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a", Settings: map[string]string{"max_keys": "0", "max_events": "0"}})
+	wantErr(t, a.Drain(), ErrInvalid)
+	wantErr(t, a.SendEvent("deploy", nil), ErrInvalid)
+}
+
 func TestFailedJoinIsReportedAndNewSeedRecovers(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
