@@ -99,6 +99,37 @@ TEST_F(NodeAlarms, NodeWithoutRequiredCertificateReportsItAndTakesNoTraffic)
     EXPECT_FALSE(b.Sees(b));
 }
 
+class ReplacedSigningKey : public NodeAlarms, public testing::WithParamInterface<int>
+{
+};
+
+// The parameter is the downtime in milliseconds, after which the old member is alive or dead.
+TEST_P(ReplacedSigningKey, KeepsTheNodeOutOfServiceUntilItsNameIsForgotten)
+{
+    static const char *const settings[] = {"dead_retention=90s", "zone_patience=60s", nullptr};
+    const Credentials keys[] = {{"a", 1, kNowS}, {"b", 2, kNowS}, {"c", 3, kNowS}, {"c", 4, kNowS}};
+    const Credentials *key = keys;
+    const std::string cluster_key = "AES-128-GCM " + std::string(64, '1') + "\n";
+    for (Host *host : {&a, &b, &c}) {
+        host->options.node_key = key++->texts[0].c_str();
+        host->options.settings = settings;
+        host->options.keys = cluster_key.c_str();
+        host->options.is_insecure = false;
+        host->Start({&a});
+    }
+    ASSERT_TRUE(network.Until([&] { return a.Sees(c) && b.Sees(c); }));
+    c.Kill();
+    network.Run(GetParam());
+    c.options.node_key = key->texts[0].c_str();
+    c.Start({&a});
+    network.Run(5000);
+    EXPECT_FALSE(network.Until([&] { return c.Sees(c); }, 20000));
+    EXPECT_TRUE(Becomes(c, "unreached", true));
+    EXPECT_TRUE(network.Until([&] { return c.Sees(c) && a.Sees(c); }, 240000));
+}
+
+INSTANTIATE_TEST_SUITE_P(Downtime, ReplacedSigningKey, testing::Values(1000, 10000));
+
 TEST_F(NodeAlarms, BootstrappedNodeStaysUpIfOneJoinerRejectsIt)
 {
     const Credentials of_b("b", 2, kNowS);

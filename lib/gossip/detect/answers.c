@@ -104,8 +104,10 @@ bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input 
         sl_engine_drop(e, SL_DROP_UNPAIRED_ANSWER);
         return false;
     }
-    if ((input->header.lane & SL_LANE_PAIR) != 0)
+    if ((input->header.lane & SL_LANE_PAIR) != 0) {
         lives[from] |= HAS_ANSWERED;
+        e->detect->answers.has_paired = true;
+    }
     return true;
 }
 

@@ -23,6 +23,7 @@ struct sl_answers {
     uint32_t *lives;
     uint32_t cursor; /* next slot to look at */
     bool is_turn;    /* this turn goes to a member that has answered by the pair's key */
+    bool has_paired; /* some member has replied under a pair key */
 };
 
 void sl_answers_create(struct sl_engine *e, struct sl_arena *arena);

@@ -70,6 +70,18 @@ bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
            e->now_ns - claimed_ns < exemption_ns(e);
 }
 
+/* Without an authority, peers refuse a node that restarts with a new signing key. It still gets
+ * their view, but their ACKs use the old pair key and fail authentication. Anybody can send such
+ * packets, so one ACK under a valid pair key ends this for good. */
+static bool is_key_rejected(const struct sl_engine *e)
+{
+    if (!e->evidence.is_signed || e->evidence.is_certified || e->detect->answers.has_paired)
+        return false;
+    return sl_endpoint_is_set(&e->up.joined_by) &&
+           e->stats.probes_failed >= e->detect->counts.answered + ACKS_NEEDED &&
+           SL_LANE_TOTAL(e, drops[SL_DROP_FORGED]) >= ACKS_NEEDED;
+}
+
 static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
 {
     const uint64_t pings = SL_LANE_TOTAL(e, pings_answered);
@@ -121,7 +133,7 @@ void sl_reachability_poll(struct sl_engine *e)
     const bool has_peers = e->peers.count > 0;
     if (has_peers)
         update_claim(e, &e->detect->reachability);
-    const bool is_unreachable = has_peers && e->member->is_unreachable;
+    const bool is_unreachable = (has_peers && e->member->is_unreachable) || is_key_rejected(e);
     set_unreachable(e, e->self_slot, is_unreachable);
     __atomic_store_n(&e->stats.unreachable, is_unreachable, __ATOMIC_RELAXED);
 }
