@@ -106,6 +106,21 @@ TEST_P(Unreachable, MemberStaysDownAcrossPartition)
     EXPECT_FALSE(network.Until([&] { return At(1).Sees(At(2)); }));
 }
 
+TEST_P(Unreachable, TimeInIsolationDoesNotCountAsMissingProbes)
+{
+    Form(6, {1});
+    BlockInbound(6);
+    network.Run(400); /* the last packets before the partition are ACKs */
+    for (int number = 1; number <= 5; number++)
+        network.cut.insert({&At(number), &At(6)});
+    network.Run(8000);
+    network.cut.clear();
+    network.Run(1500); /* and so are the first ones after it */
+    network.filter = nullptr;
+    EXPECT_TRUE(MergesWithin(10000));
+    EXPECT_EQ(At(6).Count(SL_EVENT_MEMBER_DOWN, "n6"), 0u);
+}
+
 TEST_P(Unreachable, RestartAtNewAddressIsReportedAsUpdate)
 {
     Form(3, {1});

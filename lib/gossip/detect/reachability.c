@@ -7,9 +7,11 @@
 
 /* A node receives one probe per period on average, whatever the cluster's size, so this many
  * periods without one have a probability of e^-10. More would delay the detection. */
-#define SILENT_PERIODS 10
+#define SILENT_PERIODS    10
 /* ACKs to its own probes that show that the node was not partitioned during that time. */
-#define ACKS_NEEDED    4
+#define ACKS_NEEDED       4
+/* Consecutive periods without an ACK that indicate a partition, and restart the observation. */
+#define PARTITION_PERIODS 3
 
 /* How long one claim exempts a member, in maximum suspicion timeouts (32 s for `lan`). A longer
  * time saves renewals, but delays the death of an unreachable member that crashes. */
@@ -92,6 +94,10 @@ static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
         r->acks = acks;
         r->refutations = e->stats.refutations;
     }
+    r->polls_without_ack = acks == r->polled_acks ? r->polls_without_ack + 1 : 0;
+    r->polled_acks = acks;
+    if (r->polls_without_ack >= PARTITION_PERIODS && !e->member->is_unreachable)
+        r->acks = acks;
     if (acks == r->acks)
         r->silent_since_ns = e->now_ns;
     /* Peers with slower timers would be silent too, but would not accuse this node. A node that has

@@ -27,9 +27,11 @@ struct sl_reachability {
     uint64_t pings, acks, refutations;
     uint64_t silent_since_ns; /* the last poll before the first ACK since then */
     uint64_t claimed_ns;      /* when the field was last added, renewed, or removed */
-    uint32_t pings_needed;    /* to count as reachable again */
-    bool is_joiner;           /* this node has seeds, and is not one of them */
-    bool has_signing_peers;   /* see sl_engine_is_unsigned_among_signers(); loaded relaxed */
+    uint64_t polled_acks;     /* the ACK counter at the previous poll */
+    uint32_t polls_without_ack;
+    uint32_t pings_needed;  /* to count as reachable again */
+    bool is_joiner;         /* this node has seeds, and is not one of them */
+    bool has_signing_peers; /* see sl_engine_is_unsigned_among_signers(); loaded relaxed */
 };
 
 /* Update this node's claim and the unreachable gauge. Call it once per probe period. */
