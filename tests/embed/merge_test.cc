@@ -5,6 +5,7 @@
 #include "lib/api/service.h"
 #include "lib/modules/authority/fact.h"
 #include "lib/modules/authority/hard_facts.h"
+#include "lib/wire/frame.h"
 #include "tests/embed/lan_fixture.h"
 
 namespace
@@ -110,6 +111,32 @@ TEST_P(Merge, NodeThatWasDownDuringLeaveDoesNotPullSavedMemberBackIn)
 
     Start(2, {1, 3}, {3, 1});
     EXPECT_TRUE(MergesWithin(8000)) << "a seed is always pulled in";
+}
+
+TEST_P(Merge, NodeWithDeadSeedsJoinsThroughTheOnlySurvivor)
+{
+    for (int survivor = 3; survivor <= 6; survivor++) {
+        SCOPED_TRACE(survivor);
+        nodes.clear();
+        network.Run(1000);
+        Form(12, {1});
+        /* The restarted node learns of the members from gossip, but its queries are lost. */
+        network.filter = [&](const sl_endpoint &to, const auto &frame) {
+            return !sl_endpoint_equal(&to, &At(12).endpoint) ||
+                   frame[SL_HEADER_TYPE_AT] != SL_FRAME_SYNC;
+        };
+        Start(12, {1});
+        for (int number = 2; number <= 11; number++)
+            ASSERT_EQ(0, sl_engine_announce(At(number).node->engine, network.now_ns));
+        network.Run(2000);
+        ASSERT_GT(At(12).Count(SL_EVENT_MEMBER_ALIVE, At(survivor).name), 0u);
+        for (int number = 1; number <= 11; number++) {
+            if (number != survivor)
+                At(number).Kill();
+        }
+        network.filter = nullptr;
+        EXPECT_TRUE(network.Until([&] { return At(12).Sees(At(survivor)); }, 10000));
+    }
 }
 
 TEST_P(Merge, StoppedNodeRejoinsThroughSavedMemberThatHasNoSeeds)

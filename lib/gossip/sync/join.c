@@ -219,12 +219,22 @@ static void end_standalone(struct sl_engine *e)
         __atomic_store_n(&e->fast.has_cluster, true, __ATOMIC_RELAXED);
 }
 
+/* A member that has just appeared may answer, so cut a long backoff short. */
+static void expedite_retry(struct sl_engine *e)
+{
+    const uint64_t due_ns = e->now_ns + SL_SECOND_NS;
+    if (sl_timer_is_set(&e->join_timer) && e->join_timer.deadline_ns > due_ns)
+        sl_timer_set(&e->timers, &e->join_timer, due_ns);
+}
+
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
     struct sl_join *join = &e->sync->join;
     if (slot != e->self_slot)
         end_standalone(e);
+    if (e->phase == SL_PHASE_JOINING && !e->name_is_free && sl_word_is_live(word))
+        expedite_retry(e);
     if (e->phase < SL_PHASE_MEMBER && join->former_count > 0 && sl_word_is_live(word))
         note_former(e, join, slot);
     if (join->seed_count > 0 && word != 0 && sl_word_status(word) == SL_ALIVE)
@@ -351,14 +361,16 @@ static uint32_t batch_size(const struct sl_join *join, uint32_t count, uint32_t 
 }
 
 /* Members that knew this node's last life contact it, and so it may know members although all of
- * its seeds are dead. */
-static void ask_a_member(struct sl_engine *e)
+ * its seeds are dead. Most of those members may be dead too, so it queries several. */
+static void query_members(struct sl_engine *e)
 {
-    uint32_t slot;
-    if (sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0)
-        return;
-    const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
-    ask_one(e, &endpoint);
+    uint32_t slots[SL_PICK_MAX];
+    const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
+    for (uint32_t i = 0; i < count && sl_engine_has_room(e, SL_CLAIM_QUESTION_BYTES); i++) {
+        const struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
+        if (sl_silent_addresses_ping(&e->silent, &endpoint, e->now_ns, false))
+            ask_one(e, &endpoint);
+    }
 }
 
 /* Query the next batch of contacts. Return true if that completes the sweep. */
@@ -370,7 +382,7 @@ static bool continue_sweep(struct sl_engine *e, bool in_session)
         join->former_left = join->former_count;
     }
     if (!in_session && join->asked >= join->seed_count + join->former_count)
-        ask_a_member(e);
+        query_members(e);
     const uint32_t seeds = batch_size(join, join->seed_count, join->seeds_left);
     const uint32_t saved = batch_size(join, join->former_count, join->former_left);
     for (uint32_t i = 0; i < seeds; i++) {
