@@ -40,7 +40,7 @@ INSTANTIATE_TEST_SUITE_P(All, BenchCase,
 
 TEST(Bench, AReportThatCannotBeWrittenIsExitCode1)
 {
-    for (const char *what : {"--version", "lib --help",
+    for (const char *what : {"--version", "packet --help",
                              "packet --repetitions 1 --case ping-ack --no-huge "
                              "--members 1000 --in-flight 64 --trial-ms 20"}) {
         Outcome run = bench(std::string(what) + " 2>&1 >/dev/full #");

@@ -59,6 +59,25 @@ static void test_readers(const struct sl_node *node)
     assert(sl_node_counters(node, counters, 2) > 2 && counters[1].name[0] != '\0');
 }
 
+static void test_alarms(void)
+{
+    const struct sl_node_options node = node_options("lonely");
+    const struct sl_agent_options options = {
+        .size_bytes = sizeof(options),
+        .node = &node,
+        .listen = "127.74.9.1:0",
+        .seeds = (const char *[]){"127.74.9.2:9", "127.74.9.3:9", NULL}};
+    struct sl_node_alarm alarms[2] = {{.size_bytes = sizeof(alarms[0])}};
+    struct sl_node_event event = {.size_bytes = sizeof(event)};
+    struct sl_agent *agent;
+    check(sl_agent_start(&options, &agent, errbuf));
+    /* Each silent seed raises an alarm, which is also a log event. */
+    while (sl_node_alarms(sl_agent_node(agent), alarms, 2) < 2)
+        check(sl_agent_next_event(agent, &event, TIMEOUT_MS));
+    assert(alarms[1].size_bytes == sizeof(alarms[1]) && alarms[1].name[0] != '\0');
+    sl_agent_destroy(agent);
+}
+
 static void test_agents(struct sl_pool_member saved[2])
 {
     struct sl_agent *a = start_agent("a", "127.74.86.1:7947", NULL);
@@ -166,6 +185,7 @@ int main(int argc, char **argv)
 {
     struct sl_pool_member saved[2] = {{.size_bytes = sizeof(saved[0])}};
     assert(sl_version() > SL_API_VERSION);
+    test_alarms();
     test_agents(saved);
     test_node(saved);
     assert(rte_eal_init(argc, argv) >= 0);

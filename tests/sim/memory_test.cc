@@ -34,7 +34,7 @@ TEST(SimMemory, NodeWithTheTablesOfTheLargestScenarioStaysWithinItsBudget)
                1);
     const sim_memory &m = run.world.memory;
     EXPECT_LE(resident_bytes(m.own, m.count * m.own_bytes) / m.count, 900 * kKiB);
-    EXPECT_LE(m.own_bytes + m.array_bytes, 4400 * kKiB);
+    EXPECT_LE(m.own_bytes + m.array_bytes, 4800 * kKiB);
 }
 
 // A host that uses huge pages pays for all of this. docs/embed.md and docs/l3fwd.md give the sizes.

@@ -405,8 +405,8 @@ TEST(Engine, MembersPastTheCapacityAreRefusedAndCounted)
     EXPECT_GE(cluster.node(1).count_events(SL_EVENT_MEMBERS_FULL), 1u);
 }
 
-/* In total: cells of both tables, records, and the engine's own state of a member. */
-TEST(Engine, AMillionMembersWithShortNamesTake138BytesEach)
+/* This includes 68 bytes for the overflow area, which is touched only if IDs collide. */
+TEST(Engine, AMillionMembersWithShortNamesReserve176BytesEach)
 {
     sl_config config;
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
@@ -414,7 +414,7 @@ TEST(Engine, AMillionMembersWithShortNamesTake138BytesEach)
     config.member_record_bytes = 40;         /* they do not touch the rest of the default room */
     config.max_keys = config.max_events = 0; /* state has room of its own */
     double bytes = (double)sl_engine_arena_bytes(&config, nullptr) / config.max_members;
-    EXPECT_LE(bytes, 138.0);
+    EXPECT_LE(bytes, 176.0);
     RecordProperty("bytes_per_member", std::to_string(bytes));
 }
 
