@@ -73,7 +73,7 @@ static void test_alarms(void)
     check(sl_agent_start(&options, &agent, errbuf));
     /* Each silent seed raises an alarm, which is also a log event. */
     while (sl_node_alarms(sl_agent_node(agent), alarms, 2) < 2)
-        check(sl_agent_next_event(agent, &event, TIMEOUT_MS));
+        check(sl_agent_next_event(agent, TIMEOUT_MS, &event));
     assert(alarms[1].size_bytes == sizeof(alarms[1]) && alarms[1].name[0] != '\0');
     sl_agent_destroy(agent);
 }
