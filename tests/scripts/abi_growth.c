@@ -66,7 +66,8 @@ static void test_alarms(void)
         .size_bytes = sizeof(options),
         .node = &node,
         .listen = "127.74.9.1:0",
-        .seeds = (const char *[]){"127.74.9.2:9", "127.74.9.3:9", NULL}};
+        .seeds = (const char *[]){"127.74.9.2:9", "127.74.9.3:9", NULL},
+        .is_insecure = true};
     struct sl_node_alarm alarms[2] = {{.size_bytes = sizeof(alarms[0])}};
     struct sl_node_event event = {.size_bytes = sizeof(event)};
     struct sl_agent *agent;
