@@ -227,7 +227,7 @@ static const char usage[] =
 extern char **environ;
 
 struct request {
-    const char *folder;
+    const char *out_dir;
     struct bench_u64 seed;
     char **files;
     int file_count;
@@ -237,11 +237,11 @@ static void parse(int argc, char **argv, struct request *r)
 {
     const struct bench_option options[] = {
         {"seed", BENCH_OPTION_U64, &r->seed, .help = "overrides the scenario's seed"},
-        {"out", BENCH_OPTION_TEXT, &r->folder,
+        {"out", BENCH_OPTION_TEXT, &r->out_dir,
          .help = "output directory (default: the current one)"},
         {.name = NULL},
     };
-    *r = (struct request){.folder = "."};
+    *r = (struct request){.out_dir = "."};
     const int first = bench_options_read(argc, argv, options, usage, argc);
     r->files = argv + first;
     r->file_count = argc - first;
@@ -297,7 +297,7 @@ static void name_svg(const struct request *r, const struct sim_world *w, const c
     const char *slash = strrchr(w->scenario->path, '/');
     const char *base = slash == NULL ? w->scenario->path : slash + 1;
     size_t length = strcspn(base, ".");
-    int all = snprintf(svg, PATH_MAX, "%s/%.*s-%s.svg", r->folder, (int)length, base, what);
+    int all = snprintf(svg, PATH_MAX, "%s/%.*s-%s.svg", r->out_dir, (int)length, base, what);
     if (all < 0 || all >= PATH_MAX)
         errx(2, "--out: a path that is too long");
 }
@@ -358,8 +358,8 @@ int sim_plot_main(int argc, char **argv)
     struct request r;
     bool drawn = true;
     parse(argc, argv, &r);
-    if (access(r.folder, W_OK) != 0)
-        err(2, "--out %s", r.folder);
+    if (access(r.out_dir, W_OK) != 0)
+        err(2, "--out %s", r.out_dir);
     for (int i = 0; i < r.file_count; i++)
         drawn &= plot(&r, r.files[i]);
     return drawn ? 0 : 1;

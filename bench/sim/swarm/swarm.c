@@ -461,7 +461,7 @@ static const char usage[] =
 struct request {
     uint32_t seconds, seeds;
     struct bench_u64 seed;
-    const char *folder;
+    const char *out_dir;
     enum sim_draft_liar liar;
     bool json;
     bool only_operations;
@@ -488,11 +488,11 @@ static void parse(int argc, char **argv, struct request *r)
         {"liar", BENCH_OPTION_WORD, &liar, .words = liars, .help = "the kind of adversary"},
         {"operations", BENCH_OPTION_FLAG, &r->only_operations,
          .help = "runs only the scenarios of operations"},
-        {"out", BENCH_OPTION_TEXT, &r->folder, .help = "directory for failed scenarios"},
+        {"out", BENCH_OPTION_TEXT, &r->out_dir, .help = "directory for failed scenarios"},
         {"json", BENCH_OPTION_FLAG, &r->json, .help = "prints one JSON object at the end"},
         {.name = NULL},
     };
-    *r = (struct request){.seed.value = 1, .folder = "."};
+    *r = (struct request){.seed.value = 1, .out_dir = "."};
     bench_options_read(argc, argv, options, usage, 0);
     r->liar = (enum sim_draft_liar)liar;
     if (r->only_operations && r->liar != SIM_LIAR_NONE)
@@ -526,7 +526,7 @@ static struct sim_failure_kind *kind_of(struct sim_swarm *swarm, const char *wha
 static void name_case(const struct request *r, uint64_t seed, const char *suffix, char *file)
 {
     int length =
-        snprintf(file, PATH_MAX, "%s/swarm-%" PRIu64 "%s.scenario", r->folder, seed, suffix);
+        snprintf(file, PATH_MAX, "%s/swarm-%" PRIu64 "%s.scenario", r->out_dir, seed, suffix);
     if (length < 0 || length >= PATH_MAX)
         errx(2, "--out: a path that is too long");
 }
@@ -615,8 +615,8 @@ int sim_swarm_main(int argc, char **argv, const char *program)
     static struct sim_swarm swarm;
     struct request r;
     parse(argc, argv, &r);
-    if (access(r.folder, W_OK) != 0)
-        err(2, "--out %s", r.folder);
+    if (access(r.out_dir, W_OK) != 0)
+        err(2, "--out %s", r.out_dir);
     const struct sigaction on_stop = {.sa_handler = stop}; /* waiting for a case ends, too */
     sigaction(SIGINT, &on_stop, NULL);
     sigaction(SIGTERM, &on_stop, NULL);
