@@ -84,9 +84,9 @@ starling_kube = executable('starling-kube', kube_sources, dependencies: [dep_por
 starling_cli = executable('starling', 'ports/cli/main.c', cli_commands, dependencies: [dep_cli, dep_doctor, dep_top], pie: true, install: true)
 starlingd = executable('starlingd', starlingd_sources, dependencies: dep_dataplane, pie: true, install: true,
   install_dir: get_option('sbindir'), kwargs: dpdk_program)
-starling_trial = configure_file(input: 'scripts/dist/starling-trial', output: 'starling-trial', copy: true,
+starling_demo = configure_file(input: 'scripts/dist/starling-demo', output: 'starling-demo', copy: true,
   install_dir: get_option('bindir'))
-install_man('scripts/dist/starling-trial.1')
+install_man('scripts/dist/starling-demo.1')
 subdir('dataplane/config/completion')
 subdir('bench')
 starling_bench = executable('starling-bench', bench_sources, dpdk_overrides, include_directories: root_inc, kwargs: dpdk_program,

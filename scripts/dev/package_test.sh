@@ -42,7 +42,7 @@ on_server() { interruptibly server_run "$@" >"$FRESH.log" 2>&1 || die "server $1
 recipe() { sed -n "/^## $2/,/^\`\`\`$/p" "$ROOT/$1" | sed '1,/^```console/d; $d'; }
 
 # Runs the README's recipe, whose comments say on which servers. These have no firewall. If they have a repository, the lines of
-# docs/install.md take the place of the line that installs a file.
+# docs/installation.md take the place of the line that installs a file.
 follow_readme() {
     local line lines step number servers=()
     while IFS= read -r line; do
@@ -51,7 +51,7 @@ follow_readme() {
         '#'*'both servers'*) servers=(1 2) ;;
         '#'*'first server'*) servers=(1) ;;
         ufw*) continue ;;
-        'apt install'*) [[ ! -d $FRESH/srv/starling-apt ]] || mapfile -t lines < <(recipe docs/install.md 'From the repository') ;;
+        'apt install'*) [[ ! -d $FRESH/srv/starling-apt ]] || mapfile -t lines < <(recipe docs/installation.md 'From the repository') ;;
         esac
         for number in "${servers[@]}"; do
             for step in "${lines[@]}"; do on_server "$number" "$step"; done
@@ -73,14 +73,14 @@ prepare_servers() {
     sed -i "s|$APT_URL|file:/srv/starling-apt|" "$FRESH"/srv/starling-apt/*/starling.sources
 }
 
-# The trial runs beside the server's own node. It lists the members as soon as all three are up.
-test_trial() {
+# The demo runs beside the server's own node. It lists the members as soon as all three are up.
+test_demo() {
     local start_ms
     start_ms=$(date +%s%3N)
-    on_server 1 'systemd-run --unit=trial --uid=nobody -p StandardOutput=file:/root/trial -p KillMode=process -p KillSignal=INT starling-trial'
-    eventually server_run 1 'grep "node3.*alive" trial'
-    say "starling-trial shows an ordinary user three members after $(($(date +%s%3N) - start_ms)) ms"
-    on_server 1 'systemctl stop trial && ! pgrep -u nobody && ! ls -d /tmp/starling-trial.*'
+    on_server 1 'systemd-run --unit=demo --uid=nobody -p StandardOutput=file:/root/demo -p KillMode=process -p KillSignal=INT starling-demo'
+    eventually server_run 1 'grep "node3.*alive" demo'
+    say "starling-demo shows an ordinary user three members after $(($(date +%s%3N) - start_ms)) ms"
+    on_server 1 'systemctl stop demo && ! pgrep -u nobody && ! ls -d /tmp/starling-demo.*'
 }
 
 # shellcheck disable=SC2016  # the server's shell expands it
@@ -90,7 +90,7 @@ test_servers() {
     eventually server_run 1 'starling members --up | grep server2'
     on_server 1 'pgrep -u starling -x starlingd && ! command -v cc gcc clang'
     on_server 1 'cd /usr/share/doc/starling && grep -x "# Starling" README.md && zgrep -x "# Changelog" changelog.gz'
-    test_trial
+    test_demo
     on_server 1 'systemctl enable --now starling-web'
     server_halt 1
     server_boot 1

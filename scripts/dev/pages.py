@@ -41,7 +41,7 @@ def leads_somewhere(page, link):
 
 def faults_of(page):
     for number, line, kind in split(page):
-        if len(line) > MAX_COLUMNS:
+        if len(line) > MAX_COLUMNS and not line.startswith("|"):  # Markdown cannot wrap a table row
             yield number, f"the line has {len(line)} characters; break it at {MAX_COLUMNS}"
         if kind == "opening" and line[3:] not in MARKS:
             yield number, f"mark the block as one of {', '.join(MARKS)}; scripts/dev/newcomer runs those marked sh"

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from topology import AGENT, NODES, PLANES
 
 GRACE_S = 5  # how long the effects of a fault may outlast it
-ISOLATION_HOLD_S = 15  # an isolated node postpones declaring its peers dead (docs/operate.md)
+ISOLATION_HOLD_S = 15  # an isolated node postpones declaring its peers dead (docs/partitions.md)
 
 
 def serial_of(value):

@@ -4,8 +4,8 @@ import re
 import shlex
 from dataclasses import dataclass
 
-SERVERS = ("one", "two", "three")
-MACHINE = "(one|two|three|all|admin|switch)"
+SERVERS = ("node1", "node2", "node3")
+MACHINE = "(node1|node2|node3|all|admin|switch)"
 
 # What differs from run to run. Where a page has one of these, the output may have another one of the same kind.
 VARYING = {
@@ -55,7 +55,7 @@ def steps_of_block(first_line, text):
 def steps_of(page):
     r"""The commands of a page's text, in their order.
 
-    >>> [(s.line, s.command, s.shown) for s in steps_of("<!-- all# a -->\n```console\none# b\nc\n```\n```sh\nd\n```\n")]
+    >>> [(s.line, s.command, s.shown) for s in steps_of("<!-- all# a -->\n```console\nnode1# b\nc\n```\n```sh\nd\n```\n")]
     [(1, 'a', '...'), (3, 'b', 'c\n')]
     """
     steps = []

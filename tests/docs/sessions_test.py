@@ -38,7 +38,7 @@ exec cat
 """
 
 # The other pages begin with the cluster that this one makes.
-FIRST_PAGE = ROOT / "docs/first-cluster.md"
+FIRST_PAGE = ROOT / "docs/quickstart.md"
 FIRST_PAGE_UNTIL = "## Watch a crash"
 
 

@@ -19,7 +19,7 @@ test('manual', find_program('python3'),
 foreach name, unit : {'service': service, 'web-service': web_service, 'bind-service': bind_service}
   test(name, find_program('python3'), args: [files('service_test.py'), unit], suite: 'scripts')
 endforeach
-test('trial', find_program('python3'), args: [files('trial_test.py'), starling_trial, starlingd, starling_cli, starling_web],
+test('starling-demo', find_program('python3'), args: [files('starling_demo_test.py'), starling_demo, starlingd, starling_cli, starling_web],
   suite: 'scripts', timeout: 180)
 test('bind', find_program('python3'), args: files('bind_test.py'), suite: 'scripts')
 test('hardening', find_program('python3'), args: [files('hardening_test.py'), starlingd, starling_cli, starling_web, starling_kube], suite: 'scripts')

@@ -37,7 +37,8 @@ TEST(SimMemory, NodeWithTheTablesOfTheLargestScenarioStaysWithinItsBudget)
     EXPECT_LE(m.own_bytes + m.array_bytes, 4800 * kKiB);
 }
 
-// A host that uses huge pages pays for all of this. docs/embed.md and docs/l3fwd.md give the sizes.
+// A host that uses huge pages pays for all of this. docs/embedding.md and docs/l3fwd.md give the
+// sizes.
 TEST(SimMemory, EngineWithDefaultLimitsStaysWithinItsBudget)
 {
     sl_config config = {};

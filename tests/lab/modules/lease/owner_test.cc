@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Addresses that move between real nodes. `scripts/demo-owner` measures how fast. */
+/* Addresses that move between real nodes. `scripts/demo-vip` measures how fast. */
 #include <signal.h>
 #include <sys/stat.h>
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The first minutes of an ordinary user: `starling-trial` and `starlingd --check`. The arguments are the programs."""
+"""The first minutes of an ordinary user: `starling-demo` and `starlingd --check`. The arguments are the programs."""
 import json
 import os
 import pathlib
@@ -16,7 +16,7 @@ import urllib.request
 
 PROGRAMS = sys.argv[1:]
 EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starlingd.conf.example"
-PAGE = EXAMPLE.parents[2] / "docs/first-cluster.md"
+PAGE = EXAMPLE.parents[2] / "docs/quickstart.md"
 POLLED = "--port.spec=af_packet:no-such-card --port.address=192.0.2.9/24"
 OWNER = "[node]\nname = a\n[owners]\nwitnesses = a, b, c\n[owner vip]\ncandidates = a, b\n"
 UID = 61234
@@ -34,8 +34,8 @@ def processes_with(text):
 
 
 def wording(text):
-    """The trial's advice without what differs from run to run: its folder, ports and process ids."""
-    return re.sub(r"starling-trial\.\w+|\d+", "", text[text.index("Three nodes run"):])
+    """The demo's advice without what differs from run to run: its folder, ports and process ids."""
+    return re.sub(r"starling-demo\.\w+|\d+", "", text[text.index("Three nodes run"):])
 
 
 class FirstMinutes(unittest.TestCase):
@@ -56,20 +56,20 @@ class FirstMinutes(unittest.TestCase):
             self.assertLess(time.monotonic(), end)
             time.sleep(0.05)
 
-    def read_until(self, trial, pattern):
+    def read_until(self, demo, pattern):
         text = ""
         while not re.search(pattern, text):
-            line = trial.stdout.readline()
+            line = demo.stdout.readline()
             self.assertTrue(line, text)
             text += line
         return text
 
-    def test_what_the_trial_suggests_works_and_ctrl_c_leaves_nothing(self):
-        with subprocess.Popen(["env", "--default-signal", "./starling-trial"], cwd=self.home, stdout=subprocess.PIPE,
-                              stderr=subprocess.PIPE, umask=0o777, text=True, start_new_session=True, **AS_USER) as trial:
+    def test_what_the_demo_suggests_works_and_ctrl_c_leaves_nothing(self):
+        with subprocess.Popen(["env", "--default-signal", "./starling-demo"], cwd=self.home, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE, umask=0o777, text=True, start_new_session=True, **AS_USER) as demo:
             try:
-                text = self.read_until(trial, "Ctrl-C")
-                folder = re.search(r"/tmp/starling-trial\.\w+", text)[0]
+                text = self.read_until(demo, "Ctrl-C")
+                folder = re.search(r"/tmp/starling-demo\.\w+", text)[0]
                 for line in wording(PAGE.read_text(encoding="utf-8")).partition("```")[0].splitlines():
                     self.assertIn(line, wording(text.replace(self.home + "/", "")))
                 steps = dict(re.findall(r"^  (\w.*?)  +(.*)$", text, re.M))
@@ -80,15 +80,15 @@ class FirstMinutes(unittest.TestCase):
                 with browser.open(steps["open the live page"] + "v1/info") as answer:
                     self.assertNotIn("loopback", json.dumps(json.load(answer)))
                 self.sh(steps["crash node3"])
-                self.read_until(trial, r"dead +node3")
+                self.read_until(demo, r"dead +node3")
                 self.sh("kill -9 " + " ".join(processes_with(f"{folder}/node1.conf")))
-                self.read_until(trial, "node1 runs again")
+                self.read_until(demo, "node1 runs again")
                 self.eventually(lambda: "node3" in self.sh(steps["list the members"] + " --up --names").stdout)
                 self.eventually(lambda: processes_with(f"{folder}/node1.sock\0events"))
             finally:
-                os.killpg(trial.pid, signal.SIGINT)
-            self.assertEqual(trial.wait(), 0)
-            self.assertEqual(trial.stderr.read(), "")
+                os.killpg(demo.pid, signal.SIGINT)
+            self.assertEqual(demo.wait(), 0)
+            self.assertEqual(demo.stderr.read(), "")
         self.eventually(lambda: not processes_with(folder))
         self.assertFalse(os.path.exists(folder))
         if AS_USER:

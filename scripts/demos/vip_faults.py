@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""owner_faults.py CONTENDER LAB FOLDER PROGRAMS ADDRESS KINDS COUNT: one lab of scripts/demo-owner.
+"""vip_faults.py CONTENDER LAB FOLDER PROGRAMS ADDRESS KINDS COUNT: one lab of scripts/demo-vip.
 
 It runs in the client's namespace, starts the nodes, and makes the owner of the address fail. It prints a line of JSON for each fault.
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""owner_figures.py JSON PLOT FILE...: the table and the plot of scripts/demo-owner, from the lines of owner_faults.py.
+"""vip_figures.py JSON PLOT FILE...: the table and the plot of scripts/demo-vip, from the lines of vip_faults.py.
 
 JSON is yes or no. PLOT is the name of an SVG file, or empty.
 """
