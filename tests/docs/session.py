@@ -6,6 +6,10 @@ from dataclasses import dataclass
 
 SERVERS = ("node1", "node2", "node3")
 MACHINE = "(node1|node2|node3|all|admin|switch)"
+# Every other page starts with the cluster that the quickstart has created by this line.
+END_OF_SETUP = "<!-- end of cluster setup -->"
+BLOCK = re.compile(rf"^<!-- (?P<host>{MACHINE})# (?P<hidden>(?:(?!-->).)*) -->$|"
+                   r"^(?P<not_run><!-- not run: [^\n]+ -->\n)?```(?P<language>\w+)\n(?P<text>.*?)^```$", re.M | re.S)
 
 # What differs from run to run. Where a page has one of these, the output may have another one of the same kind.
 VARYING = {
@@ -59,9 +63,12 @@ def steps_of(page):
     [(1, 'a', '...'), (3, 'b', 'c\n')]
     """
     steps = []
-    for found in re.finditer(rf"^<!-- {MACHINE}# (.*?) -->$|^```\w+\n(.*?)^```$", page, re.M | re.S):
+    for found in BLOCK.finditer(page):
         line = page.count("\n", 0, found.start()) + 1
-        steps += [Step(line, found[1], found[2], "...")] if found[1] else steps_of_block(line + 1, found[3])
+        if found["host"]:
+            steps.append(Step(line, found["host"], found["hidden"], "..."))
+        elif not found["not_run"]:
+            steps += steps_of_block(line + 1, found["text"])
     return steps
 
 

@@ -13,7 +13,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from session import SERVERS, match, steps_of
+from session import END_OF_SETUP, SERVERS, match, steps_of
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -39,7 +39,6 @@ exec cat
 
 # The other pages begin with the cluster that this one makes.
 FIRST_PAGE = ROOT / "docs/quickstart.md"
-FIRST_PAGE_UNTIL = "## Watch a crash"
 
 
 class Site:
@@ -87,7 +86,7 @@ def fault_of(build, work, page):
     """Returns the page's first fault, or an empty text."""
     parts = [(page, page.read_text(encoding="utf-8"))]
     if page != FIRST_PAGE:
-        parts.insert(0, (FIRST_PAGE, FIRST_PAGE.read_text(encoding="utf-8").partition(FIRST_PAGE_UNTIL)[0]))
+        parts.insert(0, (FIRST_PAGE, FIRST_PAGE.read_text(encoding="utf-8").partition(END_OF_SETUP)[0]))
     site = Site(build, work / page.stem)
     try:
         for source, text in parts:
@@ -112,7 +111,7 @@ def main():
                                     'mount -t tmpfs run /run; mount -t tmpfs work "$PAGES_WORK"; "$@"; exit', "-", sys.executable, *sys.argv],
                                    env={**os.environ, "PAGES_WORK": work})
     build, *named = (Path(word).resolve() for word in sys.argv[1:])
-    pages = named or [page for page in sorted(ROOT.glob("docs/*.md"), reverse=True) if steps_of(page.read_text(encoding="utf-8"))]
+    pages = named or [page for page in sorted(ROOT.glob("docs/**/*.md"), reverse=True) if steps_of(page.read_text(encoding="utf-8"))]
     assert pages, "no page has a session"
     with ThreadPoolExecutor(PAGES_AT_ONCE) as pool:
         return "".join(pool.map(lambda page: fault_of(build, Path(os.environ["PAGES_WORK"]), page), pages)) or 0
