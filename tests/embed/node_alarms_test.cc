@@ -101,31 +101,47 @@ TEST_F(NodeAlarms, NodeWithoutRequiredCertificateReportsItAndTakesNoTraffic)
 
 class ReplacedSigningKey : public NodeAlarms, public testing::WithParamInterface<int>
 {
+  protected:
+    void RestartWithNewKey()
+    {
+        static const char *const settings[] = {"dead_retention=90s", "zone_patience=60s", nullptr};
+        const Credentials *key = keys;
+        for (Host *host : {&a, &b, &c}) {
+            host->options.node_key = key++->texts[0].c_str();
+            host->options.settings = settings;
+            host->options.keys = cluster_key.c_str();
+            host->options.is_insecure = false;
+            host->Start({&a});
+        }
+        ASSERT_TRUE(network.Until([&] { return a.Sees(c) && b.Sees(c); }));
+        c.Kill();
+        network.Run(GetParam());
+        c.options.node_key = key->texts[0].c_str();
+        c.Start({&a});
+        network.Run(5000);
+    }
+
+    const Credentials keys[4] = {
+        {"a", 1, kNowS}, {"b", 2, kNowS}, {"c", 3, kNowS}, {"c", 4, kNowS}};
+    const std::string cluster_key = "AES-128-GCM " + std::string(64, '1') + "\n";
 };
 
 // The parameter is the downtime in milliseconds, after which the old member is alive or dead.
 TEST_P(ReplacedSigningKey, KeepsTheNodeOutOfServiceUntilItsNameIsForgotten)
 {
-    static const char *const settings[] = {"dead_retention=90s", "zone_patience=60s", nullptr};
-    const Credentials keys[] = {{"a", 1, kNowS}, {"b", 2, kNowS}, {"c", 3, kNowS}, {"c", 4, kNowS}};
-    const Credentials *key = keys;
-    const std::string cluster_key = "AES-128-GCM " + std::string(64, '1') + "\n";
-    for (Host *host : {&a, &b, &c}) {
-        host->options.node_key = key++->texts[0].c_str();
-        host->options.settings = settings;
-        host->options.keys = cluster_key.c_str();
-        host->options.is_insecure = false;
-        host->Start({&a});
-    }
-    ASSERT_TRUE(network.Until([&] { return a.Sees(c) && b.Sees(c); }));
-    c.Kill();
-    network.Run(GetParam());
-    c.options.node_key = key->texts[0].c_str();
-    c.Start({&a});
-    network.Run(5000);
+    RestartWithNewKey();
     EXPECT_FALSE(network.Until([&] { return c.Sees(c); }, 20000));
     EXPECT_TRUE(Becomes(c, "unreached", true));
     EXPECT_TRUE(network.Until([&] { return c.Sees(c) && a.Sees(c); }, 240000));
+}
+
+TEST_P(ReplacedSigningKey, NodeServesOnceThePeersThatRejectedItAreGone)
+{
+    RestartWithNewKey();
+    ASSERT_FALSE(c.Sees(c));
+    a.Kill();
+    b.Kill();
+    EXPECT_TRUE(network.Until([&] { return c.Sees(c); }, 60000));
 }
 
 INSTANTIATE_TEST_SUITE_P(Downtime, ReplacedSigningKey, testing::Values(1000, 10000));

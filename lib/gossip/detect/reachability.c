@@ -74,14 +74,19 @@ bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
 
 /* Without an authority, peers refuse a node that restarts with a new signing key. It still gets
  * their view, but their ACKs use the old pair key and fail authentication. Anybody can send such
- * packets, so one ACK under a valid pair key ends this for good. */
-static bool is_key_rejected(const struct sl_engine *e)
+ * packets, so the evidence expires, and one ACK under a valid pair key ends it for good. */
+static bool is_key_rejected(const struct sl_engine *e, struct sl_reachability *r)
 {
     if (!e->evidence.is_signed || e->evidence.is_certified || e->detect->answers.has_paired)
         return false;
+    const uint64_t auth_failures = SL_LANE_TOTAL(e, drops[SL_DROP_FORGED]);
+    if (auth_failures != r->auth_failures) {
+        r->auth_failures = auth_failures;
+        r->auth_failed_ns = e->now_ns;
+    }
     return sl_endpoint_is_set(&e->up.joined_by) &&
            e->stats.probes_failed >= e->detect->counts.answered + ACKS_NEEDED &&
-           SL_LANE_TOTAL(e, drops[SL_DROP_FORGED]) >= ACKS_NEEDED;
+           auth_failures >= ACKS_NEEDED && e->now_ns - r->auth_failed_ns < exemption_ns(e);
 }
 
 static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
@@ -100,12 +105,15 @@ static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
         r->acks = acks;
     if (acks == r->acks)
         r->silent_since_ns = e->now_ns;
+    /* Until the join completes, peers may still probe the address of the previous generation. */
+    if (e->phase == SL_PHASE_JOINING)
+        r->pings_at_join = pings;
     /* Peers with slower timers would be silent too, but would not accuse this node. A node that has
      * never been probed, although a peer shares its view, does not wait for an accusation. Nor does
      * an unsigned node among signing peers, which never admit it and so never accuse it. */
     const bool expects_probes = e->member->settle.agreed_ns != 0 || sl_engine_awaits_admission(e);
     const bool is_confirmed =
-        e->stats.refutations > r->refutations || (pings == 0 && expects_probes);
+        e->stats.refutations > r->refutations || (pings == r->pings_at_join && expects_probes);
     return is_confirmed && acks - r->acks >= ACKS_NEEDED &&
            e->now_ns - r->silent_since_ns >= SILENT_PERIODS * e->config.probe_period_ns;
 }
@@ -139,7 +147,8 @@ void sl_reachability_poll(struct sl_engine *e)
     const bool has_peers = e->peers.count > 0;
     if (has_peers)
         update_claim(e, &e->detect->reachability);
-    const bool is_unreachable = (has_peers && e->member->is_unreachable) || is_key_rejected(e);
+    const bool is_unreachable =
+        (has_peers && e->member->is_unreachable) || is_key_rejected(e, &e->detect->reachability);
     set_unreachable(e, e->self_slot, is_unreachable);
     __atomic_store_n(&e->stats.unreachable, is_unreachable, __ATOMIC_RELAXED);
 }

@@ -28,6 +28,9 @@ struct sl_reachability {
     uint64_t silent_since_ns; /* the last poll before the first ACK since then */
     uint64_t claimed_ns;      /* when the field was last added, renewed, or removed */
     uint64_t polled_acks;     /* the ACK counter at the previous poll */
+    uint64_t pings_at_join;   /* the PING counter at the last poll before the join completed */
+    uint64_t auth_failures;   /* packets that failed authentication, at the previous poll */
+    uint64_t auth_failed_ns;  /* when that count last grew */
     uint32_t polls_without_ack;
     uint32_t pings_needed;  /* to count as reachable again */
     bool is_joiner;         /* this node has seeds, and is not one of them */
