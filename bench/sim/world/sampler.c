@@ -43,6 +43,13 @@ static bool has_tags(const struct sim_node *viewer, const struct sim_node *membe
     return true;
 }
 
+/* A forged claim lists no tags, so an unsigned cluster has none to wait for. */
+static bool has_forged_claim(const struct sim_node *member)
+{
+    return !member->world->scenario->signs_claims &&
+           sl_word_generation(member->forged) == sl_word_generation(member->word);
+}
+
 static void check_up(struct sim_world *w, const struct sim_node *viewer,
                      const struct sim_node *member)
 {
@@ -55,7 +62,7 @@ static void check_up(struct sim_world *w, const struct sim_node *viewer,
         if (is_calm(w, viewer, bound_ns) && is_calm(w, member, bound_ns))
             sim_check_fails(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_ns(w), viewer->number,
                             member->number);
-    } else if (member->has_tags && !has_tags(viewer, member) &&
+    } else if (member->has_tags && !has_tags(viewer, member) && !has_forged_claim(member) &&
                !sim_lives_are_two(&w->lives, member->number, sl_word_generation(held))) {
         sim_check_fails(&w->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_ns(w), viewer->number,
                         member->number);
