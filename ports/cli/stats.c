@@ -43,15 +43,11 @@ static double share(uint64_t part, uint64_t whole)
     return whole != 0 ? (double)part / (double)whole : -1;
 }
 
-/* Share of a worker's polls between the reads that found something: 0 idle, 1 saturated; -1 none.
- */
+/* Fraction of time that a worker was busy. Poll counts would overstate the load of an idle worker,
+ * which sleeps instead of polling an empty queue. */
 static double stats_load(const struct sl_stats_view *view, const char *worker)
 {
-    uint64_t polls = growth(view->before, view->after, "workers.polls", worker);
-    uint64_t empty = growth(view->before, view->after, "workers.empty_polls", worker);
-    /* The two counters are read one after the other, so the count of empty polls may be ahead by
-     * one. */
-    return share(polls > empty ? polls - empty : 0, polls);
+    return sl_stats_rate(view, "workers.busy_ns", worker) / 1e9;
 }
 
 /* Share of settled frames whose sender's view differed; -1: there was no such frame. from: NULL =
@@ -355,20 +351,17 @@ static void print_drops(const struct sl_stats_view *v)
 
 static void print_workers(const struct sl_stats_view *v)
 {
-    static const char *const headings[] = {"WORKER", "CPU",      "LCORE", "LOAD %",
-                                           "BUSY %", "ASLEEP %", NULL};
-    struct sl_cli_table *table = sl_cli_table_create(headings, 0x3f);
+    static const char *const headings[] = {"WORKER", "CPU", "LCORE", "LOAD %", "ASLEEP %", NULL};
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x1f);
     const struct sl_control_metric *polls;
     uint32_t at = 0;
     while (table != NULL && (polls = next(v->after, "workers.polls", &at)) != NULL) {
         const char *worker = polls->item;
-        double load = stats_load(v, worker);
         sl_cli_table_add(table, NULL, "%s", worker);
         sl_cli_table_add(table, NULL, "%" PRIu64, sl_stats_value(v->after, "workers.cpu", worker));
         sl_cli_table_add(table, NULL, "%" PRIu64,
                          sl_stats_value(v->after, "workers.lcore", worker));
-        sl_cli_table_add(table, NULL, "%.1f", load < 0 ? 0 : 100 * load);
-        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.busy_ns", worker) / 1e7);
+        sl_cli_table_add(table, NULL, "%.1f", 100 * stats_load(v, worker));
         sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.asleep_ns", worker) / 1e7);
     }
     if (table != NULL)

@@ -430,6 +430,7 @@ class FakeNode
         stats->worker_count = 1;
         stats->workers[0].polls = 1000 * n;
         stats->workers[0].empty_polls = 750 * n;
+        stats->workers[0].busy_ns = 20000000 * n;
         stats->workers[0].cpu = 1;
         return 0;
     }

@@ -70,7 +70,8 @@ TEST_F(Cli, StatsAreRatesBetweenTwoReads)
     json_t *rtt = json_object_get(stats.get(), "probe_rtt_ns");
     EXPECT_EQ(json_integer_value(json_object_get(rtt, "p99.9")), 4000);
     json_t *worker = json_array_get(json_object_get(stats.get(), "workers"), 0);
-    EXPECT_NEAR(json_real_value(json_object_get(worker, "load")), 0.25, 1e-9);
+    EXPECT_NEAR(json_real_value(json_object_get(worker, "load")), 0.02, 1e-9)
+        << "expected the busy time, not the share of nonempty polls";
     json_t *deaths = json_object_get(stats.get(), "deaths");
     EXPECT_EQ(json_integer_value(json_object_get(deaths, "refuted")), 2);
 }
