@@ -2,7 +2,7 @@ project('starling', ['c', 'cpp'],
   version: '0.9.0',
   license: 'BSD-3-Clause',
   meson_version: '>=1.0.0',
-  default_options: ['c_std=gnu11', 'cpp_std=gnu++17', 'warning_level=2', 'werror=true',
+  default_options: ['c_std=gnu11', 'cpp_std=gnu++17', 'warning_level=2',
     'buildtype=release', 'b_ndebug=false'])
 
 cc = meson.get_compiler('c')

@@ -53,10 +53,12 @@ all_but() { everyone | grep -vx "$1"; }
 # Only the programs that run in a lab: all tests take many times as long.
 install_and_build() {
     [[ -z ${STARLING_BUILD-} ]] || return 0
-    interruptibly "$ROOT/scripts/install-deps"
+    interruptibly "$ROOT/scripts/install-deps" || warn "continuing without these packages; Meson will check the dependencies"
+    local options=()
+    pkg-config --exists gtest openssl || options=(-Dtests=false)
     say "building (meson, release)"
-    interruptibly configure build gcc g++ --buildtype=release
-    interruptibly compile build starlingd starling starling-bench
+    interruptibly configure build "${CC:-cc}" "${CXX:-c++}" --buildtype=release "${options[@]}"
+    interruptibly compile build starlingd starling starling-web starling-bench
 }
 
 choose_memory() {
@@ -79,6 +81,14 @@ cluster_prepare() {
     RUN=$(mktemp -d "/tmp/starling-$PROGRAM.XXXXXX")
     choose_memory
     lab_up "$nodes"
+}
+
+# Replaces cluster_prepare where namespaces are unavailable: all nodes use UDP sockets on 127.0.0.1.
+cluster_prepare_loopback() {
+    RUN=$(mktemp -d "/tmp/starling-$PROGRAM.XXXXXX")
+    export RUNTIME_DIRECTORY=$RUN STATE_DIRECTORY=$RUN
+    huge=no
+    mapfile -t -O 1 NODE_LOOPBACK_PORTS < <(observe free_ports "$nodes")
 }
 
 cluster_formed() {

@@ -18,6 +18,18 @@ need_root() {
     [[ $(id -u) -eq 0 ]] || die "$1 needs root; run it with sudo"
 }
 
+# Prints why this process cannot create network namespaces, or nothing if it can.
+netns_error() {
+    local namespace=sl$$-try error
+    if [[ $(id -u) -ne 0 ]]; then
+        echo "creating network namespaces requires root"
+        return
+    fi
+    error=$(ip netns add "$namespace" 2>&1 && ip netns exec "$namespace" true 2>&1) ||
+        echo "cannot create network namespaces (${error%%$'\n'*})"
+    ip netns del "$namespace" 2>/dev/null || true
+}
+
 # The prefix for a compiler's name: ccache, where it is installed.
 CACHED=
 ! command -v ccache >/dev/null || CACHED='ccache '

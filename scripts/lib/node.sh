@@ -12,6 +12,7 @@ NODE_START_SECONDS=15   # how long a node may take to open its control socket
 RUN=            # folder of configurations, sockets, logs and event files; the caller makes and removes it
 declare -A NODE_PID=() FOLLOWER_PID=()
 NODE_OPTIONS=() # options of all nodes
+NODE_LOOPBACK_PORTS=() # UDP port of each node on 127.0.0.1; empty if the nodes run in namespaces
 NODE_SECOND_PORT= # kind of the port on eth1 (lab_second_plane), at 10.79.0.N; empty: nodes have one plane
 
 node_socket() { echo "$RUN/n$1.sock"; }
@@ -34,7 +35,12 @@ node_keys() {
 # node_config NODE PORT HUGE
 node_config() {
     local node=$1 port=$2 huge=$3
-    [[ $port != udp ]] || ip -n "$LAB$node" address replace "10.77.0.$node/24" dev eth0
+    local device=$port:eth0 address=10.77.0.$node/24 seed=10.77.0.1 udp_port=${NODE_LOOPBACK_PORTS[$node]-}
+    if [[ -n $udp_port ]]; then
+        device=udp address=127.0.0.1/8 seed="127.0.0.1:${NODE_LOOPBACK_PORTS[1]}, 127.0.0.1:${NODE_LOOPBACK_PORTS[2]}"
+    elif [[ $port == udp ]]; then
+        ip -n "$LAB$node" address replace "$address" dev eth0
+    fi
     cat <<END
 [cluster]
 name = demo
@@ -42,11 +48,12 @@ profile = edge
 [node]
 name = n$node
 [port]
-spec = $port:eth0
-address = 10.77.0.$node/24
+spec = $device
+address = $address
+${udp_port:+udp_port = $udp_port}
 mtu = 1500
 [join]
-seeds = 10.77.0.1${NODE_SECOND_PORT:+, 10.79.0.1}
+seeds = $seed${NODE_SECOND_PORT:+, 10.79.0.1}
 [security]
 keys = $(node_keys "$node")
 [authority]
@@ -84,9 +91,11 @@ node_await() {
 # node_start NODE PORT HUGE [OPTION...]
 node_start() {
     local node=$1 port=$2 huge=$3
+    local enter=(ip netns exec "$LAB$node")
+    [[ ${#NODE_LOOPBACK_PORTS[@]} -eq 0 ]] || enter=()
     shift 3
     node_config "$node" "$port" "$huge" >"$RUN/n$node.conf"
-    ip netns exec "$LAB$node" "$STARLINGD" --config "$RUN/n$node.conf" "${NODE_OPTIONS[@]}" "$@" \
+    "${enter[@]}" "$STARLINGD" --config "$RUN/n$node.conf" "${NODE_OPTIONS[@]}" "$@" \
         </dev/null >>"$RUN/n$node.log" 2>&1 &
     NODE_PID[$node]=$!
     # Until exec the new process is still this script with its traps, which must not handle signals for the node.

@@ -18,6 +18,7 @@ import statistics
 import subprocess
 import sys
 import time
+from socket import SOCK_DGRAM, socket as Socket
 
 WAIT_SECONDS = 20
 POLL_SECONDS = 0.03
@@ -42,6 +43,13 @@ def formed(starling, count, *sockets):
         return sum(member["status"].upper() == "ALIVE" for member in members(starling, socket))
     for socket in sockets:
         until(f"{socket} sees {count} members ALIVE", lambda: alive(socket) == int(count))
+
+
+def free_ports(count):
+    sockets = [Socket(type=SOCK_DGRAM) for _ in range(int(count))]
+    for socket in sockets:
+        socket.bind(("127.0.0.1", 0))
+        print(socket.getsockname()[1])
 
 
 def incarnation(starling, name, socket):
@@ -107,4 +115,4 @@ def bench():
 
 
 {"formed": formed, "incarnation": incarnation, "times": times, "table": table, "spread": spread,
- "slowest": slowest, "bench": bench}[sys.argv[1]](*sys.argv[2:])
+ "slowest": slowest, "bench": bench, "free_ports": free_ports}[sys.argv[1]](*sys.argv[2:])

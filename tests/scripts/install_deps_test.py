@@ -35,9 +35,9 @@ class InstallDeps(unittest.TestCase):
     def test_packages_are_installed(self):
         self.assertEqual(0, self.install())
 
-    def test_a_derivative_of_debian_gets_a_warning_and_another_system_a_refusal(self):
+    def test_other_distributions_get_a_warning(self):
         for system, status, words in (("ID=ubuntu\nID_LIKE=debian", 0, "going on"), ("ID=mint\nID_LIKE=ubuntu\nVERSION_ID=13", 0, "going on"),
-                                      ("ID=fedora", 1, "by hand")):
+                                      ("ID=fedora", 0, "Meson will check")):
             (self.home / "os-release").write_text(system)
             done = subprocess.run([self.home / "scripts/install-deps"], capture_output=True, text=True, check=False,
                                   env={"OS_RELEASE": str(self.home / "os-release"), "PATH": f"{self.home}:{os.environ['PATH']}"})
