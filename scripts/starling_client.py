@@ -25,7 +25,7 @@ class Client:
             connection.connect(path)
             connection.settimeout(timeout_s)
             self.stream = connection.makefile("rwb")  # keeps it open
-        self.life = self.ask("hello")[-1]["life"]
+        self.instance_id = self.ask("hello")[-1]["instance_id"]
 
     def answers(self, request, **fields):
         """Yields each line of the answer as it comes: the items, then the line that has "ok"."""
@@ -54,11 +54,11 @@ class Client:
 
     def events(self):
         """Yields the events that the node remembers, then later ones, also those of a daemon that was started again."""
-        life, last = self.life, 0
+        instance_id, last = self.instance_id, 0
         while True:
             try:
                 follower = Client(self.path, timeout_s=None)  # such a connection can do nothing else
-                life, last = follower.life, last if follower.life == life else 0  # each daemon counts anew
+                instance_id, last = follower.instance_id, last if follower.instance_id == instance_id else 0  # each daemon counts anew
                 for event in follower.answers("events", after=last, follow=True):
                     last = event["sequence"]
                     yield event

@@ -36,7 +36,7 @@ static const struct sl_option core[] = {
         "state under tag/, and the node is up at a member once that member has them."),
     SL_OPTION("node", "start_drained", CHOICE, start_drained, 0, 0, "no|yes", "no", NULL,
               "yes: a node that has saved no state yet, as on a new machine, drains until "
-              "`starling health serving`. Later starts keep what was announced last."),
+              "`starling resume`. Later starts keep what was announced last."),
     SL_OPTION(
         "port", "spec", PORT, port, 0, 0, NULL, "udp", NULL,
         "How the node sends and receives. udp: kernel sockets on the machine's address, without "
@@ -143,7 +143,7 @@ static const struct sl_option core[] = {
         "to yes, node by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),
     SL_OPTION(
         "security", "node_key", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
-        "With signed_claims = yes or change: this node's private key; `starling cert key` makes "
+        "With signed_claims = yes or change: this node's private key; `starling cert keygen` makes "
         "one."),
     SL_OPTION(
         "security", "authority", STRING, authority, 0, 255, NULL, "", NULL,
@@ -175,7 +175,7 @@ static const struct sl_option core[] = {
     SL_OPTION(
         "hook", "events", CHOICE, hook_events, 0, 0, "members|users|all|traffic", "members", NULL,
         "Events that start the program. members: those of members and this node. users: those sent "
-        "by `starling event`. all: both; many events of users then delay the run for a death. "
+        "by `starling send-event`. all: both; many events of users then delay the run for a death. "
         "traffic: only the event 'traffic', which says that the members that may get traffic, or "
         "their tags, have changed; a thousand deaths at once are then one run."),
 

@@ -402,10 +402,10 @@ static int check_tags(const struct sl_option_check *c)
     for (const char *at = o->tags; *at != '\0'; at++)
         count += *at == '\n' && at[1] != '\0';
     if (count > SL_TAGS_NAMED_MAX)
-        return sl_check_refuse(
-            c, "node", "tags",
-            "%u tags, but a node may have %u; set further ones with `starling set tag/KEY VALUE`",
-            count, SL_TAGS_NAMED_MAX);
+        return sl_check_refuse(c, "node", "tags",
+                               "%u tags, but a node may have %u; set further ones with `starling "
+                               "kv set tag/KEY VALUE`",
+                               count, SL_TAGS_NAMED_MAX);
     if (o->start_drained && o->config.max_keys == 0)
         return sl_check_refuse(c, "node", "start_drained",
                                "a node drains by a key; set protocol.max_keys above 0");

@@ -37,7 +37,7 @@ static void find_command(char path[PATH_MAX])
 
 static const char *filter_of(enum sl_hook_events events)
 {
-    static const char *const filters[] = {"--members", "--user", NULL, "--traffic"};
+    static const char *const filters[] = {"--members", "--user", NULL, "--up-set"};
     return filters[events];
 }
 

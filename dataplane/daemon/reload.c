@@ -99,7 +99,7 @@ static void take_over(struct sl_reload *r)
     take_seeds(r, r->fresh);
     take_level(r, r->fresh);
     sl_log_event_line(SL_LOG_NOTICE, &event,
-                      "reload: read %s again; taken over: %s; needs a restart: %s",
+                      "reload: read %s again; applied: %s; needs a restart: %s",
                       r->options->file[0] != '\0' ? r->options->file : r->options->certificate,
                       result->taken[0] != '\0' ? result->taken : "nothing",
                       result->waiting[0] != '\0' ? result->waiting : "nothing");
@@ -128,7 +128,7 @@ static void finish_tags(void *context, uint64_t token, int result)
         sl_reload_name_key(r->result.taken, "node", "tags");
     } else {
         snprintf(r->result.error, sizeof(r->result.error),
-                 "the tags are not taken over: %s; reload again", strerror(-result));
+                 "the tags are not applied: %s; reload again", strerror(-result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
     }
     sl_reload_continue(r);

@@ -25,7 +25,7 @@ struct sl_reload {
     void *done_context;
 };
 
-/* Logs, maybe later, what was taken over and what needs a restart. A file that is broken changes
+/* Logs, maybe later, what was applied and what needs a restart. A file that is broken changes
  * nothing. */
 void sl_reload(struct sl_reload *reload);
 
@@ -35,7 +35,7 @@ int sl_reload_for(struct sl_reload *reload, sl_node_reloaded_fn done, void *done
 
 /* A module adds a key to reload->result.taken or .waiting. */
 void sl_reload_name_key(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, const char *key);
-/* A module calls this when it has taken over its keys. */
+/* A module calls this when it has applied its keys. */
 void sl_reload_continue(struct sl_reload *reload);
 
 __END_DECLS

@@ -183,8 +183,8 @@ static void read_file(struct sl_self_saver *s, enum sl_service first)
     char text[2 * SL_SELF_TEXT_BYTES + 2];
     ssize_t bytes = s->fd < 0 ? -1 : pread(s->fd, text, sizeof(text), 0);
     if (s->fd < 0 && access(s->path, F_OK) == 0)
-        SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling health draining`",
-               s->path, sl_saved_file_reason(s->fd));
+        SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling drain`", s->path,
+               sl_saved_file_reason(s->fd));
     s->kept = s->saved = self_text_read(text, bytes > 0 ? (size_t)bytes : 0, first);
 }
 
@@ -271,8 +271,7 @@ static int announce_again(const struct sl_self_saver *s)
         return 0;
     SL_LOG(SL_LOG_NOTICE,
            "this node announces %s, as before its restart (%s) or by node.start_drained; "
-           "`starling health "
-           "serving` ends it",
+           "`starling resume` ends it",
            sl_service_name((enum sl_service)service.service), s->path);
     return s->node->submit(s->node->context, &command);
 }

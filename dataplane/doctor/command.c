@@ -120,7 +120,7 @@ static int ask_for_figures(struct sl_doctor *d, struct sl_cli *cli)
 static int ask_for_neighbours(struct sl_doctor *d, struct sl_cli *cli)
 {
     json_auto_t *list = NULL;
-    const int code = sl_cli_try(cli, "neighbours", NULL, &list);
+    const int code = sl_cli_try(cli, "neighbors", NULL, &list);
     for (size_t i = 0; i < json_array_size(list) && i < SL_FASTPROBE_MAX; i++) {
         const json_t *json = json_array_get(list, i);
         struct sl_node_neighbour *n = &d->neighbours.all[d->neighbours.count++];
@@ -129,9 +129,9 @@ static int ask_for_neighbours(struct sl_doctor *d, struct sl_cli *cli)
             .state = sl_json_is(json, "state", "down")       ? SL_FASTPROBE_DOWN
                      : sl_json_is(json, "state", "degraded") ? SL_FASTPROBE_DEGRADED
                                                              : SL_FASTPROBE_UP,
-            .round_trip_ns = sl_json_number(json, "round_trip_ns"),
-            .usual_ns = sl_json_number(json, "usual_round_trip_ns"),
-            .lost_ppm = sl_json_number(json, "lost_ppm"),
+            .round_trip_ns = sl_json_number(json, "rtt_ns"),
+            .usual_ns = sl_json_number(json, "baseline_rtt_ns"),
+            .lost_ppm = sl_json_number(json, "loss_ppm"),
         };
     }
     return code;
@@ -232,7 +232,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_doctor *d,
     }
     return sl_cli_print_json(cli,
                              json_pack("{s:b, s:o, s:o}", "node", (d->has & SL_HAS_NODE) != 0,
-                                       "findings", findings, "left_out", left_out),
+                                       "findings", findings, "skipped", left_out),
                              JSON_INDENT(2));
 }
 

@@ -173,7 +173,7 @@ static bool await_packet(struct capture *c)
 static int fail_write(const struct capture *c)
 {
     return sl_cli_fail(c->cli, SL_CLI_REFUSED,
-                       "cannot write to %s: %s; choose another file with --out",
+                       "cannot write to %s: %s; choose another file with --output",
                        is_piped(c) ? "standard output" : c->path, strerror(errno));
 }
 
@@ -228,7 +228,8 @@ static int report(const struct capture *c)
         return sl_cli_print_json(c->cli,
                                  json_pack("{s:o, s:I, s:I, s:I}", "file", sl_text_json(c->path),
                                            "packets", (json_int_t)c->packets, "lost",
-                                           (json_int_t)c->lost, "sealed", (json_int_t)c->closed),
+                                           (json_int_t)c->lost, "undecrypted",
+                                           (json_int_t)c->closed),
                                  0);
     fprintf(stderr, "starling capture: %" PRIu64 " packets", c->packets);
     if (c->lost > 0)
@@ -283,13 +284,7 @@ static int capture_open(struct capture *c)
     return code;
 }
 
-static void take_time(struct capture *c, const char *text)
-{
-    if (!sl_quantity_parse(text, sl_time_units, &c->for_ns) || c->for_ns == 0)
-        sl_cli_usage(c->cli, "--for '%.80s' is not a time such as 10s or 5m", text);
-}
-
-static const struct option options[] = {{"out", required_argument, NULL, 'o'},
+static const struct option options[] = {{"output", required_argument, NULL, 'w'},
                                         {"for", required_argument, NULL, 'f'},
                                         {"decrypt", optional_argument, NULL, 'd'},
                                         SL_CLI_OPTIONS};
@@ -300,17 +295,17 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     sigset_t ends;
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
-        if (letter == 'o')
+        if (letter == 'w')
             c.path = optarg;
         else if (letter == 'f')
-            take_time(&c, optarg);
+            c.for_ns = sl_cli_parse_duration(cli, "--for", optarg, 365 * SL_CLI_DAY_NS);
         else
             c.key_file = optarg != NULL ? optarg : SL_KEY_FILE;
     }
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind]);
     if (is_piped(&c) && (cli->json || isatty(STDOUT_FILENO)))
-        sl_cli_usage(cli, "packets need a file (--out FILE) or a pipe (| tshark -r -)");
+        sl_cli_usage(cli, "packets need a file (--output FILE) or a pipe (| tshark -r -)");
     sigemptyset(&ends);
     sigaddset(&ends, SIGINT);
     sigaddset(&ends, SIGTERM);
@@ -328,7 +323,7 @@ const struct sl_cli_command sl_cli_capture = {
     .name = "capture",
     .arguments = "",
     .summary = "Writes the packets that the node receives and sends, for Wireshark.",
-    .help = "  --out FILE     a pcapng file; - is standard output, for a pipe (default)\n"
+    .help = "  --output FILE     a pcapng file; - is standard output, for a pipe (default)\n"
             "  --for TIME     ends after this time, such as 10s; else Ctrl-C ends it\n"
             "  --decrypt[=FILE]\n"
             "                 decrypts sealed frames with the cluster's keys in FILE, which only\n"
@@ -338,5 +333,6 @@ const struct sl_cli_command sl_cli_capture = {
             "  sudo starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = refusal,
     .options = options,
+    .short_options = "w:",
     .run = run,
 };

@@ -209,7 +209,7 @@ static const struct {
     const char *word;
     int (*run)(const struct sl_cli *cli, const char *path, const struct request *request);
 } actions[] = {
-    {"key", run_key}, {"authority", run_authority}, {"sign", run_sign}, {"show", run_show}};
+    {"keygen", run_key}, {"init-authority", run_authority}, {"sign", run_sign}, {"show", run_show}};
 
 static uint32_t take_days(const struct sl_cli *cli, const char *text)
 {
@@ -249,14 +249,14 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     struct request request = {.zone = "default", .days = 365};
     take_options(cli, argc, argv, &request);
     if (argc - optind != 2)
-        sl_cli_usage(cli, "expected `cert key|authority|sign|show FILE`");
+        sl_cli_usage(cli, "expected `cert keygen|init-authority|sign|show FILE`");
     if (!sl_ed25519_start())
         return sl_cli_fail(cli, SL_CLI_REFUSED, "libsodium does not start");
     for (size_t i = 0; i < SL_COUNT_OF(actions); i++) {
         if (strcmp(argv[optind], actions[i].word) == 0)
             return actions[i].run(cli, argv[optind + 1], &request);
     }
-    sl_cli_usage(cli, "`cert %.80s`: expected key, authority, sign or show", argv[optind]);
+    sl_cli_usage(cli, "`cert %.80s`: expected keygen, init-authority, sign or show", argv[optind]);
 }
 
 static const char *word(size_t i)
@@ -268,15 +268,15 @@ const struct sl_cli_command sl_cli_cert = {
     .name = "cert",
     .arguments = "ACTION FILE",
     .summary = "Makes and shows the keys and certificates with which members sign.",
-    .help = "  key            makes a node's private key (security.node_key)\n"
-            "  authority      makes the key of an authority; its public key goes into\n"
+    .help = "  keygen         makes a node's private key (security.node_key)\n"
+            "  init-authority makes the key of an authority; its public key goes into\n"
             "                 FILE.pub, which all members need (security.authority)\n"
             "  sign           makes a member's certificate (security.certificate):\n"
             "    --authority FILE  the authority's private key\n"
             "    --cluster NAME    the member's cluster\n"
             "    --name NAME       its name\n"
             "    --zone NAME       its zone (default)\n"
-            "    --key HEX         its public key, which `cert key` and `cert show` print\n"
+            "    --key HEX         its public key, which `cert keygen` and `cert show` print\n"
             "    --days N          how long it is valid (365)\n"
             "  show           shows what a file contains, except private keys\n\n",
     .options = options,

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/options/value.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 
@@ -20,13 +21,23 @@ void sl_cli_print_help(const struct sl_cli_command *command)
            command->help);
 }
 
+uint64_t sl_cli_parse_duration(const struct sl_cli *cli, const char *option, const char *text,
+                               uint64_t max_ns)
+{
+    char max[32];
+    uint64_t ns;
+    if (sl_quantity_parse(text, sl_time_units, &ns) && ns > 0 && ns <= max_ns)
+        return ns;
+    sl_quantity_format(max, sizeof(max), max_ns, sl_time_units);
+    sl_cli_usage(
+        cli, "invalid %s '%.80s': expected a positive duration of up to %s, such as 500ms or 30s",
+        option, text, max);
+}
+
 static void take_timeout(struct sl_cli *cli, const char *text)
 {
-    char *end;
-    double seconds = strtod(text, &end);
-    if (end == text || *end != '\0' || !(seconds >= 0.001 && seconds <= 86400))
-        sl_cli_usage(cli, "--timeout '%s' is not between 0.001 and 86400 seconds", text);
-    cli->timeout_ms = (uint32_t)(seconds * 1000);
+    const uint64_t ns = sl_cli_parse_duration(cli, "--timeout", text, SL_CLI_DAY_NS);
+    cli->timeout_ms = (uint32_t)((ns + 999999) / 1000000);
 }
 
 const struct option *sl_cli_options(const struct sl_cli_command *command)
@@ -41,9 +52,12 @@ const struct option *sl_cli_options(const struct sl_cli_command *command)
 int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
 {
     int letter;
+    char letters[16] = "+:hV";
+    if (cli->command != NULL)
+        snprintf(letters, sizeof(letters), ":h%s",
+                 cli->command->short_options != NULL ? cli->command->short_options : "");
     opterr = 0;
-    while ((letter = getopt_long(argc, argv, cli->command == NULL ? "+:hV" : ":h",
-                                 sl_cli_options(cli->command), NULL)) != -1) {
+    while ((letter = getopt_long(argc, argv, letters, sl_cli_options(cli->command), NULL)) != -1) {
         switch (letter) {
         case 's':
             cli->socket = optarg;

@@ -13,6 +13,7 @@
 #define SL_CLI_SCHEMA 1
 
 #define SL_CLI_TIMEOUT_MS    5000
+#define SL_CLI_DAY_NS        (86400ull * SL_SECOND_NS)
 #define SL_CLI_FAILURE_BYTES 1024
 
 /* The environment variable that names the socket, for event programs. --socket overrides it. */
@@ -43,12 +44,14 @@ struct sl_cli {
 };
 
 struct sl_cli_command {
-    const char *name, *arguments, *summary;
+    const char *name; /* one word, or two as in "kv get" */
+    const char *arguments, *summary;
     const char *help; /* lines about its own options; may be empty */
     /* Returns why the node refuses this command, and what to do. If the function or its result is
      * NULL, the general text is used. */
     const char *(*refusal)(int error);
     const struct option *options; /* its own, then SL_CLI_OPTIONS; NULL: only these */
+    const char *short_options;    /* in the syntax of getopt(); may be NULL */
     /* Shell completion of the argument. `word` returns the possible first words, then NULL.
      * `members` offers names of members with these statuses, such as "dead left", or "any". Both
      * may be NULL. */
@@ -58,14 +61,15 @@ struct sl_cli_command {
 };
 
 extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl_cli_events,
-    sl_cli_join, sl_cli_leave, sl_cli_remove, sl_cli_tags, sl_cli_get, sl_cli_set, sl_cli_del,
-    sl_cli_state, sl_cli_watch, sl_cli_event, sl_cli_message, sl_cli_health, sl_cli_keygen,
-    sl_cli_keyring, sl_cli_cert, sl_cli_show, sl_cli_capture, sl_cli_reload, sl_cli_top;
+    sl_cli_join, sl_cli_leave, sl_cli_remove, sl_cli_tags, sl_cli_kv_get, sl_cli_kv_set,
+    sl_cli_kv_del, sl_cli_kv_list, sl_cli_kv_watch, sl_cli_event, sl_cli_message, sl_cli_health,
+    sl_cli_drain, sl_cli_maintenance, sl_cli_resume, sl_cli_keygen, sl_cli_keyring, sl_cli_cert,
+    sl_cli_export, sl_cli_capture, sl_cli_reload, sl_cli_top;
 
 /* In dataplane/doctor/, because it reads the node's configuration. */
 extern const struct sl_cli_command sl_cli_doctor;
 /* In modules; starling-web serves their output. */
-extern const struct sl_cli_command sl_cli_facts, sl_cli_neighbours, sl_cli_owners, sl_cli_bfd,
+extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbours, sl_cli_vip, sl_cli_bfd,
     sl_cli_authority;
 
 /* Options of all commands, at the end of each command's list. sl_cli_next_option() handles them. */
@@ -86,6 +90,11 @@ const struct option *sl_cli_options(const struct sl_cli_command *command);
 /* Parses the command line of a command without own options or arguments. Anything else ends the
  * process as wrong usage. */
 void sl_cli_no_arguments(struct sl_cli *cli, int argc, char **argv);
+
+/* Parses a duration in the syntax of the configuration file. Exits with a usage error unless it is
+ * positive and at most max_ns. */
+uint64_t sl_cli_parse_duration(const struct sl_cli *cli, const char *option, const char *text,
+                               uint64_t max_ns);
 
 void sl_cli_print_help(const struct sl_cli_command *command);
 

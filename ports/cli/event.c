@@ -70,7 +70,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         return code;
     json_t *event = json_pack("{s:s}", "name", name);
     sl_json_set_bytes(event, "payload", data, bytes);
-    code = sl_cli_ask(cli, "event", event, NULL);
+    code = sl_cli_ask(cli, "send-event", event, NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -80,7 +80,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 }
 
 const struct sl_cli_command sl_cli_event = {
-    .name = "event",
+    .name = "send-event",
     .arguments = "NAME [PAYLOAD]",
     .summary = "Sends an event, which every member reports once.",
     .help = "  --file PATH    takes the payload from a file, as it is; - is standard input\n"

@@ -26,7 +26,7 @@ static void write_user(FILE *out, const json_t *e)
 static void write_bfd(FILE *out, const json_t *e)
 {
     char lasted[32];
-    sl_text_duration(lasted, sizeof(lasted), sl_json_number(e, "lasted_ns"));
+    sl_text_duration(lasted, sizeof(lasted), sl_json_number(e, "duration_ns"));
     write_field(out, "at ", e, "endpoint");
     fprintf(out, "  after %s %s", lasted, sl_json_has(e, "cause") ? "up" : "down");
     write_field(out, "", e, "cause");
@@ -47,7 +47,7 @@ void sl_event_write(FILE *out, const json_t *e)
         fputs("  -", out);
     if (sl_json_is(e, "type", "user") || sl_json_is(e, "type", "message"))
         write_user(out, e);
-    else if (sl_json_has(e, "lasted_ns"))
+    else if (sl_json_has(e, "duration_ns"))
         write_bfd(out, e);
     else if (write_field(out, "", e, "group"))
         write_field(out, "", e, "cause");

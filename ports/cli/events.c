@@ -361,7 +361,7 @@ static int event_exec_compare(const struct sl_cli *cli, const char *program, boo
 #define RETRY_S         1
 #define RETRIES_NO_WORD 5 /* after this many retries the reason is printed */
 
-/* With --traffic, a program that failed runs again after this time, which doubles with each
+/* With --up-set, a program that failed runs again after this time, which doubles with each
  * failure. */
 #define RERUN_FIRST_NS      125000000ull
 #define RERUN_DOUBLINGS_MAX 5
@@ -644,23 +644,12 @@ static int receive_for_ever(struct events *e)
     }
 }
 
-static uint64_t parse_wait(const struct sl_cli *cli, const char *text)
-{
-    uint64_t wait_ns;
-    if (!sl_quantity_parse(text, sl_time_units, &wait_ns) || wait_ns == 0 || wait_ns > WAIT_NS_MAX)
-        sl_cli_usage(
-            cli,
-            "--wait '%s' is not a time of up to 1h; write a whole number and its unit, such as 2s",
-            text);
-    return wait_ns;
-}
-
 static const struct option options[] = {{"follow", no_argument, NULL, 'f'},
                                         {"new", no_argument, NULL, 'n'},
                                         {"user", no_argument, NULL, 'u'},
                                         {"members", no_argument, NULL, 'm'},
-                                        {"traffic", no_argument, NULL, 'T'},
-                                        {"wait", required_argument, NULL, 'w'},
+                                        {"up-set", no_argument, NULL, 'T'},
+                                        {"reorder", required_argument, NULL, 'w'},
                                         {"exec", required_argument, NULL, 'x'},
                                         {"recent", no_argument, NULL, 'r'},
                                         SL_CLI_OPTIONS};
@@ -678,15 +667,15 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         events.only_traffic |= letter == 'T';
         is_recent |= letter == 'r';
         if (letter == 'w')
-            events.wait_ns = parse_wait(cli, optarg);
+            events.wait_ns = sl_cli_parse_duration(cli, "--reorder", optarg, WAIT_NS_MAX);
         if (letter == 'x')
             events.program = optarg;
     }
     if (events.only_users + events.no_users + events.only_traffic > 1)
         sl_cli_usage(cli,
-                     "--members, --traffic, and --user or --wait exclude each other; choose one");
+                     "--members, --up-set, and --user or --reorder exclude each other; choose one");
     if (events.program != NULL && (events.wait_ns != 0 || is_recent))
-        sl_cli_usage(cli, "--exec takes events as they come; leave out --wait and --recent");
+        sl_cli_usage(cli, "--exec takes events as they come; leave out --reorder and --recent");
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     const uint64_t newest = is_recent ? ask_newest(cli) : 0;
@@ -711,12 +700,13 @@ const struct sl_cli_command sl_cli_events = {
     .help =
         "  --follow       then show new events as they come\n"
         "  --new          like --follow, but without the events from before this command\n"
-        "  --user         only events that members' users sent (`starling event` and `send`)\n"
+        "  --user         only events that members' users sent (`starling send-event` and `send`)\n"
         "  --recent       go back 4,096 events at most\n"
         "  --members      all events except users' events\n"
-        "  --traffic      only changes of the members that are up, or of their tags;\n"
+        "  --up-set      only changes of the members that are up, or of their tags;\n"
         "                 `starling members --up` lists that set\n"
-        "  --wait TIME    only users' events, sorted by Lamport time; holds each event for TIME,\n"
+        "  --reorder TIME    only users' events, sorted by Lamport time; holds each event for "
+        "TIME,\n"
         "                 such as 2s, because earlier ones may still arrive\n"
         "  --exec PROGRAM runs the program for each event, one after the other, instead of "
         "showing\n"
@@ -726,8 +716,8 @@ const struct sl_cli_command sl_cli_events = {
         "                 it is empty while the node joins.\n"
         "                 With --follow, the event 'compare' says that the program may have\n"
         "                 missed something: `starling members` shows the current state.\n"
-        "                 With --traffic, it also follows each run of the program that failed\n"
-        "No event says which tag has changed: `starling watch tag/` does.\n",
+        "                 With --up-set, it also follows each run of the program that failed\n"
+        "No event says which tag has changed: `starling kv watch tag/` does.\n",
     .options = options,
     .run = run,
 };

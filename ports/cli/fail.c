@@ -124,7 +124,7 @@ int sl_cli_fail_connection(const struct sl_cli *cli, int error)
         break;
     case ETIMEDOUT:
         advice = "it does not answer in time, because it is stopped or gets no CPU; see its state "
-                 "(ps) and log, or wait longer with --timeout SECONDS";
+                 "(ps) and log, or wait longer with --timeout";
         break;
     case ECONNRESET:
         advice = "the daemon closed the connection; see its log, or try again";
@@ -149,7 +149,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
     case ENOENT:
         return sl_cli_fail(
             cli, SL_CLI_REFUSED,
-            "there is no such key; `starling state` lists all keys and their members");
+            "there is no such key; `starling kv list` lists all keys and their members");
     case ENXIO:
         return sl_cli_fail(
             cli, SL_CLI_REFUSED,
@@ -166,20 +166,20 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         break;
     case EDQUOT:
         reason = "it has as many keys or bytes as one member may have; delete some with `starling "
-                 "del`, set shorter values, or raise protocol.max_member_keys and "
+                 "kv del`, set shorter values, or raise protocol.max_member_keys and "
                  "member_state_bytes of all nodes";
         break;
     case ENOSPC:
         reason = "it holds as much of all members as protocol.max_keys and state_bytes allow; "
                  "raise these "
-                 "of all nodes, or delete keys at their members, which `starling state` lists";
+                 "of all nodes, or delete keys at their members, which `starling kv list` lists";
         break;
     case EMSGSIZE:
         reason = "key and value do not fit its frames; set a shorter value, or raise "
                  "protocol.frame_bytes";
         break;
     case EMFILE:
-        reason = "it serves as many watches as it can; end another `starling watch`";
+        reason = "it serves as many watches as it can; end another `starling kv watch`";
         break;
     case EUSERS:
         reason = "its last free connections are reserved for short requests; end a client that "

@@ -24,7 +24,7 @@ static enum sl_suite parse_suite(const struct sl_cli *cli, const char *text)
         if (strcasecmp(text, sl_suite_name((enum sl_suite)suite)) == 0)
             return (enum sl_suite)suite;
     }
-    sl_cli_usage(cli, "--suite '%.80s' is not one of AES-128-GCM, AES-256-GCM, ChaCha20-Poly1305",
+    sl_cli_usage(cli, "--cipher '%.80s' is not one of AES-128-GCM, AES-256-GCM, ChaCha20-Poly1305",
                  text);
 }
 
@@ -41,7 +41,7 @@ static int fail(const struct sl_cli *cli, const char *path, int error)
     return sl_cli_fail(cli, SL_CLI_REFUSED, "%s: %s", path, strerror(-error));
 }
 
-static const struct option keygen_options[] = {{"suite", required_argument, NULL, 'u'},
+static const struct option keygen_options[] = {{"cipher", required_argument, NULL, 'u'},
                                                SL_CLI_OPTIONS};
 
 static int run_keygen(struct sl_cli *cli, int argc, char **argv)
@@ -75,7 +75,7 @@ const struct sl_cli_command sl_cli_keygen = {
     .name = "keygen",
     .arguments = "[FILE]",
     .summary = "Makes a new key for a cluster, in a file (" SL_KEY_FILE ").",
-    .help = "  --suite NAME   AES-128-GCM (default), AES-256-GCM, or ChaCha20-Poly1305 for\n"
+    .help = "  --cipher NAME   AES-128-GCM (default), AES-256-GCM, or ChaCha20-Poly1305 for\n"
             "                 processors without AES instructions\n",
     .options = keygen_options,
     .run = run_keygen,
@@ -85,14 +85,14 @@ const struct sl_cli_command sl_cli_keygen = {
 
 static void print_keys(const json_t *keys, uint64_t members)
 {
-    static const char *const headings[] = {"KEY", "SUITE", "ACCEPTED BY", "USED BY", NULL};
+    static const char *const headings[] = {"KEY", "CIPHER", "ACCEPTED BY", "USED BY", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0xc);
     if (table == NULL)
         return;
     for (size_t i = 0; i < json_array_size(keys); i++) {
         const json_t *key = json_array_get(keys, i);
         sl_cli_table_add_field(table, key, "id");
-        sl_cli_table_add_field(table, key, "suite");
+        sl_cli_table_add_field(table, key, "cipher");
         sl_cli_table_add(table, NULL, "%" PRIu64 " of %" PRIu64, sl_json_number(key, "accepted_by"),
                          members);
         sl_cli_table_add(table, NULL, "%" PRIu64 " of %" PRIu64, sl_json_number(key, "used_by"),
@@ -104,7 +104,7 @@ static void print_keys(const json_t *keys, uint64_t members)
 
 static void print_behind(const json_t *first, uint64_t count)
 {
-    static const char *const headings[] = {"MEMBER", "STATUS", "KEYS", "LACKS", NULL};
+    static const char *const headings[] = {"MEMBER", "STATUS", "KEYS", "MISSING", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0);
     if (table == NULL)
         return;
@@ -114,7 +114,7 @@ static void print_behind(const json_t *first, uint64_t count)
         sl_cli_table_add_field(table, member, "name");
         sl_cli_table_add_field(table, member, "status");
         sl_cli_table_add(table, NULL, "%s", had[0] != '\0' ? had : "unknown");
-        sl_cli_table_add_field(table, member, "lacks");
+        sl_cli_table_add_field(table, member, "missing_keys");
     }
     sl_cli_table_print(table);
     if (count > json_array_size(first))
@@ -127,15 +127,16 @@ static void print_text(const json_t *ring)
     const json_t *keys = json_object_get(ring, "keys");
     if (json_array_size(keys) > 0)
         print_keys(keys, sl_json_number(ring, "members"));
-    if (sl_json_number(ring, "behind") > 0)
-        print_behind(json_object_get(ring, "first_behind"), sl_json_number(ring, "behind"));
+    if (sl_json_number(ring, "out_of_sync") > 0)
+        print_behind(json_object_get(ring, "out_of_sync_members"),
+                     sl_json_number(ring, "out_of_sync"));
     if (sl_json_number(ring, "left") > 0)
         printf("Members that have left do not count (%" PRIu64
                "). Each needs the key file before it "
                "returns.\n",
                sl_json_number(ring, "left"));
     if (!sl_json_flag(ring, "safe"))
-        printf("The next step is not safe: %s.\n", sl_text_field(ring, "why").text);
+        printf("The next step is not safe: %s.\n", sl_text_field(ring, "reason").text);
     else
         printf("All members have the same keys%s.\n",
                json_array_size(keys) > 1 ? ", so the next step is safe" : "");
@@ -176,7 +177,7 @@ static int install(const struct sl_cli *cli, struct sl_key_ring *ring, const cha
                            "`starling keygen`");
     if (error == -ENOSPC)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "a key file has %d keys at most; run `starling keyring retire ID` for "
+                           "a key file has %d keys at most; run `starling keyring remove ID` for "
                            "one that no member uses",
                            SL_RING_KEYS_MAX);
     return SL_CLI_OK;
@@ -194,7 +195,7 @@ static int explain(const struct sl_cli *cli, int error, const char *id)
     if (error == -ENOENT)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "the key file has no key %s; `starling keyring` lists the node's keys, "
-                           "and --keys names another file",
+                           "and --key-file names another file",
                            id);
     if (error == -EBUSY)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
@@ -221,7 +222,7 @@ static const struct action {
 } actions[] = {
     {"install", "which file? `starling keygen FILE` makes one", install},
     {"use", "which key? `starling keyring` lists them", use},
-    {"retire", "which key? `starling keyring` lists them", retire},
+    {"remove", "which key? `starling keyring` lists them", retire},
 };
 #define ACTIONS SL_COUNT_OF(actions)
 
@@ -232,7 +233,7 @@ static int save(const struct sl_cli *cli, const char *path, const struct sl_key_
     if (error != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "key file %s is left as it is: %s; edit the file that it comes from "
-                           "(--keys), as a user who may write its folder",
+                           "(--key-file), as a user who may write its folder",
                            path, error == -ELOOP ? "it is a symbolic link" : strerror(-error));
     for (uint32_t i = 0; i < ring->count; i++)
         sl_key_ids_add(&ids, ring->keys[i].id);
@@ -262,7 +263,7 @@ static int edit(const struct sl_cli *cli, const char *path, const struct action 
 /* ---- keyring: the command ---- */
 
 static const struct option keyring_options[] = {{"expect", required_argument, NULL, 'e'},
-                                                {"keys", required_argument, NULL, 'k'},
+                                                {"key-file", required_argument, NULL, 'k'},
                                                 SL_CLI_OPTIONS};
 
 static int run_keyring(struct sl_cli *cli, int argc, char **argv)
@@ -271,14 +272,14 @@ static int run_keyring(struct sl_cli *cli, int argc, char **argv)
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;)
         *(option == 'e' ? &expected : &path) = optarg;
     if (optind == argc ? path != NULL : expected != NULL)
-        sl_cli_usage(cli, "--keys needs an action, and --expect takes none");
+        sl_cli_usage(cli, "--key-file needs an action, and --expect takes none");
     if (optind == argc)
         return show(cli, expected);
     size_t i = 0;
     while (i < ACTIONS && strcmp(argv[optind], actions[i].name) != 0)
         i++;
     if (i == ACTIONS)
-        sl_cli_usage(cli, "'%.80s' is not one of install, use, retire", argv[optind]);
+        sl_cli_usage(cli, "'%.80s' is not one of install, use, remove", argv[optind]);
     if (argc - optind < 2)
         sl_cli_usage(cli, "%s", actions[i].question);
     if (argc - optind > 2)
@@ -301,8 +302,8 @@ const struct sl_cli_command sl_cli_keyring = {
             "  ACTION edits a key file, and asks no node. The three steps of a change:\n"
             "    install FILE  adds the keys of a file that `starling keygen FILE` made\n"
             "    use ID        puts this key first, so that it seals frames\n"
-            "    retire ID     removes this key\n"
-            "  --keys FILE    the file to edit (" SL_KEY_FILE ")\n",
+            "    remove ID     removes this key\n"
+            "  --key-file FILE    the file to edit (" SL_KEY_FILE ")\n",
     .options = keyring_options,
     .word = word,
     .run = run_keyring,

@@ -17,38 +17,69 @@ static void print_help(FILE *out)
           "Controls a starlingd on this machine, and shows its state.\n\n",
           out);
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
-        fprintf(out, "  %-9s %-14s %s\n", sl_cli_command_at(i)->name,
+        fprintf(out, "  %-13s %-14s %s\n", sl_cli_command_at(i)->name,
                 sl_cli_command_at(i)->arguments, sl_cli_command_at(i)->summary);
-    fputs("  help      [COMMAND]      Shows this text, or a command's own.\n\n"
+    fputs("  help          [COMMAND]      Shows this text, or a command's own.\n\n"
           "  -V, --version  this program's version\n" SL_CLI_COMMON_HELP,
           out);
 }
 
-static const struct sl_cli_command *find(const char *name)
+/* Returns the second word of a two-word command, or else its name. */
+static const char *last_word(const struct sl_cli_command *command)
 {
+    const char *space = strchr(command->name, ' ');
+    return space != NULL ? space + 1 : command->name;
+}
+
+/* Returns whether `word` is the first word of a two-word command. */
+static bool has_subcommands(const char *word)
+{
+    const size_t length = strlen(word);
+    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
+        const char *name = sl_cli_command_at(i)->name;
+        if (strncmp(name, word, length) == 0 && name[length] == ' ')
+            return true;
+    }
+    return false;
+}
+
+static _Noreturn void reject_command(const struct sl_cli *cli, const char *name)
+{
+    const struct sl_cli_command *command;
+    const char *best = NULL;
+    uint32_t min_distance = UINT32_MAX;
+    for (size_t i = 0; (command = sl_cli_command_at(i)) != NULL; i++) {
+        const uint32_t distance =
+            strcmp(name, last_word(command)) == 0 ? 0 : sl_typo_distance(name, command->name);
+        if (distance < min_distance) {
+            min_distance = distance;
+            best = command->name;
+        }
+    }
+    if (strcmp(name, "status") == 0) /* closest to `stats`, but the user means `info` */
+        best = "info";
+    if (min_distance <= sl_typo_tolerance(name))
+        sl_cli_usage(cli, "unknown command '%.80s' (did you mean '%s'?)", name, best);
+    sl_cli_usage(cli, "unknown command '%.80s'", name);
+}
+
+/* Looks up the command at argv[optind], and leaves optind at its last word. Returns NULL if the
+ * subcommand is missing. */
+static const struct sl_cli_command *find_command(const struct sl_cli *cli, int argc, char **argv)
+{
+    const char *name = argv[optind];
+    char both[128];
+    if (has_subcommands(name)) {
+        if (optind + 1 == argc || argv[optind + 1][0] == '-')
+            return NULL;
+        snprintf(both, sizeof(both), "%s %s", name, argv[++optind]);
+        name = both;
+    }
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
         if (strcmp(name, sl_cli_command_at(i)->name) == 0)
             return sl_cli_command_at(i);
     }
-    return NULL;
-}
-
-static void refuse_command(const struct sl_cli *cli, const char *name)
-{
-    const char *best = NULL;
-    uint32_t least = UINT32_MAX;
-    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
-        uint32_t distance = sl_typo_distance(name, sl_cli_command_at(i)->name);
-        if (distance < least) {
-            least = distance;
-            best = sl_cli_command_at(i)->name;
-        }
-    }
-    if (strcmp(name, "status") == 0) /* spelled like `stats`, but other programs' word for `info` */
-        best = "info";
-    if (least <= sl_typo_tolerance(name))
-        sl_cli_usage(cli, "unknown command '%.80s' (did you mean '%s'?)", name, best);
-    sl_cli_usage(cli, "unknown command '%.80s'", name);
+    reject_command(cli, name);
 }
 
 /* Parses the options before the command. Returns -1 to go on, else the exit code. */
@@ -69,18 +100,13 @@ static int help(struct sl_cli *cli, int argc, char **argv)
     int code = take_options(cli, argc, argv);
     if (code >= 0)
         return code;
-    int count = argc - optind;
-    char **names = argv + optind;
-    if (count > 1)
-        sl_cli_usage(cli, "unexpected argument '%.80s'", names[1]);
-    if (count == 0) {
+    const struct sl_cli_command *command = optind < argc ? find_command(cli, argc, argv) : NULL;
+    if (optind + 1 < argc)
+        sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
+    if (command != NULL)
+        sl_cli_print_help(command);
+    else
         print_help(stdout);
-        return SL_CLI_OK;
-    }
-    const struct sl_cli_command *command = find(names[0]);
-    if (command == NULL)
-        refuse_command(cli, names[0]);
-    sl_cli_print_help(command);
     return SL_CLI_OK;
 }
 
@@ -97,10 +123,14 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     }
     if (strcmp(argv[optind], "help") == 0)
         return help(cli, argc, argv);
-    int used = optind;
-    cli->command = find(argv[used]);
-    if (cli->command == NULL)
-        refuse_command(cli, argv[used]);
+    cli->command = find_command(cli, argc, argv);
+    const int used = optind++;
+    if (cli->command == NULL) {
+        code = take_options(cli, argc, argv);
+        if (code < 0)
+            sl_cli_usage(cli, "expected a subcommand after '%s'", argv[used]);
+        return code;
+    }
     optind = 0; /* getopt starts anew */
     return cli->command->run(cli, argc - used, argv + used);
 }

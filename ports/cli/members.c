@@ -33,7 +33,8 @@ static int print_json(const struct sl_cli *cli, const struct sl_member_list *mem
         places[i] = i;
     qsort_r(places, members->count, sizeof(*places), by_member,
             &(struct sorting){members->all, order});
-    printf("{\"schema\": %d, \"life\": %" PRIu32 ", \"sequence\": %" PRIu64 ", \"members\": [",
+    printf("{\"schema\": %d, \"instance_id\": %" PRIu32 ", \"sequence\": %" PRIu64
+           ", \"members\": [",
            SL_CLI_SCHEMA, cli->client.life, members->sequence);
     for (size_t i = 0; i < members->count; i++) {
         fputs(i > 0 ? ",\n  " : "\n  ", stdout);
@@ -167,7 +168,7 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
         json_object_set_new(filter, "up", json_true());
         break;
     case 'L':
-        json_object_set_new(filter, "silent", json_true());
+        json_object_set_new(filter, "unresponsive", json_true());
         break;
     case 'z':
         json_object_set_new(filter, "zone", sl_text_json(optarg));
@@ -206,7 +207,7 @@ static const struct option options[] = {{"up", no_argument, NULL, 'u'},
                                         {"tags", no_argument, NULL, 'a'},
                                         {"paths", no_argument, NULL, 'P'},
                                         {"names", no_argument, NULL, 'N'},
-                                        {"silent", no_argument, NULL, 'L'},
+                                        {"unresponsive", no_argument, NULL, 'L'},
                                         SL_CLI_OPTIONS};
 
 static struct wishes take_options(struct sl_cli *cli, int argc, char **argv)
@@ -246,7 +247,8 @@ const struct sl_cli_command sl_cli_members = {
     .help =
         "  --up           only members that traffic may go to: they are alive or suspect;\n"
         "                 fails until the node has joined\n"
-        "  --silent       only members that do not answer: suspect, unreachable or dead ones\n"
+        "  --unresponsive       only members that do not answer: suspect, unreachable or dead "
+        "ones\n"
         "  --status WORD  only members with this status: alive, suspect, dead, left, removed,\n"
         "                 revoked, unreachable, pending, maintenance, draining or expired;\n"
         "                 removed ones are shown in no other way\n"

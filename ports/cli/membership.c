@@ -52,7 +52,7 @@ static int hand_over(struct sl_cli *cli, int count, char **words, json_t **seeds
         code = sl_cli_list(cli, "seeds", NULL, seeds);
         while (json_array_size(*seeds) > (size_t)count) /* the node's other seeds follow */
             json_array_remove(*seeds, (size_t)count);
-        if (!has_seed(*seeds, "looking-up") || waited_ms >= cli->timeout_ms)
+        if (!has_seed(*seeds, "resolving") || waited_ms >= cli->timeout_ms)
             break;
         nanosleep(&pause, NULL);
     }
@@ -63,12 +63,12 @@ static void print_seed(const json_t *seed)
 {
     const uint64_t addresses = sl_json_number(seed, "addresses");
     fputs(sl_text_field(seed, "seed").text, stdout);
-    if (sl_json_is(seed, "state", "asked"))
+    if (sl_json_is(seed, "state", "resolved"))
         printf(" is asked, at %" PRIu64 " address%s\n", addresses, addresses == 1 ? "" : "es");
-    else if (sl_json_is(seed, "state", "looking-up"))
+    else if (sl_json_is(seed, "state", "resolving"))
         puts(" is still being looked up; the node asks it once it is found");
     else
-        printf(" is left out: %s\n", sl_text_field(seed, "why").text);
+        printf(" is left out: %s\n", sl_text_field(seed, "reason").text);
 }
 
 static int run_join(struct sl_cli *cli, int argc, char **argv)
@@ -82,7 +82,7 @@ static int run_join(struct sl_cli *cli, int argc, char **argv)
         code = sl_cli_print_list(cli, "seeds", seeds);
     for (size_t i = 0; code == SL_CLI_OK && !cli->json && i < json_array_size(seeds); i++)
         print_seed(json_array_get(seeds, i));
-    if (code == SL_CLI_OK && !has_seed(seeds, "asked"))
+    if (code == SL_CLI_OK && !has_seed(seeds, "resolved"))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "the node can ask none of the seeds now; it keeps looking up their "
                            "names; if these are wrong, name other seeds");

@@ -15,6 +15,7 @@ cli_sources = files(
   'membership.c',
   'node.c',
   'payload.c',
+  'service.c',
   'show.c',
   'state.c',
   'stats.c',

@@ -78,15 +78,15 @@ static json_t *sessions_json(const json_t *sessions)
     json_t *list = json_array();
     for (size_t i = 0; i < json_array_size(sessions); i++) {
         const json_t *b = json_array_get(sessions, i);
-        const struct sl_endpoint remote = sl_json_endpoint(b, "neighbour");
+        const struct sl_endpoint remote = sl_json_endpoint(b, "peer");
         char address[SL_ENDPOINT_TEXT_BYTES];
         sl_text_address(address, &remote);
         json_array_append_new(
             list,
             json_pack("{s:I, s:s, s:i, s:s, s:s, s:o, s:o}", "discriminator",
                       (json_int_t)sl_json_number(json_object_get(b, "local"), "discriminator"),
-                      "neighbour", address, "port", remote.port, "state", sl_json_text(b, "state"),
-                      "judge", sl_json_text(b, "judge"), "ups",
+                      "peer", address, "port", remote.port, "state", sl_json_text(b, "state"),
+                      "provider", sl_json_text(b, "provider"), "ups",
                       number_json(sl_json_number(b, "ups")), "downs",
                       number_json(sl_json_number(b, "downs"))));
     }
@@ -162,7 +162,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1)
         is_yang = true;
     if (!is_yang || optind < argc)
-        sl_cli_usage(cli, "expected `show --yang`; `starling info` and `members` are for people");
+        sl_cli_usage(cli, "expected `export --yang`; `starling info` and `members` are for people");
     int code = fetch(cli, &shown);
     if (code == SL_CLI_OK && shown.members.count > 0)
         qsort(shown.members.all, shown.members.count, sizeof(*shown.members.all), by_zone);
@@ -173,8 +173,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     return code;
 }
 
-const struct sl_cli_command sl_cli_show = {
-    .name = "show",
+const struct sl_cli_command sl_cli_export = {
+    .name = "export",
     .arguments = "--yang",
     .summary = "Shows everything that the node knows, for NETCONF or gNMI gateways.",
     .help = "  --yang         as JSON of the YANG module starling (RFC 7951)\n",

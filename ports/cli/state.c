@@ -97,7 +97,7 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
         return code;
     const struct value value = value_of(item);
     if (sl_json_flag(item, "orphan") && !cli->json) /* only the value goes to stdout */
-        fprintf(stderr, "starling get: %s is dead or has left; this is its last known value\n",
+        fprintf(stderr, "starling kv get: %s is dead or has left; this is its last known value\n",
                 sl_text_field(item, "member").text);
     if (path != NULL)
         code = write_file(cli, &value, path);
@@ -106,8 +106,8 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
     return path != NULL ? code : print_value(cli, &value);
 }
 
-const struct sl_cli_command sl_cli_get = {
-    .name = "get",
+const struct sl_cli_command sl_cli_kv_get = {
+    .name = "kv get",
     .arguments = "[MEMBER] KEY",
     .summary = "Prints the value that a member, or else this node, has set for a key.",
     .help = "  --file PATH    writes the value to a file, as it is; - is standard output\n"
@@ -129,7 +129,7 @@ struct wishes {
     bool from_stdin;
 };
 
-/* A whole number as `starling get` prints it; "007" or "+1" would not come back as written. */
+/* A whole number as `starling kv get` prints it; "007" or "+1" would not come back as written. */
 static bool is_number(const char *text, int64_t *number)
 {
     char again[24];
@@ -151,18 +151,6 @@ static bool looks_like_number(const char *text)
     return bytes > 0 && *end == '\0' && isdigit((unsigned char)text[bytes - 1]);
 }
 
-static uint64_t parse_ttl(const struct sl_cli *cli, const char *text)
-{
-    uint64_t ttl_ns;
-    if (!sl_quantity_parse(text, sl_time_units, &ttl_ns) || ttl_ns == 0 ||
-        ttl_ns > SL_SOFT_TTL_NS_MAX)
-        sl_cli_usage(cli,
-                     "--ttl '%s' is not a time of up to %lluh; write a whole number and its unit "
-                     "(ns, us, ms, s, m, h), such as 30s",
-                     text, SL_SOFT_TTL_NS_MAX / 3600000000000);
-    return ttl_ns;
-}
-
 static const struct option set_options[] = {{"ttl", required_argument, NULL, 'l'},
                                             {"text", no_argument, NULL, 'x'},
                                             {"stdin", no_argument, NULL, 'i'},
@@ -174,7 +162,7 @@ static void take_options(struct sl_cli *cli, int argc, char **argv, struct wishe
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
         if (letter == 'l')
-            wishes->ttl_ns = parse_ttl(cli, optarg);
+            wishes->ttl_ns = sl_cli_parse_duration(cli, "--ttl", optarg, SL_SOFT_TTL_NS_MAX);
         else if (letter == 'f')
             wishes->path = optarg;
         else if (letter == 'i')
@@ -315,8 +303,8 @@ static int run_set(struct sl_cli *cli, int argc, char **argv)
     return SL_CLI_OK;
 }
 
-const struct sl_cli_command sl_cli_set = {
-    .name = "set",
+const struct sl_cli_command sl_cli_kv_set = {
+    .name = "kv set",
     .arguments = "KEY VALUE",
     .summary = "Sets a key of this node, whose value all members can read.",
     .help =
@@ -324,7 +312,8 @@ const struct sl_cli_command sl_cli_set = {
         "  --text         keeps a whole number as text\n"
         "  --file PATH    takes the value from a file, as it is; - is standard input\n"
         "  --stdin        sets many keys: reads one KEY VALUE pair per line from standard input\n"
-        "  A VALUE such as 42 or -7 is kept as a number, which `starling aggregate` can sum up.\n"
+        "  A VALUE such as 42 or -7 is kept as a number, which `starling kv aggregate` can sum "
+        "up.\n"
         "  Anything else is text, also 0.75, +1, 007, 42 with a blank or a newline, and\n"
         "  anything from a file. Write shares as percent or per mille.\n"
         "  Keys have up to 63 bytes, values up to 1,024. A new value replaces the old one and its\n"
@@ -355,8 +344,8 @@ static int run_del(struct sl_cli *cli, int argc, char **argv)
     return SL_CLI_OK;
 }
 
-const struct sl_cli_command sl_cli_del = {
-    .name = "del",
+const struct sl_cli_command sl_cli_kv_del = {
+    .name = "kv del",
     .arguments = "KEY",
     .summary = "Deletes a key of this node.",
     .help = "  A member can delete only its own keys.\n",
@@ -372,7 +361,7 @@ const struct sl_cli_command sl_cli_del = {
 /* Prints one line per key, like `starling members` per member. */
 static int print_json(const json_t *items)
 {
-    printf("{\"schema\": %d, \"state\": [", SL_CLI_SCHEMA);
+    printf("{\"schema\": %d, \"items\": [", SL_CLI_SCHEMA);
     for (size_t i = 0; i < json_array_size(items); i++) {
         fputs(i > 0 ? ",\n  " : "\n  ", stdout);
         sl_text_json_write(json_array_get(items, i), 0, stdout);
@@ -390,9 +379,9 @@ static void add_row(struct sl_cli_table *table, const json_t *item, bool expire)
     sl_cli_table_add_field(table, item, "key");
     sl_item_time(time, sl_json_number(item, "age_ns"));
     sl_cli_table_add(table, NULL, "%s", time);
-    sl_item_time(time, sl_json_number(item, "left_ns"));
+    sl_item_time(time, sl_json_number(item, "ttl_ns"));
     if (expire)
-        sl_cli_table_add(table, NULL, "%s", sl_json_has(item, "left_ns") ? time : "");
+        sl_cli_table_add(table, NULL, "%s", sl_json_has(item, "ttl_ns") ? time : "");
     sl_cli_table_add(table, NULL, "%s", value);
 }
 
@@ -402,9 +391,9 @@ static int print_table(const struct sl_cli *cli, const json_t *items)
     const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"MEMBER", "KEY", "AGE", "VALUE"};
     bool expire = false;
     for (size_t i = 0; i < json_array_size(items); i++)
-        expire |= sl_json_has(json_array_get(items, i), "left_ns");
+        expire |= sl_json_has(json_array_get(items, i), "ttl_ns");
     if (expire) {
-        headings[3] = "TIME LEFT";
+        headings[3] = "TTL";
         headings[4] = "VALUE";
     }
     struct sl_cli_table *table = sl_cli_table_create(headings, 0);
@@ -444,7 +433,7 @@ static int run_state(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *items = NULL, *shown = json_array();
     bool all = false;
-    const int code = sl_cli_list(cli, "state", take_selection(cli, argc, argv, &all), &items);
+    const int code = sl_cli_list(cli, "list", take_selection(cli, argc, argv, &all), &items);
     if (code != SL_CLI_OK)
         return code;
     for (size_t i = 0; i < json_array_size(items); i++) {
@@ -455,8 +444,8 @@ static int run_state(struct sl_cli *cli, int argc, char **argv)
     return cli->json ? print_json(shown) : print_table(cli, shown);
 }
 
-const struct sl_cli_command sl_cli_state = {
-    .name = "state",
+const struct sl_cli_command sl_cli_kv_list = {
+    .name = "kv list",
     .arguments = "[PREFIX]",
     .summary = "Lists the keys that members have set, and their values.",
     .help = "  PREFIX         only keys that begin with PREFIX; --prefix PREFIX does the same\n"
@@ -464,7 +453,7 @@ const struct sl_cli_command sl_cli_state = {
             "  --all          also the keys that nodes write for each other, which begin with\n"
             "                 starling/ (for `health` and `aggregate`)\n"
             "  A member that is dead or has left is marked as gone. Long values are cut short;\n"
-            "  `starling get` and --json show them whole.\n",
+            "  `starling kv get` and --json show them whole.\n",
     .options = state_options,
     .run = run_state,
 };
@@ -485,8 +474,8 @@ static int print_text(const struct sl_cli *cli, const json_t *change)
            sl_text_safe(member).text, sl_text_field(change, "key").text);
     if (has_value)
         printf("  %s", clean);
-    sl_item_time(left, sl_json_number(change, "left_ns"));
-    if (has_value && sl_json_has(change, "left_ns"))
+    sl_item_time(left, sl_json_number(change, "ttl_ns"));
+    if (has_value && sl_json_has(change, "ttl_ns"))
         printf("  for %s", left);
     putchar('\n');
     return sl_cli_flush(cli);
@@ -498,7 +487,8 @@ static int print_change(const struct sl_cli *cli, json_t *change)
         return sl_cli_print_json(cli, json_incref(change), JSON_COMPACT);
     if (!sl_json_is(change, "change", "lost"))
         return print_text(cli, change);
-    fputs("starling watch: changes are missing here, because they came faster than they were read; "
+    fputs("starling kv watch: changes are missing here, because they came faster than they were "
+          "read; "
           "all present keys follow\n",
           stderr);
     return SL_CLI_OK;
@@ -538,8 +528,8 @@ static int run_watch(struct sl_cli *cli, int argc, char **argv)
     return code != SL_CLI_OK ? code : print_all(cli, all || sl_item_is_internal(prefix));
 }
 
-const struct sl_cli_command sl_cli_watch = {
-    .name = "watch",
+const struct sl_cli_command sl_cli_kv_watch = {
+    .name = "kv watch",
     .arguments = "[PREFIX]",
     .summary = "Shows the keys that begin with PREFIX, then each change as it comes.",
     .help = "  --member NAME  only keys of this member\n"

@@ -212,8 +212,8 @@ static json_t *stats_json(const struct sl_stats_view *v)
     for (uint32_t i = 0; i < v->after->count; i++)
         add_metric(object, v, &v->after->metrics[i]);
     json_t *view = place_of(object, "view", JSON_OBJECT);
-    json_object_set_new(view, "unequal_share", share_json(stats_unequal(v->before, v->after)));
-    json_object_set_new(view, "unequal_share_since_start",
+    json_object_set_new(view, "mismatch_ratio", share_json(stats_unequal(v->before, v->after)));
+    json_object_set_new(view, "mismatch_ratio_since_start",
                         share_json(stats_unequal(NULL, v->after)));
     return object;
 }
@@ -230,12 +230,12 @@ json_t *sl_stats_state_json(const struct sl_stats_read *read)
     return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
                      (json_int_t)sl_stats_value(read, "state.keys", ""), "bytes",
                      (json_int_t)sl_stats_value(read, "state.bytes", ""), "refused",
-                     (json_int_t)refused(read), "ages",
+                     (json_int_t)refused(read), "age_samples",
                      (json_int_t)sl_stats_value(read, "state_age_ns.count", ""), "age_p50_ns",
                      (json_int_t)sl_stats_value(read, "state_age_ns.p50", ""), "age_p99_ns",
-                     (json_int_t)sl_stats_value(read, "state_age_ns.p99", ""), "ahead",
-                     (json_int_t)sl_stats_value(read, "state.ahead", ""), "spread_ns",
-                     (json_int_t)sl_stats_value(read, "state.spread_ns", ""), "gap_ns",
+                     (json_int_t)sl_stats_value(read, "state_age_ns.p99", ""), "future_timestamps",
+                     (json_int_t)sl_stats_value(read, "state.ahead", ""), "propagation_ns",
+                     (json_int_t)sl_stats_value(read, "state.spread_ns", ""), "throttle_delay_ns",
                      (json_int_t)sl_stats_value(read, "state.gap_ns", ""));
 }
 
@@ -315,8 +315,8 @@ static const struct sl_control_metric *next(const struct sl_stats_read *read, co
 /* A table is left out if there is no memory for it, because the rest is still worth reading. */
 static void print_classes(const struct sl_stats_view *v)
 {
-    static const char *const headings[] = {"CLASS",       "RX FRAMES/S", "RX BYTES/S",
-                                           "TX FRAMES/S", "TX BYTES/S",  NULL};
+    static const char *const headings[] = {"CLASS",        "RX PACKETS/S", "RX BYTES/S",
+                                           "TX PACKETS/S", "TX BYTES/S",   NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x1e);
     const struct sl_control_metric *class;
     uint32_t at = 0;
@@ -385,7 +385,7 @@ static void add_value(struct sl_cli_table *table, const struct sl_control_metric
 
 static void print_figures(const struct sl_stats_view *v)
 {
-    static const char *const headings[] = {"VALUE", "PER SECOND", "FIGURE", "MEANING", NULL};
+    static const char *const headings[] = {"VALUE", "PER SECOND", "METRIC", "DESCRIPTION", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
     for (uint32_t i = 0; table != NULL && i < v->after->count; i++) {
         const struct sl_control_metric *m = &v->after->metrics[i];
@@ -445,15 +445,13 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_stats_read before, after; /* larger than a stack should hold */
     double interval_s = 1;
-    char *end = NULL, *hdr = NULL;
+    const char *hdr = NULL;
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
         if (option == 'H') {
             hdr = optarg;
             continue;
         }
-        interval_s = strtod(optarg, &end);
-        if (end == optarg || *end != '\0' || !(interval_s >= 0.001 && interval_s <= 86400))
-            sl_cli_usage(cli, "--interval '%s' is not between 0.001 and 86400 seconds", optarg);
+        interval_s = (double)sl_cli_parse_duration(cli, "--interval", optarg, SL_CLI_DAY_NS) / 1e9;
     }
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);

@@ -159,7 +159,7 @@ int sl_control_client_open(struct sl_control_client *client, const char *path, u
     if (error == 0)
         error = -client->refusal;
     client->pid = (uint32_t)sl_json_number(hello, "pid");
-    client->life = (uint32_t)sl_json_number(hello, "life");
+    client->life = (uint32_t)sl_json_number(hello, "instance_id");
     if (error != 0)
         sl_control_client_close(client);
     return error;

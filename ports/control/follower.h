@@ -15,6 +15,6 @@ struct sl_follower {
     int32_t pid;       /* the follower's own */
     int32_t group;     /* process group of the program; 0: none runs; the hook clears it, too */
     int32_t error;     /* why the program could not be started: an errno value */
-    uint32_t failures; /* with --traffic: how many runs of the program have failed in a row */
+    uint32_t failures; /* with --up-set: how many runs of the program have failed in a row */
     uint32_t is_gone;  /* 1: the hook's last follower has ended, and no other is connected yet */
 };

@@ -27,7 +27,7 @@
 static int hello(struct sl_call *call)
 {
     return sl_call_answer(call, json_pack("{s:s, s:i, s:I}", "version", sl_build_version, "pid",
-                                          getpid(), "life", (json_int_t)sl_control_life()));
+                                          getpid(), "instance_id", (json_int_t)sl_control_life()));
 }
 
 static int info(struct sl_call *call)
@@ -98,7 +98,7 @@ static int health(struct sl_call *call)
     const char *name;
     json_int_t for_ns = 0;
     int force = 0;
-    if (sl_call_unpack(call, "{s:s, s?I, s?b}", "service", &name, "for_ns", &for_ns, "force",
+    if (sl_call_unpack(call, "{s:s, s?I, s?b}", "service", &name, "duration_ns", &for_ns, "force",
                        &force) != 0)
         return -EBADMSG;
     const struct sl_service_command service = {(uint64_t)for_ns, sl_service_named(name), !force};
@@ -125,7 +125,7 @@ static void end_reload(void *call, const struct sl_node_reloaded *r)
     sl_call_done(call, 0,
                  r->error[0] != '\0'
                      ? sl_call_refuse(call, EINVAL, "%s", r->error)
-                     : sl_call_answer(call, json_pack("{s:o, s:o}", "taken", list_of(r->taken),
+                     : sl_call_answer(call, json_pack("{s:o, s:o}", "applied", list_of(r->taken),
                                                       "needs_restart", list_of(r->waiting))));
 }
 
@@ -161,14 +161,14 @@ static int join(struct sl_call *call)
 
 static int seeds(struct sl_call *call)
 {
-    static const char *const states[] = {"looking-up", "asked", "left-out"};
+    static const char *const states[] = {"resolving", "resolved", "skipped"};
     struct sl_node_seed all[SL_SEEDS_MAX] = {0};
     const int count =
         sl_call_is_embedded(call) ? -ENOSYS : call->node->seeds(call->node->context, all);
     for (int i = 0; i < count; i++)
         sl_call_put(call,
                     json_pack("{s:o, s:s, s:i, s:o}", "seed", sl_text_json(all[i].text), "state",
-                              states[all[i].state], "addresses", (int)all[i].addresses, "why",
+                              states[all[i].state], "addresses", (int)all[i].addresses, "reason",
                               sl_text_json_or_null(all[i].why)));
     return count < 0 ? count : 0;
 }
@@ -204,7 +204,7 @@ static int take_filter(struct sl_call *call, struct filter *f)
 {
     if (sl_call_unpack(call, "{s?s, s?s, s?s, s?s, s?o, s?b, s?b}", "id", &f->id, "name", &f->name,
                        "status", &f->status, "zone", &f->zone, "tags", &f->tags, "up", &f->is_up,
-                       "silent", &f->is_silent) != 0)
+                       "unresponsive", &f->is_silent) != 0)
         return -EBADMSG;
     if (f->status != NULL && sl_member_status_of(f->status) == SL_STATUS_COUNT)
         return sl_call_refuse(call, EINVAL, "no member can have the status '%.40s'", f->status);
@@ -280,10 +280,10 @@ static int begin_members(struct sl_call *call, const struct filter *filter)
         if (slices[i])
             json_array_append_new(listed, json_integer(i));
     }
-    return sl_call_answer(call,
-                          json_pack("{s:I, s:I, s:I, s:o*}", "life", (json_int_t)sl_control_life(),
-                                    "sequence", (json_int_t)node.last_event, "revision",
-                                    (json_int_t)revision, "slices", listed));
+    return sl_call_answer(call, json_pack("{s:I, s:I, s:I, s:o*}", "instance_id",
+                                          (json_int_t)sl_control_life(), "sequence",
+                                          (json_int_t)node.last_event, "revision",
+                                          (json_int_t)revision, "slices", listed));
 }
 
 /* Whether all that a row leaves out has its usual value. */
@@ -411,7 +411,7 @@ static json_t *keys_json(const struct sl_node_keys *keys, const char *unsafe)
         const struct sl_node_key *key = &keys->keys[i];
         struct sl_key_ids id = {""};
         sl_key_ids_add(&id, key->id);
-        json_array_append_new(list, json_pack("{s:s, s:o, s:I, s:I}", "id", id.text, "suite",
+        json_array_append_new(list, json_pack("{s:s, s:o, s:I, s:I}", "id", id.text, "cipher",
                                               sl_text_json(key->suite), "accepted_by",
                                               (json_int_t)key->accepting_count, "used_by",
                                               (json_int_t)key->sealing_count));
@@ -422,12 +422,12 @@ static json_t *keys_json(const struct sl_node_keys *keys, const char *unsafe)
         json_array_append_new(behind,
                               json_pack("{s:o, s:s, s:s, s:s}", "name", sl_text_json(member->name),
                                         "status", sl_member_status_name(member->status), "keys",
-                                        had.text, "lacks", lacked.text));
+                                        had.text, "missing_keys", lacked.text));
     }
-    return json_pack("{s:b, s:s?, s:o, s:I, s:I, s:I, s:o}", "safe", unsafe == NULL, "why", unsafe,
-                     "keys", list, "members", (json_int_t)keys->member_count, "left",
-                     (json_int_t)keys->left_count, "behind", (json_int_t)keys->behind_count,
-                     "first_behind", behind);
+    return json_pack("{s:b, s:s?, s:o, s:I, s:I, s:I, s:o}", "safe", unsafe == NULL, "reason",
+                     unsafe, "keys", list, "members", (json_int_t)keys->member_count, "left",
+                     (json_int_t)keys->left_count, "out_of_sync", (json_int_t)keys->behind_count,
+                     "out_of_sync_members", behind);
 }
 
 static int keyring(struct sl_call *call)
@@ -503,7 +503,7 @@ const struct sl_request sl_node_requests[] = {
     {"problems", .run = sl_problems_answer},
     {"keyring", .run = keyring},
     {"events", .run = events},
-    {"health", .needs_admin = true, .run = health},
+    {"set-service", .needs_admin = true, .run = health},
     {"reload", .needs_admin = true, .run = reload},
     {"join", .needs_admin = true, .run = join},
     {"leave", .needs_admin = true, .run = leave},

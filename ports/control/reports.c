@@ -214,7 +214,7 @@ json_t *sl_info_json(const struct sl_node_info *info)
         revocation_json(info), "alarms", alarms_json(info));
     json_object_set_new(rest, "sequence", json_integer((json_int_t)info->last_event));
     if (info->waits_for[0] != '\0')
-        json_object_set_new(rest, "waits_for", sl_text_json(info->waits_for));
+        json_object_set_new(rest, "waiting_for", sl_text_json(info->waits_for));
     if (info->second_port[0] != '\0') {
         json_object_set_new(rest, "port_b", sl_text_json(info->second_port));
         json_object_set_new(rest, "link_b", sl_text_json(info->second_link));
@@ -259,7 +259,7 @@ void sl_info_read(const json_t *json, struct sl_node_info *info)
     SL_JSON_COPY(info->link, json, "link");
     SL_JSON_COPY(info->second_port, json, "port_b");
     SL_JSON_COPY(info->second_link, json, "link_b");
-    SL_JSON_COPY(info->waits_for, json, "waits_for");
+    SL_JSON_COPY(info->waits_for, json, "waiting_for");
     SL_JSON_COPY(info->version, json, "version");
     SL_JSON_COPY(info->security, json, "security");
     SL_JSON_COPY(info->revocation_reason, revocation, "reason");
@@ -338,7 +338,7 @@ static void add_details(json_t *line, const struct sl_feed_event *e)
     if (sl_json_has(line, "group"))
         json_object_set_new(line, "cause", sl_text_json((const char *)e->payload));
     if (e->type == SL_EVENT_BFD_DOWN || e->type == SL_EVENT_BFD_UP)
-        json_object_set_new(line, "lasted_ns", json_integer((json_int_t)e->lasted_ns));
+        json_object_set_new(line, "duration_ns", json_integer((json_int_t)e->lasted_ns));
 }
 
 json_t *sl_event_json(const struct sl_feed_event *e, uint32_t life)
@@ -348,7 +348,7 @@ json_t *sl_event_json(const struct sl_feed_event *e, uint32_t life)
         e->type == SL_EVENT_MEMBER_REMOVED ? SL_STATUS_REMOVED : (uint32_t)sl_word_status(e->word));
     sl_text_incarnation(incarnation, e->word);
     json_t *line = json_pack(
-        "{s:I, s:I, s:I, s:s, s:o, s:o, s:s, s:I, s:I, s:s?, s:s?, s:o, s:o, s:o}", "life",
+        "{s:I, s:I, s:I, s:s, s:o, s:o, s:s, s:I, s:I, s:s?, s:s?, s:o, s:o, s:o}", "instance_id",
         (json_int_t)life, "sequence", (json_int_t)e->sequence, "time_ns", (json_int_t)e->time_ns,
         "type", sl_event_name(e->type), "name", sl_text_json(e->name), "id", sl_text_json_id(e->id),
         "incarnation", incarnation, "generation", (json_int_t)sl_word_generation(e->word),
@@ -383,7 +383,7 @@ json_t *sl_item_json(const struct sl_soft_item *item)
         "{s:o, s:o, s:o, s:s, s:n, s:n, s:I, s:I, s:o, s:b}", "member",
         sl_text_json_or_null(item->owner_name), "member_id", sl_text_json_id(item->owner_id), "key",
         sl_text_json(item->key), "type", is_number ? "number" : type, "value", "base64", "version",
-        (json_int_t)item->version, "age_ns", (json_int_t)age_ns, "left_ns",
+        (json_int_t)item->version, "age_ns", (json_int_t)age_ns, "ttl_ns",
         item->left_ns != 0 ? json_integer((json_int_t)item->left_ns) : json_null(), "orphan",
         item->is_orphan);
     if (is_number)

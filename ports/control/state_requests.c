@@ -290,12 +290,12 @@ static int send_message(struct sl_call *call)
 
 const struct sl_request sl_state_requests[] = {
     {"get", .run = get},
-    {"state", .run = state},
+    {"list", .run = state},
     {"watch", .run = watch},
-    {"tags", .needs_admin = true, .run = tags},
+    {"replace-tags", .needs_admin = true, .run = tags},
     {"set", .needs_admin = true, .run = set, .is_routine = true},
     {"del", .needs_admin = true, .run = del, .is_routine = true},
-    {"event", .needs_admin = true, .run = event, .is_routine = true},
+    {"send-event", .needs_admin = true, .run = event, .is_routine = true},
     {"send", .needs_admin = true, .run = send_message, .is_routine = true},
     {.name = NULL},
 };

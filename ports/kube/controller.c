@@ -157,7 +157,7 @@ static json_t *fetch_down_members(struct sl_kube_controller *k)
 {
     if (k->starling.origin[0] == '\0')
         return NULL;
-    json_auto_t *silent = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/silent");
+    json_auto_t *silent = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/unresponsive");
     if (silent == NULL)
         return NULL;
     json_auto_t *left = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/left");

@@ -94,7 +94,7 @@ static void put_key_refused(struct sl_event_line *line, const struct sl_feed_eve
 static void put_degraded(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     bool is_lossy = strcmp(e->detail, "loss") == 0;
-    put(line, SL_LOG_WARNING, "the path to neighbour '%s' %s; `starling neighbours` shows figures",
+    put(line, SL_LOG_WARNING, "the path to neighbour '%s' %s; `starling neighbors` shows figures",
         e->name, is_lossy ? "loses frames" : "has become slow");
 }
 

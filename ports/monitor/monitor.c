@@ -34,7 +34,7 @@ static void check_own_signature(const struct sl_engine *engine, struct sl_alarms
     if (sl_alarms_has(alarms, SL_ALARM_UNREACHED) && sl_engine_is_unsigned_among_signers(engine))
         sl_alarms_raise(
             alarms, SL_ALARM_NOT_SIGNED, "self", 0,
-            "give it a signing key (`starling cert key`), and a certificate if they "
+            "give it a signing key (`starling cert keygen`), and a certificate if they "
             "have an authority; for starlingd, set security.signed_claims = yes",
             "this node lacks the signature or certificate that others have, so they may reject it");
     else

@@ -34,7 +34,7 @@ static void keep(struct sl_http_follow *f, const char *line)
 {
     json_t *json = json_loads(line, 0, NULL);
     struct sl_http_event event = {
-        .life = (uint64_t)json_integer_value(json_object_get(json, "life")),
+        .life = (uint64_t)json_integer_value(json_object_get(json, "instance_id")),
         .sequence = (uint64_t)json_integer_value(json_object_get(json, "sequence"))};
     /* HTTP clients are anonymous, even if this process is an administrator of the node. */
     char *redacted = NULL;

@@ -250,7 +250,7 @@ static void put_owners(struct output *out, const json_t *owners)
         put_head(out, "starling_group_served", "gauge", "",
                  "1 if this node serves the group; the sum over all nodes should be 1");
         put_label("starling_group_served{", "group", sl_json_text(group, "group"));
-        printf("} %d\n", sl_json_flag(group, "serves"));
+        printf("} %d\n", sl_json_flag(group, "active"));
     }
 }
 
@@ -266,7 +266,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &stats);
     if (code == SL_CLI_OK && sl_stats_value(&stats, "owners.groups", "") > 0)
-        code = sl_cli_try(cli, "owners", NULL, &owners);
+        code = sl_cli_try(cli, "vip", NULL, &owners);
     if (code != SL_CLI_OK)
         return code;
     put_node(&out, &info);

@@ -10,7 +10,7 @@ DECIDED=
 authority_prepare() {
     local peer=http://127.0.0.1:2380
     lab_manage
-    "$STARLING" cert authority "$RUN/ca.key" >/dev/null
+    "$STARLING" cert init-authority "$RUN/ca.key" >/dev/null
     ip netns exec "${LAB}sw" etcd --data-dir "$RUN/etcd" --listen-client-urls "$ETCD_URL" --advertise-client-urls "$ETCD_URL" \
         --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" --initial-cluster "default=$peer" \
         --log-level error </dev/null >"$RUN/etcd.log" 2>&1 &
@@ -18,7 +18,7 @@ authority_prepare() {
     NODE_OPTIONS=(--security.authority="$RUN/ca.key.pub" --authority.store="$ETCD_URL")
 }
 
-# authority_decide revoke|allow NODE: sets DECIDED to the time when the fact was sent to etcd.
+# authority_decide revoke|unrevoke NODE: sets DECIDED to the time when the fact was sent to etcd.
 authority_decide() {
     figure ip netns exec "${LAB}sw" "$STARLING" --socket "$(node_socket 1)" --json "$1" "n$2" --authority "$RUN/ca.key"
     DECIDED=$(python3 -c 'import json, sys; print(json.load(sys.stdin)["time_ns"])' <<<"$FIGURE")

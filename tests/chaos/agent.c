@@ -87,15 +87,15 @@ static int handle_request(struct sl_node *node, const json_t *request)
                            (uint64_t)json_integer_value(json_object_get(request, "ttl_ns")));
     if (strcmp(type, "del") == 0)
         return sl_node_unset(node, 0, key);
-    if (strcmp(type, "event") == 0)
+    if (strcmp(type, "send-event") == 0)
         return sl_node_send_event(node, 0, get_string(request, "name"), payload, strlen(payload));
     if (strcmp(type, "send") == 0)
         return sl_node_send(node, 0, sl_node_member_id(node, get_string(request, "member")),
                             payload, strlen(payload), 0);
-    if (strcmp(type, "health") == 0)
+    if (strcmp(type, "set-service") == 0)
         return sl_node_drain(node, 0, strcmp(get_string(request, "service"), "serving") != 0);
-    if (strcmp(type, "members") == 0 || strcmp(type, "state") == 0)
-        write_members(node, strcmp(type, "state") == 0);
+    if (strcmp(type, "members") == 0 || strcmp(type, "list") == 0)
+        write_members(node, strcmp(type, "list") == 0);
     else if (strcmp(type, "hello") != 0)
         errx(1, "unknown request '%s'", type);
     return 0;

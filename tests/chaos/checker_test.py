@@ -88,7 +88,7 @@ DEFECTS = {
     "keys_as_written": [operation("set", key="data/1", value="1:"), snapshot()],
     "keys_expire": [TTL_WRITE, snapshot(keys={"n3 k": "1:"})],
     "watch_matches_keys": [watch("set", value="1:"), snapshot()],
-    "user_events_arrive": [operation("event", payload="1:n3:all:"), snapshot()],
+    "user_events_arrive": [operation("send-event", payload="1:n3:all:"), snapshot()],
     "policy_agrees": [snapshot(policy={"setting": ["1"]})],
     "policy_as_written": [record("policy", key="setting", value="1", ok=True), snapshot()],
     "policy_fresh": [snapshot(freshness="stale")],

@@ -173,9 +173,9 @@ class Injector:
 
     def withdraw(self, seconds, node, service, **fields):
         with self.locks["service", node], self.declared(service, [node]):
-            self.nodes[node].execute("health", service=service, **fields)
+            self.nodes[node].execute("set-service", service=service, **fields)
             time.sleep(seconds)
-            self.retry(node, "resume", lambda: self.nodes[node].execute("health", service="serving"))
+            self.retry(node, "resume", lambda: self.nodes[node].execute("set-service", service="serving"))
 
     @fault(NODES)
     def drain(self, seconds, node):
@@ -187,7 +187,7 @@ class Injector:
 
     @fault(DAEMONS)
     def maintenance(self, seconds, node):
-        self.withdraw(seconds, node, "maintenance", for_ns=600 * 10**9)
+        self.withdraw(seconds, node, "maintenance", duration_ns=600 * 10**9)
 
     @fault(DAEMONS)
     def reload(self, _seconds, node):
@@ -205,7 +205,7 @@ class Injector:
         with self.declared("move_vips"):
             for name, vip in VIPS.items():
                 if node in vip.candidates:
-                    self.nodes["n3"].execute("move", group=name, to=node)
+                    self.nodes["n3"].execute("move-vip", group=name, to=node)
 
     @fault()
     def misadvertise(self, seconds):
@@ -223,11 +223,11 @@ class Injector:
                 self.history.record("exclude", node=node, reason="revoked")
             time.sleep(seconds)
             self.history.record("include", node=node, reason="revoked")
-            self.retry(node, "allow", lambda: self.lab.commit_policy(f"allow {node}"))
+            self.retry(node, "unrevoke", lambda: self.lab.commit_policy(f"unrevoke {node}"))
 
     def change_keyring(self, command):
         """Apply one step of a key rotation to all nodes, and return the IDs in the keyring."""
-        key_ids = re.search("--expect ([0-9a-f,]+)", self.lab.cli(f"keyring {command} --keys {RUN}/keys").stdout)[1]
+        key_ids = re.search("--expect ([0-9a-f,]+)", self.lab.cli(f"keyring {command} --key-file {RUN}/keys").stdout)[1]
         for node in self.nodes.values():
             shell(f"cd {node.directory}; cp -p ../keys keys.new; mv keys.new keys; sleep 0.1")
         self.retry("n3", f"keyring {command}", lambda: self.nodes["n3"].cli(f"keyring --expect {key_ids}").returncode == 0)
@@ -240,7 +240,7 @@ class Injector:
             self.lab.cli(f"keygen {new_key}")
             old_id, new_id = self.change_keyring(f"install {new_key}")
             self.change_keyring(f"use {new_id}")
-            self.change_keyring(f"retire {old_id}")
+            self.change_keyring(f"remove {old_id}")
 
     # Dependencies
 
@@ -269,7 +269,7 @@ class Injector:
         self.nodes["n2"].process.send_signal(signal.SIGABRT)
         self.nodes["n1"].request("set", key="data/unrecorded", value="0:")
         for _ in range(2):
-            self.nodes["n1"].request("event", name="test", payload="0:n1:all:")
+            self.nodes["n1"].request("send-event", name="test", payload="0:n1:all:")
         self.lab.bfdd.kill()
         time.sleep(seconds)
 

@@ -91,7 +91,7 @@ class Lab:
         shell(f"mount -t tmpfs -o mode=755 none /run; mkdir {RUN}")
         create_network()
         self.cli(f"keygen {RUN}/keys")
-        self.cli(f"cert authority {RUN}/ca.key")
+        self.cli(f"cert init-authority {RUN}/ca.key")
         self.start_etcd()
         self.start_frr()
 

@@ -119,11 +119,11 @@ class Model:
             self.expiry[record["value"]] = record["began"] + record["ttl_ns"] / 1e9
         elif request in ("set", "del"):
             process.written[record["key"]] = [record.get("value")]
-        elif request == "event":
+        elif request == "send-event":
             process.sent_events[record["payload"]] = record["began"]
-        elif request == "health" and record["service"] == "serving":
+        elif request == "set-service" and record["service"] == "serving":
             self.excluded.pop((node, "drained"), None)
-        elif request == "health":
+        elif request == "set-service":
             self.excluded.setdefault((node, "drained"), self.now)
 
     def on_watch(self, record):

@@ -36,7 +36,7 @@ class Node:
         self.request_lock = threading.RLock()
         shell(f"mkdir -p {self.directory}/state; cd {self.directory}; cp -p ../keys .; "
               "mount -t tmpfs -o size=4m,mode=700 none state")
-        public_key = re.search("[0-9a-f]{64}", lab.cli(f"cert key {self.directory}/node.key").stdout)[0]
+        public_key = re.search("[0-9a-f]{64}", lab.cli(f"cert keygen {self.directory}/node.key").stdout)[0]
         lab.cli(f"cert sign {self.directory}/node.cert --authority {RUN}/ca.key --cluster {CLUSTER} "
                 f"--name {name} --zone {self.zone} --key {public_key}")
 
@@ -113,7 +113,7 @@ class Node:
             "up": [member["name"] for member in members if member["up"]],
             "incarnations": {member["name"]: member.get("incarnation") for member in members},
             "paths_down": [member["name"] for member in members if "down" in json.dumps(member.get("paths"))],
-            "keys": {f"{item['member']} {item['key']}": item.get("value") for item in self.items("state")},
+            "keys": {f"{item['member']} {item['key']}": item.get("value") for item in self.items("list")},
         }
 
 
@@ -192,9 +192,9 @@ class Daemon(Node):
         return {
             **super().snapshot(),
             "alarms": self.alarms(),
-            "policy": {item["key"]: [item.get("value"), item["operation"], item["revision"]] for item in self.items("facts")},
+            "policy": {item["key"]: [item.get("value"), item["operation"], item["revision"]] for item in self.items("policy")},
             "freshness": self.request("authority")[1].get("freshness"),
-            "owners": {item["group"]: item["owner"] for item in self.items("owners")},
+            "owners": {item["group"]: item["owner"] for item in self.items("vip")},
             "bfd": [item["state"] for item in self.items("bfd")],
             "hook_up": [name for name, state in hook_states.items() if state == "up"],
         }

@@ -19,7 +19,7 @@ FALSE_ALARMS = set("""name-conflict table-full address-conflict planes-swapped o
     not-sealed not-signed forged key-file certificate bad-fact facts-lost stores-differ facts-refused address-shared
     owners-differ fence pmtu-short state-rate kernel-address""".split())
 SLOW_ALARMS = {"key-unknown"}  # these last for a minute, so only the final check waits for them
-HOST_FINDINGS = {"overload", "clock-sync", "clock-source", "kernel-drops", "arp-table", "company", "governor"}
+HOST_FINDINGS = {"overload", "clock-sync", "clock-source", "kernel-drops", "arp-table", "cpu-contention", "governor"}
 
 
 class Rule(NamedTuple):

@@ -44,7 +44,7 @@ class Workload:
                 (20, "set", {"key": f"ttl/{slot}", "value": f"{serial}:", "ttl_ns": TTL_S * 10**9}),
                 (2, "set", {"key": "tag/load", "value": f"{serial}:"}),
                 (15, "del", {"key": f"data/{slot}"}),
-                (8, "event", {"name": "test", "payload": f"{serial}:{node}:all:{padding}"}),
+                (8, "send-event", {"name": "test", "payload": f"{serial}:{node}:all:{padding}"}),
                 (15, "send", {"member": peer, "payload": f"{serial}:{node}:{peer}:{padding}"}),
             ]
             _, request, fields = self.rng.choices(operations, [weight for weight, _, _ in operations])[0]
@@ -54,4 +54,4 @@ class Workload:
         while not self.stopping.wait(POLICY_INTERVAL_S):
             serial = next(serial_numbers)
             key = f"setting{serial % 20}"
-            self.history.record("policy", key=key, value=str(serial), ok=self.lab.commit_policy(f"facts set {key} {serial}"))
+            self.history.record("policy", key=key, value=str(serial), ok=self.lab.commit_policy(f"policy set {key} {serial}"))

@@ -61,7 +61,7 @@ class Servers(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         dead = [{"name": name, "status": self.test.status} for name in ("n3", "../secrets")]
-        if self.path == "/v1/members/silent":
+        if self.path == "/v1/members/unresponsive":
             self.test.rounds.release()
             self.reply({"members": dead if self.test.status == "dead" else []})
         elif self.path == "/v1/members/left":

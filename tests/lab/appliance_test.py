@@ -123,9 +123,9 @@ class Appliance(unittest.TestCase):
         for number, workers in (2, 3), (3, 0):
             client = self.start(number, f"memif:{self.path}/memif", f"--workers.count={workers}", "--join.seeds=10.77.0.1",
                                 "--security.user=root")
-            wait_for("the server probes", lambda: self.ask(number, "stats", "--interval", "0.001")["records"]["pings_answered"] > 2)
+            wait_for("the server probes", lambda: self.ask(number, "stats", "--interval", "1ms")["records"]["pings_answered"] > 2)
             self.stop(client)
-        drops = self.ask(1, "stats", "--interval", "0.001")["drops"]
+        drops = self.ask(1, "stats", "--interval", "1ms")["drops"]
         self.assertLess(sum(drop["count"] for drop in drops if drop["reason"] != "TX_FULL"), 50, drops)
         self.stop(server)
 

@@ -29,7 +29,7 @@ class Capture : public LabTest
     /* Starts a capture at this node. */
     std::unique_ptr<Process> begin(const Node &node)
     {
-        auto capture = node.begin({"capture", "--out", file, "--decrypt=" + node.keys});
+        auto capture = node.begin({"capture", "--output", file, "--decrypt=" + node.keys});
         EXPECT_TRUE(await("the capture begins",
                           [&] { return capture->err().find("begins") != std::string::npos; }));
         return capture;

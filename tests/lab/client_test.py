@@ -65,7 +65,7 @@ class Client(unittest.TestCase):
         for value, field, expected in (("750", "value", 750), (-3, "value", -3), ("007", "value", "007"), (b"a\0b\0", "base64", "YQBiAA==")):
             self.client.set("load", value, ttl_s=60)
             wait_for(f"n2 reads {value}", lambda field=field, expected=expected: self.read_by_other("load")[field] == expected)
-        self.assertGreater(self.read_by_other("load")["left_ns"], 0)
+        self.assertGreater(self.read_by_other("load")["ttl_ns"], 0)
 
     @staticmethod
     def read_by_other(key):
@@ -73,7 +73,7 @@ class Client(unittest.TestCase):
             return nodes.client(2).get(key, "n1")
         except OSError as error:
             assert error.errno == errno.ENOENT, error
-            return {"base64": None, "value": None, "left_ns": 0}
+            return {"base64": None, "value": None, "ttl_ns": 0}
 
     def test_a_refusal_has_its_reason_and_the_connection_goes_on(self):
         with self.assertRaises(OSError) as refused:

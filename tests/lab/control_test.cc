@@ -53,14 +53,14 @@ TEST_F(ControlSocket, AnotherUserReadsAndAnAdminAlsoChangesSomething)
     node->start({"--control.mode=0666", "--control.admin_group=4711"});
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));
     EXPECT_EQ(as_nobody(*node, "4712", {"members"}).ends(), 0);
-    Process refused = as_nobody(*node, "4712", {"set", "load", "1"});
+    Process refused = as_nobody(*node, "4712", {"kv", "set", "load", "1"});
     EXPECT_EQ(refused.ends(), 1);
     EXPECT_NE(refused.err().find("you may only read; run as root, or as a member of the group"),
               std::string::npos)
         << refused.err();
     Process leaves = as_nobody(*node, "4712", {"leave"});
     EXPECT_EQ(leaves.ends(), 1);
-    Process allowed = as_nobody(*node, "4711", {"set", "load", "1"});
+    Process allowed = as_nobody(*node, "4711", {"kv", "set", "load", "1"});
     EXPECT_EQ(allowed.ends(), 0) << allowed.err();
     EXPECT_NE(node->process().err().find("leave by uid 65534"), std::string::npos);
     node->process().signal(SIGTERM);
@@ -74,7 +74,7 @@ TEST_F(ControlSocket, OfAStoppedDaemonIsGivenUp)
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));
     node->process().signal(SIGSTOP);
     for (const char *command : {"info", "members", "stats", "leave"}) {
-        auto asked = node->ask({command, "--timeout", "0.2"});
+        auto asked = node->ask({command, "--timeout", "200ms"});
         EXPECT_EQ(asked->ends(), 3) << command;
         EXPECT_NE(asked->err().find("does not answer in time"), std::string::npos) << asked->err();
     }

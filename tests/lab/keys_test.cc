@@ -256,7 +256,7 @@ class Keys : public LabTest
             Flags flags = PATIENT;
             if (signs) {
                 const std::string own = n(number).keys + ".own";
-                ASSERT_EQ(n(number).ask({"cert", "key", own})->ends(), 0);
+                ASSERT_EQ(n(number).ask({"cert", "keygen", own})->ends(), 0);
                 flags.insert(flags.end(),
                              {"--security.signed_claims=yes", "--security.node_key=" + own});
             }
@@ -297,7 +297,7 @@ class Keys : public LabTest
     }
     static long long suspicions_of(const Node &node)
     {
-        const std::string text = node.ask({"stats", "--json", "--interval", "0.1"})->out();
+        const std::string text = node.ask({"stats", "--json", "--interval", "100ms"})->out();
         json_t *stats = json_loads(text.c_str(), 0, nullptr);
         json_t *raised = json_object_get(json_object_get(stats, "suspicions"), "raised");
         const long long count = raised != nullptr ? json_integer_value(raised) : -1;

@@ -233,7 +233,7 @@ TEST_F(EmulatedNic, ResetMovesVipOfPortToOnlyPeer)
     peer.start({"--protocol.max_pause=3s"});
     ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
     add_trait("reset");
-    EXPECT_TRUE(node.says({"owners"}, "no-carrier"));
+    EXPECT_TRUE(node.says({"vip"}, "no-carrier"));
     EXPECT_TRUE(peer.logs("this node serves group"));
 }
 

@@ -78,7 +78,7 @@ TEST_F(Operator, AProgramOfTheirsSeesNewMembersWithTheirTagsAndChangesOfTags)
     other.start({"--node.tags=role=web"});
     EXPECT_TRUE(lists("n2"));
     ASSERT_TRUE(is_member(other));
-    ASSERT_EQ(other.ask({"tags", "set", "role=cache"})->ends(), 0);
+    ASSERT_EQ(other.ask({"tags", "replace", "role=cache"})->ends(), 0);
     EXPECT_TRUE(lists(""));
     node.crash();
     std::filesystem::remove(hook);
@@ -116,7 +116,7 @@ TEST_F(Operator, ASighupTakesOverWhatItCanAndNamesWhatItCannot)
     text.replace(text.find("edge"), 4, "lan");
     std::ofstream(node.config) << text << "[log]\nlevel = debug\n";
     node.process().signal(SIGHUP);
-    EXPECT_TRUE(node.logs("taken over: log.level; needs a restart: cluster.profile"));
+    EXPECT_TRUE(node.logs("applied: log.level; needs a restart: cluster.profile"));
     std::ofstream(node.config) << text << "[log]\nlevel = shrill\n";
     node.process().signal(SIGHUP);
     EXPECT_TRUE(node.logs("reload: nothing is changed: "));

@@ -250,7 +250,7 @@ TEST_F(Planes, ACaptureHasBoth)
     add("udp", "udp").start(patient);
     ASSERT_TRUE(formed(cluster));
     const std::string file = folder() + "/planes.pcapng";
-    auto capture = cluster[0]->begin({"capture", "--out", file});
+    auto capture = cluster[0]->begin({"capture", "--output", file});
     for (const char *plane : {"4d", "4f"}) /* 10.77 and 10.79, from node 2 to node 1 */
         EXPECT_TRUE(await(std::string("a packet of network ") + plane, [&] {
             return !net()

@@ -52,7 +52,7 @@ class Rate(unittest.TestCase):
         return json.loads(run(BUILD / "starling", "--socket", self.path / "dut.sock", "--json", *words))
 
     def stats(self):
-        return self.ask("stats", "--interval", "0.001")
+        return self.ask("stats", "--interval", "1ms")
 
     def statuses(self):
         return [member["status"] for member in self.ask("members")["members"]]

@@ -41,7 +41,7 @@ class Remedy : public LabTest
         const std::string file = folder() + "/value";
         std::ofstream(file) << std::string(900, 'v');
         for (int i = 0; i < count; i++)
-            EXPECT_EQ(owner.ask({"set", "k" + std::to_string(i), "--file", file})->ends(), 0);
+            EXPECT_EQ(owner.ask({"kv", "set", "k" + std::to_string(i), "--file", file})->ends(), 0);
         std::filesystem::remove(file);
     }
 
@@ -194,7 +194,7 @@ TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
     net().bash("lab_quietly ${LAB}sw " + command);
     first->crash();
     first->start({SOON, "--join.seeds=10.77.0.2"});
-    EXPECT_TRUE(first->says({"state"}, "k39"));
+    EXPECT_TRUE(first->says({"kv", "list"}, "k39"));
     EXPECT_EQ(first->dropped("IP_MERGED"), 0);
 }
 
@@ -250,8 +250,8 @@ TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
     }));
     restart({first.get(), node.get()}, {"--protocol.frame_bytes=900"});
     EXPECT_TRUE(joins());
-    EXPECT_EQ(node->ask({"set", "load", "750"})->ends(), 0);
-    EXPECT_TRUE(first->says({"get", "n2", "load"}, "750"));
+    EXPECT_EQ(node->ask({"kv", "set", "load", "750"})->ends(), 0);
+    EXPECT_TRUE(first->says({"kv", "get", "n2", "load"}, "750"));
     EXPECT_TRUE(first->recovers("pmtu-short"));
 }
 
@@ -275,7 +275,7 @@ TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
     restart({first.get(), node.get()}, capped("1MB"));
     EXPECT_TRUE(joins());
     set_values(*node, 30);
-    EXPECT_TRUE(first->says({"state"}, "k29"));
+    EXPECT_TRUE(first->says({"kv", "list"}, "k29"));
     EXPECT_EQ(node->dropped("BYTE_CAP"), 0);
     EXPECT_TRUE(node->recovers("byte-cap"));
     EXPECT_TRUE(node->recovers("state-rate"));
@@ -320,18 +320,18 @@ TEST_F(Remedy, ANodeWithoutRoomForEventsOrKeysSaysSoUntilItsLimitsAreRaised)
 {
     node->start({SOON, "--protocol.max_events=8"});
     ASSERT_TRUE(joins());
-    EXPECT_EQ(first->ask({"event", "deploy", std::string(500, 'p')})->ends(), 0);
+    EXPECT_EQ(first->ask({"send-event", "deploy", std::string(500, 'p')})->ends(), 0);
     EXPECT_TRUE(node->suffers("state-full"));
     restart({node.get()}, {SOON, "--protocol.max_member_keys=2"});
     ASSERT_TRUE(joins());
-    EXPECT_EQ(first->ask({"event", "scale", std::string(500, 'p')})->ends(), 0);
+    EXPECT_EQ(first->ask({"send-event", "scale", std::string(500, 'p')})->ends(), 0);
     EXPECT_TRUE(node->says({"events", "--user"}, "scale"));
     EXPECT_EQ(node->alarm("state-full"), "");
     set_values(*first, 5);
     EXPECT_TRUE(node->suffers("state-full"));
     restart({node.get()}, {SOON});
     for (const char *key : {"k0", "k1", "k2", "k3", "k4"})
-        EXPECT_TRUE(node->says({"state"}, key));
+        EXPECT_TRUE(node->says({"kv", "list"}, key));
     EXPECT_EQ(node->alarm("state-full"), "");
 }
 

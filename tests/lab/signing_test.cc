@@ -47,7 +47,7 @@ class Signing : public LabTest
     {
         return await("all read " + value, [&] {
             return std::all_of(cluster.begin(), cluster.end(), [&](const auto &node) {
-                auto asked = node->ask({"get", value, "name"});
+                auto asked = node->ask({"kv", "get", value, "name"});
                 return asked->ends() == 0 && asked->out().find(value) != std::string::npos;
             });
         });
@@ -65,7 +65,7 @@ class Signing : public LabTest
     {
         node.start(with(signing, node.name));
         EXPECT_TRUE(await(node.name + " has its state", [&] {
-            return node.ask({"set", "name", node.name})->ends() == 0;
+            return node.ask({"kv", "set", "name", node.name})->ends() == 0;
         }));
     }
     static void crash_and_return(const Cluster &cluster, Node &victim, const std::string &signing)
@@ -83,8 +83,8 @@ TEST_F(Signing, AClusterChangesNodeByNodeAndFindsCrashesMeanwhile)
     Cluster cluster = start_cluster(net(), MEMBERS, with("no", ""));
     ASSERT_TRUE(formed(cluster));
     for (const auto &node : cluster) {
-        ASSERT_EQ(node->ask({"cert", "key", key_of(node->name)})->ends(), 0);
-        ASSERT_EQ(node->ask({"set", "name", node->name})->ends(), 0);
+        ASSERT_EQ(node->ask({"cert", "keygen", key_of(node->name)})->ends(), 0);
+        ASSERT_EQ(node->ask({"kv", "set", "name", node->name})->ends(), 0);
     }
     Node &victim = *cluster.back();
     std::string before = "no";
@@ -119,7 +119,7 @@ TEST_F(Signing, ANodeThatRefusesWhatOthersDoNotSignSaysSoAndJoinsOnceItTakesThat
     build(2);
     Cluster cluster = start_cluster(net(), 1, with("no", ""));
     ASSERT_TRUE(formed(cluster));
-    ASSERT_EQ(cluster[0]->ask({"cert", "key", key_of("n2")})->ends(), 0);
+    ASSERT_EQ(cluster[0]->ask({"cert", "keygen", key_of("n2")})->ends(), 0);
     cluster.push_back(std::make_unique<Node>(net(), 2));
     cluster[1]->start(with("yes", "n2"));
     EXPECT_TRUE(await("n2 says what to do", [&] {

@@ -45,22 +45,22 @@ TEST_F(State, AValueIsReadElsewhereOutlivesItsOwnerAndEndsWithTheOwnersNextLife)
 {
     Cluster cluster = three();
     Node &owner = *cluster[1], &reader = *cluster[2];
-    const Process::Command get = {"get", owner.name, "load", "--json"};
-    auto watch = reader.begin({"watch", "load"});
+    const Process::Command get = {"kv", "get", owner.name, "load", "--json"};
+    auto watch = reader.begin({"kv", "watch", "load"});
     const auto is_watched = [&](const std::string &text) {
         return await("watched: " + text,
                      [&] { return watch->out().find(text) != std::string::npos; });
     };
-    say(owner, {"set", "load", "42"});
+    say(owner, {"kv", "set", "load", "42"});
     EXPECT_TRUE(comes(reader, get, "\"value\": 42,"));
     EXPECT_TRUE(is_watched("  n2  load  42\n"));
     owner.crash();
     EXPECT_TRUE(comes(reader, get, "\"orphan\": true"));
-    EXPECT_TRUE(comes(reader, {"state"}, "n2, gone  load"));
+    EXPECT_TRUE(comes(reader, {"kv", "list"}, "n2, gone  load"));
     owner.start(PATIENT);
     EXPECT_TRUE(comes(reader, get, "there is no such key"));
     EXPECT_TRUE(is_watched("  forgotten  n2  load\n"));
-    say(owner, {"set", "load", "43"});
+    say(owner, {"kv", "set", "load", "43"});
     EXPECT_TRUE(comes(reader, get, "\"value\": 43,"));
     EXPECT_TRUE(is_watched("  n2  load  43\n"));
     watch->signal(SIGINT);
@@ -74,8 +74,8 @@ TEST_F(State, VersionsAreTheTimeOfTheMachine)
     EXPECT_TRUE(await("a version of now", [&] {
         timespec now;
         clock_gettime(CLOCK_REALTIME, &now);
-        say(*cluster[0], {"set", "load", "1"});
-        std::string item = say(*cluster[0], {"get", "load", "--json"});
+        say(*cluster[0], {"kv", "set", "load", "1"});
+        std::string item = say(*cluster[0], {"kv", "get", "load", "--json"});
         size_t at = item.find("\"version\": ");
         long long version = at != std::string::npos ? atoll(item.c_str() + at + 11) : 0;
         long long error_us = version - (now.tv_sec * 1000000LL + now.tv_nsec / 1000);
@@ -86,8 +86,8 @@ TEST_F(State, VersionsAreTheTimeOfTheMachine)
 TEST_F(State, EventsAndServicesReachAllMembers)
 {
     Cluster cluster = three();
-    say(*cluster[0], {"event", "deploy", "v1.2"});
-    say(*cluster[1], {"health", "draining"});
+    say(*cluster[0], {"send-event", "deploy", "v1.2"});
+    say(*cluster[1], {"drain"});
     for (const auto &node : cluster) {
         EXPECT_TRUE(comes(*node, {"events", "--user"}, "  n1  deploy  time 1  v1.2\n"));
         EXPECT_TRUE(comes(*node, {"members"}, "  draining  "));
@@ -109,11 +109,11 @@ TEST_F(State, ANewMachineStartsDrainedUntilItIsToldToServe)
     }));
     node.crash();
     node.start(flags);
-    EXPECT_TRUE(node.says({"health"}, "announces: draining"));
-    say(node, {"health", "serving"});
+    EXPECT_TRUE(node.says({"health"}, "State: draining"));
+    say(node, {"resume"});
     node.crash();
     node.start(flags);
-    EXPECT_TRUE(node.says({"health"}, "announces: serving"));
+    EXPECT_TRUE(node.says({"health"}, "State: serving"));
 }
 
 /* Linux mounts a disk with errors read-only. */
@@ -129,14 +129,14 @@ TEST_F(State, AnAnnouncementHoldsWhenTheDiskIsReadOnlyAtTheNextStart)
     const Process::Command read_only = {
         "env", "STATE_DIRECTORY=" + disk, "unshare", "-m", "sh", "-c", mount, "sh"};
     node.start(PATIENT, writable);
-    EXPECT_TRUE(node.says({"health", "draining"}, "announces: draining"));
+    EXPECT_TRUE(node.says({"drain"}, "State: draining"));
     node.crash();
     node.start(PATIENT, read_only);
-    EXPECT_TRUE(node.says({"health"}, "announces: draining"));
+    EXPECT_TRUE(node.says({"health"}, "State: draining"));
     EXPECT_EQ(node.alarm("health-unsaved"), "");
-    say(node, {"health", "serving"});
+    say(node, {"resume"});
     EXPECT_NE(node.alarm("health-unsaved").find("Read-only file system"), std::string::npos);
-    EXPECT_TRUE(node.says({"health"}, "announces: serving"));
+    EXPECT_TRUE(node.says({"health"}, "State: serving"));
     run({"rm", "-r", disk});
 }
 
@@ -155,7 +155,7 @@ TEST_F(State, ANodeWhoseDiskHangsAnswersReportsAndFeedsTheWatchdog)
     ASSERT_TRUE(await("they meet", [&] { return node.alive({"n1", "n2"}); }));
 
     disk.hangs(true);
-    say(node, {"health", "draining"});
+    say(node, {"drain"});
     EXPECT_NE(node.alarm("health-unsaved").find("its disk does not answer"), std::string::npos);
     ASSERT_TRUE(node.suffers("key-file"));
     EXPECT_NE(node.ask({"keyring"})->out().find("its key file"), std::string::npos);
@@ -165,14 +165,14 @@ TEST_F(State, ANodeWhoseDiskHangsAnswersReportsAndFeedsTheWatchdog)
         continue;
     EXPECT_TRUE(await("a keep-alive comes",
                       [&] { return manager.heard().find("WATCHDOG=1") != std::string::npos; }));
-    say(node, {"health", "maintenance"}); /* while the first write still waits */
+    say(node, {"maintenance"}); /* while the first write still waits */
 
     disk.hangs(false);
     EXPECT_TRUE(node.recovers("health-unsaved"));
     EXPECT_TRUE(node.recovers("key-file"));
     node.crash();
     node.start(PATIENT);
-    EXPECT_TRUE(node.says({"health"}, "announces: maintenance"));
+    EXPECT_TRUE(node.says({"health"}, "State: maintenance"));
     unlink((folder() + "/notify").c_str());
 }
 
@@ -184,10 +184,10 @@ TEST_F(State, TagsSetOnOneNodeAreShownByAnotherUntilARestartBringsThoseOfTheConf
         return await("n3 shows n2's tags " + tags,
                      [&] { return reader.members()["n2"].tags == tags; });
     };
-    say(owner, {"tags", "set", "role=edge", "rack=7"});
+    say(owner, {"tags", "replace", "role=edge", "rack=7"});
     EXPECT_TRUE(shows("rack=7\nrole=edge"));
     EXPECT_EQ(say(owner, {"tags"}), "rack=7\nrole=edge\n");
-    EXPECT_EQ(say(reader, {"get", "n2", "tag/role"}), "edge\n");
+    EXPECT_EQ(say(reader, {"kv", "get", "n2", "tag/role"}), "edge\n");
     std::string filtered = say(reader, {"members", "--tag", "role=e*"});
     EXPECT_NE(filtered.find("n2"), std::string::npos) << filtered;
     EXPECT_EQ(filtered.find("n3"), std::string::npos) << filtered;
@@ -196,7 +196,7 @@ TEST_F(State, TagsSetOnOneNodeAreShownByAnotherUntilARestartBringsThoseOfTheConf
     flags.push_back("--node.tags=role=core");
     owner.start(flags);
     EXPECT_TRUE(shows("role=core"));
-    say(owner, {"tags", "set", ""});
+    say(owner, {"tags", "replace", ""});
     EXPECT_TRUE(shows(""));
 }
 
@@ -207,7 +207,7 @@ TEST_F(State, TagsSetByHandOutlastAReloadThatChangesOthers)
     net().bash("printf '[node]\\ntags = role=db,version=1\\n' >>" + node.config);
     node.start(PATIENT);
     ASSERT_TRUE(node.says({"tags"}, "version=1"));
-    say(node, {"tags", "set", "role=db", "version=1", "primary=yes"});
+    say(node, {"tags", "replace", "role=db", "version=1", "primary=yes"});
     net().bash("sed -i s/role=db,version=1/version=2/ " + node.config);
     say(node, {"reload"});
     EXPECT_EQ(say(node, {"tags"}), "primary=yes\nversion=2\n");

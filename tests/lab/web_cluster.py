@@ -68,7 +68,7 @@ class Cluster:
     def form(self):
         key = self.path / "authority"
         run(self.programs["starling"], "keygen", self.path / "keys")
-        run(self.programs["starling"], "cert", "authority", key)
+        run(self.programs["starling"], "cert", "init-authority", key)
         (self.path / "groups.conf").write_text("[owners]\nwitnesses = n1\n[owner vip]\ncandidates = n1\nprefer = any\n")
         self.start_node(1, f"--security.authority={key}.pub", f"--authority.store=file:{self.path}/facts.json",
                         "--neighbours.members=n2", "--bfd.peers=10.77.0.9", f"--config={self.path}/groups.conf")

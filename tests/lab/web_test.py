@@ -38,11 +38,11 @@ class Web(unittest.TestCase):
         jsonschema.Draft202012Validator(schema).validate(value)
 
     def test_every_answer_is_as_described(self):
-        cluster.starling("set", "load", "750")
-        cluster.starling("set", "motto", "fly together")
-        cluster.starling("facts", "set", "region", "north", "--authority", str(cluster.path / "authority"),
+        cluster.starling("kv", "set", "load", "750")
+        cluster.starling("kv", "set", "motto", "fly together")
+        cluster.starling("policy", "set", "region", "north", "--authority", str(cluster.path / "authority"),
                          "--store", f"file:{cluster.path}/facts.json")
-        wait_for("the fact is known", lambda: json.loads(get("/v1/facts")[2]).get("facts"))
+        wait_for("the fact is known", lambda: json.loads(get("/v1/policy")[2]).get("records"))
         wait_for("the node is ready", lambda: get("/v1/ready")[0] == 200)
         for path, methods in self.description["paths"].items():
             content = methods["get"]["responses"]["200"]["content"]
@@ -78,7 +78,7 @@ class Web(unittest.TestCase):
             return json.loads(cluster.starling("events", "--json").splitlines()[-1])
         before = last_event()
         members = json.loads(cluster.starling("members", "--json"))
-        self.assertEqual(members["life"], before["life"])
+        self.assertEqual(members["instance_id"], before["instance_id"])
         self.assertLessEqual(before["sequence"], members["sequence"])
         self.assertLessEqual(members["sequence"], last_event()["sequence"])
 

@@ -25,7 +25,7 @@ function member(i, zones) {
       address6: null,
       zone: zones[i % zones.length],
     },
-    ...{ tags, tags_text: `role=${tags.role}`, tags_are_cut: false, accuser: null, accuser_name: null },
+    ...{ tags, tags_text: `role=${tags.role}`, tags_truncated: false, accuser: null, accuser_name: null },
     ...{ self: i === 0, up: true, indirect: false, service: "serving", refused_records: 0, version: "0.1.0" },
   };
 }
@@ -36,7 +36,7 @@ const buckets = (ns) =>
 
 const percentiles = (ns) => ({ count: 100, p50: ns, p90: 2 * ns, p99: 3 * ns, "p99.9": 4 * ns, max: 5 * ns });
 
-const GROUP = { group: "vip", address4: "192.0.2.100/24", why: "standby", votes: 2, witnesses: 3, changes: 1 };
+const GROUP = { group: "vip", address4: "192.0.2.100/24", reason: "standby", votes: 2, voters: 3, changes: 1 };
 
 export class Cluster {
   alarms = [];
@@ -49,14 +49,14 @@ export class Cluster {
   #answers = {
     "v1/info": () => this.#info(),
     "v1/members/changes": () => ({
-      ...{ schema: 1, life: LIFE, sequence: this.events.length, members: this.members },
+      ...{ schema: 1, instance_id: LIFE, sequence: this.events.length, members: this.members },
       ...{ since: 0, revision: 1, slices: [0] },
     }),
     "v1/problems": () => this.verdict ?? this.#problems(),
     "v1/stats": () => this.#stats(),
-    "v1/neighbours": () => ({ schema: 1, neighbours: this.#neighbours() }),
-    "v1/owners": () => ({ schema: 1, owners: [{ ...GROUP, owner: this.members[1].name }] }),
-    "v1/state": () => ({ schema: 1, state: this.state }),
+    "v1/neighbors": () => ({ schema: 1, neighbors: this.#neighbours() }),
+    "v1/vip": () => ({ schema: 1, groups: [{ ...GROUP, owner: this.members[1].name }] }),
+    "v1/kv": () => ({ schema: 1, items: this.state }),
   };
 
   constructor(size, zones = ["east", "north", "west"]) {
@@ -113,7 +113,7 @@ export class Cluster {
 
   send(event, time_ms = Date.now()) {
     const time_ns = Math.round(time_ms * NS);
-    this.events.push({ schema: 1, life: LIFE, sequence: this.events.length + 1, time_ns, ...event });
+    this.events.push({ schema: 1, instance_id: LIFE, sequence: this.events.length + 1, time_ns, ...event });
     for (const follower of this.#followers) this.#write(follower, this.events.at(-1));
   }
 
@@ -156,8 +156,8 @@ export class Cluster {
   }
 
   #neighbours() {
-    const one = ({ name, id }, state, round_trip_ns) => ({
-      ...{ name, id, state, interval_ns: 10e6, round_trip_ns, usual_round_trip_ns: 71_000, lost_ppm: 200, flaps: 1 },
+    const one = ({ name, id }, state, rtt_ns) => ({
+      ...{ name, id, state, interval_ns: 10e6, rtt_ns, baseline_rtt_ns: 71_000, loss_ppm: 200, flaps: 1 },
     });
     return [one(this.members[1], "up", 72_000), one(this.members[2], "down", null)];
   }
@@ -178,7 +178,7 @@ export class Cluster {
     const neighbours = { up: 1, degraded: 0, down: 1 };
     const workers = [0, 1].map((worker) => ({ worker, load: 0.05 + 0.03 * worker + 0.02 * wave }));
     return {
-      ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbours, view: { unequal_share: 0.004 * (1 + wave) } },
+      ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbours, view: { mismatch_ratio: 0.004 * (1 + wave) } },
       owners: { groups: 1 },
       ...{
         packet_latency_ns: percentiles(1_503),

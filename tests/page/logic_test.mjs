@@ -25,18 +25,18 @@ const event = (type, id, more) => ({
 
 function membersOf(...list) {
   const members = new Members();
-  members.replace({ life: 7, since: 0, revision: 5, slices: [...Array(1024).keys()], members: list });
+  members.replace({ instance_id: 7, since: 0, revision: 5, slices: [...Array(1024).keys()], members: list });
   members.settle();
   return members;
 }
 
-const numbered = (...events) => events.map((one, i) => ({ ...one, life: 7, sequence: i + 1 }));
+const numbered = (...events) => events.map((one, i) => ({ ...one, instance_id: 7, sequence: i + 1 }));
 const statusesOf = (members) => [...members.byId.values()].map((one) => one.status);
 
 test("a list replaces only its slices, and a row all that was known of its member", () => {
   const members = membersOf(member("000a", { status: "dead", accuser: "x" }), member("003b"), member("004c"));
   const row = ["000a", "n1", "east", "10.0.0.1:7947", 11, 2, "0.1.0", "a=1", "b=2"].join("\n");
-  assert.ok(members.replace({ life: 7, since: 5, revision: 6, slices: [0], members: [{ row }] }));
+  assert.ok(members.replace({ instance_id: 7, since: 5, revision: 6, slices: [0], members: [{ row }] }));
   assert.deepEqual([...members.byId.keys()].sort(), ["000a", "004c"]);
   const { status, accuser, generation, tags_text } = members.byId.get("000a");
   assert.deepEqual([status, accuser, generation, tags_text], ["alive", null, 11, "a=1\nb=2"]);
@@ -44,9 +44,9 @@ test("a list replaces only its slices, and a row all that was known of its membe
 
 test("changes that leave a gap, or are of another process, are refused", () => {
   const members = membersOf(member("a"));
-  assert.equal(members.replace({ life: 7, since: 6 }), false);
+  assert.equal(members.replace({ instance_id: 7, since: 6 }), false);
   assert.equal(members.revision, 5);
-  assert.equal(members.replace({ life: 8, since: 5 }), false);
+  assert.equal(members.replace({ instance_id: 8, since: 5 }), false);
   assert.equal(members.revision, 0);
 });
 
@@ -68,18 +68,18 @@ test("a list does not undo the events that overtook it", () => {
     assert.ok(members.catchUp(list, events));
     return statusesOf(members);
   };
-  assert.deepEqual(after({ life: 7, sequence: 1 }), ["alive", "dead"]);
-  assert.deepEqual(after({ life: 7, sequence: 3 }), ["alive", "alive", "dead"]);
-  assert.deepEqual(after({ life: 8, sequence: 1 }), ["alive", "alive", "dead"], "the node has restarted");
+  assert.deepEqual(after({ instance_id: 7, sequence: 1 }), ["alive", "dead"]);
+  assert.deepEqual(after({ instance_id: 7, sequence: 3 }), ["alive", "alive", "dead"]);
+  assert.deepEqual(after({ instance_id: 8, sequence: 1 }), ["alive", "alive", "dead"], "the node has restarted");
 });
 
 test("a list is read again if it lacks an event that only a list can show", () => {
   const members = membersOf(member("a"), member("b"));
   const events = numbered(event("suspect", "a"), event("traffic", "a"), event("dead", "b"));
-  assert.equal(members.catchUp({ life: 7, sequence: 1 }, events), false);
+  assert.equal(members.catchUp({ instance_id: 7, sequence: 1 }, events), false);
   assert.equal(members.byId.get("b").status, "dead");
-  assert.ok(members.catchUp({ life: 7, sequence: 2 }, events));
-  assert.equal(members.catchUp({ life: 7, sequence: 1 }, events.slice(2)), false, "the page has forgotten an event");
+  assert.ok(members.catchUp({ instance_id: 7, sequence: 2 }, events));
+  assert.equal(members.catchUp({ instance_id: 7, sequence: 1 }, events.slice(2)), false, "the page has forgotten an event");
 });
 
 test("only a list says that a live member gets traffic again", () => {

@@ -38,7 +38,7 @@ class Nodes(Cluster):
             run("ip", "address", "add", f"10.77.0.{number}/24", "dev", "eth1")
         (self.path / "keys").write_text(f"# made by the test\n{self.suite} {os.urandom(32).hex()}\n")
         (self.path / "keys").chmod(0o600)
-        run(self.programs["starling"], "cert", "authority", self.path / "ca")
+        run(self.programs["starling"], "cert", "init-authority", self.path / "ca")
         for number in NUMBERS:
             name = f"n{number}"
             self.start("starlingd", f"--node.name={name}", f"--cluster.name={NAME}", "--cluster.profile=lan",
@@ -51,7 +51,7 @@ class Nodes(Cluster):
     def certify(self, name):
         """Returns the options of a node with this name."""
         key, certificate = self.path / f"{name}.key", self.path / f"{name}.cert"
-        public = json.loads(run(self.programs["starling"], "cert", "key", key, "--json"))["key"]
+        public = json.loads(run(self.programs["starling"], "cert", "keygen", key, "--json"))["key"]
         run(self.programs["starling"], "cert", "sign", certificate, "--authority", self.path / "ca", "--cluster", NAME,
             "--name", name, "--key", public)
         return ("--security.signed_claims=yes", f"--security.node_key={key}", f"--security.certificate={certificate}",
@@ -80,7 +80,7 @@ class Nodes(Cluster):
         return [next((one["status"] for one in answer["members"] if one["name"] == name), None) for answer in answers]
 
     def dropped(self, *reasons):
-        return sum(one["count"] for one in self.ask(1, "stats", "--interval", "0.1")["drops"] if one["reason"] in reasons)
+        return sum(one["count"] for one in self.ask(1, "stats", "--interval", "100ms")["drops"] if one["reason"] in reasons)
 
 
 class Member(unittest.TestCase):
@@ -114,7 +114,7 @@ class Member(unittest.TestCase):
         self.expect_to_stay(nodes, peer)
         now_us = time.time_ns() // 1000
         peer.tell_all(peer.signed(wire.item(peer.cluster, Record.STATE, peer.id, b"load", now_us, -300, 600000)))
-        wait_for("n2 reads the peer's state", lambda: "-300" in json.dumps(nodes.ask(2, "get", "python", "load")))
+        wait_for("n2 reads the peer's state", lambda: "-300" in json.dumps(nodes.ask(2, "kv", "get", "python", "load")))
         peer.tell_all(wire.fact(peer.cluster, nodes.authority(), b"member/python", now_us // 10**6, 1))
         wait_for("the peer is revoked", lambda: nodes.statuses("python") == ["revoked", "revoked"])
 

@@ -23,8 +23,8 @@ class ReadNodes(Nodes):
 
     def form(self):
         super().form()
-        for command in ("events", "--follow"), ("watch",):
-            self.start("starling", "--socket", self.path / "n2.sock", "--json", *command, name=command[0])
+        for name, command in {"events": ("events", "--follow"), "watch": ("kv", "watch")}.items():
+            self.start("starling", "--socket", self.path / "n2.sock", "--json", *command, name=name)
 
 
 class Limits(unittest.TestCase):
@@ -39,7 +39,7 @@ class Limits(unittest.TestCase):
     def tearDown(self):
         """Both nodes and their readers still work."""
         self.passes(self.item(self.id().encode()[-63:], b""), "watch", self.id()[-63:])
-        for words in ("members", "--tags"), ("state", "--all"), ("info",):
+        for words in ("members", "--tags"), ("kv", "list", "--all"), ("info",):
             self.assertIsNotNone(self.nodes.ask(1, *words), words)
         self.assertEqual([name for name, process in self.nodes.processes.items() if process.poll() is not None], [])
 

@@ -33,11 +33,11 @@ def expect(page, names, where):
 
 OPTION = r"(?<![\w-])--[a-z][a-z-]+"
 whole = help_of(starling, "--help")
-commands = re.findall(r"^  ([a-z]+) ", whole, re.M)
+commands = re.findall(r"^  ([a-z][a-z-]+(?: [a-z]+)?)  ", whole, re.M)
 assert len(commands) > 5, "the help lists no commands"
 expect(page1, commands + re.findall(OPTION, whole), "starling --help")
 for command in set(commands) - {"help"}:
-    expect(page1, re.findall(OPTION, help_of(starling, command, "--help")), f"starling {command} --help")
+    expect(page1, re.findall(OPTION, help_of(starling, *command.split(), "--help")), f"starling {command} --help")
 of_daemon = help_of(starlingd, "--help").split("\n\n")[0]
 expect(page8, re.findall(OPTION, of_daemon), "starlingd --help")
 expect(page_web, re.findall(OPTION, help_of(web, "--help")), "starling-web --help")

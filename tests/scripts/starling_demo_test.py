@@ -121,7 +121,7 @@ class FirstMinutes(unittest.TestCase):
             self.assertIn(cause, said)
 
     def test_check_reads_the_files_users_and_groups_of_every_section(self):
-        self.sh("./starling keygen keys; ./starling cert authority ca; touch unread; chmod 0 unread")
+        self.sh("./starling keygen keys; ./starling cert init-authority ca; touch unread; chmod 0 unread")
         store = "--security.authority=./ca.pub --authority.store=https://127.0.0.1:1"
         for more, flags, cause in (
                 ("", "--security.authority=/no/such/file", "/no/such/file"),

@@ -125,11 +125,11 @@ class Consumers(unittest.TestCase):
             run.wait(lambda: run.info()["members"]["dead"] == 10)
             run.wait(catches_up)
             dead = ask(run, "members", status="dead")[0]
-            self.assertEqual(dead, ask(run, "members", status="dead", silent=True)[0])
+            self.assertEqual(dead, ask(run, "members", status="dead", unresponsive=True)[0])
             self.assertEqual([bool(one["accuser_name"]) for one in dead], [True] * 10)
             self.assertEqual(ask(run, "members", name=dead[0]["name"])[0], dead[:1])
             self.assertEqual(ask(run, "members", name="nobody")[0], [])
-            for command in ("remove", dead[0]["name"]), ("tags", "set", "role=new"), ("health", "draining"):
+            for command in ("remove", dead[0]["name"]), ("tags", "replace", "role=new"), ("drain"):
                 run.starling(*command)
                 run.wait(catches_up)
 

@@ -8,7 +8,7 @@ __starling_names() {
     shift 2
     for wanted in "$@"; do
         [ "$wanted" != any ] || wanted=
-        "$program" members --names --timeout 1 ${socket:+--socket "$socket"} ${wanted:+--status "$wanted"} 2>/dev/null
+        "$program" members --names --timeout 1s ${socket:+--socket "$socket"} ${wanted:+--status "$wanted"} 2>/dev/null
     done
 }
 
@@ -17,7 +17,7 @@ __starling_option_values() {
     case $3 in
     --member) __starling_names "$1" "$2" any ;;
     --zone)
-        "$1" members --json --timeout 1 ${2:+--socket "$2"} 2>/dev/null |
+        "$1" members --json --timeout 1s ${2:+--socket "$2"} 2>/dev/null |
             sed -n 's/.*"zone": "\([^"\\]*\)".*/\1/p' | sort -u
         ;;
     *)
@@ -25,6 +25,13 @@ __starling_option_values() {
         printf '%s\n' $(__starling_values "$3")
         ;;
     esac
+}
+
+# __starling_subcommands WORDS: prints the words that can follow in a command's name.
+__starling_subcommands() {
+    local prefix=${1:+$1 }
+    __starling_commands | awk -v prefix="${prefix#help }" \
+        'substr($0, 1, length(prefix)) == prefix { $0 = substr($0, length(prefix) + 1); if (!seen[$1]++) print $1 }'
 }
 
 # __starling_needs_value OPTIONS WORD
@@ -53,8 +60,11 @@ __starling_candidates() {
             case $1 in
             -*) ;;
             *)
-                [ -z "$command" ] || count=$((count + 1))
-                command=${command:-$1}
+                if [ -n "$(__starling_subcommands "$command")" ]; then
+                    command=${command:+$command }$1
+                else
+                    count=$((count + 1))
+                fi
                 options=$(__starling_options "$command")
                 ;;
             esac
@@ -69,7 +79,7 @@ __starling_candidates() {
     case $1 in
     -*) printf '%s\n' ${options//=/} ;;
     *)
-        [ $count -gt 0 ] || printf '%s\n' $(__starling_words "$command")
+        [ $count -gt 0 ] || printf '%s\n' $(__starling_subcommands "$command") $(__starling_words "$command")
         __starling_names "$program" "$socket" $(__starling_statuses "$command")
         ;;
     esac

@@ -47,10 +47,10 @@ static void print_values(const char *option, const char *(*word)(size_t index))
 
 static void print_commands(void)
 {
-    printf("    '' | help) echo '");
+    printf("__starling_commands() {\n    printf '%%s\\n' help");
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
-        printf("%s ", sl_cli_command_at(i)->name);
-    puts("help' ;;");
+        printf(" '%s'", sl_cli_command_at(i)->name);
+    puts("\n}");
 }
 
 static void print_client(void)
@@ -60,8 +60,8 @@ static void print_client(void)
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
         print_options(sl_cli_command_at(i));
     end();
-    begin("__starling_words");
     print_commands();
+    begin("__starling_words");
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
         print_words(sl_cli_command_at(i));
     end();
@@ -72,7 +72,7 @@ static void print_client(void)
     begin("__starling_statuses");
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
         if (sl_cli_command_at(i)->members != NULL)
-            printf("    %s) echo '%s' ;;\n", sl_cli_command_at(i)->name,
+            printf("    '%s') echo '%s' ;;\n", sl_cli_command_at(i)->name,
                    sl_cli_command_at(i)->members);
     }
     end();

@@ -167,7 +167,7 @@ static void look_at_revocation(struct sl_daemon *d)
         sl_log_event_line(
             SL_LOG_ERROR, &event,
             "the authority has revoked node '%s': it ends (authority.on_revoked); start it "
-            "again after `starling allow %s`",
+            "again after `starling unrevoke %s`",
             d->options->config.name, d->options->config.name);
         d->status = SL_EXIT_REVOKED;
         d->has_ended = true;

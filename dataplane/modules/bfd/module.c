@@ -89,9 +89,8 @@ static void reload(struct sl_reload *r)
         is_new = true;
     }
     if (is_new && sl_bfd_keeper_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd) != 0)
-        snprintf(
-            r->result.error, sizeof(r->result.error),
-            "the password of [bfd] is not taken over; see bfd.password_file, then reload again");
+        snprintf(r->result.error, sizeof(r->result.error),
+                 "the password of [bfd] is not applied; see bfd.password_file, then reload again");
     sl_reload_continue(r);
 }
 

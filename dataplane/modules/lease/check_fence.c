@@ -44,7 +44,7 @@ static void judge(const struct sl_doctor *d, struct sl_findings *f, const char *
     else if (!is_wanted && place.state != SL_FILTER_MISSING && !sl_address_lock_has_fence(&holder))
         sl_finding_add(f, SL_LOG_WARNING,
                        "interface %s has the fence of a node that no longer runs, so the addresses "
-                       "of its groups are silent here; start the node, or run `starling owners "
+                       "of its groups are silent here; start the node, or run `starling vip "
                        "remove-fence` if no other machine can have these addresses",
                        link);
 }

@@ -142,7 +142,7 @@ static void finish_witnesses(void *context, uint64_t token, int result)
         keeper.witnesses = r->fresh->ownership.voters;
         sl_reload_name_key(r->result.taken, "owners", "witnesses");
     } else {
-        snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not taken over: %s",
+        snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not applied: %s",
                  next_step(result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
     }

@@ -125,8 +125,8 @@ static void write_list(FILE *out, const json_t *list, void (*write)(FILE *out, c
 static void write_neighbour(FILE *out, const json_t *n)
 {
     fprintf(out, "%s %s", sl_json_text(n, "name"), sl_json_text(n, "state"));
-    if (sl_json_has(n, "round_trip_ns"))
-        fprintf(out, " %.2f ms", (double)sl_json_number(n, "round_trip_ns") / 1e6);
+    if (sl_json_has(n, "rtt_ns"))
+        fprintf(out, " %.2f ms", (double)sl_json_number(n, "rtt_ns") / 1e6);
 }
 
 static void write_neighbours(FILE *out, const struct sl_top_node *node,
@@ -138,7 +138,7 @@ static void write_neighbours(FILE *out, const struct sl_top_node *node,
 
 static void write_session(FILE *out, const json_t *s)
 {
-    const struct sl_endpoint remote = sl_json_endpoint(s, "neighbour");
+    const struct sl_endpoint remote = sl_json_endpoint(s, "peer");
     char address[SL_ENDPOINT_TEXT_BYTES], lasted[32];
     sl_text_address(address, &remote);
     sl_text_duration(lasted, sizeof(lasted), sl_json_number(s, "state_ns"));

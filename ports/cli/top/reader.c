@@ -61,7 +61,7 @@ static int ask_neighbours(struct work *w)
     json_decref(w->neighbours);
     json_decref(w->sessions);
     w->sessions = NULL;
-    const int code = sl_cli_try(&w->cli, "neighbours", NULL, &w->neighbours);
+    const int code = sl_cli_try(&w->cli, "neighbors", NULL, &w->neighbours);
     return code == SL_CLI_OK ? sl_cli_try(&w->cli, "bfd", NULL, &w->sessions) : code;
 }
 

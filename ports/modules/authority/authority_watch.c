@@ -9,7 +9,7 @@ static void raise_revoked(struct sl_alarms *t, const struct sl_node_info *info)
 {
     char advice[SL_NAME_BYTES_MAX + 120];
     snprintf(advice, sizeof(advice),
-             "ask whoever decides for the cluster; `starling allow '%s'` takes it back",
+             "ask whoever decides for the cluster; `starling unrevoke '%s'` takes it back",
              info->self.name);
     sl_alarms_raise(t, SL_ALARM_REVOKED, "", 0, advice,
                     "the authority has revoked this node, so all members refuse its frames");

@@ -72,7 +72,7 @@ void sl_intake_compare(struct sl_intake *in, bool are_apart)
              in->store->place);
     raise_alarm(in, SL_AUTHORITY_APART, text,
                 "name the servers of only one store (authority.store), restart the node, and run "
-                "`starling facts restore`, which copies the missing facts to that store");
+                "`starling policy restore`, which copies the missing facts to that store");
 }
 
 static void refuse_fact(struct sl_intake *in, const char *where, const char *why)
@@ -81,7 +81,7 @@ static void refuse_fact(struct sl_intake *in, const char *where, const char *why
     in->list_has_bad = true;
     snprintf(text, sizeof(text), "%.120s in the authority's store has no effect: %s", where, why);
     raise_alarm(in, SL_AUTHORITY_BAD_FACT, text,
-                "find out who wrote it there; `starling revoke`, `allow` and `facts set` write "
+                "find out who wrote it there; `starling revoke`, `unrevoke` and `policy set` write "
                 "good ones over it");
 }
 
@@ -197,7 +197,7 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
                  ": some were deleted or replaced there, or it began anew",
                  count, in->list_fewest);
     raise_alarm(in, SL_AUTHORITY_LOST, text,
-                "all known facts stay in force; `starling facts restore` writes them back");
+                "all known facts stay in force; `starling policy restore` writes them back");
 }
 
 void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The requests `authority` and `facts` of the control socket. */
+/* The requests `authority` and `policy` of the control socket. */
 #include <errno.h>
 
 #include "lib/base/hex.h"
@@ -29,10 +29,10 @@ static json_t *to_json(const struct sl_node_authority *a)
         freshness[s->freshness], "heartbeat_age_ns",
         s->heartbeat_age_ns != UINT64_MAX ? json_integer((json_int_t)s->heartbeat_age_ns)
                                           : json_null(),
-        "revision", (json_int_t)s->revision, "heard_revision", (json_int_t)s->heard_revision,
-        "store_revision", (json_int_t)s->store_revision, "facts", (json_int_t)s->facts, "revoked",
-        (json_int_t)s->revoked, "fact_bytes_max", (json_int_t)s->bytes_max, "is_relay", s->is_relay,
-        "is_reading", a->is_reading, "is_closed", s->is_closed);
+        "revision", (json_int_t)s->revision, "peer_revision", (json_int_t)s->heard_revision,
+        "store_revision", (json_int_t)s->store_revision, "records", (json_int_t)s->facts, "revoked",
+        (json_int_t)s->revoked, "max_record_bytes", (json_int_t)s->bytes_max, "is_relay",
+        s->is_relay, "is_reading", a->is_reading, "is_drained", s->is_closed);
 }
 
 static int authority(struct sl_call *call)
@@ -57,4 +57,4 @@ static int facts(struct sl_call *call)
 }
 
 const struct sl_request sl_authority_requests[] = {
-    {"authority", .run = authority}, {"facts", .run = facts}, {.name = NULL}};
+    {"authority", .run = authority}, {"policy", .run = facts}, {.name = NULL}};

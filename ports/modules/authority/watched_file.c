@@ -94,9 +94,9 @@ static void take_facts(struct sl_watched_file *f, const json_t *whole)
 static const char *advice_of(int error)
 {
     if (error == -ENOENT)
-        return "`starling revoke` and `facts set` make it";
+        return "`starling revoke` and `policy set` make it";
     if (error == -EBADMSG)
-        return "move it away, and write what this node knows into a new one with `starling facts "
+        return "move it away, and write what this node knows into a new one with `starling policy "
                "restore`";
     return "let this node read it";
 }

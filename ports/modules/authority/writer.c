@@ -150,7 +150,7 @@ static int sign_next(struct sl_writer *writer, const struct held *held, const st
         return writer_refuse(writer, ERANGE,
                              "%s says that its last revision is %llu, but the greatest that is "
                              "known to be signed is %llu: find out who wrote that, and set "
-                             "\"revision\" there to the greatest that `starling facts` shows",
+                             "\"revision\" there to the greatest that `starling policy` shows",
                              writer->store->place, (unsigned long long)held->counter,
                              (unsigned long long)last);
     if (held->counter >= fact->revision)
@@ -234,7 +234,7 @@ static int load(struct sl_writer *writer, struct opened *o)
         return writer_refuse(writer, -error, "cannot read the authority's store %s: %s", path, why);
     return writer_refuse(writer, EBADMSG,
                          "the authority's store %s is damaged: %s; move it away, and write what "
-                         "a node knows into a new one with `starling facts restore`",
+                         "a node knows into a new one with `starling policy restore`",
                          path, why);
 }
 
@@ -566,7 +566,7 @@ int sl_writer_put(struct sl_writer *writer, struct sl_fact *fact)
     if (error == 0)
         writer->is_right_key = true;
     if (error == -EHOSTUNREACH && was_lost)
-        strncat(writer->why, "; the fact may be there all the same, which `starling facts` shows",
+        strncat(writer->why, "; the fact may be there all the same, which `starling policy` shows",
                 sizeof(writer->why) - strlen(writer->why) - 1);
     if (error == -EAGAIN)
         writer_refuse(writer, EAGAIN, "%s: others write to it all the time; try again",

@@ -27,15 +27,15 @@ static json_t *to_json(const struct sl_node_bfd *b)
 {
     static const char *const states[] = {"admin-down", "down", "init", "up"};
     return json_pack(
-        "{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:o, s:o}", "neighbour",
-        sl_text_json_endpoint(&b->remote), "state", b->state < 4 ? states[b->state] : "?", "why",
+        "{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:o, s:o}", "peer",
+        sl_text_json_endpoint(&b->remote), "state", b->state < 4 ? states[b->state] : "?", "reason",
         b->has_no_member ? "no member has this address" : sl_bfd_diagnostic_name(b->diagnostic),
         "state_ns", (json_int_t)b->state_ns, "detection_us", (json_int_t)detection_us(b), "echo_us",
         (json_int_t)b->echo_us, "ups", (json_int_t)b->ups, "downs", (json_int_t)b->downs,
-        "packets_received", (json_int_t)b->received, "packets_sent", (json_int_t)b->sent, "judge",
-        b->by_gossip ? "gossip" : "packets", "wanted_by", b->is_bfdd ? "bfdd" : "configuration",
-        "local", side(b->discriminator, b->diagnostic, b->min_tx_us, b->min_rx_us, b->multiplier),
-        "remote",
+        "packets_received", (json_int_t)b->received, "packets_sent", (json_int_t)b->sent,
+        "provider", b->by_gossip ? "gossip" : "packets", "client",
+        b->is_bfdd ? "bfdd" : "configuration", "local",
+        side(b->discriminator, b->diagnostic, b->min_tx_us, b->min_rx_us, b->multiplier), "remote",
         side(b->remote_discriminator, b->remote_diagnostic, b->remote_min_tx_us,
              b->remote_min_rx_us, b->remote_multiplier));
 }

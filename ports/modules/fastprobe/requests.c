@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The request `neighbours` of the control socket. */
+/* The request `neighbors` of the control socket. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,10 +13,10 @@ static json_t *to_json(const struct sl_node_neighbour *one)
     return json_pack(
         "{s:o, s:o, s:s, s:I, s:o, s:o, s:I, s:I}", "name", sl_text_json(one->name), "id",
         sl_text_json_id(f->id), "state", sl_fastprobe_state_name((enum sl_fastprobe_state)f->state),
-        "interval_ns", (json_int_t)one->interval_ns, "round_trip_ns",
-        is_measured ? json_integer((json_int_t)f->round_trip_ns) : json_null(),
-        "usual_round_trip_ns", is_measured ? json_integer((json_int_t)f->usual_ns) : json_null(),
-        "lost_ppm", (json_int_t)f->lost_ppm, "flaps", (json_int_t)f->flaps);
+        "interval_ns", (json_int_t)one->interval_ns, "rtt_ns",
+        is_measured ? json_integer((json_int_t)f->round_trip_ns) : json_null(), "baseline_rtt_ns",
+        is_measured ? json_integer((json_int_t)f->usual_ns) : json_null(), "loss_ppm",
+        (json_int_t)f->lost_ppm, "flaps", (json_int_t)f->flaps);
 }
 
 static int by_name(const void *one, const void *other)
@@ -37,5 +37,5 @@ static int neighbours(struct sl_call *call)
     return 0;
 }
 
-const struct sl_request sl_fastprobe_requests[] = {{"neighbours", .run = neighbours},
+const struct sl_request sl_fastprobe_requests[] = {{"neighbors", .run = neighbours},
                                                    {.name = NULL}};

@@ -138,7 +138,7 @@ static void report_outages(const struct snapshot *s, bool is_starting)
             track(s, &s->monitor->lease.owners[i], owner_id) >= OUTAGE_NS && owner_id == 0;
         if (is_out && !is_starting && is_involved(s, group) && count++ < OUTAGES_MAX)
             sl_alarms_raise(s->alarms, SL_ALARM_NO_OWNER, group->name, 0,
-                            "`starling owners` at each candidate shows why it does not serve",
+                            "`starling vip` at each candidate shows why it does not serve",
                             "group '%s' has no owner", group->name);
         else
             sl_alarms_clear(s->alarms, SL_ALARM_NO_OWNER, group->name);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The requests `owners` and `move` of the control socket. */
+/* The requests `vip` and `move-vip` of the control socket. */
 #include <errno.h>
 #include <string.h>
 
@@ -15,15 +15,14 @@ static json_t *to_json(const struct sl_node_owner *o)
         json_array_append_new(candidates, sl_text_json_bytes(at, bytes));
         at += bytes;
     }
-    return json_pack("{s:o, s:o, s:b, s:s, s:o, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
-                     sl_text_json(o->name), "owner", sl_text_json_or_null(o->owner), "serves",
-                     o->serves != 0, "why", sl_owner_reason_name(o->why), "address4",
-                     sl_text_json_or_null(o->address4), "address6",
-                     sl_text_json_or_null(o->address6), "prefer",
-                     o->prefer == SL_QUORUM_OPTIONAL ? "any" : "one", "candidates", candidates,
-                     "votes", (json_int_t)o->votes, "witnesses", (json_int_t)o->witnesses, "for_ns",
-                     (json_int_t)o->for_ns, "left_ns", (json_int_t)o->left_ns, "changes",
-                     (json_int_t)o->changes);
+    return json_pack(
+        "{s:o, s:o, s:b, s:s, s:o, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
+        sl_text_json(o->name), "owner", sl_text_json_or_null(o->owner), "active", o->serves != 0,
+        "reason", sl_owner_reason_name(o->why), "address4", sl_text_json_or_null(o->address4),
+        "address6", sl_text_json_or_null(o->address6), "require_quorum",
+        o->prefer == SL_QUORUM_REQUIRED, "candidates", candidates, "votes", (json_int_t)o->votes,
+        "voters", (json_int_t)o->witnesses, "uptime_ns", (json_int_t)o->for_ns,
+        "lease_remaining_ns", (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
 }
 
 static int owners(struct sl_call *call)
@@ -56,10 +55,10 @@ static int move(struct sl_call *call)
         return -EILSEQ;
     strcpy(wish.group, group);
     strcpy(wish.to, to);
-    snprintf(call->text, sizeof(call->text), "owners move '%s' '%s'", wish.group, wish.to);
+    snprintf(call->text, sizeof(call->text), "vip move '%s' '%s'", wish.group, wish.to);
     const int error = lease->move(call->node->context, &wish, end_move, call);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
 const struct sl_request sl_lease_requests[] = {
-    {"owners", .run = owners}, {"move", .needs_admin = true, .run = move}, {.name = NULL}};
+    {"vip", .run = owners}, {"move-vip", .needs_admin = true, .run = move}, {.name = NULL}};

@@ -24,7 +24,7 @@ function facts(member) {
     ["Address", visible(member.address4 ?? member.address)],
     ["IPv6 address", member.address6 ? visible(member.address6) : null],
     ...(member.paths ?? []).map((path) => [`Plane ${visible(path.plane)}`, visible(`${path.state}, at ${path.address}`)]),
-    ["Tags", tagsOf(member).map(visible).join(", ") + (member.tags_are_cut ? ", …" : "")],
+    ["Tags", tagsOf(member).map(visible).join(", ") + (member.tags_truncated ? ", …" : "")],
     ["Started", started > 0 ? time(started) : null],
     ["Incarnation", `${member.generation}.${member.refutations}`],
     ["Id", element("code", {}, member.id)],
@@ -43,8 +43,8 @@ const valueOf = (item) => (item.value === null ? `${item.base64} (base64)` : vis
 
 /** The member's keys and values; nothing if the node does not answer. */
 async function stateOf(member) {
-  const { state } = await read("state").catch(() => ({ state: [] }));
-  const rows = state.filter((item) => item.member_id === member.id).map((item) => [visible(item.key), valueOf(item)]);
+  const { items } = await read("kv").catch(() => ({ items: [] }));
+  const rows = items.filter((item) => item.member_id === member.id).map((item) => [visible(item.key), valueOf(item)]);
   return rows.length > 0 ? [element("h3", {}, "State"), pairs(rows)] : [];
 }
 

@@ -10,7 +10,7 @@ const sum = (items, key) => items.reduce((total, item) => total + item[key], 0);
 
 /** One point of each curve; null: nothing to measure. */
 function pointOf(stats) {
-  const unequal = stats.view.unequal_share;
+  const unequal = stats.view.mismatch_ratio;
   return {
     received: sum(stats.classes, "rx_frames_per_second"),
     sent: sum(stats.classes, "tx_frames_per_second"),

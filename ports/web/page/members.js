@@ -28,7 +28,7 @@ export const byName = (a, b) => (keyOf(a) < keyOf(b) ? -1 : +(a.key > b.key));
 // The first 10 bits of the id (lib/api/slices.h).
 const sliceOf = (id) => parseInt(id.slice(0, 3), 16) >> 2;
 
-const RARE = "accuser accuser_name service address4 address6 paths tags_are_cut refused_records";
+const RARE = "accuser accuser_name service address4 address6 paths tags_truncated refused_records";
 const NOT_IN_ROW = Object.fromEntries(RARE.split(" ").map((field) => [field, null]));
 
 /** Returns the member that a row stands for (ports/control/PROTOCOL.md). */
@@ -55,15 +55,15 @@ export class Members {
   changed = new Set(); // members to draw again; the map clears it
   version = 0; // grows when a member comes or goes
   revision = 0; // of the last list; 0: a whole list is needed
-  #life = null;
+  #instance_id = null;
   #slices = []; // the ids in each
   #isSettled = true;
 
   /** Takes an answer of v1/members/changes. Returns false if that does not continue the last one. */
-  replace({ life, since, revision, slices, members }) {
-    if (life !== this.#life) this.revision = 0;
+  replace({ instance_id, since, revision, slices, members }) {
+    if (instance_id !== this.#instance_id) this.revision = 0;
     if (since > this.revision) return false;
-    [this.#life, this.revision] = [life, revision];
+    [this.#instance_id, this.revision] = [instance_id, revision];
     const gone = new Set(slices.flatMap((slice) => (this.#slices[slice] ??= []).splice(0)));
     for (const item of members) {
       const member = item.row === undefined ? item : fromRow(item.row);
@@ -76,11 +76,11 @@ export class Members {
   }
 
   /**
-   * Events may overtake a list, so those that the list does not include are applied again after it. {life, sequence}:
+   * Events may overtake a list, so those that the list does not include are applied again after it. {instance_id, sequence}:
    * the list's last event. events: the latest, oldest first. Returns false if a newer list is needed.
    */
-  catchUp({ life, sequence }, events) {
-    const later = events.filter((event) => event.life === life && event.sequence > sequence);
+  catchUp({ instance_id, sequence }, events) {
+    const later = events.filter((event) => event.instance_id === instance_id && event.sequence > sequence);
     const hasGap = later.length > 0 && later.at(-1).sequence - sequence > later.length;
     return later.map((event) => this.apply(event)).every(Boolean) && !hasGap;
   }

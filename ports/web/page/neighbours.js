@@ -9,8 +9,8 @@ const MARKS = { up: "alive", degraded: "suspect", down: "dead" };
 
 function row(one) {
   const time = (ns) => (ns === null ? "–" : duration(ns / 1e6));
-  const cells = [time(one.interval_ns), time(one.round_trip_ns), time(one.usual_round_trip_ns)];
-  const figures = [...cells, `${one.lost_ppm / 1e4} %`, String(one.flaps)];
+  const cells = [time(one.interval_ns), time(one.rtt_ns), time(one.baseline_rtt_ns)];
+  const figures = [...cells, `${one.loss_ppm / 1e4} %`, String(one.flaps)];
   return element(
     "tr",
     {},
@@ -23,7 +23,7 @@ function row(one) {
 export async function showNeighbours({ section, body }, { neighbours: { up, degraded, down } }) {
   section.hidden = up + degraded + down === 0;
   if (section.hidden) return;
-  const { neighbours } = await read("neighbours").catch(() => ({ neighbours: [] }));
-  const rows = neighbours.map((one) => [JSON.stringify(one), () => row(one)]);
+  const { neighbors } = await read("neighbors").catch(() => ({ neighbors: [] }));
+  const rows = neighbors.map((one) => [JSON.stringify(one), () => row(one)]);
   fill(body, rows);
 }

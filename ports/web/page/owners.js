@@ -17,15 +17,15 @@ function row([group, owner, ...cells]) {
 
 function cellsOf(one) {
   const addresses = [one.address4, one.address6].filter(Boolean).join(", ") || "–";
-  const here = one.serves ? `serves: ${one.why}` : one.why;
-  return [one.group, one.owner, addresses, `${one.votes} of ${one.witnesses}`, here, String(one.changes)];
+  const here = one.active ? `active: ${one.reason}` : one.reason;
+  return [one.group, one.owner, addresses, `${one.votes} of ${one.voters}`, here, String(one.changes)];
 }
 
 /** Requests the groups only if there are any. stats: the answer to `starling stats`. */
 export async function showOwners({ section, body }, stats) {
   section.hidden = !stats.owners?.groups;
   if (section.hidden) return;
-  const { owners } = await read("owners").catch(() => ({ owners: [] }));
-  const rows = owners.map(cellsOf).map((cells) => [JSON.stringify(cells), () => row(cells)]);
+  const { groups } = await read("vip").catch(() => ({ groups: [] }));
+  const rows = groups.map(cellsOf).map((cells) => [JSON.stringify(cells), () => row(cells)]);
   fill(body, rows);
 }

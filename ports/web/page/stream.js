@@ -60,7 +60,7 @@ export function follow(take, missed) {
   let last = null;
   const hand = (event) => {
     // After a break the node begins again with what it remembers; after its own restart, with number 1.
-    const had = event.life === last?.life ? last.sequence : 0;
+    const had = event.instance_id === last?.instance_id ? last.sequence : 0;
     if (event.sequence <= had || event.type === undefined) return;
     if (event.sequence > had + 1) missed();
     last = event;

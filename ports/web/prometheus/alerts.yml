@@ -41,7 +41,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} knows a group that nobody serves"
-          advice: "starling owners names the group; starling doctor at its candidates says why"
+          advice: "starling vip names the group; starling doctor at its candidates says why"
       - alert: StarlingDead
         # Isolated nodes count only if no connected node is scraped, as when one of two servers dies.
         expr: (max by (cluster) ((starling_members{status="dead"} unless on (job, instance) starling_alarms{kind="alone"} > 0) * on (job, instance) group_left (cluster) starling_node_info) or min by (cluster) (starling_members{status="dead"} * on (job, instance) group_left (cluster) starling_node_info)) > 0

@@ -28,15 +28,15 @@ TEST_F(DaemonAgain, WhatAnOperatorAnnouncedSurvivesACrashAndAnOrderlyEnd)
 {
     start();
     ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("health draining"), "The node announces: draining.\n");
+    EXPECT_EQ(ask("drain"), "State: draining\n");
     for (int signal : {SIGKILL, SIGTERM}) {
         restart(signal);
         EXPECT_NE(said.find("announces draining, as before its restart"), said.npos) << said;
-        EXPECT_EQ(ask("health"), "The node announces: draining.\n");
+        EXPECT_EQ(ask("health"), "State: draining\n");
     }
-    EXPECT_EQ(ask("health serving"), "The node announces: serving.\n");
+    EXPECT_EQ(ask("resume"), "State: serving\n");
     restart(SIGKILL);
-    EXPECT_EQ(ask("health"), "The node announces: serving.\n");
+    EXPECT_EQ(ask("health"), "State: serving\n");
 }
 
 TEST_F(DaemonAgain, MaintenanceIsOverWhenItsTimeIsThoughTheNodeWasDown)
@@ -45,14 +45,14 @@ TEST_F(DaemonAgain, MaintenanceIsOverWhenItsTimeIsThoughTheNodeWasDown)
     std::ofstream(saved()) << "service maintenance 600 " << now_s + 300 << "\n";
     start();
     ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("health"), "The node announces: maintenance.\n");
+    EXPECT_EQ(ask("health"), "State: maintenance\n");
     kill(child, SIGKILL);
     ends();
     said.clear();
     std::ofstream(saved()) << "service maintenance 600 " << now_s - 1 << "\n";
     start();
     ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("health"), "The node announces: serving.\n");
+    EXPECT_EQ(ask("health"), "State: serving\n");
 }
 
 TEST_F(DaemonAgain, WhoCannotKeepItSaysSoToTheOperatorUntilItCan)
@@ -60,13 +60,13 @@ TEST_F(DaemonAgain, WhoCannotKeepItSaysSoToTheOperatorUntilItCan)
     setenv("STATE_DIRECTORY", (folder + "/none").c_str(), 1);
     start();
     ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("health serving"), "The node announces: serving.\n");
-    const std::string answer = ask("health draining");
+    EXPECT_EQ(ask("resume"), "State: serving\n");
+    const std::string answer = ask("drain");
     EXPECT_NE(answer.find("will announce serving after a restart"), answer.npos) << answer;
     EXPECT_NE(ask("info --json").find("health-unsaved"), std::string::npos);
     std::filesystem::create_directory(folder + "/none");
     restart(SIGTERM);
-    EXPECT_EQ(ask("health draining"), "The node announces: draining.\n");
+    EXPECT_EQ(ask("drain"), "State: draining\n");
     EXPECT_EQ(ask("info --json").find("health-unsaved"), std::string::npos);
     unsetenv("STATE_DIRECTORY");
 }
@@ -80,19 +80,19 @@ TEST_F(DaemonAgain, AFullDiskKeepsTheOldAnnouncementAndGetsTheNewOneOnceItHasRoo
     std::ofstream(folder + "/conf", std::ios::app) << "[security]\nuser = " << geteuid() << "\n";
     start();
     ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("health draining"), "The node announces: draining.\n");
+    EXPECT_EQ(ask("drain"), "State: draining\n");
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &full, nullptr), 0);
-    const std::string answer = ask("health serving");
+    const std::string answer = ask("resume");
     EXPECT_NE(answer.find("will announce draining after a restart"), answer.npos) << answer;
-    EXPECT_EQ(ask("health"), "The node announces: serving.\n");
+    EXPECT_EQ(ask("health"), "State: serving\n");
     restart(SIGKILL);
-    EXPECT_EQ(ask("health"), "The node announces: draining.\n");
+    EXPECT_EQ(ask("health"), "State: draining\n");
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &full, nullptr), 0);
-    (void)ask("health serving");
+    (void)ask("resume");
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &room, nullptr), 0);
     while (ask("info --json").find("health-unsaved") != std::string::npos)
         poll(nullptr, 0, 100);
     restart(SIGKILL);
-    EXPECT_EQ(ask("health"), "The node announces: serving.\n");
+    EXPECT_EQ(ask("health"), "State: serving\n");
 }
 } // namespace

@@ -36,7 +36,7 @@ TEST_F(Daemon, AHookGetsTheEventsThatItIsFor)
     const std::string program = hook("echo \"got $STARLING_EVENT\"");
     start({"--hook.program", program, "--hook.events", "users"});
     ASSERT_TRUE(says("begins cluster")) << said;
-    ask("event deploy");
+    ask("send-event deploy");
     ASSERT_TRUE(says("got user\n")) << said;
     EXPECT_EQ(said.find("got "), said.find("got user")) << said;
     kill(child, SIGTERM);
@@ -75,7 +75,7 @@ TEST_F(Daemon, AHookThatIsDeletedLaterIsAnAlarmUntilItIsThereAgain)
     kill(follower, SIGKILL);
     EXPECT_TRUE(says("(hook.program) cannot be started: No such file")) << said;
     hook("echo \"got $STARLING_EVENT\"");
-    ask("event deploy");
+    ask("send-event deploy");
     EXPECT_TRUE(says("got user")) << said;
     EXPECT_TRUE(says("over (hook)")) << said;
     kill(child, SIGTERM);

@@ -26,7 +26,7 @@ class DaemonRemedy : public Daemon
 
 TEST_F(DaemonRemedy, FactsAreSavedOnceTheFileCanBeWritten)
 {
-    ask("cert authority " + folder + "/ca.key");
+    ask("cert init-authority " + folder + "/ca.key");
     const std::vector<std::string> authority = {"--security.authority", folder + "/ca.key.pub",
                                                 "--authority.saved"};
     auto flags = authority;
@@ -40,8 +40,8 @@ TEST_F(DaemonRemedy, FactsAreSavedOnceTheFileCanBeWritten)
 TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
 {
     const std::string authority = folder + "/ca.key", own = folder + "/node.key";
-    ask("cert authority " + authority);
-    std::string made = ask("cert key " + own), public_key = made.substr(made.find('\n') + 1, 64);
+    ask("cert init-authority " + authority);
+    std::string made = ask("cert keygen " + own), public_key = made.substr(made.find('\n') + 1, 64);
     auto sign = [&](const std::string &file, const std::string &days) {
         return ask("cert sign " + folder + "/" + file + " --authority " + authority +
                    " --cluster test --name self --days " + days + " --key " + public_key);

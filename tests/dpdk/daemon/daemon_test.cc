@@ -90,7 +90,7 @@ TEST_F(Daemon, SighupTakesOverWhatARunningNodeCanAndNamesTheRest)
         << "[log]\nlevel = info\n[node]\ntags = role=edge\n[protocol]\nmax_pause = 90ms\n";
     kill(child, SIGHUP);
     ASSERT_TRUE(says("needs a restart: ")) << said;
-    EXPECT_NE(said.find("taken over: node.tags, log.level; needs a restart: protocol.max_pause"),
+    EXPECT_NE(said.find("applied: node.tags, log.level; needs a restart: protocol.max_pause"),
               std::string::npos)
         << said;
     kill(child, SIGTERM);
@@ -179,9 +179,9 @@ TEST_F(Daemon, SigtermInTheMiddleOfCommands)
     ASSERT_EQ(connect(client, (struct sockaddr *)&address, sizeof(address)), 0);
     std::string commands;
     for (int i = 0; i < 500; i++)
-        commands += "{\"request\": \"tags\", \"tags_text\": \"\"}\n";
+        commands += "{\"request\": \"replace-tags\", \"tags_text\": \"\"}\n";
     ASSERT_EQ(send(client, commands.data(), commands.size(), 0), (ssize_t)commands.size());
-    ASSERT_TRUE(says("control socket: tags by")) << said;
+    ASSERT_TRUE(says("control socket: replace-tags by")) << said;
     kill(child, SIGTERM);
     EXPECT_EQ(ends(), 0) << said;
     FILE *answers = fdopen(client, "r");

@@ -103,7 +103,7 @@ TEST_F(Reload, BfdSessionsNeedARestartOnlyIfTheNodeStartedWithoutAny)
 {
     write("tags = role=cache\n[bfd]\npeers = 10.0.0.9\n");
     hang_up();
-    EXPECT_TRUE(said("taken over: nothing; needs a restart: bfd.peers"));
+    EXPECT_TRUE(said("applied: nothing; needs a restart: bfd.peers"));
     sl_wake wake = {};
     options->bfd.peers.count = 1;
     ASSERT_EQ(sl_bfd_keeper_open(&bfd, options.get(), &wake), 0);
@@ -111,7 +111,7 @@ TEST_F(Reload, BfdSessionsNeedARestartOnlyIfTheNodeStartedWithoutAny)
     sl_runtime runtime = {};
     bfd.runtime = &runtime;
     hang_up();
-    EXPECT_TRUE(said("taken over: bfd.peers; needs a restart: nothing"));
+    EXPECT_TRUE(said("applied: bfd.peers; needs a restart: nothing"));
     EXPECT_EQ(options->bfd.peers.count, 1u);
     sl_bfd_keeper_close(&bfd);
     bfd = {};
@@ -134,11 +134,11 @@ TEST_F(Reload, TagsThatTheNodeRefusesAreTriedAgainByTheNext)
     answer = -EAGAIN;
     hang_up();
     EXPECT_STREQ(options->tags, "role=cache");
-    EXPECT_TRUE(said("the tags are not taken over"));
-    EXPECT_TRUE(said("taken over: nothing"));
+    EXPECT_TRUE(said("the tags are not applied"));
+    EXPECT_TRUE(said("applied: nothing"));
     answer = 0;
     hang_up();
-    EXPECT_TRUE(said("taken over: node.tags;"));
+    EXPECT_TRUE(said("applied: node.tags;"));
     EXPECT_EQ(updates, (std::vector<std::string>{"role=web", "role=web"}));
     EXPECT_STREQ(options->tags, "role=web");
 }

@@ -91,22 +91,22 @@ TEST_P(AttachOperator, SeesWhichMemberLacksAKeyThatTheProgramHasSet)
     node[1].keys = one.c_str();
     meet();
     await_having(1);
-    ASSERT_EQ(sl_json_number(keys, "behind"), 1u);
-    EXPECT_STREQ(sl_json_text(json_array_get(json_object_get(keys, "first_behind"), 0), "name"),
-                 "b");
+    ASSERT_EQ(sl_json_number(keys, "out_of_sync"), 1u);
+    EXPECT_STREQ(
+        sl_json_text(json_array_get(json_object_get(keys, "out_of_sync_members"), 0), "name"), "b");
     ASSERT_EQ(sl_node_set_keys(sl_dpdk_node(dpdk[1]), both.c_str(), nullptr), 0);
     await_having(2);
-    EXPECT_EQ(sl_json_number(keys, "behind"), 0u);
+    EXPECT_EQ(sl_json_number(keys, "out_of_sync"), 0u);
 }
 
 TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotReload)
 {
     meet();
     as_operator([&] {
-        ASSERT_EQ(ask("tags", json_pack("{s:s}", "tags_text", "role=edge\n")), 0);
+        ASSERT_EQ(ask("replace-tags", json_pack("{s:s}", "tags_text", "role=edge\n")), 0);
         ASSERT_EQ(ask_info(), 0);
         for (const char *request :
-             {"reload", "join", "seeds", "leave", "facts", "authority", "owners", "move"})
+             {"reload", "join", "seeds", "leave", "policy", "authority", "vip", "move-vip"})
             EXPECT_EQ(ask(request), ENOSYS) << request;
     });
     EXPECT_STREQ(info.self.name, "a");

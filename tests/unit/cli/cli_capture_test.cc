@@ -77,7 +77,7 @@ class CliCapture : public Cli
     // Starts it, and interrupts it when the file has all packets.
     int capture(std::vector<std::string> arguments, int signal = SIGINT)
     {
-        arguments.insert(arguments.begin(), {"--socket", path_, "capture", "--out", file_});
+        arguments.insert(arguments.begin(), {"--socket", path_, "capture", "--output", file_});
         start(arguments);
         while (packets_in(read_file(file_)).size() < fake_.packets.size())
             usleep(1000);
@@ -141,7 +141,7 @@ TEST_F(CliCapture, AFullDiskEndsItAtOnce)
 {
     fake_.packets = {packet_with(vector_on_page("ping"))};
     serve();
-    EXPECT_EQ(run({"capture", "--out", "/dev/full"}), 1);
+    EXPECT_EQ(run({"capture", "--output", "/dev/full"}), 1);
     EXPECT_NE(err_.find("cannot write to /dev/full: No space left on device"), std::string::npos)
         << err_;
     EXPECT_EQ(err_.find("1 packets"), std::string::npos) << err_;
@@ -183,7 +183,7 @@ TEST_F(CliCapture, ARefusalLeavesAnOlderFileAsItIs)
     std::string older = dir_.write("older", "older");
     fake_.capture_status = -EBUSY;
     serve();
-    EXPECT_EQ(run({"capture", "--out", older}), 1);
+    EXPECT_EQ(run({"capture", "--output", older}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("another client is already capturing"), std::string::npos) << err_;
     EXPECT_EQ(read_file(older), "older");
@@ -192,7 +192,7 @@ TEST_F(CliCapture, ARefusalLeavesAnOlderFileAsItIs)
 TEST_F(CliCapture, WithoutTheKeyFileItDoesNotBegin)
 {
     serve();
-    EXPECT_EQ(run({"capture", "--out", file_, "--decrypt=" + path_ + ".none"}), 1);
+    EXPECT_EQ(run({"capture", "--output", file_, "--decrypt=" + path_ + ".none"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(access(file_.c_str(), F_OK), 0);
 }

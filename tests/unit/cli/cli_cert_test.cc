@@ -23,8 +23,8 @@ TEST_F(CliCert, AnAuthoritySignsAMembersKey)
 {
     std::string ca = dir_.file("ca"), key = dir_.file("key"), certificate = dir_.file("cert");
     dir_.file("ca.pub");
-    cert({"authority", ca});
-    Json made = cert({"key", key});
+    cert({"init-authority", ca});
+    Json made = cert({"keygen", key});
     std::string public_key = text_of(made.get(), "key");
     EXPECT_EQ(public_key.size(), 64u);
     EXPECT_EQ(text_of(cert({"show", key}).get(), "key"), public_key);
@@ -41,8 +41,8 @@ TEST_F(CliCert, AnAuthoritySignsAMembersKey)
 TEST_F(CliCert, AFileIsNeverOverwritten)
 {
     std::string key = dir_.file("key");
-    std::string first = text_of(cert({"key", key}).get(), "key");
-    cert({"key", key}, 1);
+    std::string first = text_of(cert({"keygen", key}).get(), "key");
+    cert({"keygen", key}, 1);
     EXPECT_EQ(text_of(cert({"show", key}).get(), "key"), first);
 }
 
@@ -50,7 +50,7 @@ TEST_F(CliCert, WrongUsageIsRefused)
 {
     cert({"sign", dir_.file("x")}, 2);
     cert({"bake", dir_.file("x")}, 2);
-    cert({"key"}, 2);
+    cert({"keygen"}, 2);
     cert({"sign", dir_.file("x"), "--authority", "a", "--cluster", "c", "--name", "n", "--key",
           "12"},
          2);

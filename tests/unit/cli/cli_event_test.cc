@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling event`, `events --user` and `health`.
+// `starling send-event`, `events --user` and `health`.
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace
@@ -40,13 +40,13 @@ class CliEvent : public Cli
 TEST_F(CliEvent, IsSentWithItsPayload)
 {
     serve();
-    ASSERT_EQ(run({"event", "deploy", "v1"}), 0) << err_;
+    ASSERT_EQ(run({"send-event", "deploy", "v1"}), 0) << err_;
     EXPECT_EQ(out_, "The node sends the event 'deploy' to all members.\n");
-    ASSERT_EQ(run({"event", "scale", "-2"}), 0) << err_;
-    ASSERT_EQ(run({"event", "bare", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"send-event", "scale", "-2"}), 0) << err_;
+    ASSERT_EQ(run({"send-event", "bare", "--json"}), 0) << err_;
     EXPECT_EQ(out_, "{\"schema\": 1, \"sent\": \"bare\"}\n");
     std::string most(SL_USER_EVENT_BYTES_MAX, '\0');
-    ASSERT_EQ(run({"event", "most", "--file", dir_.write("payload", most)}), 0) << err_;
+    ASSERT_EQ(run({"send-event", "most", "--file", dir_.write("payload", most)}), 0) << err_;
     server_.reset();
     EXPECT_EQ(fake_.sent, (std::vector<std::string>{"deployv1", "scale-2", "bare", "most" + most}));
 }
@@ -55,17 +55,19 @@ TEST_F(CliEvent, AWrongOneIsNamedAndNotSent)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {
-        {{"event"}, "which event?"},
-        {{"event", "a\nb"}, "is not an event name"},
-        {{"event", "a", "b", "c"}, "unexpected argument 'c'"},
-        {{"event", "a", "b", "--file", "/dev/null"}, "'b' and --file both give a payload"},
-        {{"event", "a", std::string(SL_USER_EVENT_BYTES_MAX + 1, 'p')}, "more than 512 bytes"},
-        {{"events", "--wait", "2"}, "--wait '2' is not a time of up to 1h"},
-        {{"health", "--for", "1m"}, "draining or maintenance?"},
-        {{"health", "--check", "serving"}, "--check announces nothing"},
-        {{"health", "well"}, "'well' is not one of serving, draining, maintenance"},
-        {{"health", "serving", "--for", "1m"}, "serving, which has no end"},
-        {{"health", "draining", "--for", "25h"}, "--for '25h' is not a time of up to 24h"},
+        {{"send-event"}, "which event?"},
+        {{"send-event", "a\nb"}, "is not an event name"},
+        {{"send-event", "a", "b", "c"}, "unexpected argument 'c'"},
+        {{"send-event", "a", "b", "--file", "/dev/null"}, "'b' and --file both give a payload"},
+        {{"send-event", "a", std::string(SL_USER_EVENT_BYTES_MAX + 1, 'p')}, "more than 512 bytes"},
+        {{"events", "--reorder", "2"},
+         "invalid --reorder '2': expected a positive duration of up to 1h"},
+        {{"health", "--for", "1m"}, "option '--for'"},
+        {{"health", "--check", "serving"}, "unexpected argument 'serving'"},
+        {{"drain", "now"}, "unexpected argument 'now'"},
+        {{"resume", "--for", "1m"}, "option '--for'"},
+        {{"drain", "--for", "25h"},
+         "invalid --for '25h': expected a positive duration of up to 24h"},
     };
     for (const auto &[arguments, complaint] : wrong) {
         EXPECT_EQ(run(arguments), 2);
@@ -88,7 +90,7 @@ TEST_F(CliEvent, ARefusalIsAboutEventsAndNotAboutKeys)
     for (const auto &[status, text] : refusals) {
         fake_.soft.write_status = status;
         serve();
-        EXPECT_EQ(run({"event", "deploy"}), 1);
+        EXPECT_EQ(run({"send-event", "deploy"}), 1);
         expect_one_line_of_error();
         EXPECT_NE(err_.find(text), std::string::npos) << err_;
         server_.reset();
@@ -121,7 +123,7 @@ TEST_F(CliEvent, EventsThatAreWaitedForAreInOrder)
     come(1, "a", "");
     come(2, "b", "");
     serve();
-    ASSERT_EQ(run({"events", "--wait", "1ms"}), 0) << err_;
+    ASSERT_EQ(run({"events", "--reorder", "1ms"}), 0) << err_;
     EXPECT_EQ(said(), "a  time 1\nb  time 2\nc  time 3\n");
 }
 
@@ -130,9 +132,9 @@ TEST_F(CliEvent, OldEventsAreNotHeldBack)
     come(2, "b", "");
     come(1, "a", "");
     serve();
-    ASSERT_EQ(run({"events", "--wait", "1h"}), 0) << err_;
+    ASSERT_EQ(run({"events", "--reorder", "1h"}), 0) << err_;
     EXPECT_EQ(said(), "a  time 1\nb  time 2\n");
-    start({"--socket", path_, "events", "--follow", "--wait", "1h"});
+    start({"--socket", path_, "events", "--follow", "--reorder", "1h"});
     FILE *out = fdopen(dup(out_fd_), "r");
     char line[1024];
     for (const char *name : {"a", "b"}) {
@@ -148,19 +150,19 @@ TEST_F(CliEvent, OldEventsAreNotHeldBack)
 TEST_F(CliEvent, HealthIsAnnouncedAndMaintenanceEnds)
 {
     serve();
-    ASSERT_EQ(run({"health", "maintenance"}), 0) << err_;
-    EXPECT_EQ(out_.find("The node announces: maintenance until 20"), 0u) << out_;
+    ASSERT_EQ(run({"maintenance"}), 0) << err_;
+    EXPECT_EQ(out_.find("State: maintenance until 20"), 0u) << out_;
     EXPECT_EQ(fake_.service.service, (uint32_t)SL_SERVICE_MAINTENANCE);
     EXPECT_EQ(fake_.service.for_ns, 1800000000000u);
-    ASSERT_EQ(run({"health", "draining", "--for", "5m", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"drain", "--for", "5m", "--json"}), 0) << err_;
     EXPECT_GT(json_integer_value(json_object_get(parse(out_).get(), "until_ns")),
               1700000000000000000);
     EXPECT_EQ(fake_.service.for_ns, 300000000000u);
-    ASSERT_EQ(run({"health", "serving"}), 0) << err_;
-    EXPECT_EQ(out_, "The node announces: serving.\n");
+    ASSERT_EQ(run({"resume"}), 0) << err_;
+    EXPECT_EQ(out_, "State: serving\n");
     fake_.service.service = SL_SERVICE_MAINTENANCE;
     ASSERT_EQ(run({"health"}), 0) << err_;
-    EXPECT_EQ(out_, "The node announces: serving.\n");
+    EXPECT_EQ(out_, "State: serving\n");
     EXPECT_EQ(fake_.service.service, (uint32_t)SL_SERVICE_MAINTENANCE) << "it only asked";
 }
 
@@ -178,7 +180,7 @@ TEST_F(CliEvent, HealthSaysToAProbeWhetherTheNodeTakesWork)
     fake_.members[0].service = SL_SERVICE_DRAINING;
     serve();
     EXPECT_EQ(run({"health", "--check"}), 1);
-    EXPECT_NE(err_.find("announces: draining"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("State: draining"), std::string::npos) << err_;
 }
 
 TEST_F(CliEvent, HealthCheckFailsWithAnExpiredCertificate)

@@ -182,9 +182,9 @@ TEST_F(CliExec, ManyEventsAboutTrafficThatWaitAreOneRun)
     }
     serve();
     const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED");
-    ASSERT_EQ(run({"events", "--traffic", "--exec", hook}), 0) << err_;
+    ASSERT_EQ(run({"events", "--up-set", "--exec", hook}), 0) << err_;
     EXPECT_EQ(out_, "traffic 0\n");
-    EXPECT_EQ(run({"events", "--traffic", "--members"}), 2);
+    EXPECT_EQ(run({"events", "--up-set", "--members"}), 2);
 }
 
 TEST_F(CliExec, AProgramForTrafficThatFailsRunsAgainUntilItSucceeds)
@@ -194,7 +194,7 @@ TEST_F(CliExec, AProgramForTrafficThatFailsRunsAgainUntilItSucceeds)
         program("echo $STARLING_EVENT >>" + log + "; ! wc -l <" + log + " | grep -qx '[23]'");
     fake_.add_member("n1", SL_ALIVE);
     serve();
-    start({"--socket", path_, "events", "--follow", "--traffic", "--exec", hook});
+    start({"--socket", path_, "events", "--follow", "--up-set", "--exec", hook});
     await_lines(log, "compare\n");
     fake_.add_event(SL_EVENT_TRAFFIC, "n1");
     await_lines(log, "compare\ntraffic\ncompare\ncompare\n");

@@ -36,7 +36,7 @@ class CliKeys : public Cli
 TEST_F(CliKeys, SucceedsIfAllMembersHaveTheExpectedKeys)
 {
     ASSERT_EQ(run({"keyring", "--expect", "52E2,00a1"}), 0) << err_;
-    EXPECT_EQ(out_, "KEY   SUITE        ACCEPTED BY  USED BY\n"
+    EXPECT_EQ(out_, "KEY   CIPHER       ACCEPTED BY  USED BY\n"
                     "52e2  AES-128-GCM       3 of 3   3 of 3\n"
                     "00a1  AES-256-GCM       3 of 3   0 of 3\n\n"
                     "All members have the same keys, so the next step is safe.\n");
@@ -58,7 +58,8 @@ TEST_F(CliKeys, FailsAndNamesTheMembersThatLackAKeyOrDoNotAnswer)
     ASSERT_EQ(run({"keyring", "--json"}), 1) << err_;
     Json keys = parse(out_);
     EXPECT_TRUE(json_is_false(json_object_get(keys.get(), "safe")));
-    EXPECT_EQ(text_of(json_array_get(json_object_get(keys.get(), "first_behind"), 0), "lacks"),
+    EXPECT_EQ(text_of(json_array_get(json_object_get(keys.get(), "out_of_sync_members"), 0),
+                      "missing_keys"),
               "00a1");
 }
 
@@ -84,16 +85,16 @@ TEST_F(CliKeys, ActionsEditAFileWithoutANode)
     }
     const auto edit = [&](const std::string &action, const std::string &argument) {
         const int code =
-            run({"keyring", action, argument, "--keys", path, "--json", "--socket=/nowhere"});
+            run({"keyring", action, argument, "--key-file", path, "--json", "--socket=/nowhere"});
         return code == 0 ? text_of(parse(out_).get(), "keys") : "refused";
     };
     EXPECT_EQ(edit("use", new_id), "refused");
     EXPECT_EQ(edit("install", other), old_id + "," + new_id);
     EXPECT_EQ(edit("install", other), old_id + "," + new_id) << "a playbook may run twice";
-    EXPECT_EQ(edit("retire", old_id), "refused");
+    EXPECT_EQ(edit("remove", old_id), "refused");
     EXPECT_EQ(edit("use", new_id), new_id + "," + old_id);
     EXPECT_EQ(edit("use", new_id), new_id + "," + old_id);
-    EXPECT_EQ(edit("retire", old_id), new_id);
+    EXPECT_EQ(edit("remove", old_id), new_id);
     ASSERT_EQ(chmod(other.c_str(), 0644), 0);
     EXPECT_EQ(edit("install", other), "refused");
     EXPECT_NE(err_.find("chmod 600"), std::string::npos) << err_;
@@ -104,7 +105,7 @@ TEST_F(CliKeys, RefusesOtherWords)
     for (const std::vector<std::string> &wrong :
          std::vector<std::vector<std::string>>{{"keyring", "rotate"},
                                                {"keyring", "install"},
-                                               {"keyring", "--keys", "file"},
+                                               {"keyring", "--key-file", "file"},
                                                {"keyring", "use", "52e2", "--expect", "52e2"},
                                                {"keyring", "use", "52e2", "00a1"}}) {
         EXPECT_EQ(run(wrong), 2);

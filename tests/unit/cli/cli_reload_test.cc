@@ -16,11 +16,11 @@ TEST_F(CliReload, ShowsWhatWasTakenOverAndWhatNeedsARestart)
     snprintf(fake_.reloaded.waiting, sizeof(fake_.reloaded.waiting), "node.name, port.mtu");
     serve();
     ASSERT_EQ(run({"reload"}), 0) << err_;
-    EXPECT_EQ(out_, "taken over:      nothing\n"
+    EXPECT_EQ(out_, "applied:         nothing\n"
                     "needs a restart: node.name, port.mtu\n");
     ASSERT_EQ(run({"reload", "--json"}), 0) << err_;
     Json whole = parse(out_);
-    EXPECT_EQ(json_array_size(json_object_get(whole.get(), "taken")), 0u);
+    EXPECT_EQ(json_array_size(json_object_get(whole.get(), "applied")), 0u);
     const json_t *waiting = json_object_get(whole.get(), "needs_restart");
     ASSERT_EQ(json_array_size(waiting), 2u);
     EXPECT_STREQ(json_string_value(json_array_get(waiting, 1)), "port.mtu");

@@ -51,7 +51,7 @@ TEST_F(Cli, InfoSaysWhatIsWrongAndWhatToDo)
 TEST_F(Cli, StatsAreRatesBetweenTwoReads)
 {
     serve();
-    ASSERT_EQ(run({"stats", "--json", "--interval", "0.01"}), 0) << err_;
+    ASSERT_EQ(run({"stats", "--json", "--interval", "10ms"}), 0) << err_;
     server_.reset();
     EXPECT_EQ(fake_.stats_reads, 2u);
     Json stats = parse(out_);
@@ -66,7 +66,7 @@ TEST_F(Cli, StatsAreRatesBetweenTwoReads)
     EXPECT_EQ(text_of(checksum, "reason"), "CHECKSUM");
     EXPECT_EQ(json_integer_value(json_object_get(checksum, "count")), 6);
     json_t *view = json_object_get(stats.get(), "view");
-    EXPECT_NEAR(json_real_value(json_object_get(view, "unequal_share")), 0.1, 1e-9);
+    EXPECT_NEAR(json_real_value(json_object_get(view, "mismatch_ratio")), 0.1, 1e-9);
     json_t *rtt = json_object_get(stats.get(), "probe_rtt_ns");
     EXPECT_EQ(json_integer_value(json_object_get(rtt, "p99.9")), 4000);
     json_t *worker = json_array_get(json_object_get(stats.get(), "workers"), 0);
@@ -79,7 +79,7 @@ TEST_F(Cli, StatsAreRatesBetweenTwoReads)
 TEST_F(Cli, StatsTextShowsOnlyDropsThatHappened)
 {
     serve();
-    ASSERT_EQ(run({"stats", "--interval", "0.01"}), 0) << err_;
+    ASSERT_EQ(run({"stats", "--interval", "10ms"}), 0) << err_;
     EXPECT_NE(out_.find("      6         3.0  bad IP or UDP checksum\n"), std::string::npos)
         << out_;
     EXPECT_EQ(out_.find("own frame came back"), std::string::npos);
@@ -132,7 +132,7 @@ TEST_F(Cli, StatsShowTheIdOfAKeyAsTheKeyringDoes)
 {
     fake_.next_stats.keys.used = 0x0a87;
     serve();
-    ASSERT_EQ(run({"stats", "--interval", "0.01"}), 0) << err_;
+    ASSERT_EQ(run({"stats", "--interval", "10ms"}), 0) << err_;
     EXPECT_NE(out_.find(" 0a87 "), std::string::npos) << out_;
 }
 
@@ -187,7 +187,7 @@ TEST_F(Cli, ShowYangIsAnInstanceOfItsModule)
     fake_.bfd[0].discriminator = 7;
     fake_.bfd[0].state = 3;
     serve();
-    ASSERT_EQ(run({"show", "--yang"}), 0) << err_;
+    ASSERT_EQ(run({"export", "--yang"}), 0) << err_;
     Json shown = parse(out_);
     json_t *node = json_object_get(shown.get(), "starling:node");
     ASSERT_EQ(json_array_size(json_object_get(node, "member")), 2u);
@@ -209,7 +209,7 @@ TEST_F(Cli, ShowYangIsAnInstanceOfItsModule)
         std::system(("yanglint -t get -f json -o /dev/null " + module + " " + data + " 2>/dev/null")
                         .c_str()),
         0);
-    EXPECT_EQ(run({"show"}), 2);
+    EXPECT_EQ(run({"export"}), 2);
 }
 
 } // namespace

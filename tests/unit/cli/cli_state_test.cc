@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling get`, `set`, `del`, `state` and `watch`.
+// `starling kv get`, `set`, `del`, `state` and `watch`.
 #include <pty.h>
 
 #include <sstream>
@@ -37,17 +37,17 @@ TEST_F(CliState, GetPrintsAValueAsItIs)
     fake_.soft.change(FakeSoft::item("other", "motd", "a\tb\\\nc"));
     fake_.soft.change(FakeSoft::item("me", "key", kBinary));
     serve();
-    ASSERT_EQ(run({"get", "load"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "get", "load"}), 0) << err_;
     EXPECT_EQ(out_, "-42\n");
-    ASSERT_EQ(run({"get", "other", "motd"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "get", "other", "motd"}), 0) << err_;
     EXPECT_EQ(out_, "a\tb\\\nc\n");
-    ASSERT_EQ(run({"get", "key"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "get", "key"}), 0) << err_;
     EXPECT_EQ(out_, kBinary);
     std::string file = dir_.file("value");
-    ASSERT_EQ(run({"get", "other", "motd", "--file", file}), 0) << err_;
+    ASSERT_EQ(run({"kv", "get", "other", "motd", "--file", file}), 0) << err_;
     EXPECT_EQ(out_, "");
     EXPECT_EQ(drain(open(file.c_str(), O_RDONLY | O_CLOEXEC)), "a\tb\\\nc");
-    ASSERT_EQ(run({"get", "other", "motd", "--file", "-"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "get", "other", "motd", "--file", "-"}), 0) << err_;
     EXPECT_EQ(out_, "a\tb\\\nc");
     EXPECT_EQ(err_, "");
 }
@@ -58,10 +58,10 @@ TEST_F(CliState, AValueOfADeadOwnerIsMarked)
     orphan.is_orphan = true;
     fake_.soft.change(orphan);
     serve();
-    ASSERT_EQ(run({"get", "other", "load"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "get", "other", "load"}), 0) << err_;
     EXPECT_EQ(out_, "7\n");
-    EXPECT_EQ(err_, "starling get: other is dead or has left; this is its last known value\n");
-    ASSERT_EQ(run({"get", "other", "load", "--json"}), 0) << err_;
+    EXPECT_EQ(err_, "starling kv get: other is dead or has left; this is its last known value\n");
+    ASSERT_EQ(run({"kv", "get", "other", "load", "--json"}), 0) << err_;
     EXPECT_EQ(err_, "") << "the object says it";
 }
 
@@ -71,7 +71,7 @@ TEST_F(CliState, SetReadsStandardInput)
     int input = open(dir_.write("input", "from a pipe\n").c_str(), O_RDONLY | O_CLOEXEC);
     int before = dup(STDIN_FILENO);
     dup2(input, STDIN_FILENO);
-    EXPECT_EQ(run({"set", "motd", "--file", "-"}), 0) << err_;
+    EXPECT_EQ(run({"kv", "set", "motd", "--file", "-"}), 0) << err_;
     dup2(before, STDIN_FILENO);
     close(before);
     close(input);
@@ -82,15 +82,15 @@ TEST_F(CliState, SetReadsStandardInput)
 TEST_F(CliState, GetSaysWhatIsMissing)
 {
     serve();
-    EXPECT_EQ(run({"get", "load"}), 1);
+    EXPECT_EQ(run({"kv", "get", "load"}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("there is no such key; `starling state`"), std::string::npos) << err_;
-    EXPECT_EQ(run({"get", "stranger", "load"}), 1);
+    EXPECT_NE(err_.find("there is no such key; `starling kv list`"), std::string::npos) << err_;
+    EXPECT_EQ(run({"kv", "get", "stranger", "load"}), 1);
     EXPECT_NE(err_.find("knows no such member; `starling members`"), std::string::npos) << err_;
-    EXPECT_EQ(run({"get"}), 2);
-    EXPECT_EQ(run({"get", "a", "b", "c"}), 2);
-    EXPECT_EQ(run({"get", ""}), 2);
-    EXPECT_EQ(run({"get", std::string(SL_KEY_BYTES_MAX + 1, 'k')}), 2);
+    EXPECT_EQ(run({"kv", "get"}), 2);
+    EXPECT_EQ(run({"kv", "get", "a", "b", "c"}), 2);
+    EXPECT_EQ(run({"kv", "get", ""}), 2);
+    EXPECT_EQ(run({"kv", "get", std::string(SL_KEY_BYTES_MAX + 1, 'k')}), 2);
     EXPECT_NE(err_.find("is not a key, which has 1 to 63 bytes"), std::string::npos) << err_;
 }
 
@@ -109,8 +109,8 @@ TEST_F(CliState, ATerminalGetsOnlyWhatItCanShow)
         int terminal;
         pid_t child = forkpty(&terminal, nullptr, nullptr, nullptr);
         if (child == 0) {
-            execl(SL_CLI_PROGRAM, SL_CLI_PROGRAM, "--socket", path_.c_str(), "get", key, option,
-                  nullptr);
+            execl(SL_CLI_PROGRAM, SL_CLI_PROGRAM, "--socket", path_.c_str(), "kv", "get", key,
+                  option, nullptr);
             _exit(99);
         }
         std::string said = drain(terminal);
@@ -127,16 +127,16 @@ TEST_F(CliState, ValuesAsJsonKeepTheirType)
     fake_.soft.change(FakeSoft::item("me", "name", std::string(SL_VALUE_BYTES_MAX, 'v')));
     fake_.soft.change(FakeSoft::item("me", "key", kBinary));
     serve();
-    ASSERT_EQ(run({"get", "load", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "get", "load", "--json"}), 0) << err_;
     Json item = parse(out_);
     EXPECT_EQ(json_integer_value(json_object_get(item.get(), "value")), INT64_MIN);
     EXPECT_EQ(text_of(item.get(), "type"), "number");
     EXPECT_EQ(text_of(item.get(), "member"), "me");
     EXPECT_EQ(json_integer_value(json_object_get(item.get(), "version")), 1700000000123456);
-    EXPECT_TRUE(json_is_null(json_object_get(item.get(), "left_ns")));
-    ASSERT_EQ(run({"get", "name", "--json"}), 0) << err_;
+    EXPECT_TRUE(json_is_null(json_object_get(item.get(), "ttl_ns")));
+    ASSERT_EQ(run({"kv", "get", "name", "--json"}), 0) << err_;
     EXPECT_EQ(text_of(parse(out_).get(), "value"), std::string(SL_VALUE_BYTES_MAX, 'v'));
-    ASSERT_EQ(run({"get", "key", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "get", "key", "--json"}), 0) << err_;
     item = parse(out_);
     EXPECT_EQ(text_of(item.get(), "type"), "binary");
     EXPECT_EQ(text_of(item.get(), "base64"), "AP8b");
@@ -152,7 +152,7 @@ class CliStateStdin : public CliState
         const int before = dup(STDIN_FILENO);
         dup2(input, STDIN_FILENO);
         serve();
-        const int code = run({"set", "--stdin"});
+        const int code = run({"kv", "set", "--stdin"});
         server_.reset();
         dup2(before, STDIN_FILENO);
         close(before);
@@ -205,7 +205,7 @@ TEST_F(CliState, SetKeepsWholeNumbersAsNumbers)
         {{"--file", dir_.write("value", kBinary)}, kBinary},
     };
     for (const auto &[words, kept] : values) {
-        std::vector<std::string> arguments = {"set", "load"};
+        std::vector<std::string> arguments = {"kv", "set", "load"};
         arguments.insert(arguments.end(), words.begin(), words.end());
         ASSERT_EQ(run(arguments), 0) << err_;
         bool is_odd = words[0] == "007" || words[0] == "+1" || words[0] == "1.5" ||
@@ -213,9 +213,9 @@ TEST_F(CliState, SetKeepsWholeNumbersAsNumbers)
         EXPECT_EQ(out_.find("The node announces the new value of 'load'"), 0u) << out_;
         EXPECT_EQ(out_.find(", as text: only whole numbers") != std::string::npos, is_odd) << out_;
     }
-    ASSERT_EQ(run({"del", "load"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "del", "load"}), 0) << err_;
     EXPECT_EQ(out_, "The node announces that 'load' is deleted.\n");
-    ASSERT_EQ(run({"del", "load", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "del", "load", "--json"}), 0) << err_;
     EXPECT_EQ(out_, "{\"schema\": 1, \"deleted\": \"load\"}\n");
     server_.reset();
     for (size_t i = 0; i < std::size(values); i++)
@@ -237,12 +237,14 @@ TEST_F(CliState, AWrongSetIsNamedAndNotSent)
         {{"k", "--file", "/dev/zero"}, "the value has more than 1024 bytes"},
         {{"k", std::string(SL_VALUE_BYTES_MAX + 1, 'v')}, "the value has more than 1024 bytes"},
         {{"a\nb", "v"}, "is not a key"},
-        {{"k", "v", "--ttl", "30"}, "--ttl '30' is not a time of up to 576h"},
-        {{"k", "v", "--ttl", "0"}, "--ttl '0' is not a time of up to 576h"},
-        {{"k", "v", "--ttl", "577h"}, "--ttl '577h' is not a time of up to 576h"},
+        {{"k", "v", "--ttl", "30"},
+         "invalid --ttl '30': expected a positive duration of up to 576h"},
+        {{"k", "v", "--ttl", "0"}, "invalid --ttl '0': expected a positive duration of up to 576h"},
+        {{"k", "v", "--ttl", "577h"},
+         "invalid --ttl '577h': expected a positive duration of up to 576h"},
     };
     for (const auto &[words, complaint] : wrong) {
-        std::vector<std::string> arguments = {"set"};
+        std::vector<std::string> arguments = {"kv", "set"};
         arguments.insert(arguments.end(), words.begin(), words.end());
         EXPECT_EQ(run(arguments), 2);
         expect_one_line_of_error();
@@ -255,7 +257,7 @@ TEST_F(CliState, AWrongSetIsNamedAndNotSent)
 TEST_F(CliState, ARefusalOfAWriteSaysWhatToDo)
 {
     const std::pair<int, std::string> refusals[] = {
-        {-ENOENT, "there is no such key; `starling state` lists"},
+        {-ENOENT, "there is no such key; `starling kv list` lists"},
         {-EDQUOT, "as many keys or bytes as one member may have; delete some"},
         {-ENOSPC, "as protocol.max_keys and state_bytes allow; raise these"},
         {-EMSGSIZE, "do not fit its frames; set a shorter value"},
@@ -266,7 +268,7 @@ TEST_F(CliState, ARefusalOfAWriteSaysWhatToDo)
     for (const auto &[status, text] : refusals) {
         fake_.soft.write_status = status;
         serve();
-        EXPECT_EQ(run({"del", "load"}), 1);
+        EXPECT_EQ(run({"kv", "del", "load"}), 1);
         expect_one_line_of_error();
         EXPECT_NE(err_.find(text), std::string::npos) << err_;
         server_.reset();
@@ -284,10 +286,10 @@ TEST_F(CliState, StateIsATableByOwnerAndKey)
     fake_.soft.change(expires);
     fake_.soft.change(FakeSoft::item("me", "key", kBinary));
     serve();
-    ASSERT_EQ(run({"state"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "list"}), 0) << err_;
     const std::pair<std::string, std::string> lines[] = {
-        {"MEMBER       KEY    AGE", "  TIME LEFT  VALUE"},
-        {"me           depth  ", "  90s        (binary, 4 bytes)"},
+        {"MEMBER       KEY    AGE", "  TTL  VALUE"},
+        {"me           depth  ", "  90s  (binary, 4 bytes)"},
         {"me           key    ", "  (binary, 3 bytes)"},
         {"me           load   ", "  42"},
         {"other, gone  load   ", "  7"},
@@ -300,18 +302,18 @@ TEST_F(CliState, StateIsATableByOwnerAndKey)
         EXPECT_EQ(line.rfind(end), line.size() - end.size()) << out_;
     }
     EXPECT_FALSE(std::getline(rest, line)) << line;
-    ASSERT_EQ(run({"state", "--member", "me", "--prefix", "lo"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "list", "--member", "me", "--prefix", "lo"}), 0) << err_;
     EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 2) << out_;
-    EXPECT_EQ(out_.find("TIME LEFT"), std::string::npos) << out_;
+    EXPECT_EQ(out_.find("TTL"), std::string::npos) << out_;
 }
 
 TEST_F(CliState, LongValuesAreCutInTheTableAlone)
 {
     fake_.soft.change(FakeSoft::item("me", "long", std::string(SL_VALUE_BYTES_MAX, 'v')));
     serve();
-    ASSERT_EQ(run({"state"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "list"}), 0) << err_;
     EXPECT_NE(out_.find("  " + std::string(63, 'v') + "\xe2\x80\xa6\n"), std::string::npos) << out_;
-    ASSERT_EQ(run({"state", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "list", "--json"}), 0) << err_;
     EXPECT_NE(out_.find(std::string(SL_VALUE_BYTES_MAX, 'v')), std::string::npos);
 }
 
@@ -329,19 +331,19 @@ TEST_F(CliState, KeysThatNodesWriteForEachOtherAreShownOnlyIfAskedFor)
         {{"starling/"}, "starling/service"},
     };
     for (const auto &[words, keys] : asked) {
-        std::vector<std::string> arguments = {"state", "--json"};
+        std::vector<std::string> arguments = {"kv", "list", "--json"};
         arguments.insert(arguments.end(), words.begin(), words.end());
         ASSERT_EQ(run(arguments), 0) << err_;
         std::string shown;
         Json whole = parse(out_);
         size_t index;
         json_t *item;
-        json_array_foreach(json_object_get(whole.get(), "state"), index, item) shown +=
+        json_array_foreach(json_object_get(whole.get(), "items"), index, item) shown +=
             (index > 0 ? " " : "") + text_of(item, "key");
         EXPECT_EQ(shown, keys);
     }
     for (const char *option : {"--all", "starling/"}) {
-        start({"--socket", path_, "watch", option});
+        start({"--socket", path_, "kv", "watch", option});
         std::string said;
         for (char byte; said.find("starling/service  draining\n") == std::string::npos;
              said += byte)
@@ -349,7 +351,7 @@ TEST_F(CliState, KeysThatNodesWriteForEachOtherAreShownOnlyIfAskedFor)
         kill(pid_, SIGKILL);
         finish();
     }
-    start({"--socket", path_, "watch"});
+    start({"--socket", path_, "kv", "watch"});
     server_.reset();
     finish();
     EXPECT_EQ(out_.find("starling/service"), std::string::npos) << out_;
@@ -360,10 +362,10 @@ TEST_F(CliState, StateOfManyKeysAsJsonIsWhole)
     for (int i = 0; i < 300; i++)
         fake_.soft.change(FakeSoft::item(i % 2 ? "me" : "other", std::to_string(i), i));
     serve();
-    ASSERT_EQ(run({"state", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "list", "--json"}), 0) << err_;
     Json whole = parse(out_);
-    EXPECT_EQ(json_array_size(json_object_get(whole.get(), "state")), 300u);
-    ASSERT_EQ(run({"state", "--json", "--prefix", "none"}), 0) << err_;
+    EXPECT_EQ(json_array_size(json_object_get(whole.get(), "items")), 300u);
+    ASSERT_EQ(run({"kv", "list", "--json", "--prefix", "none"}), 0) << err_;
     EXPECT_EQ(out_, "{\"schema\": 1, \"state\": []}\n");
 }
 
@@ -371,7 +373,7 @@ TEST_F(CliState, WatchShowsChangesAsTheyComeAndTheDaemonsEnd)
 {
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     serve();
-    start({"--socket", path_, "watch", "lo"});
+    start({"--socket", path_, "kv", "watch", "lo"});
     FILE *out = fdopen(dup(out_fd_), "r");
     char line[1024];
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
@@ -397,7 +399,7 @@ TEST_F(CliState, WatchEndsWhenNobodyReadsItsOutput)
 {
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     serve();
-    start({"--socket", path_, "watch"});
+    start({"--socket", path_, "kv", "watch"});
     char byte;
     ASSERT_EQ(read(out_fd_, &byte, 1), 1);
     close(out_fd_);
@@ -411,7 +413,7 @@ TEST_F(CliState, WatchAsJsonIsAnObjectALine)
 {
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     serve();
-    start({"--socket", path_, "watch", "--member", "me", "--json"});
+    start({"--socket", path_, "kv", "watch", "--member", "me", "--json"});
     FILE *out = fdopen(dup(out_fd_), "r");
     char line[1024];
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);

@@ -99,7 +99,7 @@ TEST_F(Cli, StatsKeepEveryKeyInItsPlace)
         *places[i].first = 1001 + i;
     fake_.plain_stats = true;
     serve();
-    ASSERT_EQ(run({"stats", "--json", "--interval", "0.001"}), 0) << err_;
+    ASSERT_EQ(run({"stats", "--json", "--interval", "1ms"}), 0) << err_;
     Json shown = parse(out_);
     for (size_t i = 0; i < places.size(); i++)
         EXPECT_EQ(number_at(shown.get(), places[i].second), (json_int_t)(1001 + i))
@@ -110,7 +110,7 @@ TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
 {
     fake_.next_stats.counters.drops[SL_DROP_DUPLICATE_NODE] = 12;
     serve();
-    ASSERT_EQ(run({"stats", "--json", "--interval", "0.001"}), 0) << err_;
+    ASSERT_EQ(run({"stats", "--json", "--interval", "1ms"}), 0) << err_;
     Json shown = parse(out_);
     json_t *classes = json_object_get(shown.get(), "classes");
     ASSERT_EQ(json_array_size(classes), (size_t)SL_CLASS_COUNT);
@@ -136,7 +136,7 @@ TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
 TEST_F(Cli, StatsAsTextShowFiguresThatAreNotZeroWithTheirMeaning)
 {
     serve();
-    ASSERT_EQ(run({"stats", "--interval", "0.001"}), 0) << err_;
+    ASSERT_EQ(run({"stats", "--interval", "1ms"}), 0) << err_;
     for (const char *row : {
              " 7         0.0  suspicions.raised ",
              "1.50 ms              path.round_trip_ns ",
@@ -192,7 +192,7 @@ class OtherDaemon : public Cli
     }
 
     std::string answers_;
-    std::vector<std::string> command_ = {"stats", "--interval", "0.001"};
+    std::vector<std::string> command_ = {"stats", "--interval", "1ms"};
 };
 
 TEST_F(OtherDaemon, StatsShowFiguresThatTheyDoNotKnow)
@@ -257,7 +257,7 @@ TEST_F(OtherDaemon, WhatALaterReleaseAddsIsPassedOn)
                "\n{\"ok\": true}\n";
     ASSERT_EQ(ask({"events"}), 0) << err_;
     EXPECT_NE(out_.find("moulted           n1\n"), std::string::npos) << out_;
-    for (const char *command : {"events", "members", "state", "owners"}) {
+    for (const char *command : {"events", "members", "kv list", "vip"}) {
         ASSERT_EQ(ask({command, "--json"}), 0) << err_;
         EXPECT_NE(out_.find("\"feathers\":"), std::string::npos) << out_;
     }
@@ -266,16 +266,16 @@ TEST_F(OtherDaemon, WhatALaterReleaseAddsIsPassedOn)
 TEST_F(OtherDaemon, NoTextOfItsAnswersCommandsTheTerminal)
 {
     std::string fields;
-    for (const char *name : {"name", "type", "status", "state", "why", "text", "key", "value",
-                             "owner", "member", "change", "group", "judge", "freshness",
+    for (const char *name : {"name", "type", "status", "state", "reason", "text", "key", "value",
+                             "owner", "member", "change", "group", "provider", "freshness",
                              "authority", "store", "zone", "phase", "tags_text"})
         fields += '"' + std::string(name) + R"(": "\u001b[2J\u009b", )";
     command_ = {};
     for (const char *end : {"true", "false"}) {
         answers_ = "{" + fields + "\"raw\": \"\xc2\x9b\"}\n{" + fields + "\"ok\": " + end + "}\n";
-        for (const char *command : {"members", "events", "state", "watch", "bfd", "neighbours",
-                                    "owners", "authority", "keyring", "tags", "reload"}) {
-            for (const char *form : {"--json", "--timeout=5"}) {
+        for (const char *command : {"members", "events", "kv list", "kv watch", "bfd", "neighbors",
+                                    "vip", "authority", "keyring", "tags", "reload"}) {
+            for (const char *form : {"--json", "--timeout=5s"}) {
                 EXPECT_GE(ask({command, form}), 0) << command;
                 EXPECT_NE(out_ + err_, "") << command;
                 EXPECT_EQ((out_ + err_).find_first_of("\x1b\x9b"), std::string::npos) << command;
@@ -306,10 +306,10 @@ TEST_F(Cli, StateIsSummedUpByInfoAndStats)
     EXPECT_NE(out_.find("age          " + age + "\n"), std::string::npos) << out_;
     ASSERT_EQ(run({"info", "--json"}), 0) << err_;
     Json info = parse(out_);
-    json_t *state = json_object_get(info.get(), "state");
+    json_t *state = json_object_get(info.get(), "kv");
     EXPECT_EQ(json_integer_value(json_object_get(state, "refused")), 5);
     EXPECT_EQ(json_integer_value(json_object_get(state, "age_p99_ns")), 40000000);
-    ASSERT_EQ(run({"stats", "--interval", "0.01"}), 0) << err_;
+    ASSERT_EQ(run({"stats", "--interval", "10ms"}), 0) << err_;
     EXPECT_NE(out_.find("\nAge of values: " + age + ".\n"), std::string::npos) << out_;
 }
 
@@ -323,7 +323,7 @@ TEST_F(Cli, InfoAndStatsSayHowLongAChangeTakesAndWhy)
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;
     EXPECT_NE(out_.find("spread       " + text + "\n"), std::string::npos) << out_;
-    ASSERT_EQ(run({"stats", "--interval", "0.01"}), 0) << err_;
+    ASSERT_EQ(run({"stats", "--interval", "10ms"}), 0) << err_;
     EXPECT_NE(out_.find("\nSpread of values: " + text + ".\n"), std::string::npos) << out_;
 }
 

@@ -19,17 +19,18 @@ TEST_F(Cli, JoinTellsWhatBecameOfEachSeed)
                    "cannot be resolved: no; this node keeps trying");
     fake_.add_seed("slow.example", SL_NODE_SEED_LOOKING_UP, 0);
     serve();
-    ASSERT_EQ(run({"--timeout", "0.1", "join", "10.0.0.1", "no.such", "slow.example"}), 0) << err_;
+    ASSERT_EQ(run({"--timeout", "100ms", "join", "10.0.0.1", "no.such", "slow.example"}), 0)
+        << err_;
     EXPECT_EQ(out_, "10.0.0.1 is asked, at 1 address\n"
                     "no.such is left out: cannot be resolved: no; this node keeps trying\n"
                     "slow.example is still being looked up; the node asks it once it is found\n"
                     "`starling members` shows the members that the node finds.\n");
-    ASSERT_EQ(run({"--timeout", "0.1", "--json", "join", "10.0.0.1", "no.such"}), 0) << err_;
+    ASSERT_EQ(run({"--timeout", "100ms", "--json", "join", "10.0.0.1", "no.such"}), 0) << err_;
     Json answer = parse(out_);
     json_t *seeds = json_object_get(answer.get(), "seeds");
     ASSERT_EQ(json_array_size(seeds), 2u);
-    EXPECT_EQ(text_of(json_array_get(seeds, 1), "state"), "left-out");
-    EXPECT_EQ(text_of(json_array_get(seeds, 1), "why"),
+    EXPECT_EQ(text_of(json_array_get(seeds, 1), "state"), "skipped");
+    EXPECT_EQ(text_of(json_array_get(seeds, 1), "reason"),
               "cannot be resolved: no; this node keeps trying");
 }
 
@@ -63,7 +64,7 @@ TEST_F(Cli, TagsAreShownLineByLine)
 {
     serve();
     ASSERT_EQ(run({"tags"}), 0) << err_;
-    EXPECT_EQ(out_, "The node has no tags; `starling tags set KEY=VALUE...` gives it some.\n");
+    EXPECT_EQ(out_, "The node has no tags; `starling tags replace KEY=VALUE...` gives it some.\n");
     server_.reset();
     fake_.add_member("me", SL_ALIVE);
     snprintf(fake_.members[0].tags, SL_TAGS_BYTES_MAX, "role=edge\nrack=\0337");
@@ -79,20 +80,20 @@ TEST_F(Cli, TagsAreShownLineByLine)
     fake_.members[0].tags_are_cut = true;
     serve();
     ASSERT_EQ(run({"tags"}), 0);
-    EXPECT_EQ(err_, "starling tags: there are more; `starling state --prefix tag/` shows all\n");
+    EXPECT_EQ(err_, "starling tags: there are more; `starling kv list --prefix tag/` shows all\n");
 }
 
 TEST_F(Cli, TagsSetHandsWordsOverAsLines)
 {
     serve();
-    ASSERT_EQ(run({"tags", "set", "role=edge,rack=12", "note=x=y", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"tags", "replace", "role=edge,rack=12", "note=x=y", "--json"}), 0) << err_;
     EXPECT_EQ(text_of(parse(out_).get(), "tags_text"), "role=edge\nrack=12\nnote=x=y");
     server_.reset();
     EXPECT_EQ(fake_.tags, "role=edge\nrack=12\nnote=x=y");
     serve();
-    ASSERT_EQ(run({"tags", "set", "k=" + std::string(SL_TAGS_BYTES_MAX - 2, 'v')}), 0) << err_;
+    ASSERT_EQ(run({"tags", "replace", "k=" + std::string(SL_TAGS_BYTES_MAX - 2, 'v')}), 0) << err_;
     EXPECT_EQ(out_, "The node announces its new tags.\n");
-    ASSERT_EQ(run({"tags", "set", ""}), 0) << err_;
+    ASSERT_EQ(run({"tags", "replace", ""}), 0) << err_;
     EXPECT_EQ(out_, "The node announces that it has no tags.\n");
     server_.reset();
     EXPECT_EQ(fake_.tags, "");
@@ -102,16 +103,17 @@ TEST_F(Cli, WrongTagsAreNamedAndNotSent)
 {
     serve();
     const std::vector<std::pair<std::vector<std::string>, std::string>> wrong = {
-        {{"get"}, "unexpected argument 'get'; only 'set' may follow"},
-        {{"set"}, "which tags? An empty word, '', removes all"},
-        {{"set", "a=1", "edge"}, "'edge' is not a tag; write key=value pairs, separated by commas"},
-        {{"set", ","}, "no tag is among the words; '' alone removes all"},
-        {{"set", "=1"}, "'=1' is not a tag; write key=value pairs, separated by commas"},
-        {{"set", "a=1", "b=1,a=2"}, "the tag 'a' is there twice; keep one"},
-        {{"set", "a=1\n2"}, "the tag 'a' has a control character; leave it out"},
-        {{"set", "a=1", "k=" + std::string(SL_TAGS_BYTES_MAX - 5, 'v')},
+        {{"get"}, "unexpected argument 'get'; only 'replace' may follow"},
+        {{"replace"}, "which tags? An empty word, '', removes all"},
+        {{"replace", "a=1", "edge"},
+         "'edge' is not a tag; write key=value pairs, separated by commas"},
+        {{"replace", ","}, "no tag is among the words; '' alone removes all"},
+        {{"replace", "=1"}, "'=1' is not a tag; write key=value pairs, separated by commas"},
+        {{"replace", "a=1", "b=1,a=2"}, "the tag 'a' is there twice; keep one"},
+        {{"replace", "a=1\n2"}, "the tag 'a' has a control character; leave it out"},
+        {{"replace", "a=1", "k=" + std::string(SL_TAGS_BYTES_MAX - 5, 'v')},
          "the tags have more than 256 bytes; shorten or drop some"},
-        {{"set", std::string(SL_TAG_KEY_BYTES_MAX + 1, 'k') + "=1"},
+        {{"replace", std::string(SL_TAG_KEY_BYTES_MAX + 1, 'k') + "=1"},
          "the key of the tag '" + std::string(SL_TAG_KEY_BYTES_MAX + 1, 'k') +
              "=1' must be UTF-8 of at most 59 bytes"},
     };
@@ -130,11 +132,11 @@ TEST_F(Cli, ARefusalOfTagsSaysWhatToDo)
 {
     serve();
     fake_.update_status = -EOPNOTSUPP;
-    EXPECT_EQ(run({"tags", "set", "a=1"}), 1);
+    EXPECT_EQ(run({"tags", "replace", "a=1"}), 1);
     EXPECT_NE(err_.find("it keeps no soft state; set protocol.max_keys"), std::string::npos)
         << err_;
     fake_.update_status = -EAGAIN;
-    EXPECT_EQ(run({"tags", "set", "a=1"}), 1);
+    EXPECT_EQ(run({"tags", "replace", "a=1"}), 1);
     EXPECT_NE(err_.find("still busy with earlier commands; try again"), std::string::npos) << err_;
 }
 
@@ -345,7 +347,7 @@ TEST_F(Cli, ADaemonThatIsSilentIsGivenUp)
     ASSERT_EQ(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
     ASSERT_EQ(listen(listener, 1), 0);
     for (const char *command : {"info", "members", "stats", "leave", "events"}) {
-        EXPECT_EQ(run({"--timeout", "0.05", command}), 3);
+        EXPECT_EQ(run({"--timeout", "50ms", command}), 3);
         EXPECT_NE(err_.find("it does not answer in time"), std::string::npos) << err_;
         EXPECT_NE(err_.find("--timeout"), std::string::npos) << err_;
         expect_one_line_of_error();
@@ -414,7 +416,7 @@ TEST_F(Cli, AFullDiskIsToldOnceAndEndsEndlessAnswers)
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     serve();
     for (std::string command :
-         {"watch", "events --follow", "--json watch", "--json events --follow"}) {
+         {"kv watch", "events --follow", "--json kv watch", "--json events --follow"}) {
         std::string line = "timeout 20 " SL_CLI_PROGRAM " --socket " + path_ + " " + command;
         FILE *err = popen((line + " 2>&1 >/dev/full").c_str(), "r");
         std::string said = drain(dup(fileno(err)));

@@ -51,9 +51,17 @@ class Completion : public Cli, public testing::WithParamInterface<Shell>
 TEST_P(Completion, CompletesCommandsAndOptions)
 {
     terminal_->type("starling neigh\t");
-    EXPECT_TRUE(terminal_->shows("starling neighbours"));
+    EXPECT_TRUE(terminal_->shows("starling neighbors"));
     terminal_->type("--js\t");
     EXPECT_TRUE(terminal_->shows("--json"));
+}
+
+TEST_P(Completion, CompletesSubcommandsAndTheirOptions)
+{
+    terminal_->type("starling kv wa\t");
+    EXPECT_TRUE(terminal_->shows("starling kv watch"));
+    terminal_->type("--mem\t");
+    EXPECT_TRUE(terminal_->shows("--member"));
 }
 
 TEST_P(Completion, KnowsTheWordsThatAnOptionTakes)

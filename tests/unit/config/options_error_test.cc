@@ -42,7 +42,7 @@ TEST_F(Options, MoreTagsThanAClaimNamesAreRefused)
     const std::string twelve = "[node]\ntags = a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1,i=1,j=1,k=1,l=1";
     EXPECT_EQ(complaint(twelve + ",m=1\n"),
               "FILE:9: [node] tags: 13 tags, but a node may have 12; set further ones with "
-              "`starling set tag/KEY VALUE`");
+              "`starling kv set tag/KEY VALUE`");
 }
 
 TEST_F(Options, ADuplicateKeyNamesTheFirst)

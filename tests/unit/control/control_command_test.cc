@@ -31,7 +31,7 @@ TEST_F(Control, EventsAndServicesAreCheckedBeforeTheNodeSeesThem)
 {
     int fd = greeted();
     const auto send_event = [&](const char *name, const std::string &payload) {
-        return status_of(fd, "event", field("name", name) + "," + field("payload", payload));
+        return status_of(fd, "send-event", field("name", name) + "," + field("payload", payload));
     };
     EXPECT_EQ(send_event("a", "bc"), 0);
     EXPECT_EQ(send_event("", "abc"), EILSEQ);
@@ -45,9 +45,10 @@ TEST_F(Control, EventsAndServicesAreCheckedBeforeTheNodeSeesThem)
         {"draining", -1, EINVAL},   {"napping", 0, EINVAL},
     };
     for (const auto &[service, for_ns, status] : services)
-        EXPECT_EQ(status_of(fd, "health",
-                            field("service", service) + ", \"for_ns\": " + std::to_string(for_ns)),
-                  status);
+        EXPECT_EQ(
+            status_of(fd, "set-service",
+                      field("service", service) + ", \"duration_ns\": " + std::to_string(for_ns)),
+            status);
 }
 
 TEST_F(Control, ACommandHoldsUpItsClientAndNobodyElse)
@@ -120,7 +121,7 @@ TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
 {
     fake_.holds_results = true;
     int gone = greeted();
-    ask(gone, "tags", field("tags_text", "a"));
+    ask(gone, "replace-tags", field("tags_text", "a"));
     while (fake_.submitted == 0)
         run(1000);
     uint32_t sources = loop_.count;
@@ -134,7 +135,7 @@ TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
     ask(greeted(), "info");
     EXPECT_EQ(answer(fds_.back()).status, 0);
     std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("control socket: tags by uid"), std::string::npos) << said;
+    EXPECT_NE(said.find("control socket: replace-tags by uid"), std::string::npos) << said;
     EXPECT_EQ(fake_.tags, "a");
 }
 
@@ -148,10 +149,10 @@ TEST_F(Control, TheLogSaysOfAFullNodeNothingThatReadsLikeAFullDisk)
         fake_.soft.write_status = status;
         testing::internal::CaptureStderr();
         int fd = greeted();
-        ask(fd, "health", field("service", "serving"));
+        ask(fd, "set-service", field("service", "serving"));
         EXPECT_EQ(answer(fd).status, -status);
         std::string said = testing::internal::GetCapturedStderr();
-        EXPECT_NE(said.find("control socket: health by uid"), std::string::npos) << said;
+        EXPECT_NE(said.find("control socket: set-service by uid"), std::string::npos) << said;
         EXPECT_NE(said.find(text), std::string::npos) << said;
     }
 }
@@ -205,8 +206,8 @@ int status_for_reader(const struct sl_node_access *node, const std::string &requ
 TEST_F(Control, AClientThatMayOnlyReadIsRefusedEveryChangeAndNamedInTheLog)
 {
     testing::internal::CaptureStderr();
-    for (const char *name : {"join", "leave", "tags", "remove", "set", "del", "health", "event",
-                             "capture", "reload", "move", "send"})
+    for (const char *name : {"join", "leave", "replace-tags", "remove", "set", "del", "set-service",
+                             "send-event", "capture", "reload", "move", "send"})
         EXPECT_EQ(status_for_reader(fake_.node(), request(name)), EACCES) << name;
     std::string said = testing::internal::GetCapturedStderr();
     EXPECT_NE(said.find("leave by uid 12345, process 0: this user may only read"),
@@ -215,7 +216,7 @@ TEST_F(Control, AClientThatMayOnlyReadIsRefusedEveryChangeAndNamedInTheLog)
     EXPECT_EQ(fake_.submitted, 0u);
     EXPECT_TRUE(fake_.seeds.empty());
     EXPECT_EQ(status_for_reader(fake_.node(), request("info")), 0);
-    // `starling aggregate` reads, too.
+    // `starling kv aggregate` reads, too.
     EXPECT_EQ(status_for_reader(fake_.node(), request("sample", field("key", "load"))), 0);
     EXPECT_TRUE(fake_.asked_as_reader);
     fake_.end(-ESHUTDOWN);
@@ -239,16 +240,17 @@ TEST_F(Control, TagsReachTheNodeWholeOrEmptyButNotWithAZero)
 {
     int fd = greeted();
     const std::string longest(SL_TAGS_BYTES_MAX, 'a');
-    EXPECT_EQ(status_of(fd, "tags", field("tags_text", "a\\u0000b")), EBADMSG);
-    EXPECT_EQ(status_of(fd, "tags", field("tags_text", longest + "a")), EINVAL);
-    EXPECT_EQ(status_of(fd, "tags"), EBADMSG) << "a forgotten field must not remove all tags";
+    EXPECT_EQ(status_of(fd, "replace-tags", field("tags_text", "a\\u0000b")), EBADMSG);
+    EXPECT_EQ(status_of(fd, "replace-tags", field("tags_text", longest + "a")), EINVAL);
+    EXPECT_EQ(status_of(fd, "replace-tags"), EBADMSG)
+        << "a forgotten field must not remove all tags";
     EXPECT_EQ(fake_.tags, "unset");
     for (const std::string &tags : {longest, std::string()}) {
-        EXPECT_EQ(status_of(fd, "tags", field("tags_text", tags)), 0);
+        EXPECT_EQ(status_of(fd, "replace-tags", field("tags_text", tags)), 0);
         EXPECT_EQ(fake_.tags, tags);
     }
     fake_.update_status = -ENOBUFS;
-    EXPECT_EQ(status_of(fd, "tags", field("tags_text", "")), ENOBUFS);
+    EXPECT_EQ(status_of(fd, "replace-tags", field("tags_text", "")), ENOBUFS);
 }
 
 TEST_F(Control, ARemovalReachesTheNodeByNameIfItCanBeAMembers)

@@ -73,7 +73,7 @@ TEST_F(ControlState, AKeyIsFoundByItsOwnersName)
     EXPECT_EQ(item.text("key"), "load");
     EXPECT_EQ(item.number("value"), 7u);
     EXPECT_EQ(item.text("type"), "number");
-    EXPECT_EQ(item.number("left_ns"), 5u);
+    EXPECT_EQ(item.number("ttl_ns"), 5u);
     EXPECT_TRUE(item.flag("orphan"));
 }
 
@@ -87,7 +87,7 @@ TEST_F(ControlState, AQuestionThatNamesNoKeyIsRefused)
     EXPECT_EQ(get(fd, "", "a\\nb").status, EILSEQ);
     EXPECT_EQ(get(fd, "me", endless.c_str()).status, EILSEQ);
     EXPECT_EQ(get(fd, endless.c_str(), "load").status, ENXIO);
-    EXPECT_EQ(status_of(fd, "state", field("prefix", endless)), EILSEQ);
+    EXPECT_EQ(status_of(fd, "list", field("prefix", endless)), EILSEQ);
 }
 
 TEST_F(ControlState, PagesJoinToAllKeysThatAreWantedOnceEach)
@@ -99,13 +99,13 @@ TEST_F(ControlState, PagesJoinToAllKeysThatAreWantedOnceEach)
     }
     int fd = greeted();
     int64_t count = 0, sum = 0;
-    ask(fd, "state", key_of("me", "load"));
+    ask(fd, "list", key_of("me", "load"));
     for (Answer a = answer(fd); a.more; a = answer(fd), count++)
         sum += (int64_t)a.number("value");
     EXPECT_EQ(count, 200);
     EXPECT_EQ(sum, 199 * 200 / 2);
     fake_.soft.status = -EOPNOTSUPP;
-    ask(fd, "state");
+    ask(fd, "list");
     EXPECT_EQ(answer(fd).status, EOPNOTSUPP);
 }
 
@@ -272,7 +272,7 @@ TEST_F(Control, AListOfKeysReadsNoMembersRecord)
     sl_control_server_destroy(server_);
     ASSERT_EQ(sl_control_server_create(&server_, &loop_, &place, patience_, &node), 0);
     fake_.soft.change(FakeSoft::item("n2", "load", 1));
-    ask(greeted(), "state");
+    ask(greeted(), "list");
     EXPECT_EQ(answer(fds_.back()).text("key"), "load");
 }
 

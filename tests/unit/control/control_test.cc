@@ -21,7 +21,7 @@ TEST_F(Control, HelloTellsVersionAndProcess)
     EXPECT_EQ(a.status, 0);
     EXPECT_EQ(a.text("version"), sl_build_version);
     EXPECT_EQ(a.number("pid"), (uint64_t)getpid());
-    EXPECT_NE(a.number("life"), 0u);
+    EXPECT_NE(a.number("instance_id"), 0u);
 }
 
 TEST_F(Control, ARequestNeedsNoHelloAndMayHaveUnknownFields)

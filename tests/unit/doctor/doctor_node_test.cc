@@ -24,7 +24,7 @@ TEST_F(Doctor, ATableOfNeighboursThatWasFullIsAFinding)
 TEST_F(Doctor, ASeedWithoutAnAddressIsNamed)
 {
     configure("ring", "[join]\nseeds = 10.0.0.9, nobody.invalid\n", SL_HAS_NO_NODE);
-    EXPECT_EQ(findings("seed-names"),
+    EXPECT_EQ(findings("seed-dns"),
               "warning: seed nobody.invalid has no address; correct the name, or see "
               "/etc/resolv.conf\n");
 }
@@ -46,9 +46,9 @@ TEST_F(Doctor, WhatTheNodeReportsComesWorstFirst)
     expect("paths", "does not reach 2 live members, although others do: a (10.0.0.3); compare");
     d_->received = 1000000;
     d_->missed = 100;
-    EXPECT_EQ(findings("missed"), "");
+    EXPECT_EQ(findings("rx-missed"), "");
     d_->missed = 101;
-    expect("missed", "lost 101 packets");
+    expect("rx-missed", "lost 101 packets");
 }
 
 TEST_F(Doctor, ANodeWithoutSeedsIsAFindingUntilOthersHaveJoinedIt)
@@ -84,7 +84,7 @@ TEST_F(Doctor, FindingsWithoutRoomAreCounted)
     d_->neighbours.count = SL_FINDINGS_MAX + 1; /* beside the lack of a configuration */
     for (uint32_t i = 0; i < d_->neighbours.count; i++)
         d_->neighbours.all[i].figures.state = SL_FASTPROBE_DOWN;
-    findings("neighbours");
+    findings("neighbors");
     EXPECT_EQ(f_->count, (uint32_t)SL_FINDINGS_MAX);
     EXPECT_EQ(f_->left_out, 2u);
 }
@@ -96,9 +96,9 @@ TEST_F(Doctor, FastNeighboursWithABadPathAreNamed)
     d_->neighbours.all[0] = {{1, SL_FASTPROBE_DEGRADED, 250000, 100000, 12500, 0}, 0, "n2"};
     d_->neighbours.all[1] = {{2, SL_FASTPROBE_UP, 250000, 100000, 0, 0}, 0, "n3"};
     d_->neighbours.all[2] = {{3, SL_FASTPROBE_DOWN, 0, 0, 0, 0}, 0, "n4"};
-    expect("neighbours", "n2 loses 1.25 % of the frames, and takes 0.250 ms instead of 0.100");
-    expect("neighbours", "fast neighbour n4 does not answer");
-    EXPECT_EQ(findings("neighbours").find("n3"), std::string::npos);
+    expect("neighbors", "n2 loses 1.25 % of the frames, and takes 0.250 ms instead of 0.100");
+    expect("neighbors", "fast neighbour n4 does not answer");
+    EXPECT_EQ(findings("neighbors").find("n3"), std::string::npos);
 }
 
 class DoctorCommand : public cli_test::Cli

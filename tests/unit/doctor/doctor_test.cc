@@ -38,14 +38,14 @@ TEST_F(Doctor, HugePagesThatAreTooFewComeWithTheNumberToReserve)
 {
     machine_says("/proc/meminfo", kMemory);
     configure("ring", "[eal]\nhuge = yes\nmemory_mb = 64\n", SL_HAS_NO_NODE);
-    EXPECT_EQ(findings("huge-pages"),
+    EXPECT_EQ(findings("hugepages"),
               "error: eal.memory_mb = 64 needs 32 huge pages of 2048 kB, and 10 are free; run "
               "`sysctl vm.nr_hugepages=42`\n");
     machine_says("/proc/meminfo", "HugePages_Free: 32\nHugepagesize: 2048 kB\n");
-    EXPECT_EQ(findings("huge-pages"), "");
+    EXPECT_EQ(findings("hugepages"), "");
     machine_says("/proc/meminfo", kMemory);
     machine_says("/sys/kernel/mm/hugepages/hugepages-1048576kB/free_hugepages", "1\n");
-    EXPECT_EQ(findings("huge-pages"), "") << "one page of another size is enough";
+    EXPECT_EQ(findings("hugepages"), "") << "one page of another size is enough";
 }
 
 TEST_F(Doctor, HugePagesAndCpusThatACgroupForbidsAreNamed)
@@ -54,20 +54,20 @@ TEST_F(Doctor, HugePagesAndCpusThatACgroupForbidsAreNamed)
     configure("ring", "[eal]\nhuge = yes\nmemory_mb = 64\n[workers]\ncpus = 3\n", SL_HAS_NO_NODE);
     d_->gets_huge_pages = [](uint32_t) { return false; };
     d_->find_usable_cpus = [](cpu_set_t *usable) { CPU_ZERO(usable); };
-    expect("huge-pages", "raise the cgroup's limit");
+    expect("hugepages", "raise the cgroup's limit");
     expect("cpus", "may not use CPUs 3 ");
     d_->gets_huge_pages = [](uint32_t) { return true; };
     d_->find_usable_cpus = [](cpu_set_t *usable) { CPU_SET(3, usable); };
-    EXPECT_EQ(findings("huge-pages") + findings("cpus"), "");
+    EXPECT_EQ(findings("hugepages") + findings("cpus"), "");
 }
 
 TEST_F(Doctor, HugePagesMatterToAPciPortOnly)
 {
     machine_says("/proc/meminfo", kMemory);
     configure("pci:0000:3b:00.0", "[eal]\nmemory_mb = 64\n", SL_HAS_NO_NODE);
-    expect("huge-pages", "notice: ");
+    expect("hugepages", "notice: ");
     configure("af_packet:eth1", "[eal]\nmemory_mb = 64\n", SL_HAS_NO_NODE);
-    EXPECT_EQ(findings("huge-pages"), "");
+    EXPECT_EQ(findings("hugepages"), "");
 }
 
 TEST_F(Doctor, ANodeThatRunsHasItsHugePagesAlready)
@@ -76,9 +76,9 @@ TEST_F(Doctor, ANodeThatRunsHasItsHugePagesAlready)
     configure("pci:0000:3b:00.0", "", SL_HAS_NODE);
     d_->pid = 7;
     machine_says("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t  131072 kB\n");
-    EXPECT_EQ(findings("huge-pages"), "");
+    EXPECT_EQ(findings("hugepages"), "");
     machine_says("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t       0 kB\n");
-    expect("huge-pages", "ordinary pages");
+    expect("hugepages", "ordinary pages");
 }
 
 TEST_F(Doctor, MoreMemoryThanTheMachineHasIsAnError)
@@ -112,10 +112,10 @@ TEST_F(Doctor, CpusOfTheNodeMustBeThereAndAlone)
     configure("ring", "[workers]\ncount = 2\ncpus = 2,3,9\nidle = busy\n", SL_HAS_NO_NODE);
     expect("cpus", "error: workers.cpus names CPUs that are not there or switched off: 9; choose "
                    "from 0-3");
-    expect("isolation", "CPUs 3,9; boot it with isolcpus=3,9");
+    expect("cpu-isolation", "CPUs 3,9; boot it with isolcpus=3,9");
     expect("governor", "CPU 3 changes its frequency (powersave)");
     configure("ring", "[workers]\ncount = 1\ncpus = 2,3\n", SL_HAS_NO_NODE);
-    EXPECT_EQ(findings("cpus") + findings("isolation") + findings("governor"), "");
+    EXPECT_EQ(findings("cpus") + findings("cpu-isolation") + findings("governor"), "");
 }
 
 TEST_F(Doctor, AnOldCipherLibraryIsNamedIfSeveralCoresSeal)
@@ -152,13 +152,13 @@ TEST_F(Doctor, ThreadsOnTheNodesCpusAreNamed)
     thread(90, 91, "a (b) c", 'R', 2);
     thread(90, 92, "sleeper", 'S', 2);
     thread(95, 95, "elsewhere", 'R', 1);
-    EXPECT_EQ(findings("company"),
+    EXPECT_EQ(findings("cpu-contention"),
               "warning: 1 other thread runs on CPUs that workers.cpus gives to the node: a (b) c "
               "(91) on CPU 2; move them (`taskset -pc CPUS THREAD`), or isolate these CPUs\n");
     for (int id = 100; id < 150; id++)
         thread(90, id, "crowd", 'R', 2);
-    expect("company", "warning: 51 other threads run on CPUs");
-    expect("company", "or isolate these CPUs\n");
+    expect("cpu-contention", "warning: 51 other threads run on CPUs");
+    expect("cpu-contention", "or isolate these CPUs\n");
 }
 
 TEST_F(Doctor, APciDeviceNeedsAnIommu)

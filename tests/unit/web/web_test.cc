@@ -16,9 +16,9 @@ TEST_F(Web, AnswersWhatTheCommandPrints)
     fake_.add_member("n2", SL_DEAD);
     serve();
     Client client(at_);
-    for (const char *command : {"info", "members", "state", "facts"}) {
+    for (const std::string command : {"info", "members", "kv list", "policy"}) {
         EXPECT_EQ(run({command, "--json"}), 0);
-        EXPECT_EQ(client.get(std::string("/v1/") + command), 200);
+        EXPECT_EQ(client.get("/v1/" + command.substr(0, command.find(' '))), 200);
         EXPECT_EQ(client.body, out_);
     }
 }
@@ -31,7 +31,7 @@ TEST_F(Web, ListsTheSilentMembersAlone)
     fake_.add_member("ended", SL_LEFT);
     serve();
     Client client(at_);
-    ASSERT_EQ(client.get("/v1/members/silent"), 200);
+    ASSERT_EQ(client.get("/v1/members/unresponsive"), 200);
     Json answer = parse(client.body);
     json_t *members = json_object_get(answer.get(), "members");
     ASSERT_EQ(json_array_size(members), 2u);
@@ -79,7 +79,7 @@ TEST_F(Web, SaysWhatTheNodeDoesNotHave)
 {
     serve();
     Client client(at_);
-    EXPECT_EQ(client.get("/v1/neighbours"), 404);
+    EXPECT_EQ(client.get("/v1/neighbors"), 404);
     Json error = parse(client.body);
     EXPECT_NE(text_of(json_object_get(error.get(), "error"), "text").find("[neighbours]"),
               std::string::npos);
@@ -117,7 +117,7 @@ TEST_F(Web, ARequestMayFollowAnotherAtOnce)
 {
     serve();
     Client client(at_);
-    client.ask("/v1/state");
+    client.ask("/v1/kv");
     client.ask("/nothing");
     client.ask("/", "Connection: close\r\n");
     EXPECT_EQ(client.answer(), 200);

@@ -28,12 +28,7 @@ struct wishes {
 static void take_option(const struct sl_cli *cli, int letter, struct wishes *wishes)
 {
     if (letter == 'w') {
-        if (!sl_quantity_parse(optarg, sl_time_units, &wishes->wait_ns) || wishes->wait_ns == 0 ||
-            wishes->wait_ns > SL_AGGREGATE_ASKED_NS)
-            sl_cli_usage(cli,
-                         "--wait '%s' is not a time of up to %llus; write a whole number and its "
-                         "unit, such as 10s",
-                         optarg, SL_AGGREGATE_ASKED_NS / SL_SECOND_NS);
+        wishes->wait_ns = sl_cli_parse_duration(cli, "--wait", optarg, SL_AGGREGATE_ASKED_NS);
         return;
     }
     if (optarg[0] == '\0' || strlen(optarg) > SL_ZONE_BYTES_MAX)
@@ -94,7 +89,7 @@ static int explain_none(struct sl_cli *cli, const char *key)
     const json_t *text = NULL;
     char value[SL_ITEM_VALUE_BYTES], member[SL_ITEM_MEMBER_BYTES];
     bool has_number = false;
-    int code = sl_cli_list(cli, "state", sl_item_select(cli, NULL, key), &items);
+    int code = sl_cli_list(cli, "list", sl_item_select(cli, NULL, key), &items);
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
         bool counts = !sl_json_flag(item, "orphan") && sl_json_is(item, "key", key);
@@ -102,8 +97,9 @@ static int explain_none(struct sl_cli *cli, const char *key)
         text = counts ? item : text;
     }
     if (code == SL_CLI_OK && !has_number && text == NULL)
-        code = sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "no live member has the key '%s'; `starling state` lists all keys", key);
+        code =
+            sl_cli_fail(cli, SL_CLI_REFUSED,
+                        "no live member has the key '%s'; `starling kv list` lists all keys", key);
     if (code == SL_CLI_OK && !has_number) {
         sl_item_value(value, text);
         sl_item_member(member, text);
@@ -133,10 +129,10 @@ static void print(const json_t *a)
     static const struct {
         const char *name;
         uint32_t percent;
-    } rows[] = {{"least", 0}, {"p50", 50}, {"p90", 90}, {"p99", 99}, {"greatest", 100}};
+    } rows[] = {{"min", 0}, {"p50", 50}, {"p90", 90}, {"p99", 99}, {"max", 100}};
     printf("%" PRIu64 " live members, samples of %" PRIu64 "\n", sl_json_number(a, "members"),
            sl_json_number(a, "samples"));
-    print_estimate("have it", real_of(a, "count"), real_of(a, "count_error"));
+    print_estimate("count", real_of(a, "count"), real_of(a, "count_error"));
     if (real_of(a, "count") == 0)
         return;
     print_estimate("sum", real_of(a, "sum"), real_of(a, "sum_error"));
@@ -170,7 +166,7 @@ static const char *refusal(int error)
 }
 
 const struct sl_cli_command sl_cli_aggregate = {
-    .name = "aggregate",
+    .name = "kv aggregate",
     .arguments = "KEY",
     .summary = "Sums up a numeric key over all live members.",
     .help =
@@ -180,7 +176,7 @@ const struct sl_cli_command sl_cli_aggregate = {
         "  figures are exact; otherwise each has an error bound that holds in 99 of 100 cases.\n"
         "  A cluster samples up to 4 keys at a time, of up to 49 bytes each. Users who may\n"
         "  only read can start 3 of these.\n"
-        "  Only whole numbers count: see `starling set --help`.\n"
+        "  Only whole numbers count: see `starling kv set --help`.\n"
         "  --json has all percentiles, from the 0th to the 100th.\n",
     .refusal = refusal,
     .options = options,

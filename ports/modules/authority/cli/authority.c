@@ -98,7 +98,7 @@ static void read_node(const json_t *json, struct sl_node_authority *node)
     read_key(json, "authority", node->store.authority.first);
     read_key(json, "second_authority", node->store.authority.second);
     node->status.revision = sl_json_number(json, "revision");
-    node->status.bytes_max = (uint32_t)sl_json_number(json, "fact_bytes_max");
+    node->status.bytes_max = (uint32_t)sl_json_number(json, "max_record_bytes");
 }
 
 /* Without a node, the options must name the store and the cluster. */
@@ -134,7 +134,7 @@ static int load_key(const struct sl_cli *cli, const char *path, struct sl_privat
     if (access(path, F_OK) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "cannot read the authority's key %s: %s; name the file that `starling "
-                           "cert authority` made, where it is kept",
+                           "cert init-authority` made, where it is kept",
                            path, strerror(errno));
     if (!sl_ed25519_start())
         return sl_cli_fail(cli, SL_CLI_REFUSED, "libsodium does not start");

@@ -13,16 +13,16 @@
         "password-file", required_argument, NULL, 'P'                                        \
     }
 
-#define SL_AUTHORITY_HELP                                                                \
-    "  --authority FILE  the authority's private key, which `starling cert authority`\n" \
-    "                 makes; needed to write\n"                                          \
-    "  --store PLACE  file:/PATH, or https://HOST:PORT[,...] of etcd's servers;\n"       \
-    "                 by default the node's etcd, unless --user is given\n"              \
-    "  --cluster NAME, --prefix PREFIX, --ca FILE  by default the node's\n"              \
-    "  --certificate FILE, --key FILE  the client certificate for etcd\n"                \
+#define SL_AUTHORITY_HELP                                                                     \
+    "  --authority FILE  the authority's private key, which `starling cert init-authority`\n" \
+    "                 makes; needed to write\n"                                               \
+    "  --store PLACE  file:/PATH, or https://HOST:PORT[,...] of etcd's servers;\n"            \
+    "                 by default the node's etcd, unless --user is given\n"                   \
+    "  --cluster NAME, --prefix PREFIX, --ca FILE  by default the node's\n"                   \
+    "  --certificate FILE, --key FILE  the client certificate for etcd\n"                     \
     "  --user NAME, --password-file FILE  the login for etcd\n"
 
-extern const struct sl_cli_command sl_cli_revoke, sl_cli_allow;
+extern const struct sl_cli_command sl_cli_revoke, sl_cli_unrevoke;
 
 struct sl_authority_wish {
     const char *authority; /* the private key's file */

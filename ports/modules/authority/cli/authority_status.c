@@ -16,20 +16,20 @@ static void print_freshness(const json_t *a)
         printf("a member reached the store %s ago\n", age);
     else
         puts("no member has reached the store yet");
-    if (sl_json_flag(a, "is_closed"))
+    if (sl_json_flag(a, "is_drained"))
         printf("%-12s no: this node does not serve, because its facts are stale\n", "serving");
 }
 
 static void print_revision(const json_t *a)
 {
-    const uint64_t own = sl_json_number(a, "revision"), heard = sl_json_number(a, "heard_revision"),
+    const uint64_t own = sl_json_number(a, "revision"), heard = sl_json_number(a, "peer_revision"),
                    stored = sl_json_number(a, "store_revision");
     printf("%-12s %" PRIu64, "revision", own);
     if (heard > own)
         printf("; other members have %" PRIu64, heard);
     if (sl_json_has(a, "heartbeat_age_ns") && stored < own)
         printf("; the store has only %" PRIu64
-               ", and `starling facts restore` writes the rest back",
+               ", and `starling policy restore` writes the rest back",
                stored);
     putchar('\n');
 }
@@ -46,8 +46,8 @@ static int print_text(const json_t *a)
            sl_json_flag(a, "is_reading") ? "yes" : "no: other members do, and bring the facts");
     print_freshness(a);
     print_revision(a);
-    printf("%-12s %" PRIu64 ", %" PRIu64 " members revoked\n", "facts", sl_json_number(a, "facts"),
-           sl_json_number(a, "revoked"));
+    printf("%-12s %" PRIu64 ", %" PRIu64 " members revoked\n", "records",
+           sl_json_number(a, "records"), sl_json_number(a, "revoked"));
     return SL_CLI_OK;
 }
 

@@ -13,7 +13,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
     bool has_replaced = writer->replaced < SL_FACT_OPERATIONS;
     /* Nodes' events have a time_ns, too; the difference is how long the fact took to arrive. */
     json_t *object = json_pack(
-        "{s:o, s:I, s:b, s:o}", "fact", sl_fact_to_json(fact), "time_ns",
+        "{s:o, s:I, s:b, s:o}", "record", sl_fact_to_json(fact), "time_ns",
         (json_int_t)writer->sent_ns, "is_first", writer->is_first, "replaced",
         has_replaced ? json_string(sl_fact_operation_name(writer->replaced)) : json_null());
     if (member != NULL) {
@@ -50,11 +50,11 @@ int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *
     if (fact->operation == SL_FACT_ALLOW && w->writer.replaced != SL_FACT_REVOKE)
         puts("It was not revoked in this store.");
     if (fact->until_s == SL_FACT_UNSET_S && w->writer.replaced == SL_FACT_OPERATIONS)
-        puts("It had no value in this store; `starling facts` lists all keys.");
+        puts("It had no value in this store; `starling policy` lists all keys.");
     sl_text_sanitize(cluster, sizeof(cluster), store->cluster);
     if (w->writer.is_first)
         printf("It is the first fact of cluster '%s' in this store. If there were others, see "
-               "--store, --cluster and --prefix, or write them back with `starling facts "
+               "--store, --cluster and --prefix, or write them back with `starling policy "
                "restore`.\n",
                cluster);
     return SL_CLI_OK;

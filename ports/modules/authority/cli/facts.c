@@ -26,7 +26,7 @@ static int fetch(struct sl_cli *cli, struct facts *facts)
 {
     json_auto_t *list = NULL;
     char why[SL_FACT_WHY];
-    const int code = sl_cli_list(cli, "facts", NULL, &list);
+    const int code = sl_cli_list(cli, "policy", NULL, &list);
     if (code != SL_CLI_OK)
         return code;
     sl_json_sort(list, (const char *const[]){"key", NULL});
@@ -83,13 +83,13 @@ static int print_json(const struct sl_cli *cli, const struct facts *facts)
         json_object_set_new(fact, "is_expired", json_boolean(is_over(&facts->all[i])));
         json_array_append_new(list, fact);
     }
-    return sl_cli_print_json(cli, json_pack("{s:o}", "facts", list), JSON_INDENT(2));
+    return sl_cli_print_json(cli, json_pack("{s:o}", "records", list), JSON_INDENT(2));
 }
 
 static int print_table(const struct sl_cli *cli, const struct facts *facts)
 {
-    static const char *const headings[] = {"KEY",   "FACT",  "REVISION", "SIGNER",
-                                           "UNTIL", "VALUE", NULL};
+    static const char *const headings[] = {"KEY",   "ACTION", "REVISION", "SIGNER",
+                                           "UNTIL", "VALUE",  NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x4);
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
@@ -169,7 +169,7 @@ static int write_back(const struct sl_cli *cli, struct sl_writer *writer, const 
             return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->why);
     }
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:I}", "facts", (json_int_t)facts->count), 0);
+        return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)facts->count), 0);
     printf("The store %s has all %zu facts that the node knows, or newer ones.\n",
            writer->store->place, facts->count);
     return SL_CLI_OK;
@@ -208,7 +208,7 @@ static int sign_again(const struct sl_cli *cli, struct sl_writer *writer, const 
             return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->why);
     }
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:I}", "facts", (json_int_t)facts->count), 0);
+        return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)facts->count), 0);
     printf("The key %04x has signed all %zu facts that the node knows, in %s.\n",
            sl_signer_id(sl_ed25519_public(writer->authority)), facts->count, writer->store->place);
     return SL_CLI_OK;
@@ -269,7 +269,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (i == WORDS)
         sl_cli_usage(cli, "'%.80s' is not one of list, set, unset, restore, sign", argv[optind]);
     if (argc - optind - 1 != words[i].arguments)
-        sl_cli_usage(cli, "`facts %s` takes %s", words[i].name, takes[words[i].arguments]);
+        sl_cli_usage(cli, "`policy %s` takes %s", words[i].name, takes[words[i].arguments]);
     return words[i].run(cli, &wish, argv + optind + 1);
 }
 
@@ -278,8 +278,8 @@ static const char *word(size_t i)
     return i < WORDS ? words[i].name : NULL;
 }
 
-const struct sl_cli_command sl_cli_facts = {
-    .name = "facts",
+const struct sl_cli_command sl_cli_policy = {
+    .name = "policy",
     .arguments = "[ACTION]",
     .summary = "Shows what the authority has decided for the whole cluster, or sets a value.",
     .help =
@@ -298,4 +298,4 @@ const struct sl_cli_command sl_cli_facts = {
 };
 
 const struct sl_cli_command *const sl_authority_commands[] = {
-    &sl_cli_revoke, &sl_cli_allow, &sl_cli_facts, &sl_cli_authority, NULL};
+    &sl_cli_revoke, &sl_cli_unrevoke, &sl_cli_policy, &sl_cli_authority, NULL};

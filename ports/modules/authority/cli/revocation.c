@@ -10,8 +10,8 @@ void sl_revocation_text(char out[SL_REVOCATION_TEXT_BYTES], const struct sl_node
     if (info->revocation != 0)
         snprintf(since, sizeof(since), " (since revision %llu%s%s)",
                  (unsigned long long)info->revocation, reason[0] != '\0' ? ": " : "", reason);
-    snprintf(
-        out, SL_REVOCATION_TEXT_BYTES,
-        "by the authority%s, so all members ignore this node; `starling allow '%s'` takes it back",
-        since, info->self.name);
+    snprintf(out, SL_REVOCATION_TEXT_BYTES,
+             "by the authority%s, so all members ignore this node; `starling unrevoke '%s'` takes "
+             "it back",
+             since, info->self.name);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `revoke` and `allow`: what an authority decides about a member. */
+/* `revoke` and `unrevoke`: what an authority decides about a member. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -150,7 +150,7 @@ static int run_allow(struct sl_cli *cli, int argc, char **argv)
     return decide(cli, argc, argv, SL_FACT_ALLOW);
 }
 
-#define REASON_HELP "  --reason TEXT  a note that `starling facts` shows\n"
+#define REASON_HELP "  --reason TEXT  a note that `starling policy` shows\n"
 
 const struct sl_cli_command sl_cli_revoke = {
     .name = "revoke",
@@ -167,8 +167,8 @@ const struct sl_cli_command sl_cli_revoke = {
     .run = run_revoke,
 };
 
-const struct sl_cli_command sl_cli_allow = {
-    .name = "allow",
+const struct sl_cli_command sl_cli_unrevoke = {
+    .name = "unrevoke",
     .arguments = "NAME",
     .summary = "Takes a revocation back.",
     .help = REASON_HELP SL_AUTHORITY_HELP,

@@ -23,24 +23,24 @@ static void add_row(struct sl_cli_table *table, const json_t *b)
     sl_text_duration(age, sizeof(age), sl_json_number(b, "state_ns"));
     if (detection_us != 0)
         sl_text_duration(detection, sizeof(detection), detection_us * 1000);
-    sl_cli_table_add_field(table, b, "neighbour");
+    sl_cli_table_add_field(table, b, "peer");
     sl_cli_table_add(table,
                      sl_text_escape(sl_json_is(b, "state", "up") ? SL_TEXT_GREEN : SL_TEXT_RED),
                      "%s", sl_json_text(b, "state"));
     sl_cli_table_add(table, NULL, "%s", age);
-    sl_cli_table_add_field(table, b, "why");
+    sl_cli_table_add_field(table, b, "reason");
     sl_cli_table_add(table, NULL, "%s", detection);
     sl_cli_table_add_field(table, b, "ups");
     sl_cli_table_add_field(table, b, "downs");
     sl_cli_table_add(table, NULL, "%s",
-                     sl_json_number(b, "echo_us") != 0 ? "echo" : sl_json_text(b, "judge"));
-    sl_cli_table_add_field(table, b, "wanted_by");
+                     sl_json_number(b, "echo_us") != 0 ? "echo" : sl_json_text(b, "provider"));
+    sl_cli_table_add_field(table, b, "client");
 }
 
 static int show(struct sl_cli *cli)
 {
-    static const char *const headings[] = {"NEIGHBOUR", "STATE", "FOR",   "WHY",       "DETECTS IN",
-                                           "UPS",       "DOWNS", "JUDGE", "WANTED BY", NULL};
+    static const char *const headings[] = {"PEER", "STATE", "UPTIME",   "DIAG",   "DETECT TIME",
+                                           "UPS",  "DOWNS", "PROVIDER", "CLIENT", NULL};
     json_auto_t *peers = NULL;
     const int code = sl_cli_list(cli, "bfd", NULL, &peers);
     if (code != SL_CLI_OK)

@@ -17,29 +17,29 @@ static void add_row(struct sl_cli_table *table, const json_t *n)
     sl_cli_table_add_field(table, n, "name");
     sl_cli_table_add_field(table, n, "state");
     sl_cli_table_add(table, NULL, "%.1f ms", (double)sl_json_number(n, "interval_ns") / 1e6);
-    if (sl_json_has(n, "round_trip_ns"))
-        sl_cli_table_add(table, NULL, "%.3f ms", (double)sl_json_number(n, "round_trip_ns") / 1e6);
+    if (sl_json_has(n, "rtt_ns"))
+        sl_cli_table_add(table, NULL, "%.3f ms", (double)sl_json_number(n, "rtt_ns") / 1e6);
     else
         sl_cli_table_add(table, NULL, "-");
-    sl_cli_table_add(table, NULL, "%.2f %%", (double)sl_json_number(n, "lost_ppm") / 1e4);
+    sl_cli_table_add(table, NULL, "%.2f %%", (double)sl_json_number(n, "loss_ppm") / 1e4);
     sl_cli_table_add_field(table, n, "flaps");
 }
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
-    static const char *const headings[] = {"NAME", "STATE", "INTERVAL", "ROUND TRIP",
+    static const char *const headings[] = {"NAME", "STATE", "INTERVAL", "RTT",
                                            "LOSS", "FLAPS", NULL};
     json_auto_t *neighbours = NULL;
     sl_cli_no_arguments(cli, argc, argv);
-    const int code = sl_cli_list(cli, "neighbours", NULL, &neighbours);
+    const int code = sl_cli_list(cli, "neighbors", NULL, &neighbours);
     if (code != SL_CLI_OK)
         return code;
-    return cli->json ? sl_cli_print_list(cli, "neighbours", neighbours)
+    return cli->json ? sl_cli_print_list(cli, "neighbors", neighbours)
                      : sl_cli_print_table(cli, headings, 0x3c, neighbours, add_row);
 }
 
 const struct sl_cli_command sl_cli_neighbours = {
-    .name = "neighbours",
+    .name = "neighbors",
     .arguments = "",
     .summary = "Lists the fast neighbours, and how good the paths to them are.",
     .help = "",

@@ -21,9 +21,9 @@ static const char *explain(int error)
     case EOPNOTSUPP:
         return "it has no groups; write a section [owner NAME] in its configuration";
     case ESRCH:
-        return "it has no such group; `starling owners` lists its groups";
+        return "it has no such group; `starling vip` lists its groups";
     case ENOENT:
-        return "that member is no candidate of the group; `starling owners` lists the candidates";
+        return "that member is no candidate of the group; `starling vip` lists the candidates";
     case EHOSTUNREACH:
         return "no live member has that name; `starling members` lists them";
     default:
@@ -47,9 +47,9 @@ static void add_row(struct sl_cli_table *table, const json_t *o)
     const char *v4 = sl_json_text(o, "address4"), *v6 = sl_json_text(o, "address6");
     const bool has_owner = sl_json_has(o, "owner");
     char age[32], left[32] = "-";
-    sl_text_duration(age, sizeof(age), sl_json_number(o, "for_ns"));
-    if (sl_json_number(o, "left_ns") != 0)
-        sl_text_duration(left, sizeof(left), sl_json_number(o, "left_ns"));
+    sl_text_duration(age, sizeof(age), sl_json_number(o, "uptime_ns"));
+    if (sl_json_number(o, "lease_remaining_ns") != 0)
+        sl_text_duration(left, sizeof(left), sl_json_number(o, "lease_remaining_ns"));
     sl_cli_table_add_field(table, o, "group");
     sl_cli_table_add(table, NULL, "%s%s%s", v4, v4[0] && v6[0] ? " " : "",
                      v4[0] || v6[0] ? v6 : "-");
@@ -58,21 +58,21 @@ static void add_row(struct sl_cli_table *table, const json_t *o)
     sl_cli_table_add(table, NULL, "%s", age);
     sl_cli_table_add(table, NULL, "%s", left);
     sl_cli_table_add(table, NULL, "%" PRIu64 "/%" PRIu64, sl_json_number(o, "votes"),
-                     sl_json_number(o, "witnesses"));
-    sl_cli_table_add(table, NULL, "%s%s", sl_json_flag(o, "serves") ? "serves: " : "",
-                     sl_json_text(o, "why"));
+                     sl_json_number(o, "voters"));
+    sl_cli_table_add(table, NULL, "%s%s", sl_json_flag(o, "active") ? "active: " : "",
+                     sl_json_text(o, "reason"));
     add_candidates(table, json_object_get(o, "candidates"));
 }
 
 static int show(struct sl_cli *cli)
 {
-    static const char *const headings[] = {"GROUP", "ADDRESS",   "OWNER",      "FOR", "LEASE",
+    static const char *const headings[] = {"GROUP", "ADDRESS",   "OWNER",      "UPTIME", "LEASE",
                                            "VOTES", "THIS NODE", "CANDIDATES", NULL};
     json_auto_t *groups = NULL;
-    const int code = sl_cli_list(cli, "owners", NULL, &groups);
+    const int code = sl_cli_list(cli, "vip", NULL, &groups);
     if (code != SL_CLI_OK)
         return code;
-    return cli->json ? sl_cli_print_list(cli, "owners", groups)
+    return cli->json ? sl_cli_print_list(cli, "groups", groups)
                      : sl_cli_print_table(cli, headings, 0x38, groups, add_row);
 }
 
@@ -92,14 +92,13 @@ static int await_move(struct sl_cli *cli, const char *group, const char *to)
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * 1000000ull;
     for (;; poll(NULL, 0, LOOK_EVERY_MS)) {
         json_auto_t *groups = NULL;
-        const int code = sl_cli_list(cli, "owners", NULL, &groups);
+        const int code = sl_cli_list(cli, "vip", NULL, &groups);
         if (code != SL_CLI_OK || has_moved(groups, group, to))
             return code;
         if (sl_time_ns(CLOCK_MONOTONIC) > end_ns)
             return sl_cli_fail(
                 cli, SL_CLI_REFUSED,
-                "'%s' has not taken group '%s'; `starling owners` at that node shows why", to,
-                group);
+                "'%s' has not taken group '%s'; `starling vip` at that node shows why", to, group);
     }
 }
 
@@ -109,8 +108,8 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
         sl_cli_usage(cli, "the name of a group or a member has at most %d bytes",
                      SL_NAME_BYTES_MAX);
     int code = sl_cli_ask(
-        cli, "move", json_pack("{s:o, s:o}", "group", sl_text_json(group), "to", sl_text_json(to)),
-        NULL);
+        cli, "move-vip",
+        json_pack("{s:o, s:o}", "group", sl_text_json(group), "to", sl_text_json(to)), NULL);
     if (code == SL_CLI_OK)
         code = await_move(cli, group, to);
     if (code != SL_CLI_OK)
@@ -151,7 +150,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (count == 1 && strcmp(argv[optind], "remove-fence") == 0)
         return remove_fence(cli);
     if (count > 0)
-        sl_cli_usage(cli, "expected `owners`, `owners move GROUP MEMBER` or `owners remove-fence`");
+        sl_cli_usage(cli, "expected `groups`, `vip move GROUP MEMBER` or `vip remove-fence`");
     return show(cli);
 }
 
@@ -161,8 +160,8 @@ static const char *word(size_t number)
     return words[number];
 }
 
-const struct sl_cli_command sl_cli_owners = {
-    .name = "owners",
+const struct sl_cli_command sl_cli_vip = {
+    .name = "vip",
     .arguments = "[move GROUP MEMBER | remove-fence]",
     .summary = "Shows who owns each group and its address, or moves a group.",
     .help = "  move           hands a group to another candidate, and waits until it has it\n"
@@ -173,4 +172,4 @@ const struct sl_cli_command sl_cli_owners = {
     .run = run,
 };
 
-const struct sl_cli_command *const sl_lease_commands[] = {&sl_cli_owners, NULL};
+const struct sl_cli_command *const sl_lease_commands[] = {&sl_cli_vip, NULL};

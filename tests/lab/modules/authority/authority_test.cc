@@ -20,7 +20,7 @@ class Facts : public LabTest
   protected:
     void prepare() override
     {
-        run({SL_CLI_PROGRAM, "cert", "authority", key});
+        run({SL_CLI_PROGRAM, "cert", "init-authority", key});
     }
     void TearDown() override
     {
@@ -101,7 +101,7 @@ TEST_F(Facts, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
     EXPECT_TRUE(all_see(cluster, "n5", "revoked"));
     EXPECT_TRUE(cluster[4]->says({"info"}, "has revoked this node"));
     EXPECT_TRUE(cluster[3]->says({"authority"}, "fresh: "));
-    decide("allow");
+    decide("unrevoke");
     EXPECT_TRUE(formed(cluster));
     for (const auto &node : cluster)
         EXPECT_TRUE(await(node->name + " has no alarm left", [&] {
@@ -133,12 +133,13 @@ TEST_F(Facts, OfAStoreThatHasLostAllCountAllTheSame)
     etcd = start_etcd("sw", url, {});
     EXPECT_TRUE(await("a relay misses the facts", [&] {
         return std::any_of(cluster.begin(), cluster.end(), [](const auto &node) {
-            return node->ask({"info"})->out().find("`starling facts restore`") != std::string::npos;
+            return node->ask({"info"})->out().find("`starling policy restore`") !=
+                   std::string::npos;
         });
     }));
     EXPECT_TRUE(revokes("n3"));
     EXPECT_TRUE(cluster[0]->says({"info"}, "2 revoked"));
-    run(net().inside("sw", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "facts", "restore"}));
+    run(net().inside("sw", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "policy", "restore"}));
     cluster[2]->crash();
     cluster[2]->start(flags(url));
     EXPECT_TRUE(cluster[2]->says({"info"}, "revoked      by the authority (since revision"));
@@ -181,10 +182,10 @@ TEST_F(Facts, InAFileOfOneMemberReachAll)
     }
     EXPECT_TRUE(formed(cluster));
     auto set = cluster[1]->ask(
-        {"facts", "set", "limit", "12", "--authority", key, "--store", "file:" + path});
+        {"policy", "set", "limit", "12", "--authority", key, "--store", "file:" + path});
     EXPECT_EQ(set->ends(), 0) << set->err();
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->says({"facts"}, "set/limit"));
+        EXPECT_TRUE(node->says({"policy"}, "set/limit"));
 }
 
 /* The steps of docs/signing.md. n4 is revoked, and keeps its key and certificate. */
@@ -193,7 +194,7 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
     const std::string next = data + "/next.key", both = data + "/both.pub",
                       store = "file:" + data + "/facts.json";
     std::filesystem::create_directory(data);
-    run({SL_CLI_PROGRAM, "cert", "authority", next});
+    run({SL_CLI_PROGRAM, "cert", "init-authority", next});
     std::ofstream(both) << std::ifstream(key + ".pub").rdbuf()
                         << std::ifstream(next + ".pub").rdbuf();
     build(4);
@@ -217,7 +218,7 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
         cluster.push_back(std::make_unique<Node>(net(), i));
         const std::string name = cluster.back()->name;
         const std::string said =
-            run({SL_CLI_PROGRAM, "cert", "key", data + "/" + name + ".key", "--json"});
+            run({SL_CLI_PROGRAM, "cert", "keygen", data + "/" + name + ".key", "--json"});
         public_keys[name] =
             said.substr(said.find('"', said.find(':', said.find("\"key\""))) + 1, 64);
         start(*cluster.back(), key + ".pub", key);
@@ -241,13 +242,13 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
         }
     };
     restart_each(both, key);
-    auto sign = cluster[0]->ask({"facts", "sign", both, "--authority", next, "--store", store});
+    auto sign = cluster[0]->ask({"policy", "sign", both, "--authority", next, "--store", store});
     ASSERT_EQ(sign->ends(), 0) << sign->err();
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->says({"facts"}, "  " + sign->out().substr(strlen("The key "), 4)));
+        EXPECT_TRUE(node->says({"policy"}, "  " + sign->out().substr(strlen("The key "), 4)));
     restart_each(both, next);
     restart_each(next + ".pub", next);
-    EXPECT_EQ(cluster[0]->ask({"allow", "n4", "--authority", key, "--store", store})->ends(), 1)
+    EXPECT_EQ(cluster[0]->ask({"unrevoke", "n4", "--authority", key, "--store", store})->ends(), 1)
         << "the old key";
 }
 
@@ -264,7 +265,7 @@ TEST_F(Facts, AreInForceWhileTheDiskHangsAndSavedAfterwards)
     ASSERT_TRUE(await("they meet", [&] { return node.alive({"n1", "n2"}); }));
     disk.hangs(true);
     EXPECT_EQ(relay.ask({"revoke", "n3", "--authority", key, "--store", store})->ends(), 0);
-    EXPECT_TRUE(node.says({"facts"}, "member/n3"));
+    EXPECT_TRUE(node.says({"policy"}, "member/n3"));
     EXPECT_TRUE(node.suffers("facts-unsaved"));
     disk.hangs(false);
     EXPECT_TRUE(node.recovers("facts-unsaved"));
@@ -291,7 +292,7 @@ TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)
     auto revoke = cluster[1]->ask({"revoke", "n3", "--authority", key, "--store", "file:" + path});
     EXPECT_EQ(revoke->ends(), 0) << revoke->err();
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->says({"facts"}, "member/n3"));
+        EXPECT_TRUE(node->says({"policy"}, "member/n3"));
     EXPECT_EQ(cluster[2]->process().ends(), 5) << cluster[2]->process().err();
     EXPECT_EQ(cluster[1]->ask({"remove", "n3"})->ends(), 0);
     EXPECT_TRUE(await("n1 does not list n3", [&] {
@@ -308,7 +309,7 @@ TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)
                       [&] { return cluster[0]->status_of("n2") == "alive"; }));
     EXPECT_TRUE(cluster[2]->says({"info"}, "has revoked this node"));
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->says({"facts"}, "member/n3"));
+        EXPECT_TRUE(node->says({"policy"}, "member/n3"));
     EXPECT_TRUE(await("n1 refuses n3", [&] { return cluster[0]->dropped("DENIED") > 0; }));
     EXPECT_FALSE(cluster[0]->reported("alive", "n3"));
 }

@@ -14,7 +14,7 @@ class Neighbours : public LabTest
   protected:
     static bool is_shown(const Node &node, const std::string &state)
     {
-        return node.ask({"neighbours"})->out().find("n2    " + state + " ") != std::string::npos;
+        return node.ask({"neighbors"})->out().find("n2    " + state + " ") != std::string::npos;
     }
 };
 
@@ -31,7 +31,7 @@ TEST_F(Neighbours, ACrashIsReportedAndSoIsTheReturn)
     EXPECT_TRUE(await("n2 is dead", [&] { return viewer.status_of("n2") == "dead"; }));
     victim.start(WATCHFUL);
     EXPECT_TRUE(await("n2 is up again", [&] { return is_shown(viewer, "up"); }));
-    EXPECT_EQ(victim.ask({"neighbours"})->out().find("n2"), std::string::npos)
+    EXPECT_EQ(victim.ask({"neighbors"})->out().find("n2"), std::string::npos)
         << "a node is no neighbour of itself";
 }
 } // namespace

@@ -62,7 +62,7 @@ class Owners : public LabTest
     {
         for (int i = 0; i < 3; i++)
             add_node(port, keys);
-        ASSERT_TRUE(cluster[2]->says({"--json", "owners"}, "\"owner\": \"n"));
+        ASSERT_TRUE(cluster[2]->says({"--json", "vip"}, "\"owner\": \"n"));
         ASSERT_TRUE(moves_to(1));
     }
 
@@ -84,7 +84,7 @@ class Owners : public LabTest
 
     testing::AssertionResult moves_to(int machine)
     {
-        const Process::Command move = {"owners", "move", "vip", "n" + std::to_string(machine)};
+        const Process::Command move = {"vip", "move", "vip", "n" + std::to_string(machine)};
         auto moved = await("the group moves", [&] { return cluster[2]->ask(move)->ends() == 0; });
         return moved ? serves(machine) : moved;
     }
@@ -165,12 +165,12 @@ TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
     EXPECT_TRUE(serves(2));
     EXPECT_TRUE(
         await("the files say so", [&] { return net().bash("cat \"$RUN\"/n?.owner") == "0\n1\n"; }));
-    EXPECT_TRUE(cluster[0]->says({"owners"}, "check-failed"));
+    EXPECT_TRUE(cluster[0]->says({"vip"}, "check-failed"));
     EXPECT_FALSE(has_address(1));
     EXPECT_TRUE(cluster[0]->suffers("not-eligible"));
     net().bash("rm \"$RUN/n1.sick\"");
     EXPECT_TRUE(cluster[0]->recovers("not-eligible"));
-    EXPECT_TRUE(cluster[0]->says({"owners"}, "standby"));
+    EXPECT_TRUE(cluster[0]->says({"vip"}, "standby"));
 
     on(2, "tc qdisc del dev eth0 clsact");
     EXPECT_TRUE(cluster[1]->says({"events"}, "vip  no-fence"));
@@ -230,7 +230,7 @@ TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
     /* The client does not ask again by itself, and the first announcements are over. */
     on(CLIENT, "sysctl -qw net.ipv4.neigh.eth0.delay_first_probe_time=3600");
     ASSERT_TRUE(await("the owner has served for 6 s", [&] {
-        return std::regex_search(cluster[0]->ask({"owners"})->out(),
+        return std::regex_search(cluster[0]->ask({"vip"})->out(),
                                  std::regex(" n1 +([6-9]|[1-9][0-9])[.0-9]* s "));
     }));
     EXPECT_TRUE(corrects_the_client(1));
@@ -250,11 +250,11 @@ TEST_F(Owners, ANodeThatHasAnotherNameForAnAddressStandsBy)
     add_node("udp", "interface = eth0\n");
     Node &node = *cluster[1];
     ASSERT_TRUE(node.suffers("no-such-member"));
-    EXPECT_EQ(node.ask({"owners", "move", "web", "n1"})->ends(), 0);
+    EXPECT_EQ(node.ask({"vip", "move", "web", "n1"})->ends(), 0);
     ASSERT_TRUE(serves(1));
-    EXPECT_TRUE(node.says({"owners"}, "standby"));
+    EXPECT_TRUE(node.says({"vip"}, "standby"));
     EXPECT_FALSE(has_address(2));
-    EXPECT_EQ(node.ask({"owners", "move", "web", "n2"})->ends(), 0);
+    EXPECT_EQ(node.ask({"vip", "move", "web", "n2"})->ends(), 0);
     EXPECT_TRUE(await("machine 2 answers", [&] { return answerer(V4) == 2; }));
 
     /* This test's namespace has no such fence. */
@@ -271,7 +271,7 @@ TEST_F(Owners, APolledPortAnswersForTheAddressesOfItsGroups)
     net().bash("lab_isolate 2");
     EXPECT_TRUE(serves(1));
     ASSERT_TRUE(await("the first announcements are over", [&] {
-        return std::regex_search(cluster[0]->ask({"owners"})->out(),
+        return std::regex_search(cluster[0]->ask({"vip"})->out(),
                                  std::regex(" n1 +([2-9]|[1-9][0-9])[.0-9]* s "));
     }));
     EXPECT_TRUE(corrects_the_client(1));
@@ -293,15 +293,15 @@ TEST_F(Owners, TheFenceSparesTheMachinesOwnAddressAndGoesWithItsGroup)
     EXPECT_NE(weak.err().find("CAP_BPF"), std::string::npos) << weak.err();
 
     node.start();
-    ASSERT_TRUE(node.says({"owners"}, "vip"));
-    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "owners", "remove-fence"})).ends(), 1);
+    ASSERT_TRUE(node.says({"vip"}, "vip"));
+    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "vip", "remove-fence"})).ends(), 1);
     node.crash();
     EXPECT_NE(filters(1).find("starling_fence"), std::string::npos);
     on(1, "env PATH=\"$(dirname " SL_CLI_PROGRAM "):$PATH\" sh " SL_SOURCE_ROOT
           "/scripts/debian/starling.prerm remove");
     EXPECT_EQ(filters(1), "") << "the package takes the fence along";
     node.start();
-    ASSERT_TRUE(node.says({"owners"}, "vip"));
+    ASSERT_TRUE(node.says({"vip"}, "vip"));
     node.crash();
     Node other(net(), 2, "udp");
     other.start({"--port.address=10.77.0.1/24"}, {"ip", "netns", "exec", net().name_of("1")});
@@ -432,12 +432,12 @@ TEST_F(Owners, AnOwnerHandsOverWhenAnotherProgramLetsTheAddressGo)
     for (int i = 0; i < 3; i++)
         add_node("udp", "interface = eth0\nassign = no\n");
     ASSERT_TRUE(await("n1 has the group", [&] {
-        return cluster[0]->ask({"owners", "move", "vip", "n1"})->ends() == 0;
+        return cluster[0]->ask({"vip", "move", "vip", "n1"})->ends() == 0;
     }));
     on(1, "ip address del 10.77.0.100/32 dev eth0");
     EXPECT_TRUE(cluster[0]->says({"events"}, "vip  not-assigned"));
     EXPECT_TRUE(serves(2));
-    EXPECT_TRUE(cluster[0]->says({"owners"}, "standby"));
+    EXPECT_TRUE(cluster[0]->says({"vip"}, "standby"));
 }
 
 TEST_F(Owners, AnOwnerHandsOverWhenThePlaneOfItsAddressIsDown)
@@ -447,7 +447,7 @@ TEST_F(Owners, AnOwnerHandsOverWhenThePlaneOfItsAddressIsDown)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     net().bash("lab_plane a 1 disabled");
     EXPECT_TRUE(serves(2));
-    EXPECT_TRUE(cluster[0]->says({"owners"}, "no-plane"));
+    EXPECT_TRUE(cluster[0]->says({"vip"}, "no-plane"));
 }
 
 TEST_F(Owners, AWitnessIsReadyOnlyWhenItPromises)
@@ -478,15 +478,12 @@ TEST_F(Owners, ACandidateIsReadyOnlyWhenItsCheckHasAResult)
 TEST_F(Owners, TheLastCandidateThatCanServeDrainsOnlyByForce)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
-    ASSERT_TRUE(await("n1 drains", [&] {
-        return cluster[0]->ask({"health", "draining"})->ends() == 0;
-    }));
-    for (const char *service : {"draining", "maintenance"})
-        EXPECT_NE(cluster[1]->ask({"health", service})->err().find("group 'vip'"),
-                  std::string::npos);
+    ASSERT_TRUE(await("n1 drains", [&] { return cluster[0]->ask({"drain"})->ends() == 0; }));
+    for (const char *command : {"drain", "maintenance"})
+        EXPECT_NE(cluster[1]->ask({command})->err().find("group 'vip'"), std::string::npos);
     EXPECT_TRUE(await("n2 serves", [&] { return serves(2); }));
-    EXPECT_EQ(cluster[1]->ask({"health", "draining", "--force"})->ends(), 0);
-    EXPECT_TRUE(cluster[1]->says({"owners"}, "not-serving"));
+    EXPECT_EQ(cluster[1]->ask({"drain", "--force"})->ends(), 0);
+    EXPECT_TRUE(cluster[1]->says({"vip"}, "not-serving"));
 }
 
 TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
@@ -494,7 +491,7 @@ TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     const pid_t mover = mover_of(*cluster[1]);
     kill(mover, SIGSTOP);
-    EXPECT_NE(cluster[0]->ask({"health", "draining"})->ends(), 0);
+    EXPECT_NE(cluster[0]->ask({"drain"})->ends(), 0);
     EXPECT_TRUE(serves(1));
     kill(mover, SIGCONT);
 }
@@ -507,7 +504,7 @@ TEST_F(Owners, ANodeThatStopsWaitsForItsHook)
     chmod(hook.c_str(), 0755);
     group = "[owners]\nwitnesses = n1\npromise = 4s\n[owner g]\nprefer = any\ncandidates = n1\n";
     add_node("udp", "", {"--hook.program=" + hook});
-    ASSERT_TRUE(cluster[0]->says({"owners"}, "serves"));
+    ASSERT_TRUE(cluster[0]->says({"vip"}, "active"));
     cluster[0]->process().signal(SIGTERM);
     EXPECT_TRUE(
         await("n1 has left, and still runs", [&] { return cluster[0]->phase() == "left"; }));

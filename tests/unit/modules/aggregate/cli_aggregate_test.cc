@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling aggregate`.
+// `starling kv aggregate`.
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace
@@ -27,17 +27,17 @@ class CliAggregate : public Cli
 TEST_F(CliAggregate, OfAllMembersIsShownWithoutErrors)
 {
     serve();
-    ASSERT_EQ(run({"aggregate", "load", "--wait", "60s"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "aggregate", "load", "--wait", "60s"}), 0) << err_;
     EXPECT_EQ(out_, "5 live members, samples of 5\n"
-                    "  have it  4\n"
+                    "  count    4\n"
                     "  sum      50\n"
                     "  mean     12.5\n"
-                    "  least    -50\n"
+                    "  min      -50\n"
                     "  p50      50\n"
                     "  p90      130\n"
                     "  p99      148\n"
-                    "  greatest 150\n");
-    ASSERT_EQ(run({"aggregate", "load", "--zone", "west", "--json"}), 0) << err_;
+                    "  max      150\n");
+    ASSERT_EQ(run({"kv", "aggregate", "load", "--zone", "west", "--json"}), 0) << err_;
     Json all = parse(out_);
     EXPECT_EQ(json_real_value(json_object_get(all.get(), "mean")), 12.5);
     json_t *percentiles = json_object_get(all.get(), "percentiles");
@@ -53,7 +53,7 @@ TEST_F(CliAggregate, OfSomeMembersIsShownWithItsErrorsAfterTheWait)
     fake_.aggregate.member_count = 5000;
     fake_.aggregate.sum_error = 7.25;
     serve();
-    ASSERT_EQ(run({"aggregate", "load", "--wait", "250ms"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "aggregate", "load", "--wait", "250ms"}), 0) << err_;
     EXPECT_NE(out_.find("  sum      50 +- 7.2\n"), std::string::npos) << out_;
     server_.reset();
     EXPECT_EQ(fake_.read.size(), 4u) << "more samples may come in this time";
@@ -63,9 +63,9 @@ TEST_F(CliAggregate, WithoutSamplesIsAnError)
 {
     fake_.aggregate = {};
     serve();
-    EXPECT_EQ(run({"aggregate", "load", "--wait", "1ms"}), 1);
-    EXPECT_EQ(err_, "starling aggregate: no samples have come\n");
-    EXPECT_EQ(run({"aggregate", "load", "--wait", "1ms", "--zone", "west"}), 1);
+    EXPECT_EQ(run({"kv", "aggregate", "load", "--wait", "1ms"}), 1);
+    EXPECT_EQ(err_, "starling kv aggregate: no samples have come\n");
+    EXPECT_EQ(run({"kv", "aggregate", "load", "--wait", "1ms", "--zone", "west"}), 1);
     EXPECT_NE(err_.find("does the zone have live members?"), std::string::npos) << err_;
 }
 
@@ -79,32 +79,32 @@ TEST_F(CliAggregate, OfNoMemberSaysWhetherTheKeyIsNoNumberOrATypo)
     fake_.soft.change(orphan);
     fake_.soft.change(FakeSoft::item("me", "elsewhere", 7));
     serve();
-    EXPECT_EQ(run({"aggregate", "load"}), 1);
+    EXPECT_EQ(run({"kv", "aggregate", "load"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("'load' is not a whole number, but '0.75' at me; set whole numbers"),
               std::string::npos)
         << err_;
     for (const char *key : {"loads", "depth"}) {
-        EXPECT_EQ(run({"aggregate", key}), 1);
+        EXPECT_EQ(run({"kv", "aggregate", key}), 1);
         expect_one_line_of_error();
         EXPECT_NE(err_.find(std::string("no live member has the key '") + key + "'"),
                   std::string::npos)
             << err_;
     }
-    EXPECT_EQ(run({"aggregate", "elsewhere", "--zone", "west"}), 0) << err_;
-    EXPECT_EQ(out_, "5 live members, samples of 5\n  have it  0\n");
+    EXPECT_EQ(run({"kv", "aggregate", "elsewhere", "--zone", "west"}), 0) << err_;
+    EXPECT_EQ(out_, "5 live members, samples of 5\n  count    0\n");
 }
 
 TEST_F(CliAggregate, AWrongRequestIsNamedAndNotSent)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {
-        {{"aggregate"}, "which key?"},
-        {{"aggregate", "a", "b"}, "unexpected argument 'b'"},
-        {{"aggregate", std::string(SL_AGGREGATE_KEY_BYTES_MAX + 1, 'k')},
+        {{"kv", "aggregate"}, "which key?"},
+        {{"kv", "aggregate", "a", "b"}, "unexpected argument 'b'"},
+        {{"kv", "aggregate", std::string(SL_AGGREGATE_KEY_BYTES_MAX + 1, 'k')},
          "longer than the 49 bytes"},
-        {{"aggregate", "a", "--zone", ""}, "is not a valid zone name"},
-        {{"aggregate", "a", "--wait", "2m"}, "is not a time of up to 60s"},
+        {{"kv", "aggregate", "a", "--zone", ""}, "is not a valid zone name"},
+        {{"kv", "aggregate", "a", "--wait", "2m"}, "expected a positive duration of up to 1m"},
     };
     for (const auto &[arguments, complaint] : wrong) {
         EXPECT_EQ(run(arguments), 2);

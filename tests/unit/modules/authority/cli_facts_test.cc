@@ -24,7 +24,7 @@ class CliFacts : public Cli
         key_ = dir_.file("ca");
         dir_.file("ca.pub");
         store_ = "file:" + dir_.file("facts.json");
-        EXPECT_EQ(run({"cert", "authority", key_, "--json"}), 0) << err_;
+        EXPECT_EQ(run({"cert", "init-authority", key_, "--json"}), 0) << err_;
         std::string hex = text_of(parse(out_).get(), "key");
         for (size_t i = 0; i < SL_PUBLIC_KEY_BYTES; i++)
             node().store.authority.first[i] =
@@ -95,10 +95,10 @@ TEST_F(CliFacts, AFactThatFitsNoFrameIsNotSigned)
 {
     node().status.bytes_max = 500;
     serve();
-    EXPECT_NE(decide({"facts", "set", "limit", std::string(400, '1')}), 0);
+    EXPECT_NE(decide({"policy", "set", "limit", std::string(400, '1')}), 0);
     EXPECT_NE(err_.find("longer than a frame"), std::string::npos) << err_;
     EXPECT_FALSE(std::ifstream(store_.substr(5)).good());
-    EXPECT_EQ(decide({"facts", "set", "limit", std::string(300, '1')}), 0) << err_;
+    EXPECT_EQ(decide({"policy", "set", "limit", std::string(300, '1')}), 0) << err_;
 }
 
 TEST_F(CliFacts, ADecisionGoesToTheNodesStore)
@@ -110,13 +110,13 @@ TEST_F(CliFacts, ADecisionGoesToTheNodesStore)
     EXPECT_EQ(out_without_time(),
               "Member 'east' is revoked (revision NOW of " + store_ +
                   ").\nIt is the first fact of cluster 'test' in this store. If there were others, "
-                  "see --store, --cluster and --prefix, or write them back with `starling facts "
+                  "see --store, --cluster and --prefix, or write them back with `starling policy "
                   "restore`.\n");
-    ASSERT_EQ(decide({"facts", "set", "limit", "12"}), 0) << err_;
+    ASSERT_EQ(decide({"policy", "set", "limit", "12"}), 0) << err_;
     EXPECT_EQ(out_without_time(), "'limit' is set (revision NOW of " + store_ + ").\n");
-    ASSERT_EQ(decide({"allow", "east", "--json"}), 0) << err_;
+    ASSERT_EQ(decide({"unrevoke", "east", "--json"}), 0) << err_;
     Json answer = parse(out_);
-    EXPECT_EQ(text_of(json_object_get(answer.get(), "fact"), "key"), "member/east");
+    EXPECT_EQ(text_of(json_object_get(answer.get(), "record"), "key"), "member/east");
     EXPECT_EQ(stored(), (std::vector<std::string>{"set/limit set NOW", "member/east allow NOW"}));
 }
 
@@ -146,7 +146,7 @@ TEST_F(CliFacts, ANameThatNoMemberHasIsRevokedAndSaidToBeUnknown)
     EXPECT_TRUE(json_is_null(json_object_get(answer.get(), "closest_member")));
     ASSERT_EQ(decide({"revoke", "west"}), 0) << err_;
     EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 1) << out_;
-    ASSERT_EQ(decide({"allow", "east"}), 0) << err_;
+    ASSERT_EQ(decide({"unrevoke", "east"}), 0) << err_;
     EXPECT_NE(out_.find("\nIt was not revoked in this store.\n"), std::string::npos) << out_;
 }
 
@@ -168,7 +168,7 @@ TEST_F(CliFacts, TheOnlyReaderOfAFileCannotBeRevokedThere)
     EXPECT_EQ(decide({"revoke", "me"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("name another store with --store"), std::string::npos) << err_;
-    EXPECT_EQ(decide({"allow", "me"}), 0) << err_;
+    EXPECT_EQ(decide({"unrevoke", "me"}), 0) << err_;
     EXPECT_EQ(decide({"revoke", "me", "--store", other}), 0) << err_;
 }
 
@@ -179,7 +179,7 @@ TEST_F(CliFacts, ANodeChoosesNoFileToWriteOrToSendAndNoReceiverOfAPassword)
     EXPECT_NE(err_.find("give --store"), std::string::npos) << err_;
     EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
     set(node().store.place, "http://127.0.0.1:1");
-    EXPECT_EQ(run({"facts", "restore", "--user", "root", "--password-file", key_}), 1);
+    EXPECT_EQ(run({"policy", "restore", "--user", "root", "--password-file", key_}), 1);
     EXPECT_NE(err_.find("give --store"), std::string::npos) << err_;
     set(node().store.user, "root");
     for (auto *path : {&node().store.password_file, &node().store.certificate, &node().store.key})
@@ -244,16 +244,16 @@ TEST_F(CliFacts, WrongWordsAreWrongUsage)
              {"revoke", "a\nb"},
              {"revoke", "east", "--until", "yesterday"},
              {"revoke", "east", "--until", "2001-01-01"},
-             {"allow", "east", "--until", "2h"},
+             {"unrevoke", "east", "--until", "2h"},
              {"revoke", "east", "--store", "facts.json"},
              {"revoke", "east", "--store", "https://10.0.0.1"},
              {"revoke", "east", "--store", "https://10.0.0.1:"},
              {"revoke", "east", "--store", "https://[::1]"},
              {"revoke", "east", "--store", "https://a:1", "--certificate", "a"},
              {"revoke", "east", "--store", "https://a:1", "--user", "a"},
-             {"facts", "set", "limit"},
-             {"facts", "get", "limit"},
-             {"facts", "set", std::string(60, 'k'), "1"},
+             {"policy", "set", "limit"},
+             {"policy", "get", "limit"},
+             {"policy", "set", std::string(60, 'k'), "1"},
              {"authority", "state"}}) {
         std::vector<std::string> words = wrong;
         EXPECT_EQ(wrong[0] == "authority" ? run(words) : decide(words), 2) << wrong.back();
@@ -271,23 +271,23 @@ TEST_F(CliFacts, TheNodesFactsAreListed)
         hold(("set/" + std::to_string(100 + i)).c_str(), SL_FACT_SET, 20 + i, "x");
     hold("member/east", SL_FACT_REVOKE, 6, "stolen");
     serve();
-    ASSERT_EQ(run({"facts"}), 0) << err_;
-    EXPECT_EQ(out_.find("KEY          FACT    REVISION  SIGNER  UNTIL  VALUE\n"
+    ASSERT_EQ(run({"policy"}), 0) << err_;
+    EXPECT_EQ(out_.find("KEY          ACTION  REVISION  SIGNER  UNTIL  VALUE\n"
                         "member/east  revoke         6  0000           stolen\n"
                         "set/100      set           20  0000           x\n"),
               0u)
         << out_;
-    ASSERT_EQ(run({"facts", "list", "--json"}), 0) << err_;
-    EXPECT_EQ(json_array_size(json_object_get(parse(out_).get(), "facts")), 101u);
+    ASSERT_EQ(run({"policy", "list", "--json"}), 0) << err_;
+    EXPECT_EQ(json_array_size(json_object_get(parse(out_).get(), "records")), 101u);
 }
 
 TEST_F(CliFacts, AValueIsTakenAwayByAFactThatIsOver)
 {
     serve();
-    ASSERT_EQ(decide({"facts", "set", "limit", "12"}), 0) << err_;
-    ASSERT_EQ(decide({"facts", "unset", "limit"}), 0) << err_;
+    ASSERT_EQ(decide({"policy", "set", "limit", "12"}), 0) << err_;
+    ASSERT_EQ(decide({"policy", "unset", "limit"}), 0) << err_;
     EXPECT_EQ(out_without_time(), "'limit' is unset (revision NOW of " + store_ + ").\n");
-    ASSERT_EQ(decide({"facts", "unset", "limits"}), 0) << err_;
+    ASSERT_EQ(decide({"policy", "unset", "limits"}), 0) << err_;
     EXPECT_NE(out_.find("It had no value in this store"), std::string::npos) << out_;
     std::ifstream file(store_.substr(5));
     Json whole = parse({std::istreambuf_iterator<char>(file), {}});
@@ -304,13 +304,13 @@ TEST_F(CliFacts, FactsThatAreOverAreMarked)
     fake_.facts[1].until_s = UINT32_MAX;
     fake_.facts[2].until_s = 1;
     serve();
-    ASSERT_EQ(run({"facts"}), 0) << err_;
+    ASSERT_EQ(run({"policy"}), 0) << err_;
     EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 3) << "what is unset is left out";
     EXPECT_NE(out_.find(", expired  stolen\nmember/west"), std::string::npos) << out_;
     EXPECT_EQ(out_.find("expired"), out_.rfind("expired")) << out_;
-    ASSERT_EQ(run({"facts", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"policy", "--json"}), 0) << err_;
     Json answer = parse(out_);
-    json_t *facts = json_object_get(answer.get(), "facts");
+    json_t *facts = json_object_get(answer.get(), "records");
     EXPECT_TRUE(json_is_true(json_object_get(json_array_get(facts, 0), "is_expired")));
     EXPECT_TRUE(json_is_false(json_object_get(json_array_get(facts, 1), "is_expired")));
 }
@@ -320,7 +320,7 @@ TEST_F(CliFacts, TheNodesFactsAreWrittenBackToAStoreThatLostThem)
     hold("member/east", SL_FACT_REVOKE, 6, "stolen");
     hold("set/limit", SL_FACT_SET, 5, "12");
     serve();
-    ASSERT_EQ(run({"facts", "restore", "--store", store_}), 0) << err_;
+    ASSERT_EQ(run({"policy", "restore", "--store", store_}), 0) << err_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke 6", "set/limit set 5"}));
 }
 
@@ -334,7 +334,7 @@ class CliNewKey : public CliFacts
         next_ = dir_.file("next");
         both_ = dir_.file("both.pub");
         dir_.file("next.pub");
-        ASSERT_EQ(run({"cert", "authority", next_}), 0) << err_;
+        ASSERT_EQ(run({"cert", "init-authority", next_}), 0) << err_;
         std::ofstream(both_) << std::ifstream(key_ + ".pub").rdbuf()
                              << std::ifstream(next_ + ".pub").rdbuf();
         sl_credential both;
@@ -358,7 +358,7 @@ class CliNewKey : public CliFacts
     }
     int sign()
     {
-        return run({"facts", "sign", both_, "--authority", next_, "--store", store_});
+        return run({"policy", "sign", both_, "--authority", next_, "--store", store_});
     }
 
     std::string next_, both_;
@@ -403,7 +403,7 @@ TEST_F(CliFacts, StatusSaysHowOldTheFactsMayBe)
     ASSERT_EQ(run({"authority", "status"}), 0) << err_;
     EXPECT_NE(out_.find("freshness    fresh: a member reached the store 1.50 s ago\n"
                         "revision     6; other members have 7\n"
-                        "facts        4, 1 members revoked\n"),
+                        "records      4, 1 members revoked\n"),
               std::string::npos)
         << out_;
     ASSERT_EQ(run({"authority", "--json"}), 0) << err_;
@@ -417,7 +417,7 @@ TEST_F(CliFacts, ANodeWithoutAnAuthoritySaysSo)
 {
     fake_.authority_status = -EOPNOTSUPP;
     serve();
-    for (const char *command : {"facts", "authority"}) {
+    for (const char *command : {"policy", "authority"}) {
         EXPECT_EQ(run({command}), 1);
         expect_one_line_of_error();
         EXPECT_NE(err_.find("security.authority"), std::string::npos) << err_;
@@ -453,7 +453,7 @@ TEST_F(CliFacts, RevokedMembersAreNotCountedAsAlive)
 TEST_F(CliFacts, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
 {
     const std::string why = "by the authority (since revision 1798000007: stolen), so all members "
-                            "ignore this node; `starling allow 'me'` takes it back\n";
+                            "ignore this node; `starling unrevoke 'me'` takes it back\n";
     fake_.add_member("me", SL_ALIVE);
     fake_.members[0].revoked = true;
     fake_.revocation = 1798000007;
@@ -466,7 +466,7 @@ TEST_F(CliFacts, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
     Json info = parse(out_);
     EXPECT_EQ(text_of(json_object_get(info.get(), "revocation"), "reason"), "stolen");
     for (const std::vector<std::string> &words :
-         std::vector<std::vector<std::string>>{{"health"}, {"health", "serving"}}) {
+         std::vector<std::vector<std::string>>{{"health"}, {"resume"}}) {
         EXPECT_EQ(run(words), 1);
         expect_one_line_of_error();
         EXPECT_NE(err_.find("this node is revoked " + why), std::string::npos) << err_;

@@ -36,11 +36,11 @@ TEST_F(CliBfd, PeersAreATable)
     serve();
     ASSERT_EQ(run({"bfd", "peers"}), 0) << err_;
     EXPECT_EQ(out_,
-              "NEIGHBOUR        STATE     FOR  WHY             DETECTS IN  UPS  DOWNS  JUDGE    "
-              "WANTED BY\n"
-              "192.0.2.9:3784   up     2.00 s  none             300.00 ms    2      1  packets  "
+              "PEER             STATE  UPTIME  DIAG            DETECT TIME  UPS  DOWNS  PROVIDER  "
+              "CLIENT\n"
+              "192.0.2.9:3784   up     2.00 s  none              300.00 ms    2      1  packets   "
               "configuration\n"
-              "192.0.2.10:3784  down   2.00 s  control-expiry   300.00 ms    2      1  gossip   "
+              "192.0.2.10:3784  down   2.00 s  control-expiry    300.00 ms    2      1  gossip    "
               "bfdd\n");
 }
 
@@ -78,7 +78,7 @@ TEST_F(CliBfd, AllPagesAreOneList)
     Json answer = parse(out_);
     const json_t *peers = json_object_get(answer.get(), "peers");
     ASSERT_EQ(json_array_size(peers), 200u);
-    EXPECT_EQ(text_of(json_array_get(peers, 199), "neighbour"), "192.0.2.199:3784");
+    EXPECT_EQ(text_of(json_array_get(peers, 199), "peer"), "192.0.2.199:3784");
     EXPECT_EQ(text_of(json_array_get(peers, 0), "state"), "up");
     EXPECT_EQ(json_integer_value(json_object_get(json_array_get(peers, 0), "detection_us")),
               300000);
@@ -110,7 +110,7 @@ TEST_F(CliBfd, EventsSayWhoWhyAndHowLongItWasOtherwise)
     EXPECT_EQ(text_of(line.get(), "type"), "bfd-down");
     EXPECT_EQ(text_of(line.get(), "cause"), "control-expiry");
     EXPECT_EQ(text_of(line.get(), "endpoint"), "192.0.2.9:3784");
-    EXPECT_EQ(json_integer_value(json_object_get(line.get(), "lasted_ns")), 90000000000);
+    EXPECT_EQ(json_integer_value(json_object_get(line.get(), "duration_ns")), 90000000000);
 }
 
 TEST_F(CliBfd, ANodeWithoutBfdSaysHowToHaveIt)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling neighbours`, and events about them.
+// `starling neighbors`, and events about them.
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace
@@ -25,26 +25,26 @@ TEST_F(CliNeighbours, AreShownByName)
     Add("n3", SL_FASTPROBE_DOWN, 0);
     Add("n2", SL_FASTPROBE_DEGRADED, 123456);
     serve();
-    ASSERT_EQ(run({"neighbours"}), 0) << err_;
-    EXPECT_EQ(out_, "NAME  STATE     INTERVAL  ROUND TRIP    LOSS  FLAPS\n"
-                    "n2    degraded    3.3 ms    0.123 ms  1.25 %      2\n"
-                    "n3    down        3.3 ms           -  1.25 %      2\n");
-    ASSERT_EQ(run({"neighbours", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"neighbors"}), 0) << err_;
+    EXPECT_EQ(out_, "NAME  STATE     INTERVAL       RTT    LOSS  FLAPS\n"
+                    "n2    degraded    3.3 ms  0.123 ms  1.25 %      2\n"
+                    "n3    down        3.3 ms         -  1.25 %      2\n");
+    ASSERT_EQ(run({"neighbors", "--json"}), 0) << err_;
     Json whole = parse(out_);
-    const json_t *all = json_object_get(whole.get(), "neighbours");
+    const json_t *all = json_object_get(whole.get(), "neighbors");
     ASSERT_EQ(json_array_size(all), 2u);
     const json_t *n2 = json_array_get(all, 0), *n3 = json_array_get(all, 1);
     EXPECT_EQ(text_of(n2, "state"), "degraded");
     EXPECT_EQ(json_integer_value(json_object_get(n2, "interval_ns")), 3300000);
-    EXPECT_EQ(json_integer_value(json_object_get(n2, "round_trip_ns")), 123456);
-    EXPECT_EQ(json_integer_value(json_object_get(n2, "lost_ppm")), 12500);
-    EXPECT_TRUE(json_is_null(json_object_get(n3, "round_trip_ns")));
+    EXPECT_EQ(json_integer_value(json_object_get(n2, "rtt_ns")), 123456);
+    EXPECT_EQ(json_integer_value(json_object_get(n2, "loss_ppm")), 12500);
+    EXPECT_TRUE(json_is_null(json_object_get(n3, "rtt_ns")));
 }
 
 TEST_F(CliNeighbours, ANodeWithoutAnySaysHowToHaveSome)
 {
     serve();
-    EXPECT_EQ(run({"neighbours"}), 1);
+    EXPECT_EQ(run({"neighbors"}), 1);
     EXPECT_NE(err_.find("[neighbours]"), std::string::npos) << err_;
 }
 

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The commands that show and change the node's service state. */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "lib/api/macros.h"
+#include "lib/api/service.h"
+#include "ports/cli/cli.h"
+#include "ports/cli/fail.h"
+#include "ports/cli/item.h"
+#include "ports/cli/node.h"
+#include "ports/cli/text.h"
+#include "ports/os/clocks.h"
+
+#define DEFAULT_MAINTENANCE_NS (30ull * 60 * SL_SECOND_NS)
+
+/* for_ns 0: without an end. */
+static int print_service(const struct sl_cli *cli, const char *name, uint64_t for_ns)
+{
+    struct tm local;
+    char until[32];
+    uint64_t until_ns = sl_time_ns(CLOCK_REALTIME) + for_ns;
+    if (cli->json)
+        return sl_cli_print_json(
+            cli,
+            json_pack("{s:s, s:o}", "service", name, "until_ns",
+                      for_ns != 0 ? json_integer((json_int_t)until_ns) : json_null()),
+            0);
+    time_t seconds = (time_t)(until_ns / SL_SECOND_NS);
+    localtime_r(&seconds, &local);
+    strftime(until, sizeof(until), "%F %T", &local);
+    if (for_ns != 0)
+        printf("State: %s until %s, then serving\n", name, until);
+    else
+        printf("State: %s\n", name);
+    return SL_CLI_OK;
+}
+
+/* Only warns, because the announcement is in effect until the node restarts. */
+static void warn_if_unsaved(struct sl_cli *cli)
+{
+    struct sl_node_info info;
+    if (sl_cli_ask_info(cli, &info) != SL_CLI_OK)
+        return;
+    for (uint32_t i = 0; i < info.alarm_count; i++) {
+        if (strcmp(info.alarms[i].kind, "health-unsaved") == 0)
+            fprintf(stderr, "starling %s: %s; %s\n", cli->command->name,
+                    sl_text_safe(info.alarms[i].text).text,
+                    sl_text_safe(info.alarms[i].advice).text);
+    }
+}
+
+/* Implements --check, for probes that only see the exit code. */
+static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
+{
+    if (info->phase != SL_PHASE_MEMBER)
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "this node is not a member of its cluster now, but %s; `starling info` says why",
+            sl_phase_name(info->phase));
+    if (info->waits_for[0] != '\0')
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "this node is not ready yet: %s; try again",
+                           info->waits_for);
+    if (info->self.service != SL_SERVICE_SERVING)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "this node announces: %s",
+                           sl_service_name((enum sl_service)info->self.service));
+    if (info->self.status == SL_STATUS_EXPIRED)
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "this node's certificate has expired; renew it and run `starling reload`");
+    if (info->self.status == SL_STATUS_UNREACHABLE)
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "other members cannot reach this node; see `starling info`");
+    return SL_CLI_OK;
+}
+
+static int run_health(struct sl_cli *cli, int argc, char **argv)
+{
+    struct sl_node_info info;
+    bool check = false;
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        check = true;
+    if (optind < argc)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    int code = sl_cli_check_revocation(cli, &info);
+    if (code == SL_CLI_OK && check)
+        code = check_readiness(cli, &info);
+    if (code != SL_CLI_OK)
+        return code;
+    const char *name = sl_service_name((enum sl_service)info.self.service);
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:s}", "service", name), 0);
+    return print_service(cli, name, 0);
+}
+
+static int set_service(struct sl_cli *cli, int argc, char **argv, enum sl_service service)
+{
+    const char *name = sl_service_name(service);
+    uint64_t duration_ns = service == SL_SERVICE_MAINTENANCE ? DEFAULT_MAINTENANCE_NS : 0;
+    struct sl_node_info info;
+    bool force = false;
+    for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
+        if (option == 'F')
+            force = true;
+        else
+            duration_ns = sl_cli_parse_duration(cli, "--for", optarg, SL_MAINTENANCE_NS_MAX);
+    }
+    if (optind < argc)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    int code = sl_cli_check_revocation(cli, &info);
+    if (code == SL_CLI_OK)
+        code = sl_cli_ask(cli, "set-service",
+                          json_pack("{s:b, s:s, s:I}", "force", force, "service", name,
+                                    "duration_ns", (json_int_t)duration_ns),
+                          NULL);
+    if (code != SL_CLI_OK)
+        return code;
+    warn_if_unsaved(cli);
+    return print_service(cli, name, duration_ns);
+}
+
+static int run_drain(struct sl_cli *cli, int argc, char **argv)
+{
+    return set_service(cli, argc, argv, SL_SERVICE_DRAINING);
+}
+
+static int run_maintenance(struct sl_cli *cli, int argc, char **argv)
+{
+    return set_service(cli, argc, argv, SL_SERVICE_MAINTENANCE);
+}
+
+static int run_resume(struct sl_cli *cli, int argc, char **argv)
+{
+    return set_service(cli, argc, argv, SL_SERVICE_SERVING);
+}
+
+static const struct option health_options[] = {{"check", no_argument, NULL, 'C'}, SL_CLI_OPTIONS};
+
+static const struct option drain_options[] = {
+    {"for", required_argument, NULL, 'f'}, {"force", no_argument, NULL, 'F'}, SL_CLI_OPTIONS};
+
+const struct sl_cli_command sl_cli_health = {
+    .name = "health",
+    .arguments = "",
+    .summary = "Show this node's service state, or check that it is ready",
+    .help = "",
+    .refusal = sl_item_refusal,
+    .options = health_options,
+    .run = run_health,
+};
+
+const struct sl_cli_command sl_cli_drain = {
+    .name = "drain",
+    .arguments = "",
+    .summary = "Stop receiving new traffic",
+    .help = "",
+    .refusal = sl_item_refusal,
+    .options = drain_options,
+    .run = run_drain,
+};
+
+const struct sl_cli_command sl_cli_maintenance = {
+    .name = "maintenance",
+    .arguments = "",
+    .summary = "Drain this node and exempt it from failure detection",
+    .help = "",
+    .refusal = sl_item_refusal,
+    .options = drain_options,
+    .run = run_maintenance,
+};
+
+const struct sl_cli_command sl_cli_resume = {
+    .name = "resume",
+    .arguments = "",
+    .summary = "Return this node to service",
+    .help = "",
+    .refusal = sl_item_refusal,
+    .run = run_resume,
+};
