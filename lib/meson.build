@@ -180,6 +180,7 @@ other_sources = lib_tables + files(
   'modules/lease/rivals.c',
   'modules/lease/witness.c',
   'options/protocol_options.c',
+  'options/renamed.c',
   'options/value.c',
 )
 dep_libm = cc.find_library('m')

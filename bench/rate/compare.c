@@ -18,7 +18,7 @@ static const char *const names[SYSTEMS] = {"starling", "floor", "starling_udp", 
                                            "memberlist"};
 static const char *const texts[SYSTEMS] = {
     "one worker over a ring", "a floor over the same ring (`packet` says what it does)",
-    "the same worker over a kernel socket (port.spec = udp)",
+    "the same worker over a kernel socket (port.device = udp)",
     "one socket, recvmmsg and sendmmsg of 32, a ready answer",
     "HashiCorp memberlist, its defaults"};
 

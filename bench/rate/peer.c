@@ -398,7 +398,7 @@ void bench_memberlist_peer_stop(struct bench_memberlist_peer *p)
     free(p);
 }
 
-/* ---- the node under test behind the kernel's UDP sockets, as with port.spec = udp ---- */
+/* ---- the node under test behind the kernel's UDP sockets, as with port.device = udp ---- */
 
 #define LOOK_UP_MS 50 /* how often an idle server checks whether it should end */
 

@@ -23,7 +23,7 @@ struct sl_config_module {
      * have passed their checks. 0 or -EINVAL. */
     int (*check)(const struct sl_option_check *check);
 
-    /* Sections that a file may have many of, such as [owner NAME]. Their keys have no flags. */
+    /* Sections that a file may have many of, such as [vip NAME]. Their keys have no flags. */
     bool (*has_section)(const char *section);
     /* 0, or -EINVAL and one line in `why`. */
     int (*take_entry)(struct sl_options *options, const struct sl_config_entry *entry, char *why,

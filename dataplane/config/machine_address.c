@@ -150,8 +150,8 @@ bool sl_machine_address_fits_frames(const struct sl_options *o, char *why, size_
             (uint32_t)interface.ifr_mtu >= needed)
             continue;
         snprintf(why, bytes,
-                 "interface %s has MTU %d, and frames of frame_bytes = %u need %u: longer ones "
-                 "are lost; lower protocol.frame_bytes on all nodes",
+                 "interface %s has MTU %d, and frames of max_udp_payload = %u need %u: longer ones "
+                 "are lost; lower protocol.max_udp_payload on all nodes",
                  interface.ifr_name, interface.ifr_mtu, o->config.frame_bytes, needed);
         return false;
     }
@@ -163,7 +163,7 @@ void sl_machine_address_say_lack(const struct sl_options *o, char *out, size_t b
     const char *interface = o->port.device;
     const char *section = o->plane == 0 ? "port" : "port.b";
     if (interface[0] != '\0' && if_nametoindex(interface) == 0)
-        snprintf(out, bytes, "an interface '%s' (%s.spec; see `ip link`)", interface, section);
+        snprintf(out, bytes, "an interface '%s' (%s.device; see `ip link`)", interface, section);
     else if (o->finds_address)
         snprintf(out, bytes,
                  "an address by which others could reach it (see `ip address`, `ip route`)");

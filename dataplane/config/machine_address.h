@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The address of a node that uses the machine's own network stack (port.spec = udp). */
+/* The address of a node that uses the machine's own network stack (port.device = udp). */
 #include "dataplane/config/options.h"
 #include "lib/api/engine.h"
 #include "ports/dns/address_select.h"

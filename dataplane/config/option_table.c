@@ -9,6 +9,7 @@
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/options/protocol_options.h"
+#include "lib/options/renamed.h"
 #include "ports/os/key_file.h"
 #include "ports/os/plain_text.h"
 
@@ -21,7 +22,7 @@ static const struct sl_option core[] = {
         "Name of the cluster. Nodes with the same cluster name form a cluster; frames of other "
         "clusters are dropped."),
     SL_OPTION(
-        "cluster", "profile", WORD, profile, 0, 7, "lan|wan|edge|metered", "lan", NULL,
+        "cluster", "profile", WORD, profile, 0, 7, "lan|wan|fast|metered", "lan", NULL,
         "Defaults of [protocol]: lan for one data centre, wan for several, edge for a handful of "
         "quick nodes, metered for links that are paid by the byte."),
     SL_OPTION("node", "name", STRING, config.name, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
@@ -38,7 +39,7 @@ static const struct sl_option core[] = {
               "yes: a node that has saved no state yet, as on a new machine, drains until "
               "`starling resume`. Later starts keep what was announced last."),
     SL_OPTION(
-        "port", "spec", PORT, port, 0, 0, NULL, "udp", NULL,
+        "port", "device", PORT, port, 0, 0, NULL, "udp", NULL,
         "How the node sends and receives. udp: kernel sockets on the machine's address, without "
         "special rights; udp:IF: on the address of one interface. Polled ports: pci:0000:3b:00.0, "
         "af_packet:IF, af_xdp:IF[,shared], memif:SOCKET[,role=server] or ring."),
@@ -73,22 +74,22 @@ static const struct sl_option core[] = {
         "to 8 for each if "
         "the NIC reports how it spreads flows over its queues."),
     SL_OPTION(
-        "port", "spare_ports", NUMBER, spare_ports, 0, 15, NULL, "2", NULL,
+        "port", "ecmp_ports", NUMBER, spare_ports, 0, 15, NULL, "2", NULL,
         "Further UDP ports, from which copies of the later tries of a probe leave. A network with "
         "several equal paths chooses one by the ports, so a broken link then takes only some "
         "tries. Firewalls need no rule for them. With udp the kernel chooses them; else they "
         "follow those of the workers. For both planes."),
     SL_OPTION("port", "rx_descriptors", NUMBER, rx_descriptors, 64, 32768, NULL, "1024", NULL,
               "Size of each RX ring of a pci port, in both planes. It is adjusted to the limits of "
-              "the device. Larger rings absorb longer bursts, and need more eal.memory_mb."),
+              "the device. Larger rings absorb longer bursts, and need more eal.memory."),
     SL_OPTION("port", "tx_descriptors", NUMBER, tx_descriptors, 64, 32768, NULL, "1024", NULL,
               "Size of each TX ring of a pci port, in both planes. It is adjusted to the limits of "
-              "the device. Larger rings absorb longer bursts, and need more eal.memory_mb."),
+              "the device. Larger rings absorb longer bursts, and need more eal.memory."),
     SL_OPTION(
-        "port.b", "spec", PORT, second.port, 0, 0, NULL, "", NULL,
+        "port.b", "device", PORT, second.port, 0, 0, NULL, "", NULL,
         "A second network, such as udp:eth2: a member is up while it answers in either. Of any "
         "kind, "
-        "like port.spec. Empty: the node has one network."),
+        "like port.device. Empty: the node has one network."),
     SL_OPTION("port.b", "address", PREFIX4, second.v4, 0, 0, NULL, "", NULL,
               "IPv4 address and prefix length in the second network. Empty, with udp:IF: the "
               "interface's."),
@@ -117,15 +118,15 @@ static const struct sl_option core[] = {
         "Members through which this node joins, separated by commas: address, [IPv6]:port, DNS "
         "name, name:port. Give all nodes the same list: a node skips itself."),
     SL_OPTION(
-        "security", "mode", CHOICE, security, 0, 0, "sealed|off", "sealed", NULL,
+        "security", "encryption", CHOICE, security, 0, 0, "on|off", "on", NULL,
         "sealed: frames are encrypted and authenticated. off: frames are in the clear, and whoever "
         "reaches the port can change the cluster. All members need the same mode."),
     SL_OPTION(
-        "security", "change_for", DURATION, change_for_ns, SL_SECOND_NS, UINT64_MAX, NULL, "24h",
-        NULL,
-        "How long after its start the node accepts unsigned claims (with signed_claims = change)."),
+        "security", "permissive_for", DURATION, change_for_ns, SL_SECOND_NS, UINT64_MAX, NULL,
+        "24h", NULL,
+        "How long after its start the node accepts unsigned claims (with signing = permissive)."),
     SL_OPTION(
-        "security", "keys", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
+        "security", "key_file", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
         "Key file that all members share; `starling keygen` makes one. The node follows changes of "
         "the file. A name without a slash is that of a systemd credential."),
     SL_OPTION(
@@ -137,21 +138,20 @@ static const struct sl_option core[] = {
         "User, by name or number, that the node becomes once it is up. Empty: a node that root "
         "starts becomes `starling`, or `nobody` if there is no such user."),
     SL_OPTION(
-        "security", "signed_claims", CHOICE, sign_policy, 0, 0, "no|yes|change", "no", NULL,
+        "security", "signing", CHOICE, sign_policy, 0, 0, "off|on|permissive", "off", NULL,
         "yes: members sign their claims about themselves, and refuse claims that others make in a "
         "member's name. All members need the same setting. change: takes a running cluster from no "
         "to yes, node by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),
+    SL_OPTION("security", "node_key_file", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
+              "With signing = on or change: this node's private key; `starling cert key` makes "
+              "one."),
     SL_OPTION(
-        "security", "node_key", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
-        "With signed_claims = yes or change: this node's private key; `starling cert keygen` makes "
-        "one."),
-    SL_OPTION(
-        "security", "authority", STRING, authority, 0, 255, NULL, "", NULL,
+        "security", "authority_key_file", STRING, authority, 0, 255, NULL, "", NULL,
         "File with the public key of the authority, which signs members' certificates and hard "
         "facts such as revocations. While that key is changed, the file has both .pub files, one "
         "after the other. Empty: no authority; a name then belongs to the first key seen "
         "for it."),
-    SL_OPTION("security", "certificate", STRING, certificate, 0, 255, NULL, "", NULL,
+    SL_OPTION("security", "cert_file", STRING, certificate, 0, 255, NULL, "", NULL,
               "With an authority: this node's certificate; `starling cert sign` makes one."),
     SL_OPTION("control", "socket", STRING, control_socket, 1, 107, NULL,
               "/run/starling/starling.sock", NULL, "UNIX socket for `starling`."),
@@ -173,15 +173,15 @@ static const struct sl_option core[] = {
         "Program that runs for each event, such as a member's death; see `starling events --exec`. "
         "It has the rights that the node has at its start. Empty: none."),
     SL_OPTION(
-        "hook", "events", CHOICE, hook_events, 0, 0, "members|users|all|traffic", "members", NULL,
+        "hook", "events", CHOICE, hook_events, 0, 0, "members|user|all|up-set", "members", NULL,
         "Events that start the program. members: those of members and this node. users: those sent "
         "by `starling send-event`. all: both; many events of users then delay the run for a death. "
         "traffic: only the event 'traffic', which says that the members that may get traffic, or "
         "their tags, have changed; a thousand deaths at once are then one run."),
 
-    SL_OPTION("eal", "huge", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
+    SL_OPTION("eal", "hugepages", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
               "Whether packet memory is in huge pages; auto: if there are free ones."),
-    SL_OPTION("eal", "memory_mb", NUMBER, memory_mb, 64, 1u << 20, NULL, "256", NULL,
+    SL_OPTION("eal", "memory", MEMORY, memory_mb, 64, 1u << 20, NULL, "256MiB", NULL,
               "Megabytes of packet memory."),
     SL_OPTION("eal", "telemetry", CHOICE, telemetry, 0, 0, "no|yes", "no", NULL,
               "yes: dpdk-telemetry.py shows this node, its port and its members (/starling/...)."),
@@ -260,6 +260,8 @@ static bool means_second_port(const char *section)
 
 static const char *nearest_section(const char *section)
 {
+    if (sl_renamed_section(section) != NULL)
+        return sl_renamed_section(section);
     if (means_second_port(section))
         return "port.b";
     uint32_t best = sl_typo_tolerance(section) + 1;
@@ -320,7 +322,12 @@ static void suggest_section(const char *section, const char *key, char *out, siz
 void sl_option_suggest(const char *section, const char *key, char *out, size_t out_bytes)
 {
     const struct sl_option *option = nearest_key(section, key);
-    if (!is_section(section))
+    const struct sl_rename *renamed = sl_renamed_option(section, key);
+    if (sl_renamed_section(section) != NULL)
+        snprintf(out, out_bytes, "; the section was renamed to [%s]", sl_renamed_section(section));
+    else if (renamed != NULL)
+        snprintf(out, out_bytes, "; it was renamed to '%s'", renamed->new_name);
+    else if (!is_section(section))
         suggest_section(section, key, out, out_bytes);
     else if (option == NULL)
         snprintf(out, out_bytes, SL_OPTIONS_FIND_KEY);
@@ -335,7 +342,10 @@ void sl_option_suggest_flag(const char *section, const char *key, char *out, siz
     if (section != NULL && !is_section(section))
         section = nearest_section(section);
     const struct sl_option *option = nearest_key(section, key);
-    if (option != NULL)
+    const struct sl_rename *renamed = sl_renamed_option(section, key);
+    if (renamed != NULL && is_section(renamed->scope))
+        snprintf(out, out_bytes, "; it was renamed to --%s.%s", renamed->scope, renamed->new_name);
+    else if (option != NULL)
         snprintf(out, out_bytes, "; did you mean --%s.%s?", option->section, option->key);
     else
         snprintf(out, out_bytes, "; `starlingd --help` lists them");

@@ -13,9 +13,11 @@ __BEGIN_DECLS
 enum sl_option_type {
     SL_OPTION_NUMBER = SL_SYNTAX_NUMBER,
     SL_OPTION_SIZE = SL_SYNTAX_SIZE,
-    SL_OPTION_CAP = SL_SYNTAX_CAP,
+    SL_OPTION_RATE = SL_SYNTAX_RATE,
+    SL_OPTION_RATE_LIMIT = SL_SYNTAX_RATE_LIMIT,
     SL_OPTION_DURATION = SL_SYNTAX_DURATION,
     SL_OPTION_CHOICE = SL_SYNTAX_CHOICE,
+    SL_OPTION_MEMORY, /* uint32_t MiB, written as a size */
     SL_OPTION_STRING, /* least..most bytes of UTF-8, without control characters */
     SL_OPTION_TAGS,   /* key=value, ...: kept as key=value lines */
     SL_OPTION_WORD,   /* one of `choices`; the field is the word itself */

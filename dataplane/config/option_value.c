@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 #include "ports/os/plain_text.h"
 
@@ -234,6 +235,20 @@ static int parse_mode(const char *text, uint32_t *field, char *why, size_t why_b
     return 0;
 }
 
+static int parse_memory(const struct sl_option *o, const char *text, uint32_t *field, char *errbuf,
+                        size_t errbuf_size)
+{
+    uint64_t bytes;
+    if (!sl_quantity_parse(text, sl_size_units, &bytes) || bytes < o->least << 20 ||
+        bytes > o->most << 20)
+        return sl_option_refuse(errbuf, errbuf_size,
+                                "expected a size between %" PRIu64 "MiB and %" PRIu64
+                                "GiB, with its unit",
+                                o->least, o->most >> 10);
+    *field = (uint32_t)(bytes >> 20);
+    return 0;
+}
+
 /* Copies a string that terminals and JSON can show as it stands. */
 static int parse_string(const struct sl_option *o, const char *text, char *field, char *why,
                         size_t why_bytes)
@@ -265,6 +280,9 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
                     char *why, size_t why_bytes)
 {
     void *field = (char *)options + o->offset;
+    const char *renamed = sl_renamed_value(o->key, text);
+    if (renamed != NULL)
+        return sl_option_refuse(why, why_bytes, "this value was renamed to '%s'", renamed);
     switch (o->type) {
     case SL_OPTION_STRING:
         return parse_string(o, text, field, why, why_bytes);
@@ -290,7 +308,8 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
         return parse_advertise(AF_INET6, text, field, why, why_bytes);
     case SL_OPTION_NUMBER:
     case SL_OPTION_SIZE:
-    case SL_OPTION_CAP:
+    case SL_OPTION_RATE:
+    case SL_OPTION_RATE_LIMIT:
     case SL_OPTION_CHOICE:
     case SL_OPTION_DURATION:
         return sl_value_parse(
@@ -300,6 +319,8 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
         return parse_seeds(text, options, why, why_bytes);
     case SL_OPTION_CPUS:
         return parse_cpus(text, options, why, why_bytes);
+    case SL_OPTION_MEMORY:
+        return parse_memory(o, text, field, why, why_bytes);
     case SL_OPTION_MODE:
         return parse_mode(text, field, why, why_bytes);
     case SL_OPTION_LIST:
@@ -326,8 +347,10 @@ void sl_option_format(const struct sl_option *o, const struct sl_options *option
         format_choice(o, (uint32_t)value, out, out_bytes);
     else if (o->type == SL_OPTION_NUMBER)
         snprintf(out, out_bytes, "%" PRIu64, value);
-    else if (o->type == SL_OPTION_CAP && value == SL_BYTE_CAP_NONE)
+    else if (o->type == SL_OPTION_RATE_LIMIT && value == SL_BYTE_CAP_NONE)
         snprintf(out, out_bytes, "none");
+    else if (o->type == SL_OPTION_RATE || o->type == SL_OPTION_RATE_LIMIT)
+        sl_quantity_format(out, out_bytes, value, sl_rate_units);
     else
         sl_quantity_format(out, out_bytes, value, duration ? sl_time_units : sl_size_units);
 }
@@ -380,7 +403,9 @@ bool sl_option_is_equal(const struct sl_option *o, const struct sl_options *a,
     case SL_OPTION_CHOICE:
     case SL_OPTION_NUMBER:
     case SL_OPTION_SIZE:
-    case SL_OPTION_CAP:
+    case SL_OPTION_RATE:
+    case SL_OPTION_RATE_LIMIT:
+    case SL_OPTION_MEMORY:
     case SL_OPTION_MODE:
         return *(const uint32_t *)one == *(const uint32_t *)other;
     }

@@ -88,7 +88,7 @@ struct sl_options_uplinks {
     char names[SL_GROUP_UPLINKS][16];
 };
 
-/* What this machine does for a group, [owner NAME]. The engine's part is a struct
+/* What this machine does for a group, [vip NAME]. The engine's part is a struct
  * sl_owner_group. */
 struct sl_options_group {
     struct sl_options_family v4, v6; /* the addresses; neither need be set */

@@ -67,7 +67,7 @@ static int check_family(const struct sl_option_check *c, const struct sl_options
 {
     bool alone = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
     if (f == &c->options->v4 && f->set && f->address[0] == IN_LOOPBACKNET)
-        return sl_check_refuse(c, "port", address, "a loopback address needs spec = udp");
+        return sl_check_refuse(c, "port", address, "a loopback address needs device = udp");
     if (f->set && alone && !f->has_gateway)
         return sl_check_refuse(
             c, "port", address,
@@ -116,7 +116,7 @@ static int check_machine(const struct sl_option_check *c)
         return sl_check_refuse(
             c, "port", "vlan",
             "with port %s the kernel has the VLAN; name its interface, such as eth0.%u, "
-            "in port.spec",
+            "in port.device",
             o->port.text, o->vlan);
     o->finds_address = !o->v4.set && !o->v6.set;
     (void)sl_machine_address_take(o, NULL);
@@ -156,7 +156,7 @@ static int check_port(const struct sl_option_check *c)
     uint32_t headers = o->v6.set || o->finds_address ? 48 : 28; /* IP and UDP */
     if (o->mtu != 0 && o->mtu < o->config.frame_bytes + headers)
         return sl_check_refuse(c, "port", "mtu",
-                               "%u is less than frame_bytes %u and %u bytes of headers", o->mtu,
+                               "%u is less than max_udp_payload %u and %u bytes of headers", o->mtu,
                                o->config.frame_bytes, headers);
     o->port.packet_bytes = o->config.frame_bytes + headers;
     if (o->port.packet_bytes < o->mtu)
@@ -165,12 +165,12 @@ static int check_port(const struct sl_option_check *c)
         return sl_check_refuse(
             c, "port", "vlan",
             "a shared port knows no VLAN tags; name the VLAN's own interface, such as "
-            "%s.%u, in port.spec",
+            "%s.%u, in port.device",
             o->port.device, o->vlan);
     if (o->udp_port + o->workers + o->spare_ports > UINT16_MAX)
         return sl_check_refuse(c, "port", "udp_port",
                                "the engine and each of %u workers have a port of their own, "
-                               "and spare_ports follow; set at most %u",
+                               "and ecmp_ports follow; set at most %u",
                                o->workers, UINT16_MAX - o->workers - o->spare_ports);
     if (o->cpu_count != 0 && o->cpu_count != o->workers + 1)
         return sl_check_refuse(c, "workers", "cpus",
@@ -191,7 +191,7 @@ static int check_one(const struct sl_option_check *c)
     struct sl_options *o = c->options;
     if (sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP && o->port.device[0] == '\0' &&
         !o->v4.set && !o->v6.set)
-        return sl_check_refuse(c, "port", "spec",
+        return sl_check_refuse(c, "port", "device",
                                "with two networks each port must say which one it is in; "
                                "write udp:INTERFACE, or set its address");
     const int error = check_addresses(c);
@@ -250,7 +250,7 @@ static int check_apart(const struct sl_option_check *c, const struct sl_options 
     const struct sl_options *o = c->options;
     const bool are_polled = o->port.kind != SL_PORT_UDP && first->port.kind != SL_PORT_UDP;
     if (are_polled && o->port.device[0] != '\0' && strcmp(o->port.device, first->port.device) == 0)
-        return sl_check_refuse(c, "port", "spec", "[port] has %s already; name another device",
+        return sl_check_refuse(c, "port", "device", "[port] has %s already; name another device",
                                o->port.device);
     if (is_same_family(&o->v4, &first->v4) || is_same_family(&o->v6, &first->v6))
         return sl_check_refuse(c, "port", o->v4.set ? "address" : "address6",
@@ -263,7 +263,7 @@ static int check_second(const struct sl_option_check *first)
     const struct sl_option_check c = {malloc(sizeof(struct sl_options)), first->why,
                                       first->why_bytes};
     if (c.options == NULL) {
-        (void)sl_check_refuse(first, "port.b", "spec", "no memory for the configuration");
+        (void)sl_check_refuse(first, "port.b", "device", "no memory for the configuration");
         return -ENOMEM;
     }
     copy_second(first->options, c.options);
@@ -281,8 +281,9 @@ static int port_check(const struct sl_option_check *c)
     const struct sl_options *o = c->options;
     const int error = check_one(c);
     if (error == 0 && !sl_options_has_planes(o) && (o->second.v4.set || o->second.v6.set))
-        return sl_check_refuse(c, "port.b", o->second.v4.set ? "address" : "address6",
-                               "a second network needs a port; set spec in [port.b], such as udp");
+        return sl_check_refuse(
+            c, "port.b", o->second.v4.set ? "address" : "address6",
+            "a second network needs a port; set device in [port.b], such as udp");
     return error == 0 && sl_options_has_planes(o) ? check_second(c) : error;
 }
 
@@ -408,13 +409,13 @@ static int check_tags(const struct sl_option_check *c)
                                count, SL_TAGS_NAMED_MAX);
     if (o->start_drained && o->config.max_keys == 0)
         return sl_check_refuse(c, "node", "start_drained",
-                               "a node drains by a key; set protocol.max_keys above 0");
+                               "a node drains by a key; set protocol.kv_max_keys above 0");
     if (o->tags[0] == '\0' || o->config.max_keys != 0)
         return 0;
     return sl_check_refuse(
         c, "node", "tags",
         "tags are soft state, which this node keeps none of; leave them out, or set "
-        "protocol.max_keys above 0");
+        "protocol.kv_max_keys above 0");
 }
 
 /* At a reload the node is another user than the one who runs the program, and may not even see it.

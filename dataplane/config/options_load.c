@@ -41,7 +41,9 @@ static void format_default(const struct sl_option *o, const char *profile, char 
 
 static const char *const forms[] = {
     [SL_OPTION_SIZE] = "Bytes.",
-    [SL_OPTION_CAP] = "Bytes, or none.",
+    [SL_OPTION_MEMORY] = "Bytes.",
+    [SL_OPTION_RATE] = "Bytes per second.",
+    [SL_OPTION_RATE_LIMIT] = "Bytes per second, or none.",
     [SL_OPTION_DURATION] = "A duration.",
     [SL_OPTION_PORT] = "KIND:DEVICE[,OPTION=VALUE...].",
     [SL_OPTION_PREFIX4] = "ADDRESS/BITS.",
@@ -83,15 +85,15 @@ void sl_option_print_help(const struct sl_option *o, FILE *out)
  * differ. */
 static void print_profiles(const struct sl_option *o, FILE *out)
 {
-    char lan[64], wan[64], edge[64], metered[64];
+    char lan[64], wan[64], fast[64], metered[64];
     if (!is_knob(o))
         return;
     format_default(o, "lan", lan, sizeof(lan));
     format_default(o, "wan", wan, sizeof(wan));
-    format_default(o, "edge", edge, sizeof(edge));
+    format_default(o, "fast", fast, sizeof(fast));
     format_default(o, "metered", metered, sizeof(metered));
-    if (strcmp(lan, wan) != 0 || strcmp(lan, edge) != 0)
-        fprintf(out, " Profile wan: %s, edge: %s.", wan, edge);
+    if (strcmp(lan, wan) != 0 || strcmp(lan, fast) != 0)
+        fprintf(out, " Profile wan: %s, fast: %s.", wan, fast);
     if (strcmp(wan, metered) != 0)
         fprintf(out, " Profile metered: %s.", metered);
 }
@@ -386,7 +388,7 @@ static int understand_all(struct loader *l)
         if (strcmp(sl_option_at(row)->section, "protocol") != 0)
             error = understand(l, row);
     }
-    if (l->text[sl_option_find("eal", "memory_mb")] == NULL &&
+    if (l->text[sl_option_find("eal", "memory")] == NULL &&
         config->max_members > SL_MEMBERS_DEFAULT)
         l->options->memory_mb += config->max_members / MEMBERS_PER_MB;
     return error;

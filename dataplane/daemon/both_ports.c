@@ -57,7 +57,7 @@ int sl_both_ports_open(struct sl_daemon *d)
     execv("/proc/self/exe", d->reload.argv);
     SL_LOG(SL_LOG_ERROR,
            "DPDK finds no free huge pages, and starlingd cannot start again: %s; "
-           "set eal.huge = no",
+           "set eal.hugepages = no",
            strerror(errno));
     return rc;
 }

@@ -83,7 +83,7 @@ static int daemon_runtime(struct sl_daemon *d)
     int rc = sl_runtime_open(&d->runtime, &config);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
-               "room for %u members and %u workers: %s; raise eal.memory_mb or lower max_members",
+               "room for %u members and %u workers: %s; raise eal.memory or lower max_members",
                config.config->max_members, config.workers, strerror(-rc));
     return rc;
 }
@@ -308,7 +308,7 @@ static int check_keys(struct sl_daemon *d)
                                 sl_daemon_realtime_ns() / SL_SECOND_NS);
     else if (rc == 0)
         SL_LOG(SL_LOG_WARNING,
-               "security.keys = %s is not checked: a name without a slash is a systemd "
+               "security.key_file = %s is not checked: a name without a slash is a systemd "
                "credential, which only the service sees",
                d->options->key_file);
     sl_key_keeper_close(&d->keys);

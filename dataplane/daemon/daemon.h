@@ -15,7 +15,7 @@ enum sl_exit {
     SL_EXIT_FAILED = 1,  /* start or a port failed; one line says why */
     SL_EXIT_OPTIONS = 2, /* the configuration is wrong */
     SL_EXIT_IN_USE = 4,  /* another process of this host has the address or the port */
-    SL_EXIT_REVOKED = 5, /* the authority revoked the node, and authority.on_revoked = stop */
+    SL_EXIT_REVOKED = 5, /* the authority revoked the node, and authority.on_revoked = exit */
 };
 
 /* Runs a node until a signal, its leave or its yielding; signals: from sl_signals_open(); argc,

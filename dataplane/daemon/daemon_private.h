@@ -37,7 +37,7 @@ struct sl_daemon {
     uint32_t plane_count;
     struct sl_options *planes[SL_PLANES]; /* `options`, and a copy for [port.b] */
     struct sl_platform platforms[SL_PLANES];
-    struct sl_ping pings[SL_PLANES]; /* used with port.spec = udp */
+    struct sl_ping pings[SL_PLANES]; /* used with port.device = udp */
     struct sl_runtime runtime;
     struct sl_joiner joiner;
     struct sl_address_keeper addresses[SL_PLANES];
@@ -48,7 +48,7 @@ struct sl_daemon {
     struct sl_control_server *server;
     struct sl_sandbox sandbox;
     struct sl_secret_memory credentials_memory;
-    struct sl_node_credentials *credentials; /* all zero if security.signed_claims = no */
+    struct sl_node_credentials *credentials; /* all zero if security.signing = off */
     struct sl_monitor monitor;
     struct sl_self_saver self_saver;
     struct sl_reporter reporter;

@@ -163,7 +163,7 @@ static void finish_certificate(void *context, uint64_t token, int result)
     struct sl_reload *r = context;
     (void)token;
     if (result == 0) {
-        sl_reload_name_key(r->result.taken, "security", "certificate");
+        sl_reload_name_key(r->result.taken, "security", "cert_file");
     } else if (result != -EALREADY) {
         if (r->result.error[0] == '\0')
             snprintf(r->result.error, sizeof(r->result.error), "%.160s: %s",

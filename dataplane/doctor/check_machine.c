@@ -31,7 +31,7 @@ void sl_check_memory(const struct sl_doctor *d, struct sl_findings *f)
     uint64_t available_mb = meminfo(d, "MemAvailable:") / 1024;
     if (d->options.huge != SL_HUGE_YES && available_mb != 0 && d->options.memory_mb > available_mb)
         sl_finding_add(f, SL_LOG_ERROR,
-                       "eal.memory_mb is %u, but this machine has only %" PRIu64
+                       "eal.memory is %uMiB, but this machine has only %" PRIu64
                        " MB available; lower it, or end other programs",
                        d->options.memory_mb, available_mb);
 }
@@ -96,17 +96,18 @@ static void check_free_pages(const struct sl_doctor *d, struct sl_findings *f)
     if (has_free_pages(d))
         check_allowed_pages(d, f);
     else if (page_kb == 0)
-        sl_finding_add(f, level_without_huge_pages(d),
-                       "this kernel has no huge pages; set eal.huge = no, or boot another kernel");
+        sl_finding_add(
+            f, level_without_huge_pages(d),
+            "this kernel has no huge pages; set eal.hugepages = no, or boot another kernel");
     else if (free < needed)
         sl_finding_add(f, level_without_huge_pages(d),
-                       "eal.memory_mb = %u needs %" PRIu64 " huge pages of %" PRIu64
+                       "eal.memory = %uMiB needs %" PRIu64 " huge pages of %" PRIu64
                        " kB, and %" PRIu64 " are free; run `sysctl vm.nr_hugepages=%" PRIu64 "`",
                        d->options.memory_mb, needed, page_kb, free, total + needed - free);
 }
 
 /* Huge pages gain little where the kernel copies each packet. So they are checked only for a PCI
- * port, or with eal.huge = yes. */
+ * port, or with eal.hugepages = yes. */
 void sl_check_huge_pages(const struct sl_doctor *d, struct sl_findings *f)
 {
     bool is_wanted = d->options.huge == SL_HUGE_YES ||
@@ -397,9 +398,10 @@ void sl_check_key_file(const struct sl_doctor *d, struct sl_findings *f)
     char why[SL_KEY_FILE_WHY];
     const bool is_credential = strchr(d->options.key_file, '/') == NULL; /* only systemd has it */
     if (d->options.security == SL_SECURITY_OFF)
-        sl_finding_add(f, SL_LOG_NOTICE,
-                       "security.mode is off, so anybody on the network can speak as a member; "
-                       "make a key (`starling keygen`), and set it to sealed on all nodes");
+        sl_finding_add(
+            f, SL_LOG_NOTICE,
+            "security.encryption is off, so anybody on the network can speak as a member; "
+            "make a key (`starling keygen`), and enable encryption on all nodes");
     else if (!is_credential && sl_key_file_load(d->options.key_file, &user, &ring, why) != 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", why);
     explicit_bzero(&ring, sizeof(ring));

@@ -110,11 +110,12 @@ void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
         return;
     unsigned long mtu = strtoul(text, NULL, 10);
     if (mtu < o->port.packet_bytes)
-        sl_finding_add(f, SL_LOG_ERROR,
-                       "interface %s has MTU %lu, and frames of frame_bytes = %u need %u; lower "
-                       "protocol.frame_bytes on all nodes, or raise the MTU if its whole network "
-                       "carries longer packets",
-                       o->port.device, mtu, o->config.frame_bytes, o->port.packet_bytes);
+        sl_finding_add(
+            f, SL_LOG_ERROR,
+            "interface %s has MTU %lu, and frames of max_udp_payload = %u need %u; lower "
+            "protocol.max_udp_payload on all nodes, or raise the MTU if its whole network "
+            "carries longer packets",
+            o->port.device, mtu, o->config.frame_bytes, o->port.packet_bytes);
 }
 
 void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)

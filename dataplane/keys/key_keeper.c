@@ -58,7 +58,7 @@ bool sl_key_keeper_find_file(const char *name, char path[PATH_MAX])
 static int refuse_credential(const char *name)
 {
     SL_LOG(SL_LOG_ERROR,
-           "security.keys = %s is a systemd credential, but systemd gave this process none; "
+           "security.key_file = %s is a systemd credential, but systemd gave this process none; "
            "write the path of a file, or LoadCredential=%s:... in the unit",
            name, name);
     return -ENOENT;

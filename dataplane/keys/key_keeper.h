@@ -27,7 +27,7 @@ struct sl_key_keeper {
     bool hangs; /* that read is late */
 };
 
-/* Writes the path that security.keys = `name` stands for. false: systemd has given no such
+/* Writes the path that security.key_file = `name` stands for. false: systemd has given no such
  * credential. */
 bool sl_key_keeper_find_file(const char *name, char path[PATH_MAX]);
 

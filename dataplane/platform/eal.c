@@ -102,10 +102,9 @@ static int check_memory(const struct sl_eal_config *config)
     uint64_t available = sl_kernel_file_number("", "/proc/meminfo", "MemAvailable:") / 1024;
     if (config->memory_mb <= available)
         return 0;
-    SL_LOG(
-        SL_LOG_ERROR,
-        "eal.memory_mb: %u MB are more than the %llu MB that this machine has available; lower it",
-        config->memory_mb, (unsigned long long)available);
+    SL_LOG(SL_LOG_ERROR,
+           "eal.memory: %u MB are more than the %llu MB that this machine has available; lower it",
+           config->memory_mb, (unsigned long long)available);
     return -ENOMEM;
 }
 
@@ -129,7 +128,7 @@ static int choose_pages(const struct sl_eal_config *config)
     }
     SL_LOG(SL_LOG_ERROR,
            "huge pages: %u MB are not free, or this process's cgroup forbids them; reserve or "
-           "allow them (`starling doctor` says how), lower eal.memory_mb or set eal.huge = auto",
+           "allow them (`starling doctor` says how), lower eal.memory or set eal.hugepages = auto",
            config->memory_mb);
     return -ENOMEM;
 }
@@ -202,7 +201,7 @@ static void log_outcome(int rc, char *lines)
     const char *line = strtok_r(lines, "\n", &rest);
     if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "DPDK did not start (%s): %s", rte_strerror(-rc),
-               line != NULL ? line : "no reason given; run as root, or see eal.memory_mb");
+               line != NULL ? line : "no reason given; run as root, or see eal.memory");
         line = strtok_r(NULL, "\n", &rest);
     }
     for (; line != NULL; line = strtok_r(NULL, "\n", &rest))

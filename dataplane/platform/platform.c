@@ -32,7 +32,7 @@ static int platform_check_host(const struct sl_options *o)
     const int rc = sl_host_guard_check(&o->port, errbuf, sizeof(errbuf));
     if (rc == 0)
         return 0;
-    sl_options_where(o, "port", "spec", where, sizeof(where));
+    sl_options_where(o, "port", "device", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
     return -EADDRINUSE;
 }
@@ -94,7 +94,7 @@ static int platform_check_device(const struct sl_options *o)
         return 0;
     if (rc == 0)
         snprintf(why, sizeof(why), "port %s: this machine does not have its address", o->port.text);
-    sl_options_where(o, "port", "spec", where, sizeof(where));
+    sl_options_where(o, "port", "device", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, why);
     return is_missing && sl_options_has_planes(o) ? -EAGAIN : rc;
 }
@@ -146,10 +146,10 @@ static int platform_check_memory(struct sl_platform *all, uint32_t count)
     if (all->needed_mb <= o->memory_mb)
         return 0;
     char where[SL_OPTIONS_WHY];
-    sl_options_where(o, "eal", "memory_mb", where, sizeof(where));
+    sl_options_where(o, "eal", "memory", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR,
            "%s: %u MB are too few for %u members and %u queues of packets of %u bytes; set "
-           "memory_mb = %u or more",
+           "memory = %uMiB or more",
            where, o->memory_mb, o->config.max_members, count * all->workers, o->port.packet_bytes,
            all->needed_mb);
     return -ENOMEM;
@@ -225,7 +225,7 @@ static int platform_pools(struct sl_platform *s, const struct sl_options *o)
         if (s->packets[i] == NULL)
             rc = platform_pool(s, o, sockets, i);
     if (rc != 0) {
-        SL_LOG(SL_LOG_ERROR, "packet pool: %s; raise eal.memory_mb", rte_strerror(rte_errno));
+        SL_LOG(SL_LOG_ERROR, "packet pool: %s; raise eal.memory", rte_strerror(rte_errno));
         platform_free_pools(s);
     }
     return rc;
@@ -305,7 +305,7 @@ static int platform_check_mtu(const struct sl_platform *s, const struct sl_optio
     if (o->config.frame_bytes + headers <= s->port.mtu)
         return 0;
     SL_LOG(SL_LOG_ERROR,
-           "port %s: MTU %u is too small for frames of %u bytes; set frame_bytes = %u",
+           "port %s: MTU %u is too small for frames of %u bytes; set max_udp_payload = %u",
            o->port.text, s->port.mtu, o->config.frame_bytes, s->port.mtu - headers);
     return -EMSGSIZE;
 }

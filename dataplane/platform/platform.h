@@ -16,7 +16,7 @@ struct sl_platform {
     struct sl_port port;
     struct sl_net net;
     unsigned workers;   /* threads, lanes and queue pairs: one with the engine, and the others */
-    uint32_t needed_mb; /* only of the first plane: what the whole node may take of eal.memory_mb */
+    uint32_t needed_mb; /* only of the first plane: what the whole node may take of eal.memory */
 };
 
 /* 0, or -errno after logging one line; then nothing is left. Both arrays have an entry for each of
@@ -24,7 +24,7 @@ struct sl_platform {
 int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
 
 /* The checks of sl_platform_open() that change nothing, for use in its place. The first fills `all`
- * and checks that eal.memory_mb is enough; the second then checks devices and CPUs. 0, or -errno
+ * and checks that eal.memory is enough; the second then checks devices and CPUs. 0, or -errno
  * after logging. */
 int sl_platform_plan(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
 int sl_platform_check_machine(const struct sl_platform *all, uint32_t count);

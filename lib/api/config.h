@@ -27,8 +27,8 @@ enum sl_on_stale {
     SL_STALE_SERVE, /* serves on */
 };
 
-/* The greatest byte_cap means none: the node answers all that it can, also while it joins. What it
- * sends unasked is still a share of this number. */
+/* The greatest bandwidth_limit means none: the node answers all that it can, also while it joins.
+ * What it sends unasked is still a share of this number. */
 #define SL_BYTE_CAP_NONE (1u << 31)
 
 struct sl_config {

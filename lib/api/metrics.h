@@ -70,7 +70,7 @@
     X(state_spread_ns, "state.spread_ns", GAUGE, "ns",                                             \
       "estimated time until 99 % of the members have a change")                                    \
     X(state_gap_ns, "state.gap_ns", GAUGE, "ns",                                                   \
-      "longest wait of changes at their member; 0: byte_cap carries all")                          \
+      "longest wait of changes at their member; 0: bandwidth_limit carries all")                   \
     X(facts, "facts.held", GAUGE, "", "hard facts of the authority that this node holds")          \
     X(facts_revision, "facts.revision", GAUGE, "", "greatest revision of the hard facts held")     \
     X(facts_revoked, "facts.revoked", GAUGE, "", "members that are revoked now")                   \
@@ -82,7 +82,7 @@
       "fast neighbours that answer, on a lossy or slow path")                                      \
     X(fastprobe_down, "neighbours.down", GAUGE, "", "fast neighbours that do not answer")          \
     X(fastprobe_left_out, "neighbours.left_out", GAUGE, "",                                        \
-      "fast neighbours not probed, because byte_cap is too low")                                   \
+      "fast neighbours not probed, because bandwidth_limit is too low")                            \
     X(fastprobe_pings, "neighbours.pings", COUNTER, "", "PINGs sent to fast neighbours")           \
     X(fastprobe_lost, "neighbours.lost", COUNTER, "",                                              \
       "single PINGs to fast neighbours that were lost")                                            \

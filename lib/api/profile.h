@@ -7,7 +7,7 @@
 
 __BEGIN_DECLS
 
-/* Sets every field to the profile's value ("lan", "wan", "edge", "metered"); identity fields become
+/* Sets every field to the profile's value ("lan", "wan", "fast", "metered"); identity fields become
  * empty. -EINVAL: no such profile. */
 int sl_profile_load(struct sl_config *config, const char *profile);
 

@@ -13,8 +13,10 @@
 #include "lib/api/profile.h"
 #include "lib/api/tags.h"
 #include "lib/base/assert.h"
+#include "lib/base/refuse.h"
 #include "lib/embed/sized.h"
 #include "lib/modules/lease/ownership.h"
+#include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 
 #define NEIGHBOUR_INTERVAL_NS 10000000
@@ -95,13 +97,23 @@ static bool take_second(struct sl_config *c, const struct sl_endpoint *second)
     return sl_endpoint_is_set(&c->second);
 }
 
+static int refuse_profile(const char *profile, char *errbuf)
+{
+    const char *renamed = sl_renamed_value("profile", profile);
+    if (renamed != NULL)
+        return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                         "invalid profile '%s': it was renamed to '%s'", profile, renamed);
+    return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                     "invalid profile '%.60s': expected lan, wan, fast, or metered", profile);
+}
+
 static int configure(const struct sl_node_options *o, struct sl_config *c,
                      const struct sl_fastprobe_config *fastprobe, struct sl_host_settings *host,
                      char *why)
 {
     const char *profile = o->profile != NULL ? o->profile : "lan";
     if (sl_profile_load(c, profile) != 0)
-        return sl_node_refuse(why, "options.profile is none of lan, wan, edge and metered");
+        return refuse_profile(profile, why);
     if (!take_text(c->cluster_name, sizeof(c->cluster_name), o->cluster))
         return sl_node_refuse(why, "options.cluster is missing, or longer than 63 bytes");
     if (!take_text(c->name, sizeof(c->name), o->name))

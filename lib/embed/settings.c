@@ -9,6 +9,7 @@
 #include "lib/api/service.h"
 #include "lib/base/refuse.h"
 #include "lib/options/protocol_options.h"
+#include "lib/options/renamed.h"
 
 #define REASON_BYTES 128
 #define NUMBER_BYTES 24
@@ -43,15 +44,27 @@ static const char **find_value(struct values *values, const char *setting)
     return matches(setting, "node", "start_drained") ? &values->start_drained : NULL;
 }
 
+static int refuse_unknown(const char *setting, char *errbuf)
+{
+    const char *start = has_prefix(setting, "protocol", '.') ? strchr(setting, '.') + 1 : setting;
+    char name[64];
+    snprintf(name, sizeof(name), "%.*s", (int)strcspn(start, "="), start);
+    const struct sl_rename *renamed = sl_renamed_option("protocol", name);
+    if (renamed != NULL)
+        return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                         "unknown setting '%s'; it was renamed to '%s'", name, renamed->new_name);
+    return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                     "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, "
+                     "start_drained, or a [protocol] option of starlingd",
+                     setting);
+}
+
 static int collect_values(const char *const *settings, struct values *values, char *errbuf)
 {
     for (; settings != NULL && *settings != NULL; settings++) {
         const char **value = find_value(values, *settings);
         if (value == NULL)
-            return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
-                             "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, "
-                             "start_drained, or a [protocol] option of starlingd",
-                             *settings);
+            return refuse_unknown(*settings, errbuf);
         if (*value != NULL)
             return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE, "duplicate setting '%.60s'; keep one",
                              *settings);
@@ -79,7 +92,7 @@ static int apply_host_values(const struct values *values, const struct sl_config
     if (sl_value_parse(flag, drained, &host->start_drained, reason, sizeof(reason)) != 0)
         return refuse_value("start_drained", drained, reason, errbuf);
     if (host->start_drained && config->max_keys == 0)
-        return refuse_value("start_drained", drained, "requires max_keys above 0", errbuf);
+        return refuse_value("start_drained", drained, "requires kv_max_keys above 0", errbuf);
     return 0;
 }
 
@@ -101,7 +114,7 @@ int sl_node_apply_settings(const struct sl_node_options *o, struct sl_config *co
     if (collect_values(o->settings, &values, errbuf) != 0)
         return -EINVAL;
     default_to_field(&values.protocol[SL_PROTOCOL_max_members], o->max_members, "", members);
-    default_to_field(&values.protocol[SL_PROTOCOL_frame_bytes], o->max_udp_payload, "", frame);
+    default_to_field(&values.protocol[SL_PROTOCOL_max_udp_payload], o->max_udp_payload, "", frame);
     default_to_field(&values.protocol[SL_PROTOCOL_max_pause], o->max_pause_ns, "ns", pause);
     if (sl_protocol_options_apply(config, values.protocol, &failed, reason, sizeof(reason)) != 0)
         return refuse_value(sl_protocol_option_name(failed), values.protocol[failed], reason,

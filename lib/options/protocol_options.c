@@ -35,12 +35,12 @@ int sl_protocol_options_apply(struct sl_config *c,
         if (i == SL_PROTOCOL_max_pause)
             sl_config_derive(c);
     }
-    /* The default may exceed max_keys, in which case the lower limit applies. */
-    if (values[SL_PROTOCOL_max_member_keys] != NULL && c->max_keys != 0 &&
+    /* The default may exceed kv_max_keys, in which case the lower limit applies. */
+    if (values[SL_PROTOCOL_kv_max_member_keys] != NULL && c->max_keys != 0 &&
         c->max_member_keys > c->max_keys) {
-        *failed = SL_PROTOCOL_max_member_keys;
+        *failed = SL_PROTOCOL_kv_max_member_keys;
         return sl_refuse(EINVAL, errbuf, errbuf_size,
-                         "exceeds max_keys (%u), the limit for all members; correct one of them",
+                         "exceeds kv_max_keys (%u), the limit for all members; correct one of them",
                          c->max_keys);
     }
     c->left_retention_ns = c->dead_retention_ns; /* a partition can revive either kind */

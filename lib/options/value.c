@@ -17,8 +17,20 @@ const struct sl_unit sl_time_units[] = {
     {"us", 1000ull},         {"ns", 1ull},          {NULL, 0},
 };
 const struct sl_unit sl_size_units[] = {
-    {"MB", 1000000ull}, {"KB", 1000ull}, {"MiB", 1ull << 20}, {"KiB", 1ull << 10},
-    {"", 1ull},         {"B", 1ull},     {NULL, 0},
+    {"MB", 1000000ull}, {"KB", 1000ull},       {"MiB", 1ull << 20}, {"KiB", 1ull << 10}, {"", 1ull},
+    {"B", 1ull},        {"GB", 1000000000ull}, {"GiB", 1ull << 30}, {NULL, 0},
+};
+
+#define RATE(name, factor) \
+    {name "/s", factor},   \
+    {                      \
+        name, factor       \
+    }
+
+const struct sl_unit sl_rate_units[] = {
+    RATE("MB", 1000000ull),  RATE("KB", 1000ull), RATE("MiB", 1ull << 20),
+    RATE("KiB", 1ull << 10), RATE("B", 1ull),     RATE("GB", 1000000000ull),
+    RATE("GiB", 1ull << 30), {"", 1ull},          {NULL, 0},
 };
 
 bool sl_digits_parse(const char **text, uint64_t *value)
@@ -59,9 +71,13 @@ static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_
 {
     const uint64_t max = syntax.max < UINT32_MAX ? syntax.max : UINT32_MAX;
     uint64_t value;
-    if (syntax.type == SL_SYNTAX_CAP && strcmp(text, "none") == 0) {
+    if (syntax.type == SL_SYNTAX_RATE_LIMIT && strcmp(text, "none") == 0) {
         value = SL_BYTE_CAP_NONE;
-    } else if (syntax.type != SL_SYNTAX_NUMBER) {
+    } else if (syntax.type == SL_SYNTAX_RATE || syntax.type == SL_SYNTAX_RATE_LIMIT) {
+        if (!sl_quantity_parse(text, sl_rate_units, &value) || value > UINT32_MAX)
+            return sl_refuse(EINVAL, errbuf, errbuf_size,
+                             "expected a rate below 4GiB/s, such as 100KB/s or 1MB/s");
+    } else if (syntax.type == SL_SYNTAX_SIZE) {
         if (!sl_quantity_parse(text, sl_size_units, &value) || value > UINT32_MAX)
             return sl_refuse(EINVAL, errbuf, errbuf_size,
                              "write a size below 4 GiB, such as 1232, 100KB or 1MiB");
@@ -88,12 +104,29 @@ static bool find_choice(const char *choices, const char *text, uint32_t *field)
     return false;
 }
 
+static bool find_synonym(const char *choices, const char *text, uint32_t *field)
+{
+    static const struct {
+        const char *choice, *synonyms;
+    } table[] = {
+        {"yes", "true|on"},  {"no", "false|off"}, {"on", "true|yes"},
+        {"off", "false|no"}, {"warning", "warn"},
+    };
+    uint32_t unused;
+    for (size_t i = 0; i < SL_COUNT_OF(table); i++) {
+        if (find_choice(table[i].synonyms, text, &unused) &&
+            find_choice(choices, table[i].choice, field))
+            return true;
+    }
+    return false;
+}
+
 int sl_value_parse(struct sl_value_syntax syntax, const char *text, void *field, char *errbuf,
                    size_t errbuf_size)
 {
     switch (syntax.type) {
     case SL_SYNTAX_CHOICE:
-        if (find_choice(syntax.choices, text, field))
+        if (find_choice(syntax.choices, text, field) || find_synonym(syntax.choices, text, field))
             return 0;
         return sl_refuse(EINVAL, errbuf, errbuf_size, "must be one of %s", syntax.choices);
     case SL_SYNTAX_DURATION:

@@ -15,7 +15,8 @@ struct sl_unit {
 
 /* Each list ends with a unit without a name. */
 extern const struct sl_unit sl_time_units[]; /* h, m, s, ms, us, ns; values are nanoseconds */
-extern const struct sl_unit sl_size_units[]; /* MB, KB, MiB, KiB, B or none; values are bytes */
+extern const struct sl_unit sl_size_units[]; /* KB to GB, KiB to GiB, B or none; values are bytes */
+extern const struct sl_unit sl_rate_units[]; /* the same, with an optional "/s" */
 
 /* Takes the digits at *text and moves it behind them; no signs or blanks, which strtoull() takes.
  * false: there are none, or the number is too large. */
@@ -28,16 +29,17 @@ bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *
 void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struct sl_unit *units);
 
 enum sl_syntax_type {
-    SL_SYNTAX_NUMBER,   /**< uint32_t */
-    SL_SYNTAX_SIZE,     /**< uint32_t bytes */
-    SL_SYNTAX_CAP,      /**< uint32_t bytes, or SL_BYTE_CAP_NONE */
-    SL_SYNTAX_DURATION, /**< uint64_t nanoseconds */
-    SL_SYNTAX_CHOICE,   /**< uint32_t index into `choices` */
+    SL_SYNTAX_NUMBER,     /**< uint32_t */
+    SL_SYNTAX_SIZE,       /**< uint32_t bytes */
+    SL_SYNTAX_RATE,       /**< uint32_t bytes per second */
+    SL_SYNTAX_RATE_LIMIT, /**< uint32_t bytes per second, or SL_BYTE_CAP_NONE */
+    SL_SYNTAX_DURATION,   /**< uint64_t nanoseconds */
+    SL_SYNTAX_CHOICE,     /**< uint32_t index into `choices` */
 };
 
 struct sl_value_syntax {
     enum sl_syntax_type type;
-    uint64_t min, max;   /**< Bounds of a number, size, or cap. */
+    uint64_t min, max;   /**< Bounds of a number, size, or rate. */
     const char *choices; /**< For example, "no|yes". */
 };
 

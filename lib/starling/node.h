@@ -74,7 +74,7 @@ struct sl_node_options {
     struct sl_endpoint v4;
     /** IPv6 address to advertise, if any. */
     struct sl_endpoint v6;
-    /** Network profile: "lan", "wan", "edge", or "metered". Defaults to "lan" if NULL. */
+    /** Network profile: "lan", "wan", "fast", or "metered". Defaults to "lan" if NULL. */
     const char *profile;
     /** Contents of the key file from `starling keygen`. Required unless `is_insecure` is set. */
     const char *keys;
@@ -212,7 +212,8 @@ struct sl_node_options {
     const char *watch;
 
     /**
-     * NULL-terminated array of `NAME=VALUE` strings, such as "protocol.byte_cap=1MB", or NULL.
+     * NULL-terminated array of `NAME=VALUE` strings, such as "protocol.bandwidth_limit=1MB", or
+     * NULL.
      *
      * The names, syntax, and validation are those of starlingd, and the section is optional. You
      * can set every `protocol` option, `node.start_drained`, and `port.dscp`, which does not affect

@@ -174,7 +174,7 @@ struct sl_ownership_config {
     size_t size_bytes;
     /**
      * Lease duration, in nanoseconds. Must be a multiple of 1 ms. If 0, defaults to 300 ms with the
-     * "edge" profile, 1 s with "lan", and 4 s with "wan".
+     * "fast" profile, 1 s with "lan", and 4 s with "wan".
      */
     uint64_t lease_duration_ns;
     /** Initial voter list. */

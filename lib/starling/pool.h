@@ -13,7 +13,7 @@
  * A node that loses only its gossip traffic, for example to a firewall rule, declares healthy
  * members dead. Unresponsive members therefore stay in the pool, or return to it, while no member
  * at all responds. Once replies resume, they have as long as the outage lasted to recover, up to 5
- * seconds with the "edge" profile and 25 seconds with "lan". Members that leave, drain, or are
+ * seconds with the "fast" profile and 25 seconds with "lan". Members that leave, drain, or are
  * revoked are removed immediately. So are all members if a node with its own address on a DPDK port
  * finds that they do not reply to ARP while other hosts do.
  *

@@ -263,8 +263,8 @@ static int publish_tags(struct sl_agent *a, const struct sl_tags_change *tags, c
 {
     const int rc = run_command(a->node, sl_tags_reconfigure, tags, sizeof(*tags));
     if (rc == -ENOTSUP || rc == -EDQUOT || rc == -ENOSPC)
-        return sl_node_refuse(errbuf, "the tags exceed the quota for values; raise max_keys, "
-                                      "max_member_keys, state_bytes, or member_state_bytes");
+        return sl_node_refuse(errbuf, "the tags exceed the quota for values; raise kv_max_keys, "
+                                      "kv_max_member_keys, kv_max_bytes, or kv_max_member_bytes");
     return rc;
 }
 

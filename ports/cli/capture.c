@@ -328,7 +328,7 @@ const struct sl_cli_command sl_cli_capture = {
             "  --decrypt[=FILE]\n"
             "                 decrypts sealed frames with the cluster's keys in FILE, which only\n"
             "                 its owner can read (" SL_KEY_FILE "); probes between two\n"
-            "                 members that sign (security.signed_claims) stay sealed\n"
+            "                 members that sign (security.signing) stay sealed\n"
             "  Wireshark needs the file starling.lua to read frames, and runs no scripts as root:\n"
             "  sudo starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = refusal,

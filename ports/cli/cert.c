@@ -268,10 +268,10 @@ const struct sl_cli_command sl_cli_cert = {
     .name = "cert",
     .arguments = "ACTION FILE",
     .summary = "Makes and shows the keys and certificates with which members sign.",
-    .help = "  keygen         makes a node's private key (security.node_key)\n"
+    .help = "  keygen         makes a node's private key (security.node_key_file)\n"
             "  init-authority makes the key of an authority; its public key goes into\n"
-            "                 FILE.pub, which all members need (security.authority)\n"
-            "  sign           makes a member's certificate (security.certificate):\n"
+            "                 FILE.pub, which all members need (security.authority_key_file)\n"
+            "  sign           makes a member's certificate (security.cert_file):\n"
             "    --authority FILE  the authority's private key\n"
             "    --cluster NAME    the member's cluster\n"
             "    --name NAME       its name\n"

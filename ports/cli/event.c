@@ -27,7 +27,7 @@ static const char *refusal(int error)
                "raise protocol.max_events of all nodes";
     case EMSGSIZE:
         return "name and payload do not fit its frames; send a shorter payload, or raise "
-               "protocol.frame_bytes";
+               "protocol.max_udp_payload";
     case EOPNOTSUPP:
         return "it takes no part in events; set protocol.max_events, and restart it";
     default:

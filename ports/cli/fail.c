@@ -166,17 +166,17 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         break;
     case EDQUOT:
         reason = "it has as many keys or bytes as one member may have; delete some with `starling "
-                 "kv del`, set shorter values, or raise protocol.max_member_keys and "
-                 "member_state_bytes of all nodes";
+                 "kv del`, set shorter values, or raise protocol.kv_max_member_keys and "
+                 "kv_max_member_bytes of all nodes";
         break;
     case ENOSPC:
-        reason = "it holds as much of all members as protocol.max_keys and state_bytes allow; "
+        reason = "it holds as much of all members as protocol.kv_max_keys and kv_max_bytes allow; "
                  "raise these "
                  "of all nodes, or delete keys at their members, which `starling kv list` lists";
         break;
     case EMSGSIZE:
         reason = "key and value do not fit its frames; set a shorter value, or raise "
-                 "protocol.frame_bytes";
+                 "protocol.max_udp_payload";
         break;
     case EMFILE:
         reason = "it serves as many watches as it can; end another `starling kv watch`";
@@ -189,7 +189,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         reason = "it runs inside another program, and only that program can do this";
         break;
     case EOPNOTSUPP:
-        reason = "it keeps no soft state; set protocol.max_keys, and restart it";
+        reason = "it keeps no soft state; set protocol.kv_max_keys, and restart it";
         break;
     case ESHUTDOWN:
         reason = "it is leaving the cluster";

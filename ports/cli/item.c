@@ -38,7 +38,7 @@ bool sl_item_is_internal(const char *key)
 const char *sl_item_refusal(int error)
 {
     return error == EAGAIN ? "it is busy, or has no room for the value now; try again, and if that "
-                             "does not help, raise its protocol.state_bytes and restart it"
+                             "does not help, raise its protocol.kv_max_bytes and restart it"
                            : NULL;
 }
 

@@ -83,15 +83,16 @@ static const char *refusal_text(int error)
         {EAGAIN, "the node is busy or has no room now"},
         {EALREADY, "the node is leaving already"},
         {EBUSY, "it is still in use"},
-        {EDQUOT, "this node has as much state as one member may have ([protocol] max_member_keys, "
-                 "member_state_bytes, max_events)"},
+        {EDQUOT,
+         "this node has as much state as one member may have ([protocol] kv_max_member_keys, "
+         "kv_max_member_bytes, max_events)"},
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "it is not a valid name: UTF-8 without control characters"},
         {EINPROGRESS, "the previous change is still running"},
         {EMSGSIZE, "it does not fit a frame"},
         {ENOENT, "nothing has this name"},
         {ENOLINK, "the node is neither a candidate nor a witness of the group"},
-        {ENOSPC, "this node's room for the state of all members is full ([protocol] max_keys, "
+        {ENOSPC, "this node's room for the state of all members is full ([protocol] kv_max_keys, "
                  "max_events)"},
         {ENOSYS, "the node runs inside another program, and only that program can do this"},
         {ENOTCONN, "the node has not joined yet"},

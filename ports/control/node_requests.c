@@ -386,7 +386,7 @@ static const char *why_unsafe(const struct sl_node_keys *keys, const char *expec
     for (uint32_t i = 0; i < keys->count; i++)
         sl_key_ids_add(&own, keys->keys[i].id);
     if (keys->count == 0)
-        return "frames are in the clear, because the configuration says security.mode = off";
+        return "frames are in the clear, because the configuration says security.encryption = off";
     if (keys->obstacle == SL_KEYS_FILE_DIFFERS)
         return "this node does not have the keys of its key file; if this lasts for more than 2 s, "
                "`starling info` says why";

@@ -73,7 +73,7 @@ static int refuse_whole(const struct sl_port_spec *port, const struct sl_process
     bool is_card = port->kind == SL_PORT_PCI;
     SL_LOG(SL_LOG_ERROR,
            "port %s: %s on this host uses %s%s, which only one process can use%s: this node ends; "
-           "end that one, or set another %s in port.spec",
+           "end that one, or set another %s in port.device",
            port->text, holder->text, is_card ? "" : "interface ", port->device,
            is_card ? "" : " with AF_XDP", is_card ? "card" : "interface");
     return -EADDRINUSE;
@@ -192,10 +192,10 @@ int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port
     lock->fd = -1;
     int rc = take(lock, port, &name, &holder);
     if (rc == -EADDRINUSE)
-        SL_LOG(
-            SL_LOG_ERROR,
-            "%s writes %s already: this node ends; end that one, or set another `file` in [owner]",
-            holder.text, path);
+        SL_LOG(SL_LOG_ERROR,
+               "%s writes %s already: this node ends; end that one, or set another `state_file` in "
+               "[vip]",
+               holder.text, path);
     return rc;
 }
 

@@ -63,7 +63,7 @@ void sl_link_watch_start(struct sl_link_watch *w, struct sl_port *port)
     if (w->fd < 0 || w->is_machines)
         return;
     w->index = if_nametoindex(w->interface);
-    if (if_indextoname(w->index, w->name) == NULL) /* port.spec may have another of its names */
+    if (if_indextoname(w->index, w->name) == NULL) /* port.device may have another of its names */
         memcpy(w->name, w->interface, sizeof(w->name));
     w->mac = (struct rte_ether_addr){{0}};
     w->gone = w->index == 0;
@@ -132,7 +132,7 @@ static void note_name(struct sl_link_watch *w, const char *name)
     if (if_nametoindex(w->interface) != w->index)
         SL_LOG(SL_LOG_WARNING,
                "interface %s is called %s now: this node goes on there, but looks for %s at its "
-               "next start; give the interface its name back, or write the new one in `spec`",
+               "next start; give the interface its name back, or write the new one in `device`",
                w->interface, name, w->interface);
     else
         SL_LOG(SL_LOG_NOTICE, "interface %s has its name back", w->interface);

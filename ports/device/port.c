@@ -251,7 +251,7 @@ static int watch_faults(struct sl_port *port, const struct sl_port_config *confi
     if (has_hardware(config))
         sl_port_fault_handle_sigbus();
     const int error = sl_port_fault_subscribe(port);
-    return error ? failed(config, error, "cannot subscribe to device events", "raise eal.memory_mb")
+    return error ? failed(config, error, "cannot subscribe to device events", "raise eal.memory")
                  : 0;
 }
 

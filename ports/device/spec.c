@@ -514,7 +514,7 @@ static int check_length(const struct answer *a)
     if (spec->kind == SL_PORT_AF_XDP && spec->packet_bytes > XDP_PACKET_BYTES_MAX)
         return fail(a, EMSGSIZE,
                     "this kind of port carries packets of at most %u bytes, not %u; lower "
-                    "frame_bytes and mtu or use af_packet",
+                    "max_udp_payload and mtu or use af_packet",
                     XDP_PACKET_BYTES_MAX, spec->packet_bytes);
     if (spec->kind == SL_PORT_AF_PACKET && given != NULL &&
         strtoul(given + strlen("framesz="), NULL, 10) < sl_port_spec_room(spec))

@@ -45,7 +45,7 @@ type Config struct {
 	// clusters whose members sign. AuthorityKey is the authority's public key.
 	NodeKey, AuthorityKey, Certificate []byte
 
-	// Profile is "lan" (the default), "wan", "edge", or "metered". Use the same on all members.
+	// Profile is "lan" (the default), "wan", "fast", or "metered". Use the same on all members.
 	Profile string
 	// MaxMembers is the capacity of the member table. The default is 16,384.
 	MaxMembers uint32
@@ -55,7 +55,7 @@ type Config struct {
 	// StartDrained keeps the node out of all pools until you call Node.Resume.
 	StartDrained bool
 	// Settings sets "dscp" and any protocol option of starlingd by name, for example
-	// {"byte_cap": "1MB"}. It overrides MaxMembers and MaxPause.
+	// {"bandwidth_limit": "1MB"}. It overrides MaxMembers and MaxPause.
 	Settings map[string]string
 
 	// Watch limits EventValue to values whose names have this prefix.

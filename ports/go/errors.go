@@ -41,7 +41,7 @@ var causes = map[syscall.Errno]struct {
 }{
 	syscall.EINVAL:          {ErrInvalid, "the name must be 1 to 63 bytes of UTF-8 without control characters"},
 	syscall.EPERM:           {ErrInvalid, `names that start with "starling/" are reserved`},
-	syscall.ENOTSUP:         {ErrInvalid, "max_keys or max_events is 0 in Config.Settings, which disables this call"},
+	syscall.ENOTSUP:         {ErrInvalid, "kv_max_keys or max_events is 0 in Config.Settings, which disables this call"},
 	syscall.EBADF:           {kind: ErrClosed},
 	syscall.ESHUTDOWN:       {kind: ErrClosed},
 	syscall.ENOTRECOVERABLE: {kind: ErrFailed},

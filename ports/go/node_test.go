@@ -115,7 +115,7 @@ func TestJoinReportsSigningMismatch(t *testing.T) {
 
 func TestDisabledFeatureIsInvalid(t *testing.T) {
 	t.Parallel()
-	a := start(t, Config{Name: "a", Settings: map[string]string{"max_keys": "0", "max_events": "0"}})
+	a := start(t, Config{Name: "a", Settings: map[string]string{"kv_max_keys": "0", "max_events": "0"}})
 	wantErr(t, a.Drain(), ErrInvalid)
 	wantErr(t, a.SendEvent("deploy", nil), ErrInvalid)
 }
@@ -211,7 +211,7 @@ func TestInvalidConfigIsExplainedInGoTerms(t *testing.T) {
 		"x role=admin":        func(c *Config) { c.Tags = map[string]string{"subject": "x role=admin"} },
 		"role=admin":          func(c *Config) { c.Tags = map[string]string{"role=admin": ""} },
 		"13 tags":             func(c *Config) { c.Tags = manyTags },
-		"byte_cap=lots":       func(c *Config) { c.Settings = map[string]string{"byte_cap": "lots"} },
+		"bandwidth_limit=lots":       func(c *Config) { c.Settings = map[string]string{"bandwidth_limit": "lots"} },
 		"max_pause":           func(c *Config) { c.MaxPause = 1000 * time.Hour },
 		"starling keygen":     func(c *Config) { c.Keys = nil },
 	} {

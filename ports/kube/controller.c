@@ -258,7 +258,7 @@ static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_machine
             json_array_append(m->pods, metadata);
     }
     SL_LOG(SL_LOG_NOTICE, "%s: %s %zu pods as not ready", m->name,
-           k->acts ? "marking" : "with --act, this would mark", json_array_size(m->pods));
+           k->acts ? "marking" : "without --dry-run, this would mark", json_array_size(m->pods));
     m->event = !k->acts && json_array_size(m->pods) > 0 ? SL_KUBE_EVENT_DUE : SL_KUBE_EVENT_NONE;
 }
 

@@ -10,6 +10,7 @@
 
 #include "lib/base/version.h"
 #include "ports/control/json.h"
+#include "ports/control/socket_path.h"
 #include "ports/dns/resolver.h"
 #include "ports/kube/connections.h"
 #include "ports/kube/controller.h"
@@ -26,15 +27,18 @@
 
 static const char help[] =
     "Usage: starling-kube --node NAME [OPTION...]\n\n"
-    "Takes the pods of a dead machine out of their Services. The Helm chart runs it in pods.\n\n"
-    "  --node NAME       the Kubernetes Node on which it runs\n"
-    "  --act             marks pods as not ready; without it, it only reports\n"
-    "  --configure FILE  writes $STARLINGD_CONFIG with the Node's name and zone to FILE, and ends\n"
-    "  --prune SOCKET    only removes the dead members of deleted Nodes, through this socket\n"
-    "  --account FOLDER  has ca.crt and token (" ACCOUNT ")\n"
-    "  -V, --version     this program's version\n"
-    "  -h, --help        this text\n\n"
-    "Exit codes: 1 it cannot start, 2 wrong usage.\n";
+    "Remove the pods of failed Nodes from their Services. Deploy it with the Helm chart.\n\n"
+    "  --node NAME                Name of the Kubernetes Node that this pod runs on\n"
+    "  --dry-run                  Report failures without marking pods as not ready\n"
+    "  --write-config FILE        Write the Node's name, zone, and $STARLINGD_CONFIG, then exit\n"
+    "  --prune                    Only remove the dead members of deleted Nodes\n"
+    "  --socket PATH              Control socket for --prune\n"
+    "                             (default: $STARLING_SOCKET or " SL_CONTROL_SOCKET ")\n"
+    "  --service-account-dir DIR  Directory that contains ca.crt and token\n"
+    "                             (default: " ACCOUNT ")\n"
+    "  -V, --version              Print the version\n"
+    "  -h, --help                 Print this help\n\n"
+    "Exit status: 1 startup failure, 2 usage error.\n";
 
 static struct sl_kube_controller controller;
 
@@ -173,24 +177,29 @@ static int run(void)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {{"node", required_argument, NULL, 'n'},
-                                            {"act", no_argument, NULL, 'a'},
-                                            {"configure", required_argument, NULL, 'c'},
-                                            {"prune", required_argument, NULL, 'p'},
-                                            {"account", required_argument, NULL, 'A'},
+                                            {"dry-run", no_argument, NULL, 'd'},
+                                            {"write-config", required_argument, NULL, 'c'},
+                                            {"prune", no_argument, NULL, 'p'},
+                                            {"socket", required_argument, NULL, 's'},
+                                            {"service-account-dir", required_argument, NULL, 'A'},
                                             {"version", no_argument, NULL, 'V'},
                                             {"help", no_argument, NULL, 'h'},
                                             {NULL, 0, NULL, 0}};
-    const char *account = ACCOUNT, *config_path = NULL, *socket_path = NULL;
+    const char *account = ACCOUNT, *config_path = NULL, *socket_path = sl_control_default_socket();
+    bool should_prune = false;
     int letter;
+    controller.acts = true;
     sl_standard_files_fill();
     while ((letter = getopt_long(argc, argv, "hV", options, NULL)) != -1 && letter != '?') {
         if (letter == 'n')
             controller.own_name = optarg;
-        else if (letter == 'a')
-            controller.acts = true;
+        else if (letter == 'd')
+            controller.acts = false;
         else if (letter == 'c')
             config_path = optarg;
         else if (letter == 'p')
+            should_prune = true;
+        else if (letter == 's')
             socket_path = optarg;
         else if (letter == 'A')
             account = optarg;
@@ -208,7 +217,7 @@ int main(int argc, char **argv)
     sl_process_end_on_signals();
     if (sl_kube_client_open(&controller.api, account) != 0)
         return 1;
-    if (socket_path != NULL)
+    if (should_prune)
         sl_kube_prune_run(&controller.api, socket_path);
     return config_path != NULL ? configure(config_path) : run();
 }

@@ -74,7 +74,7 @@ static const struct rule rules[SL_DROP_COUNT] = {
                                "another cluster, correct its seeds (join.seeds); then restart it"},
     [SL_DROP_NOT_SEALED] = {SL_ALARM_NOT_SEALED, false, "",
                             "frames in the clear come in and are refused",
-                            "the node there has security.mode = off: set it to sealed, copy a "
+                            "the node there has security.encryption = off: set it to on, copy a "
                             "member's key file to it, and restart it"},
     [SL_DROP_KEY_UNKNOWN] =
         {SL_ALARM_KEY_UNKNOWN, false, "", "frames come in under a key that this node does not have",
@@ -90,7 +90,7 @@ static const struct rule rules[SL_DROP_COUNT] = {
         {SL_ALARM_NOT_SIGNED, false, "others",
          "the members that answer do not sign what they say, so this node "
          "refuses it, and stays alone",
-         "set security.signed_claims = change on this node and restart it, and "
+         "set security.signing = permissive on this node and restart it, and "
          "then on each of the others"},
     [SL_DROP_IP_MERGED] = {SL_ALARM_MERGED, false, "way",
                            "a kernel on the way merges UDP frames, and merged ones are lost",
@@ -109,8 +109,9 @@ static const struct rule rules[SL_DROP_COUNT] = {
     [SL_DROP_STATE_FULL] =
         {SL_ALARM_STATE_FULL, false, "",
          "keys, events or facts find no room at this node, so it may miss them",
-         "`starling members` shows whose (REFUSED); write less, or raise max_events, max_keys, "
-         "state_bytes, max_member_keys, member_state_bytes or max_facts in [protocol] on all "
+         "`starling members` shows whose (REFUSED); write less, or raise max_events, kv_max_keys, "
+         "kv_max_bytes, kv_max_member_keys, kv_max_member_bytes or max_policy_records in "
+         "[protocol] on all "
          "nodes, and restart them one by one"},
     [SL_DROP_MESSAGE_RATE] = {SL_ALARM_MESSAGE_RATE, false, "",
                               "received messages exceed the bandwidth limit and are dropped",
@@ -119,13 +120,13 @@ static const struct rule rules[SL_DROP_COUNT] = {
     [SL_DROP_BYTE_CAP] = {SL_ALARM_BYTE_CAP, false, "",
                           "frames are held back, because the byte cap is reached",
                           "see which class fills it (`starling stats`); if this lasts, raise "
-                          "protocol.byte_cap on all nodes, and restart them one by one"},
+                          "protocol.bandwidth_limit on all nodes, and restart them one by one"},
 };
 
 static const struct rule rule_in_clear = {
     SL_ALARM_KEY_UNKNOWN, false, "",
-    "sealed frames come in and are refused, because security.mode is off",
-    "copy a member's key file to this node, set security.mode = sealed, and restart it"};
+    "sealed frames come in and are refused, because security.encryption is off",
+    "copy a member's key file to this node, set security.encryption = on, and restart it"};
 
 static bool is_loss(enum sl_drop reason)
 {

@@ -347,7 +347,7 @@ void sl_event_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
     case SL_EVENT_PMTU_SHORT:
         sl_alarms_raise(
             t, SL_ALARM_PMTU, zone_name(e), 0,
-            "repair the path; or lower protocol.frame_bytes on all nodes to the pmtu_bytes of "
+            "repair the path; or lower protocol.max_udp_payload on all nodes to the pmtu_bytes of "
             "`starling stats`, and restart them one by one",
             "long frames to zone '%s' are lost on the way, so only short ones are sent there",
             zone_name(e));

@@ -35,7 +35,7 @@ static void check_own_signature(const struct sl_engine *engine, struct sl_alarms
         sl_alarms_raise(
             alarms, SL_ALARM_NOT_SIGNED, "self", 0,
             "give it a signing key (`starling cert keygen`), and a certificate if they "
-            "have an authority; for starlingd, set security.signed_claims = yes",
+            "have an authority; for starlingd, set security.signing = on",
             "this node lacks the signature or certificate that others have, so they may reject it");
     else
         sl_alarms_clear(alarms, SL_ALARM_NOT_SIGNED, "self");

@@ -212,11 +212,12 @@ static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)
 {
     r->long_gaps = gap_ns >= GAP_LONG_NS ? r->long_gaps + 1 : 0;
     if (r->long_gaps >= GAP_LOOKS)
-        sl_alarms_raise(&r->alarms, SL_ALARM_STATE_RATE, "", GAP_LASTS_NS,
-                        "write less often or shorter values; or raise protocol.byte_cap on all "
-                        "nodes, and restart them one by one",
-                        "the members write more than the byte cap carries, so changes of their "
-                        "keys arrive late");
+        sl_alarms_raise(
+            &r->alarms, SL_ALARM_STATE_RATE, "", GAP_LASTS_NS,
+            "write less often or shorter values; or raise protocol.bandwidth_limit on all "
+            "nodes, and restart them one by one",
+            "the members write more than the byte cap carries, so changes of their "
+            "keys arrive late");
 }
 
 void sl_reporter_note_overdue(struct sl_reporter *r, const char *names)

@@ -116,7 +116,7 @@ struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
 static void raise_silent(const struct sl_seed_watch *w, struct sl_alarms *t,
                          const struct sl_seed_state *s, const struct sl_endpoint *at)
 {
-    char advice[sizeof(t->list[0].shown.advice)], key[48] = "security.mode = off";
+    char advice[sizeof(t->list[0].shown.advice)], key[48] = "security.encryption = off";
     if (w->key_id != 0)
         snprintf(key, sizeof(key), "the same key file (key %04x)", w->key_id);
     snprintf(advice, sizeof(advice),

@@ -8,7 +8,7 @@ static const struct {
 } settings[SL_SETUP_KEYS] = {
     [SL_SETUP_PROFILE] = {"cluster.profile", "healthy members may be declared dead"},
     [SL_SETUP_MAX_PAUSE] = {"protocol.max_pause", "only the shorter pause is tolerated"},
-    [SL_SETUP_FRAME_BYTES] = {"protocol.frame_bytes", "long values may not reach all members"},
+    [SL_SETUP_FRAME_BYTES] = {"protocol.max_udp_payload", "long values may not reach all members"},
 };
 
 bool sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_note *own,

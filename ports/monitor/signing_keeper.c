@@ -51,5 +51,6 @@ void sl_signing_keeper_poll(struct sl_signing_keeper *k, const struct sl_engine_
         continue;
     k->is_over = !sl_signing_watch_look(&k->watch, alarms, &survey, lasts_ns);
     if (k->is_over)
-        SL_LOG(SL_LOG_NOTICE, "security.change_for is over: claims count only if they are signed");
+        SL_LOG(SL_LOG_NOTICE,
+               "security.permissive_for is over: claims count only if they are signed");
 }

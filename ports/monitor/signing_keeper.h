@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Follows the change of a cluster to signed claims (security.signed_claims = change). Control
+/* Follows the change of a cluster to signed claims (security.signing = permissive). Control
  * thread. */
 #include "ports/monitor/engine_reader.h"
 #include "ports/monitor/signing_watch.h"

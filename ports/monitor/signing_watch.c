@@ -30,12 +30,12 @@ static void advise(char *out, size_t bytes, const struct sl_signing_survey *s, b
     const uint64_t left_min = left_ns / MINUTE_NS + (left_ns % MINUTE_NS != 0);
     if (s->unsigned_count > 0)
         snprintf(out, bytes,
-                 "set security.signed_claims = change on %s%s, and restart it; in %" PRIu64
+                 "set security.signing = permissive on %s%s, and restart it; in %" PRIu64
                  " min this node refuses what is not signed",
                  s->unsigned_name, s->unsigned_count > 1 ? " and others" : "", left_min);
     else if (is_settled_now)
         snprintf(out, bytes,
-                 "all members sign: set security.signed_claims = yes on one after the other, and "
+                 "all members sign: set security.signing = on, one node at a time, and "
                  "restart it; this ends by itself in %" PRIu64 " min",
                  left_min);
     else

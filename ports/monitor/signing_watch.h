@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The alarms of signed claims: what is left to do while a cluster changes to them
- * (security.signed_claims = change). Control thread. */
+ * (security.signing = permissive). Control thread. */
 #include "ports/monitor/alarms.h"
 
 __BEGIN_DECLS

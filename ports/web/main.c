@@ -7,23 +7,24 @@
 #include <string.h>
 
 #include "lib/base/version.h"
+#include "ports/control/socket_path.h"
 #include "ports/os/process.h"
 #include "ports/web/request.h"
 #include "ports/web/server.h"
 
 static const char help[] =
     "Usage: starling-web [OPTION...]\n\n"
-    "Shows a starlingd on this machine over HTTP, read-only: /metrics for Prometheus, /v1/... as\n"
-    "JSON, and a page for browsers at /.\n\n"
-    "  --listen PLACE  where it listens: 127.0.0.1:7980, [::1]:7980, or the path of a UNIX socket\n"
-    "                  (" SL_HTTP_LISTEN "). There is no password and no encryption: on an\n"
-    "                  address other than loopback, anybody who reaches it can read everything\n"
-    "  --name NAME     a host name by which browsers and Prometheus may call it, besides its\n"
-    "                  addresses and localhost; may be repeated\n"
-    "  --socket PATH   the daemon's control socket (" SL_CONTROL_SOCKET ")\n"
-    "  -V, --version   this program's version\n"
-    "  -h, --help      this text\n\n"
-    "Exit codes: 1 it cannot listen, 2 wrong usage.\n";
+    "Serve a read-only view of the local starlingd over HTTP: Prometheus metrics at /metrics,\n"
+    "a JSON API at /v1/, and a dashboard at /.\n\n"
+    "  --listen ADDRESS     ADDRESS:PORT or a UNIX socket path (default: " SL_HTTP_LISTEN ").\n"
+    "                       There is no authentication or encryption, so anyone who can\n"
+    "                       connect can read everything.\n"
+    "  --allowed-host NAME  Host name to accept besides IP addresses and localhost (repeatable)\n"
+    "  --socket PATH        Control socket of the daemon\n"
+    "                       (default: $STARLING_SOCKET or " SL_CONTROL_SOCKET ")\n"
+    "  -V, --version        Print the version\n"
+    "  -h, --help           Print this help\n\n"
+    "Exit status: 1 cannot listen, 2 usage error.\n";
 
 struct wishes {
     const char *listen;
@@ -51,7 +52,7 @@ static bool add_name(struct wishes *w, const char *name)
 static int take_options(struct wishes *w, int argc, char **argv)
 {
     static const struct option options[] = {
-        {"listen", required_argument, NULL, 'l'}, {"name", required_argument, NULL, 'n'},
+        {"listen", required_argument, NULL, 'l'}, {"allowed-host", required_argument, NULL, 'n'},
         {"socket", required_argument, NULL, 's'}, {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},         {NULL, 0, NULL, 0}};
     int letter;
@@ -86,15 +87,14 @@ static int fail_listen(const char *place, const char *why)
 int main(int argc, char **argv)
 {
     static struct wishes wishes = {.listen = SL_HTTP_LISTEN,
-                                   .cli = {.socket = SL_CONTROL_SOCKET,
-                                           .timeout_ms = SL_CLI_TIMEOUT_MS,
-                                           .client = {.fd = -1}}};
+                                   .cli = {.timeout_ms = SL_CLI_TIMEOUT_MS, .client = {.fd = -1}}};
     static struct sl_loop loop;
     char why[SL_SOCKET_FILE_WHY];
     bool is_local;
     sl_standard_files_fill();
     /* Text from other nodes is UTF-8, whatever the user's locale is. */
     setlocale(LC_CTYPE, "C.UTF-8");
+    wishes.cli.socket = sl_control_default_socket();
     int code = take_options(&wishes, argc, argv);
     if (code >= 0)
         return code;

@@ -535,7 +535,7 @@ static void judge(struct client *c, const char *method, const char *target)
     else if (server.names != NULL && hosts > 0 && !sl_http_host_is_known(host, server.names))
         refuse(c, 403,
                "this server is not known by the name in Host; use its address, or allow the name "
-               "with --name");
+               "with --allowed-host");
     else if (resource == NULL)
         refuse(c, 404, "there is no such path; /v1/openapi.json lists all paths");
     else if (!(resource->is_endless ? follow(c, resource) : fetch(c, resource)))

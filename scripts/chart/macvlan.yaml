@@ -2,7 +2,7 @@
 # Values for nodes that poll a macvlan by af_packet. Check `master`, and the prefix length of the pods' network.
 polling:
   # net1 is Multus' name for a pod's second interface.
-  args: ["--port.spec=af_packet:net1", "--port.address=$(POD_IP)/16"]
+  args: ["--port.device=af_packet:net1", "--port.address=$(POD_IP)/16"]
   # Packet sockets, and the interface's settings, which DPDK writes when it starts.
   capabilities: [NET_RAW, NET_ADMIN]
   network:

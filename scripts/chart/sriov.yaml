@@ -3,7 +3,7 @@
 polling:
   resourceName: intel.com/starling
   # The device plugin puts the function's address into a variable that is named after the resource.
-  args: ["--port.spec=pci:$(PCIDEVICE_INTEL_COM_STARLING)", "--port.address=$(POD_IP)/16", "--eal.huge=yes"]
+  args: ["--port.device=pci:$(PCIDEVICE_INTEL_COM_STARLING)", "--port.address=$(POD_IP)/16", "--eal.hugepages=yes"]
   # The card writes to memory that must stay where it is.
   capabilities: [IPC_LOCK]
   network: {type: sriov, vlan: 100}

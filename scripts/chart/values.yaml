@@ -38,10 +38,10 @@ pruneResources:
   limits: {memory: 64Mi}
 
 # starling-kube takes the pods of a dead machine out of their Services.
-kube:
+controller:
   enabled: true
-  # false: it only reports what it would do, and has no right to change pods.
-  act: false
+  # Only report failures. In a dry run, the controller has no RBAC permission to modify pods.
+  dryRun: true
   # Replicas never share a Node. "auto" is 3, or the number of eligible Nodes if there are fewer when Helm runs.
   # Set a number if the cluster will grow from fewer than three: surplus replicas stay Pending, so omit --wait.
   replicas: auto

@@ -28,7 +28,7 @@ node_in_there() {
     interruptibly fresh_run unshare --net bash -ec '
         ip link add eth1 type veth peer name eth2 && ip link set eth1 up && ip link set eth2 up
         for port in af_packet:eth1 af_xdp:eth1 memif:/run/memif.sock,role=server; do
-            starlingd --config /etc/starling/starlingd.conf --port.address=192.0.2.1/24 --port.spec=$port & node=$!
+            starlingd --config /etc/starling/starlingd.conf --port.address=192.0.2.1/24 --port.device=$port & node=$!
             until starling health --check; do kill -0 $node; sleep 0.2; done 2>/dev/null
             starling members | grep -q alive
             grep -q "^Uid:.$(id -u starling)" /proc/$node/status

@@ -15,7 +15,7 @@ card_of() { realpath "/sys/class/net/$1/device" | grep -oE '[0-9a-f]{4}:[0-9a-f]
 
 # configure PORT [LINE...]: sets only the required keys, and the profile wan, because an emulated machine has long pauses.
 configure() {
-    printf '%s\n' '[cluster]' 'name = cards' 'profile = wan' '[node]' 'name = card' '[port]' "spec = $1" 'address = 192.0.2.1/24' \
+    printf '%s\n' '[cluster]' 'name = cards' 'profile = wan' '[node]' 'name = card' '[port]' "device = $1" 'address = 192.0.2.1/24' \
         '[join]' 'seeds = 192.0.2.9' "${@:2}" >/etc/starling/starlingd.conf
 }
 
@@ -57,7 +57,7 @@ hot_remove() {
         second=$(interface_of "$2")
         ip link set "$second" up
         await "grep -qx 1 /sys/class/net/$second/carrier"
-        plane=('[port.b]' "spec = af_packet:$second" 'address = 203.0.113.1/24')
+        plane=('[port.b]' "device = af_packet:$second" 'address = 203.0.113.1/24')
     fi
     problem="no node started on $card"
     configure "pci:$card" "${plane[@]}"
@@ -116,7 +116,7 @@ ip link set "$neighbour" up
 ip address add 2001:db8::9/64 dev "$neighbour" nodad
 configure "af_packet:$neighbour"
 starlingd --config /etc/starling/starlingd.conf --node.name=neighbour --port.address=192.0.2.9/24 --control.socket=/run/neighbour.sock \
-    --eal.huge=no --eal.memory_mb=64 &>/run/neighbour.log &
+    --eal.hugepages=no --eal.memory=64MiB &>/run/neighbour.log &
 await "starling --socket /run/neighbour.sock info >/dev/null"
 at=10
 for name in "$@"; do

@@ -15,7 +15,7 @@ authority_prepare() {
         --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" --initial-cluster "default=$peer" \
         --log-level error </dev/null >"$RUN/etcd.log" 2>&1 &
     SERVER_PIDS+=($!)
-    NODE_OPTIONS=(--security.authority="$RUN/ca.key.pub" --authority.store="$ETCD_URL")
+    NODE_OPTIONS=(--security.authority_key_file="$RUN/ca.key.pub" --authority.store="$ETCD_URL")
 }
 
 # authority_decide revoke|unrevoke NODE: sets DECIDED to the time when the fact was sent to etcd.

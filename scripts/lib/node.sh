@@ -44,31 +44,31 @@ node_config() {
     cat <<END
 [cluster]
 name = demo
-profile = edge
+profile = fast
 [node]
 name = n$node
 [port]
-spec = $device
+device = $device
 address = $address
 ${udp_port:+udp_port = $udp_port}
 mtu = 1500
 [join]
 seeds = $seed${NODE_SECOND_PORT:+, 10.79.0.1}
 [security]
-keys = $(node_keys "$node")
+key_file = $(node_keys "$node")
 [authority]
-saved = $RUN/n$node.facts
+cache_file = $RUN/n$node.facts
 [control]
 socket = $(node_socket "$node")
 [eal]
-huge = $huge
-memory_mb = $NODE_MEMORY_MB
+hugepages = $huge
+memory = ${NODE_MEMORY_MB}MiB
 [protocol]
 max_pause = 200ms
 END
     [[ -n $NODE_SECOND_PORT ]] || return 0
     [[ $NODE_SECOND_PORT != udp ]] || ip -n "$LAB$node" address replace "10.79.0.$node/24" dev eth1
-    printf '[port.b]\nspec = %s:eth1\naddress = 10.79.0.%s/24\n' "$NODE_SECOND_PORT" "$node"
+    printf '[port.b]\ndevice = %s:eth1\naddress = 10.79.0.%s/24\n' "$NODE_SECOND_PORT" "$node"
 }
 
 node_log() {

@@ -19,8 +19,8 @@ pair_prepare() {
 
 # pair_start PORT [OPTION...]: the node, on the first CPU; the generator takes the last.
 pair_start() {
-    local options=(--join.seeds= --workers.idle=busy "--workers.cpus=$first_cpu" --protocol.byte_cap=none "${@:2}")
-    [[ $1 != memif ]] || options+=("--port.spec=memif:$RUN/memif.sock,role=server")
+    local options=(--join.seeds= --workers.idle=busy "--workers.cpus=$first_cpu" --protocol.bandwidth_limit=none "${@:2}")
+    [[ $1 != memif ]] || options+=("--port.device=memif:$RUN/memif.sock,role=server")
     node_start 1 "${1/memif/af_packet}" "$huge" "${options[@]}" # the file must be valid by itself
     node_ready 1
 }

@@ -5,7 +5,7 @@ from topology import BFD_ADDRESS, BFD_NODE, CLUSTER, PLANES, ROUTER, SEEDS, VIPS
 
 # The two styles of docs/hooks.md. Both maintain a file in which the last line about a member has its state.
 HOOKS = {
-    "traffic": "list_members",
+    "up-set": "list_members",
     "members": """case $STARLING_EVENT in
 up | down) echo "$STARLING_NAME $STARLING_EVENT" >>hook.out ;;
 compare) list_members ;;
@@ -25,11 +25,11 @@ list_members() {{
 
 
 def failover_sections(node):
-    sections = {"owners": {"witnesses": ", ".join(node.voters), "promise": "2s"}}
+    sections = {"failover": {"voters": ", ".join(node.voters), "lease_duration": "2s"}}
     for name, vip in VIPS.items():
-        sections[f"owner {name}"] = {"candidates": ", ".join(vip.candidates), "address": f"{vip.address}/24",
+        sections[f"vip {name}"] = {"candidates": ", ".join(vip.candidates), "address": f"{vip.address}/24",
                                      "interface": f"eth{vip.plane}"}
-    sections["owner vipb"].update(take_back="10s", gateway=address(ROUTER, "b"),
+    sections["vip vipb"].update(preempt_delay="10s", track_ip=address(ROUTER, "b"),
                                   check=f"test ! -e {node.directory}/unhealthy")
     return sections
 
@@ -40,18 +40,18 @@ def daemon_config(node):
     sections = {
         "cluster": {"name": CLUSTER},
         "node": {"name": node.name, "zone": node.zone, "tags": f"role={node.name},revision={next(serial_numbers)}"},
-        "port": {"spec": "udp:etha"},
-        "port.b": {"spec": "udp:ethb"},
+        "port": {"device": "udp:etha"},
+        "port.b": {"device": "udp:ethb"},
         "join": {"seeds": ", ".join(address(seed, plane) for plane in PLANES for seed in SEEDS)},
-        "security": {"keys": directory / "keys", "signed_claims": "yes", "node_key": directory / "node.key",
-                     "authority": RUN / "ca.key.pub", "certificate": directory / "node.cert"},
-        "authority": {"store": STORE, "saved": directory / "state/facts.saved"},
+        "security": {"key_file": directory / "keys", "signing": "yes", "node_key_file": directory / "node.key",
+                     "authority_key_file": RUN / "ca.key.pub", "cert_file": directory / "node.cert"},
+        "authority": {"store": STORE, "cache_file": directory / "state/facts.saved"},
         "control": {"socket": directory / "sock"},
         "hook": {"program": directory / "hook", "events": node.hook_style},
         "log": {"level": "info"},
     }
     if node.name == BFD_NODE:
-        sections["port"] = {"spec": "af_packet:etha", "address": f"{BFD_ADDRESS}/24"}
+        sections["port"] = {"device": "af_packet:etha", "address": f"{BFD_ADDRESS}/24"}
         sections["bfd"] = {"peers": address(ROUTER, "a")}
     else:
         sections.update(failover_sections(node))

@@ -123,7 +123,7 @@ class Daemon(Node):
     def __init__(self, name, lab, history, voters):
         super().__init__(name, lab, history)
         self.voters = voters
-        self.hook_style = "traffic" if host_number(name) % 2 else "members"
+        self.hook_style = "up-set" if host_number(name) % 2 else "members"
         (self.directory / "hook").write_text(hook_script(self))
         (self.directory / "hook").chmod(0o755)
         (self.directory / "hook.out").touch()

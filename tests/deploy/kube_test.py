@@ -93,13 +93,14 @@ class Servers(http.server.BaseHTTPRequestHandler):
 class Kube(unittest.TestCase):
     service_address = "127.0.0.1"
 
-    def start(self, *options, n3=IS_SILENT, status="dead", statuses=(), third_machines=()):
+    def start(self, *options, dry_run=True, n3=IS_SILENT, status="dead", statuses=(), third_machines=()):
+        options += ("--dry-run",) if dry_run else ()
         self.status = status
         self.third_machines, self.rounds = iter(third_machines), threading.Semaphore(0)
         Servers.test, self.n3, self.statuses, self.writes = self, n3, list(statuses), queue.Queue()
         (account / "token").write_text("first")
         places = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443", "POD_NAMESPACE": "own"}
-        process = self.enterContext(subprocess.Popen([KUBE, "--node=n1", f"--account={account}", *options], env=places,
+        process = self.enterContext(subprocess.Popen([KUBE, "--node=n1", f"--service-account-dir={account}", *options], env=places,
                                                      stderr=subprocess.PIPE, text=True))
         self.addCleanup(process.kill)
         return process
@@ -110,7 +111,7 @@ class Kube(unittest.TestCase):
 
     def test_pods_of_a_left_member_are_marked_once_its_kubelet_falls_silent(self):
         ip("address add 192.0.2.4/32 dev lo")
-        self.start("--act", n3="192.0.2.4", status="left")
+        self.start(dry_run=False, n3="192.0.2.4", status="left")
         self.await_rounds(6)
         self.assertTrue(self.writes.empty())
         ip("address del 192.0.2.4/32 dev lo")
@@ -149,7 +150,7 @@ class Kube(unittest.TestCase):
         path = f"{self.enterContext(tempfile.TemporaryDirectory())}/socket"
         server = self.enterContext(socket.create_server(path, family=socket.AF_UNIX))
         server.settimeout(60)
-        self.start(f"--prune={path}")
+        self.start("--prune", f"--socket={path}")
         removed = []
         with server.accept()[0] as client, client.makefile() as lines:
             for request in map(json.loads, lines):
@@ -167,7 +168,7 @@ class Kube(unittest.TestCase):
         self.assertEqual(self.prune("status-404"), ["status-404"])
 
     def test_after_429_it_waits_and_writes_again_with_the_renewed_token(self):
-        self.start("--act", statuses=[429])
+        self.start(dry_run=False, statuses=[429])
         refused, repeated, event = (self.writes.get(timeout=60) for _ in range(3))
         self.assertEqual((refused["token"], repeated["token"]), ("Bearer first", "Bearer renewed"))
         self.assertGreaterEqual(repeated["time"] - refused["time"], 2)
@@ -180,7 +181,7 @@ class Kube(unittest.TestCase):
         self.assertIn("would be marked", self.writes.get(timeout=60)["body"]["message"])
 
     def test_a_refusal_is_an_answer_and_the_machine_is_left_alone(self):
-        log = self.start("--act", n3=REFUSES).stderr
+        log = self.start(dry_run=False, n3=REFUSES).stderr
         self.assertIn("the machine answers", next(line for line in log if "notice: n3:" in line))
         self.assertTrue(self.writes.empty())
 
@@ -203,16 +204,16 @@ class Kube(unittest.TestCase):
         self.writes.get(timeout=60)
 
     def test_a_copy_that_is_cut_off_does_not_search_until_a_neighbour_answers(self):
-        self.start("--act", third_machines=[IS_SILENT] * 3)
+        self.start(dry_run=False, third_machines=[IS_SILENT] * 3)
         self.await_rounds(12)
         self.assertTrue(self.writes.empty())
 
     def test_a_node_without_an_address_is_named_in_the_log(self):
-        log = self.start("--act", n3=None).stderr
+        log = self.start(dry_run=False, n3=None).stderr
         self.assertIn("InternalIP", next(line for line in log if " n3:" in line))
 
     def test_a_node_without_a_label_is_in_the_default_zone(self):
-        self.start(f"--configure={account}/conf")
+        self.start(f"--write-config={account}/conf")
         while not (account / "conf").exists() or not (text := (account / "conf").read_text()):
             time.sleep(0.05)
         self.assertIn("name = n1\nzone = default\n", text)

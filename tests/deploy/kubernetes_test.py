@@ -142,16 +142,16 @@ class Page(unittest.TestCase):
     def test_the_default_has_no_right_to_change_pods(self):
         manifests = cluster.shell("helm template scripts/chart")
         self.assertNotIn("[patch]", manifests)
-        self.assertNotIn("--act", manifests)
+        self.assertIn("--dry-run", manifests)
 
     def test_a_misspelt_value_is_refused(self):
-        for name in "act", "kube.acts":
+        for name in "dryRun", "controller.dryrun", "kube.act":
             self.assertIn("schema", cluster.shell(f"! helm template scripts/chart --set {name}=true 2>&1"))
 
     def test_the_packet_memory_is_set_once_also_if_the_user_sets_it(self):
-        for config in "", "[eal]\nmemory_mb = 128":
+        for config in "", "[eal]\nmemory = 128MiB":
             manifests = cluster.shell("helm template scripts/chart -f -", input=json.dumps({"config": config}))
-            self.assertEqual(manifests.count("memory_mb"), 1)
+            self.assertEqual(manifests.count("memory ="), 1)
 
     def test_the_api_server_accepts_pods_that_poll(self):
         for name in "macvlan", "sriov":
@@ -278,7 +278,7 @@ class Faults(unittest.TestCase):
     def test_an_update_proceeds_past_a_dead_node(self):
         cluster.cut_power()
         wait_for("its pod is marked", lambda: ready_of(pod_on("n3"))["status"] == "False")
-        upgrade("--set podLabels.release=next,kube.podLabels.release=next")
+        upgrade("--set podLabels.release=next,controller.podLabels.release=next")
         ready = """get pods -l release=next -o jsonpath='{..conditions[?(@.type=="Ready")].status}'"""
         wait_for("both live Nodes run both new pods", lambda: kubectl(ready).count("True") == 4)
         cluster.restore_power()
@@ -293,7 +293,7 @@ class Faults(unittest.TestCase):
         required = "requiredDuringSchedulingIgnoredDuringExecution"
         nodes = {required: {"nodeSelectorTerms": [{"matchExpressions": [{"key": "pool", "operator": "Exists"}]}]}}
         values = {"affinity": {"nodeAffinity": nodes}, "updateStrategy": {"type": "OnDelete"}, "podAnnotations": {"a": 1},
-                  "kube": {"affinity": {"podAntiAffinity": {required: [{"topologyKey": "rack"}]}}},
+                  "controller": {"affinity": {"podAntiAffinity": {required: [{"topologyKey": "rack"}]}}},
                   "networkPolicy": {"enabled": True, "httpFrom": [{"podSelector": {}}]}}
         output = cluster.shell("helm template scripts/chart -f - | kubectl apply --server-side --force-conflicts --dry-run=server -o json -f -",
                                input=json.dumps(values))
@@ -314,7 +314,7 @@ class Faults(unittest.TestCase):
         kubectl(wait)
 
     def test_controllers_stay_on_separate_nodes_after_drains_and_rollouts(self):
-        upgrade("--set kube.podDisruptionBudget.enabled=true --wait")
+        upgrade("--set controller.podDisruptionBudget.enabled=true --wait")
         drain_controllers("n1 n2")
         self.assertEqual(controller_nodes(), ["n1", "n2", "n3"])
         restart_controllers()
@@ -322,11 +322,11 @@ class Faults(unittest.TestCase):
 
     def test_controllers_fit_a_cluster_with_two_untainted_nodes(self):
         kubectl("taint node n3 example=yes:NoSchedule")
-        upgrade("--set kube.podDisruptionBudget.enabled=true --wait")
+        upgrade("--set controller.podDisruptionBudget.enabled=true --wait")
         restart_controllers()
         drain_controllers("n1")
         self.assertEqual(controller_nodes(), ["n1", "n2"])
-        upgrade("--set 'kube.tolerations[0].key=example,kube.tolerations[0].value=yes' --wait")
+        upgrade("--set 'controller.tolerations[0].key=example,controller.tolerations[0].value=yes' --wait")
         self.assertEqual(items("deployments")[0]["spec"]["replicas"], 3)
         kubectl("taint node n3 example-")
 
@@ -395,7 +395,7 @@ class Faults(unittest.TestCase):
         kubectl("label node n1 only=this")
         cluster.shell("helm uninstall starling -n starling --wait --cascade foreground; "
                       "helm install starling scripts/chart -n starling --set nodeSelector.only=this --wait "
-                      "--set kube.podDisruptionBudget.enabled=true")
+                      "--set controller.podDisruptionBudget.enabled=true")
         kubectl("rollout status daemonset/starling --timeout 300s")
         self.assertEqual(kubectl("exec daemonset/starling -- starling members --names"), "n1\n")
         restart_controllers()

@@ -52,7 +52,7 @@ with tempfile.TemporaryDirectory() as temporary:
     folder = pathlib.Path(temporary)
     make_volumes()
     subprocess.run(in_pod("starling-kube", "--version"), check=True)
-    with subprocess.Popen(in_pod("starlingd", "--node.name=n1", "--cluster.name=pods", "--eal.memory_mb=64", f"--security.keys={folder}/keys",
+    with subprocess.Popen(in_pod("starlingd", "--node.name=n1", "--cluster.name=pods", "--eal.memory=64MiB", f"--security.key_file={folder}/keys",
                                  f"--control.socket={folder}/run/sock"), stdin=subprocess.DEVNULL) as node:
         try:
             end = time.monotonic() + 120

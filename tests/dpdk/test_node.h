@@ -17,7 +17,7 @@ class TestNode
              sl_bfd_board *bfd = nullptr, uint32_t bfd_sessions = 0)
     {
         uint8_t address[4] = {10, 0, 0, host};
-        EXPECT_EQ(sl_profile_load(&config, "edge"), 0);
+        EXPECT_EQ(sl_profile_load(&config, "fast"), 0);
         snprintf(config.cluster_name, sizeof(config.cluster_name), "test");
         snprintf(config.name, sizeof(config.name), "%s", name.c_str());
         config.max_members = 64;

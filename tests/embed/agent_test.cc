@@ -233,9 +233,9 @@ TEST(Agent, SaysWhyItDoesNotStart)
         {"one family", [](Agent &a) { a.options.advertise = "[::1]:0"; }},
         {"options.name", [](Agent &a) { a.node.name = nullptr; }},
         {"NULL", [](Agent &a) { a.options.node = nullptr; }},
-        {"max_keys",
+        {"kv_max_keys",
          [](Agent &a) {
-             static const char *const settings[] = {"max_keys=0", nullptr};
+             static const char *const settings[] = {"kv_max_keys=0", nullptr};
              a.node.settings = settings;
              a.options.tags = "role=cache";
          }},

@@ -16,7 +16,7 @@ Host::Host(Network &network, const std::string &host_name, uint8_t number)
     options.size_bytes = sizeof(options);
     options.cluster = "test";
     options.name = name.c_str();
-    options.profile = "edge";
+    options.profile = "fast";
     options.is_insecure = 1;
     options.max_members = 64;
     options.v4 = endpoint;

@@ -104,7 +104,7 @@ class ReplacedSigningKey : public NodeAlarms, public testing::WithParamInterface
   protected:
     void RestartWithNewKey()
     {
-        static const char *const settings[] = {"dead_retention=90s", "zone_patience=60s", nullptr};
+        static const char *const settings[] = {"dead_retention=90s", "zone_timeout=60s", nullptr};
         const Credentials *key = keys;
         for (Host *host : {&a, &b, &c}) {
             host->options.node_key = key++->texts[0].c_str();

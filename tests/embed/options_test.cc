@@ -43,7 +43,7 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
         {"a line in a name", "options.name", [](struct sl_node_options *o) { o->name = "a\nb"; }},
         {"Latin-1 in a zone", "options.zone",
          [](struct sl_node_options *o) { o->zone = "M\xfcnchen"; }},
-        {"no such profile", "lan, wan, edge and metered",
+        {"no such profile", "lan, wan, fast, or metered",
          [](struct sl_node_options *o) { o->profile = "moon"; }},
         {"no way to send", "options.send", [](struct sl_node_options *o) { o->send = nullptr; }},
         {"half a lender", "free_frame",
@@ -57,7 +57,8 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
         {"no key", "options.keys: line 1", [](struct sl_node_options *o) { o->keys = "secret"; }},
         {"implicit plaintext", "is_insecure",
          [](struct sl_node_options *o) { o->is_insecure = 0; }},
-        {"tiny frames", "frame_bytes", [](struct sl_node_options *o) { o->max_udp_payload = 100; }},
+        {"tiny frames", "max_udp_payload",
+         [](struct sl_node_options *o) { o->max_udp_payload = 100; }},
     };
     Network network;
     for (const Wrong &wrong : wrongs) {

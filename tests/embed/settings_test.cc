@@ -26,11 +26,11 @@ TEST(Settings, OverrideFieldsAndDerivedDefaultsInAnyOrder)
 {
     Network network;
     Host a(network, "a", 1);
-    const char *settings[] = {"zone_patience=7s",
+    const char *settings[] = {"zone_timeout=7s",
                               "protocol.max_pause=2s",
                               "max_members=100",
                               "gossip_mode=pull",
-                              "byte_cap=none",
+                              "bandwidth_limit=none",
                               "dead_retention=2h",
                               nullptr};
     a.options.settings = settings;
@@ -57,11 +57,26 @@ TEST(Settings, ErrorsNameTheSetting)
     EXPECT_EQ(ErrorOf("gossip_fanout=0"), "gossip_fanout is 0, must be within 1 and 16");
     EXPECT_EQ(ErrorOf("port.dscp=64"), "invalid setting dscp=64: must be within 0 and 63");
     EXPECT_EQ(ErrorOf("dscp=1", "port.dscp=2"), "duplicate setting 'port.dscp=2'; keep one");
-    EXPECT_EQ(ErrorOf("max_keys=9", "max_member_keys=10").find("invalid setting max_member_keys"),
+    EXPECT_EQ(ErrorOf("kv_max_keys=9", "kv_max_member_keys=10")
+                  .find("invalid setting kv_max_member_keys"),
               0u);
-    EXPECT_EQ(ErrorOf("max_keys=0", "start_drained=yes").find("invalid setting start_drained"), 0u);
+    EXPECT_EQ(ErrorOf("kv_max_keys=0", "start_drained=yes").find("invalid setting start_drained"),
+              0u);
     for (const char *unknown : {"", "max_pause", "port.max_pause=1s", "max=1"})
         EXPECT_EQ(ErrorOf(unknown).find("unknown setting"), 0u) << unknown;
+}
+
+TEST(Settings, RenamedSettingOrProfileNamesItsReplacement)
+{
+    for (const char *setting : {"byte_cap=1MB", "protocol.byte_cap=1MB"})
+        EXPECT_EQ(ErrorOf(setting),
+                  "unknown setting 'byte_cap'; it was renamed to 'bandwidth_limit'");
+    Network network;
+    Host host(network, "a", 1);
+    char errbuf[SL_ERRBUF_SIZE] = "";
+    host.options.profile = "edge";
+    EXPECT_EQ(sl_node_create(&host.options, network.now_ns, &host.node, errbuf), -EINVAL);
+    EXPECT_STREQ(errbuf, "invalid profile 'edge': it was renamed to 'fast'");
 }
 
 TEST(Settings, NodeThatStartsDrainedIsNeverUpUntilItResumes)

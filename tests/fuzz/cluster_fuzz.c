@@ -330,7 +330,7 @@ static struct sl_node_options options_of(struct host *h)
         .v4 = is_mixed && number == NODES - 1 ? none : address_of(number, 0, false),
         .v6 = is_mixed && number > 0 ? address_of(number, 0, true) : none,
         .second = run.mode & PLANES ? address_of(number, 1, false) : none,
-        .profile = run.mode & EDGE ? "edge" : "lan",
+        .profile = run.mode & EDGE ? "fast" : "lan",
         .keys = run.mode & SEALED ? key_files[0] : NULL,
         .is_insecure = 1,
         .max_members = MEMBERS_MAX,

@@ -199,7 +199,7 @@ static void command(struct run *r)
 
 static void configure(struct run *r)
 {
-    SL_ASSERT(sl_profile_load(&r->config, take(r, 1) % 2 ? "lan" : "edge") == 0);
+    SL_ASSERT(sl_profile_load(&r->config, take(r, 1) % 2 ? "lan" : "fast") == 0);
     strcpy(r->config.cluster_name, "murmuration");
     strcpy(r->config.name, "merlin");
     strcpy(r->config.zone, "aerie");

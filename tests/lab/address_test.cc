@@ -115,7 +115,7 @@ class OwnAddress : public Machine
   protected:
     static Flags seeds(const std::string &list)
     {
-        return {"--port.address=", "--port.spec=udp", "--join.seeds=" + list};
+        return {"--port.address=", "--port.device=udp", "--join.seeds=" + list};
     }
 
     static testing::AssertionResult reaches_all(const Node &node)

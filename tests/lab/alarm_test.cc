@@ -58,7 +58,7 @@ class Zones : public Alarm
             cluster.push_back(std::make_unique<Node>(net(), number));
             cluster.back()->start({"--node.zone=" + zone, "--cluster.profile=lan",
                                    "--protocol.max_pause=1s", "--protocol.max_members=64",
-                                   "--eal.huge=no"});
+                                   "--eal.hugepages=no"});
         }
         return cluster;
     }

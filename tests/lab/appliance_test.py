@@ -53,9 +53,9 @@ class Appliance(unittest.TestCase):
     def begin(self, number, port, *options, cpus=CPUS):
         with open(self.path / f"{number}.log", "wb") as log:
             node = subprocess.Popen(
-                [STARLINGD, "--cluster.name=lab", f"--node.name=n{number}", f"--port.spec={port}",
-                 f"--port.address=10.77.0.{number}/24", f"--security.keys={self.path}/keys", "--eal.huge=no",
-                 f"--control.socket={self.path}/{number}.sock", "--eal.memory_mb=128", *options],
+                [STARLINGD, "--cluster.name=lab", f"--node.name=n{number}", f"--port.device={port}",
+                 f"--port.address=10.77.0.{number}/24", f"--security.key_file={self.path}/keys", "--eal.hugepages=no",
+                 f"--control.socket={self.path}/{number}.sock", "--eal.memory=128MiB", *options],
                 stderr=log, env={**os.environ, "RUNTIME_DIRECTORY": str(self.path)},
                 preexec_fn=lambda: os.sched_setaffinity(0, cpus))
         self.addCleanup(node.wait)

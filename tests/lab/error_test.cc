@@ -39,7 +39,7 @@ class Error : public LabTest
     {
         auto files = listing();
         if (!started)
-            node->start({"--eal.huge=no"});
+            node->start({"--eal.hugepages=no"});
         EXPECT_EQ(node->process().ends(), code);
         std::string said = node->process().err();
         EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
@@ -98,14 +98,14 @@ TEST_F(Error, AConfigurationFileThatIsMissing)
 
 TEST_F(Error, AnInterfaceThatIsMissing)
 {
-    std::string where = edit("spec = af_packet:eth0", "spec = af_packet:eth9");
+    std::string where = edit("device = af_packet:eth0", "device = af_packet:eth9");
     expect_refusal(1, {where, "eth9", "ip link"});
 }
 
 TEST_F(Error, AnAddressThatTheKernelHasOnTheInterfaceToo)
 {
     net().bash("ip -n ${LAB}1 address add 10.77.0.1/16 dev eth0");
-    expect_refusal(1, {node->config, "the kernel has 10.77.0.1 on eth0", "port.spec = udp"});
+    expect_refusal(1, {node->config, "the kernel has 10.77.0.1 on eth0", "port.device = udp"});
 }
 
 TEST_F(Error, AnIPv6AddressThatTheKernelHasOnTheInterfaceToo)
@@ -121,7 +121,7 @@ TEST_F(Error, NoPermission)
 {
     chmod(node->config.c_str(), 0644);
     started = true;
-    node->start({"--security.mode=off"}, /* it may not read the key file either */
+    node->start({"--security.encryption=off"}, /* it may not read the key file either */
                 {"setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"});
     expect_refusal(1, {node->config, "no permission", "CAP_NET_RAW"});
 }
@@ -145,11 +145,11 @@ TEST_F(Error, AControlSocketWhoseFolderIsMissing)
 
 TEST_F(Error, TooFewHugePages)
 {
-    edit("huge = no", "huge = yes");
-    edit("memory_mb = 72", "memory_mb = 1000000");
+    edit("hugepages = no", "hugepages = yes");
+    edit("memory = 72MiB", "memory = 1000000MiB");
     started = true;
     node->start();
-    expect_refusal(1, {"huge", "memory_mb"});
+    expect_refusal(1, {"huge", "memory"});
 }
 } // namespace
 } // namespace lab

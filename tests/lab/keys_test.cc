@@ -258,7 +258,7 @@ class Keys : public LabTest
                 const std::string own = n(number).keys + ".own";
                 ASSERT_EQ(n(number).ask({"cert", "keygen", own})->ends(), 0);
                 flags.insert(flags.end(),
-                             {"--security.signed_claims=yes", "--security.node_key=" + own});
+                             {"--security.signing=on", "--security.node_key_file=" + own});
             }
             n(number).start(flags);
         }
@@ -467,11 +467,11 @@ TEST_F(Keys, ANodeInTheClearAndTheSealedOnesSayWhyTheyDoNotMeet)
     ASSERT_NO_FATAL_FAILURE(start(1, 2));
     Node clear(net(), 2);
     Flags flags = PATIENT;
-    flags.push_back("--security.mode=off");
+    flags.push_back("--security.encryption=off");
     clear.start(flags);
     EXPECT_TRUE(n(1).says({"info"}, "not-sealed"));
     EXPECT_EQ(clear.info("security"), "off");
-    EXPECT_NE(clear.ask({"keyring"})->out().find("security.mode = off"), std::string::npos);
+    EXPECT_NE(clear.ask({"keyring"})->out().find("security.encryption = off"), std::string::npos);
 }
 } // namespace
 } // namespace lab

@@ -195,7 +195,7 @@ TEST_F(Link, AnInterfaceThatIsDeletedAndMadeAgainIsOpenedAgainOverAfPacket)
 TEST_F(Link, ANodeOnAfXdpEndsWhenItsInterfaceIsMadeAgainAndIsBackAfterAStart)
 {
     for (const char *port : {"af_xdp:eth0", "af_xdp:eth0,shared"}) {
-        const Flags flags = {std::string("--port.spec=") + port};
+        const Flags flags = {std::string("--port.device=") + port};
         Cluster cluster = start_cluster(net(), NODES, flags);
         ASSERT_TRUE(formed(cluster));
         net().bash("lab_unplug 2");
@@ -211,7 +211,7 @@ TEST_F(Link, ANodeOnAfXdpEndsWhenItsInterfaceIsMadeAgainAndIsBackAfterAStart)
 
 TEST_F(Link, ANodeOnAfXdpEndsWhenItsProgramIsRemoved)
 {
-    for (const char *port : {"--port.spec=af_xdp:eth0", "--port.spec=af_xdp:eth0,shared"}) {
+    for (const char *port : {"--port.device=af_xdp:eth0", "--port.device=af_xdp:eth0,shared"}) {
         Node node(net(), 2);
         node.start({port});
         ASSERT_TRUE(says(node, "up"));
@@ -238,7 +238,8 @@ TEST_F(Link, QueuesThatAfXdpDoesNotReadAreNamedUntilTheCardHasFewer)
 
 TEST_F(Link, AnInterfaceMadeAgainThatDoesNotServeIsTriedAgain)
 {
-    Cluster cluster = start_cluster(net(), NODES, {"--port.mtu=0", "--protocol.frame_bytes=1400"});
+    Cluster cluster =
+        start_cluster(net(), NODES, {"--port.mtu=0", "--protocol.max_udp_payload=1400"});
     ASSERT_TRUE(formed(cluster));
     net().bash("lab_unplug 2");
     EXPECT_TRUE(says(*cluster[1], "gone"));
@@ -303,7 +304,7 @@ TEST_F(Link, UdpFramesAreNotMergedWhileTheNodeRuns)
 /* This happens beside VPP. The client needs its server's socket to start, but not to go on. */
 TEST_F(Link, EitherEndOfAMemifMayEndOrCrashAndStartAgain)
 {
-    const std::string port = "--port.spec=memif:" + folder() + "/memif.sock";
+    const std::string port = "--port.device=memif:" + folder() + "/memif.sock";
     const Flags as_owner = {port, "--security.user=root"}; /* of the socket and its folder */
     Node server(net(), 1), client(net(), 2);
     auto serve = [&] {

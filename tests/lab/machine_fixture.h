@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Machines whose nodes use the card and address that they have (port.spec = udp). */
+/* Machines whose nodes use the card and address that they have (port.device = udp). */
 #include <unistd.h>
 
 #include "tests/lab/fixture/node.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Nodes on the card and address that a machine has (port.spec = udp). */
+/* Nodes on the card and address that a machine has (port.device = udp). */
 #include <signal.h>
 
 #include "tests/lab/machine_fixture.h"
@@ -45,8 +45,8 @@ TEST_F(Machine, RunsANodeOfAnOrdinaryUserWithoutAnyRight)
     first.start();
     net().bash("install -o 65534 -m 600 \"$RUN/n2.keys\" \"$RUN/n2.nobody\"");
     net().bash("install -d -o 65534 \"$RUN/n2.d\"");
-    ordinary.start({"--security.keys=" + folder() + "/n2.nobody",
-                    "--control.socket=" + folder() + "/n2.d/sock", "--authority.saved="},
+    ordinary.start({"--security.key_file=" + folder() + "/n2.nobody",
+                    "--control.socket=" + folder() + "/n2.d/sock", "--authority.cache_file="},
                    NOBODY);
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
     ordinary.process().signal(SIGTERM);
@@ -108,7 +108,7 @@ TEST_F(Machine, GetsTheConfiguredAddressLateAndItsNodeWaits)
 TEST_F(Machine, LacksTheInterfaceAndItsNodeNamesIt)
 {
     Node node(net(), 1, "udp");
-    node.start({"--port.address=", "--port.spec=upd"});
+    node.start({"--port.address=", "--port.device=upd"});
     EXPECT_TRUE(node.logs("does not have an interface 'upd'"));
 }
 
@@ -164,7 +164,7 @@ TEST_F(Machine, ReachesOthersByOneFamilyAloneAndItsNodeTakesThat)
 TEST_F(Machine, HasItsDefaultRouteElsewhereAndItsNodeTakesTheWayToANamedSeed)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
-    const Flags named = {"--port.address=", "--port.spec=udp", "--join.seeds=seed"};
+    const Flags named = {"--port.address=", "--port.device=udp", "--join.seeds=seed"};
     for (int machine : {1, 2})
         add_way_out(machine, "10.0.2.15/24", "10.0.2.2");
     const Process::Command wrapper = with_seed_at("10.77.0.1");
@@ -180,7 +180,7 @@ TEST_F(Machine, HasADefaultRouteOfTheOtherFamilyAndItsNodeTakesThatOfANamedSeed)
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     add_way_out(2, "fd00::ac:2/118 nodad", "fd00::ac:1");
     first.start();
-    second.start({"--port.address=", "--port.spec=udp", "--join.seeds=seed"},
+    second.start({"--port.address=", "--port.device=udp", "--join.seeds=seed"},
                  with_seed_at("10.77.0.1"));
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
@@ -233,7 +233,7 @@ TEST_F(Machine, LosesItsAddressAndItsNodeDoesNotTakeOneOfContainers)
                "ip -n \"${LAB}2\" link set container up\n"
                "ip -n \"${LAB}2\" link set docker0 up");
     first.start(ANY_ADDRESS);
-    second.start({"--port.address=", "--port.spec=udp"});
+    second.start({"--port.address=", "--port.device=udp"});
     ASSERT_TRUE(is_at(first, "n2", "10.77.0.2"));
     address(2, "delete 10.77.0.2/24");
     EXPECT_TRUE(second.suffers("link"));
@@ -245,7 +245,7 @@ TEST_F(Machine, HasOnlyAnAddressOfContainersAtFirstAndItsNodeWaits)
     address(2, "flush");
     net().bash("ip -n \"${LAB}2\" link add docker0 up type bridge\n"
                "ip -n \"${LAB}2\" address add 172.17.0.1/16 dev docker0");
-    node.start({"--port.address=", "--port.spec=udp"});
+    node.start({"--port.address=", "--port.device=udp"});
     EXPECT_TRUE(node.logs("does not have an address"));
 }
 
@@ -287,7 +287,7 @@ TEST_F(Machine, LosesItsCarrierAndItsNodeSaysSo)
 
 TEST_F(Machine, HasAnotherWayToItsNodesAddress)
 {
-    Cluster cluster = start_cluster(net(), 2, {"--port.spec=udp"}, "udp");
+    Cluster cluster = start_cluster(net(), 2, {"--port.device=udp"}, "udp");
     ASSERT_TRUE(formed(cluster));
     net().bash(
         "ip netns exec \"${LAB}2\" sysctl -qw net.ipv4.conf.all.ignore_routes_with_linkdown=1 "
@@ -299,7 +299,7 @@ TEST_F(Machine, HasAnotherWayToItsNodesAddress)
         "ip -n \"${LAB}sw\" link set p2 down\n"
         "ip -n \"${LAB}1\" neighbour flush dev eth0");
     cluster[0]->crash();
-    cluster[0]->start({"--port.spec=udp"});
+    cluster[0]->start({"--port.device=udp"});
     EXPECT_TRUE(formed(cluster));
     EXPECT_EQ(cluster[1]->alarm("link"), "");
 }

@@ -38,7 +38,7 @@ class Nic : public LabTest
     static void add_vip(const Node &node, const std::string &options)
     {
         std::ofstream(node.config, std::ios::app)
-            << "[owners]\nwitnesses = n1\n[owner vip]\nprefer = any\ncandidates = n1\n"
+            << "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\n"
             << options;
     }
 
@@ -67,7 +67,7 @@ class HostGuard : public Nic
     {
         std::vector<std::string> outputs;
         for (const std::string spec : {"af_xdp:eth0", "pci:0000:3b:00.0"}) {
-            run({"sed", "-i", "s/^spec = .*/spec = " + spec + "/", node->config});
+            run({"sed", "-i", "s/^device = .*/device = " + spec + "/", node->config});
             for (const char *program : {SL_DAEMON_PROGRAM " --check", SL_CLI_PROGRAM " doctor"})
                 outputs.push_back(shell("mount --bind " + scratch + "/sys/bus /sys/bus\n" +
                                         program + " --config " + node->config +
@@ -86,7 +86,7 @@ class HostGuard : public Nic
     {
         for (const std::string &output : verdicts())
             ASSERT_PRED_FORMAT2(IsSubstring, "the kernel has " + use, output);
-        node->start({"--port.spec=af_xdp:eth0"});
+        node->start({"--port.device=af_xdp:eth0"});
         EXPECT_EQ(node->process().ends(), 1);
         EXPECT_PRED_FORMAT2(IsSubstring, use, node->process().err());
     }
@@ -159,7 +159,7 @@ TEST_F(HostGuard, SharedPortRefusesHostAddressOnBridge)
 {
     shell("ip link add br0 up type bridge; ip link set eth0 master br0\n"
           "ip address add 10.77.0.1/24 dev br0");
-    node->start({"--port.spec=af_xdp:eth0,shared"});
+    node->start({"--port.device=af_xdp:eth0,shared"});
     EXPECT_EQ(node->process().ends(), 1);
     EXPECT_PRED_FORMAT2(IsSubstring, "10.77.0.1 on br0", node->process().err());
 }
@@ -226,7 +226,7 @@ TEST_F(EmulatedNic, ResetMovesVipOfPortToOnlyPeer)
     Node node(net(), 1, "af_packet", "af_packet"), peer(net(), 2, "af_packet", "af_packet");
     for (const Node *each : {&node, &peer})
         std::ofstream(each->config, std::ios::app)
-            << "[owners]\nwitnesses = n1, n2\n[owner vip]\nprefer = any\ncandidates = n1, n2\n"
+            << "[failover]\nvoters = n1, n2\n[vip vip]\nrequire_quorum = no\ncandidates = n1, n2\n"
                "address = 10.77.0.100/24\n";
     node.start({"--protocol.max_pause=3s"}, emulation);
     ASSERT_TRUE(node.logs("this node serves group"));
@@ -287,7 +287,7 @@ TEST_F(Nic, ExitKeepsForeignXdpProgramAndMtu)
           program);
     for (const std::string spec : {"af_xdp:eth0", "af_xdp:eth0,shared"}) {
         Node node(net(), 1);
-        node.start({"--port.spec=" + spec, "--port.mtu=1600"});
+        node.start({"--port.device=" + spec, "--port.mtu=1600"});
         ASSERT_TRUE(node.logs("is up"));
         shell("ip -force link set eth0 mtu 1700 xdp object " + program + " section xdp");
         node.process().signal(SIGTERM);
@@ -346,15 +346,15 @@ TEST_F(Nic, MemifSecretAppearsInNoOutput)
 {
     const std::string spec = "memif:" + scratch + "/m,secret=Sesame42,role=server";
     Node node(net(), 1);
-    node.start({"--port.spec=" + spec});
+    node.start({"--port.device=" + spec});
     ASSERT_TRUE(node.suffers("link"));
     EXPECT_PRED_FORMAT2(IsSubstring, "secret=*,role=server", node.info("port"));
     EXPECT_PRED_FORMAT2(IsNotSubstring, "Sesame", node.ask({"info"})->out() + node.process().err());
     node.crash();
     for (const char *invalid :
-         {"--port.spec=memif:/m,secret=Sesame42,role", "--port.spec=memfi:/m,secret=Sesame42",
-          "--port.spec=memif:secret=Sesame42", "--port.spec=memif:m,secret = Sesame42",
-          "--port.spec=memif:m,secret=Sesame42", "memif:/m,secret=Sesame42"}) {
+         {"--port.device=memif:/m,secret=Sesame42,role", "--port.device=memfi:/m,secret=Sesame42",
+          "--port.device=memif:secret=Sesame42", "--port.device=memif:m,secret = Sesame42",
+          "--port.device=memif:m,secret=Sesame42", "memif:/m,secret=Sesame42"}) {
         node.start({invalid});
         EXPECT_EQ(node.process().ends(), 2);
         EXPECT_PRED_FORMAT2(IsNotSubstring, "Sesame", node.process().err());

@@ -67,7 +67,7 @@ TEST_F(Operator, AProgramOfTheirsSeesNewMembersWithTheirTagsAndChangesOfTags)
                         << list << "\n";
     std::filesystem::permissions(hook, std::filesystem::perms::owner_all);
     Node node(net(), 1, "udp"), other(net(), 2, "udp");
-    node.start({"--hook.program=" + hook, "--hook.events=traffic"});
+    node.start({"--hook.program=" + hook, "--hook.events=up-set"});
     const auto lists = [&](const std::string &names) {
         return await("the hook has listed '" + names + "'", [&] {
             return net().bash("[ -s " + list + " ] && tail -n 1 " + list + " || true") ==
@@ -90,7 +90,7 @@ TEST_F(Operator, AProgramOfTheirsRunsAgainWhenTheLinkIsBack)
 {
     const std::string example = std::string(SL_SOURCE_ROOT) + "/scripts/examples/next-hops";
     Node node(net(), 1, "udp"), other(net(), 2, "udp");
-    node.start({"--hook.program=" + example, "--hook.events=traffic"},
+    node.start({"--hook.program=" + example, "--hook.events=up-set"},
                {"env", "NEXT_HOPS_DEVICE=eth0", "NEXT_HOPS_ROUTES=198.51.100.0/24"});
     other.start();
     auto has_route = [&] {
@@ -113,7 +113,7 @@ TEST_F(Operator, ASighupTakesOverWhatItCanAndNamesWhatItCannot)
     ASSERT_TRUE(is_member(node));
     std::ifstream before(node.config);
     std::string text((std::istreambuf_iterator<char>(before)), {});
-    text.replace(text.find("edge"), 4, "lan");
+    text.replace(text.find("fast"), 4, "lan");
     std::ofstream(node.config) << text << "[log]\nlevel = debug\n";
     node.process().signal(SIGHUP);
     EXPECT_TRUE(node.logs("applied: log.level; needs a restart: cluster.profile"));

@@ -125,7 +125,7 @@ TEST_F(Planes, TheDoctorFindsARouteThatLeadsBothThroughOneInterface)
 {
     Node &n1 = add("udp", "udp");
     add("udp", "udp").start(patient);
-    n1.start({patient[0], "--port.b.spec=udp"});
+    n1.start({patient[0], "--port.b.device=udp"});
     ASSERT_TRUE(formed(cluster));
     EXPECT_FALSE(doctor_says("in both planes"));
     net().bash("ip -n \"${LAB}1\" route add 10.79.0.2 via 10.77.0.2");
@@ -213,8 +213,8 @@ TEST_F(Planes, ANodeWhosePortsAreSwappedSaysSoUntilTheyAreExchanged)
     add("udp", "udp").start(patient);
     ASSERT_TRUE(formed(cluster));
     Node &n3 = add("udp", "udp");
-    n3.start(
-        {"--port.spec=udp:eth1", "--port.address=", "--port.b.spec=udp:eth0", "--port.b.address="});
+    n3.start({"--port.device=udp:eth1", "--port.address=", "--port.b.device=udp:eth0",
+              "--port.b.address="});
     EXPECT_TRUE(n3.logs("the two ports seem swapped: this node's address in plane b, 10.77.0.3"));
     EXPECT_NE(n3.alarm("planes-swapped"), "");
     EXPECT_EQ(cluster[0]->alarm("planes-swapped"), "");

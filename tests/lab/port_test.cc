@@ -165,8 +165,8 @@ TEST_F(Port, PacketsAsLongAsConfiguredArriveAndAreSent)
                    "; done; ip -n \"${LAB}sw\" link set br0 mtu " + bytes +
                    "; ip -n \"${LAB}sw\" address replace 10.77.0.9/24 dev br0");
         Node node(net(), 1, port);
-        node.start({"--port.mtu=" + bytes, "--protocol.frame_bytes=" + std::to_string(mtu - 48),
-                    "--eal.memory_mb=128", "--eal.huge=no"});
+        node.start({"--port.mtu=" + bytes, "--protocol.max_udp_payload=" + std::to_string(mtu - 48),
+                    "--eal.memory=128MiB", "--eal.hugepages=no"});
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
         EXPECT_TRUE(await("whole packets come back", [&] { return echoes(net(), payload); }))
             << port;
@@ -244,14 +244,14 @@ TEST_F(Port, ANodeThatLosesFramesIsWellOnceWhoeverSharesItsCpuIsMoved)
 TEST_F(Port, PacketsTooLongForTheKindOfPortAreRefusedAtStart)
 {
     Node node(net(), 1, "af_xdp");
-    node.start({"--port.mtu=9000", "--protocol.frame_bytes=8952", "--eal.memory_mb=128"});
+    node.start({"--port.mtu=9000", "--protocol.max_udp_payload=8952", "--eal.memory=128MiB"});
     EXPECT_EQ(node.process().ends(), 1);
     EXPECT_NE(node.process().err().find("carries packets of at most"), std::string::npos);
 }
 
 TEST_F(Port, TwoNodesFormWithoutHugePages)
 {
-    EXPECT_TRUE(formed(start_cluster(net(), 2, {"--eal.huge=no"})));
+    EXPECT_TRUE(formed(start_cluster(net(), 2, {"--eal.hugepages=no"})));
 }
 
 /* Another process may take the last huge pages between the node's check and DPDK's, which reads
@@ -268,7 +268,7 @@ TEST_F(Port, ANodeTakesOrdinaryPagesIfDpdkFindsNoHugeOnes)
         "exec \"$@\"",
         "without"};
     Node node(net(), 1);
-    node.start({"--eal.huge=auto"}, without);
+    node.start({"--eal.hugepages=auto"}, without);
     EXPECT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << node.process().err();
     EXPECT_NE(node.process().err().find("packet memory is in ordinary pages"), std::string::npos);
     node.process().signal(SIGTERM);

@@ -37,11 +37,11 @@ class Rate(unittest.TestCase):
         self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="starling-rate-")))
         run(BUILD / "starling", "keygen", self.path / "keys")
 
-    def start(self, name="dut", port=f"spec = af_packet:eth1\naddress = {NODE}/24", more="", keys=None):
-        keys = keys or f"keys = {self.path}/keys"
+    def start(self, name="dut", port=f"device = af_packet:eth1\naddress = {NODE}/24", more="", keys=None):
+        keys = keys or f"key_file = {self.path}/keys"
         (self.path / f"{name}.conf").write_text(
             f"[cluster]\nname = lab\n[node]\nname = {name}\n[port]\n{port}\n[security]\n{keys}\n"
-            f"[control]\nsocket = {self.path}/{name}.sock\n[eal]\nhuge = no\nmemory_mb = 96\n{more}\n")
+            f"[control]\nsocket = {self.path}/{name}.sock\n[eal]\nhugepages = no\nmemory = 96MiB\n{more}\n")
         node = self.node = subprocess.Popen([BUILD / "starlingd", "--config", self.path / f"{name}.conf"], stderr=subprocess.DEVNULL)
         self.addCleanup(node.wait)
         self.addCleanup(node.terminate)
@@ -88,7 +88,7 @@ class Rate(unittest.TestCase):
         self.assertEqual(sorted(self.statuses()), ["alive"] + 99 * ["left"])
 
     def test_a_node_in_the_clear_and_over_ipv6_answers(self):
-        self.start(port="spec = af_packet:eth1\naddress6 = fd77::1/64\nudp_port = 7000\nvlan = 7", keys="mode = off")
+        self.start(port="device = af_packet:eth1\naddress6 = fd77::1/64\nudp_port = 7000\nvlan = 7", keys="encryption = off")
         result = self.generate(*SLOW)
         self.assert_answered(result)
         self.assertFalse(result["sealed"])
@@ -103,22 +103,22 @@ class Rate(unittest.TestCase):
         self.assert_answered(self.generate(*SLOW, "--mac", mac))
 
     def test_a_port_can_be_named_with_the_address(self):
-        self.start(port=f"spec = af_packet:eth1\naddress = {NODE}/24\nudp_port = 7000")
-        (self.path / "dut.conf").write_text(f"[cluster]\nname = lab\n[security]\nkeys = {self.path}/keys\n")
+        self.start(port=f"device = af_packet:eth1\naddress = {NODE}/24\nudp_port = 7000")
+        (self.path / "dut.conf").write_text(f"[cluster]\nname = lab\n[security]\nkey_file = {self.path}/keys\n")
         self.assert_answered(self.generate(*SLOW, "--to", f"{NODE}:7000"))
 
     def test_a_node_that_ends_amid_the_run_gives_no_figures(self):
-        self.start(more="[protocol]\nbyte_cap = none")
+        self.start(more="[protocol]\nbandwidth_limit = none")
         generator = self.begin("--records", 0, "--members", 100, "--pps", 200, "--repetitions", 2)
         wait_for("the load runs", lambda: self.stats()["records"]["pings_answered"] > 20)
         self.node.kill()
         shown, said = generator.communicate(timeout=60)
         self.assertEqual((generator.returncode, shown), (1, ""))
         self.assertIn("It has stopped", said)
-        self.assertNotIn("byte_cap", said)
+        self.assertNotIn("bandwidth_limit", said)
 
     def test_a_signal_during_a_trial_restores_the_interface(self):
-        self.start(more="[protocol]\nbyte_cap = none")
+        self.start(more="[protocol]\nbandwidth_limit = none")
         for number, port in ((signal.SIGINT, "af_packet:eth2"), (signal.SIGTERM, "af_xdp:eth2")):
             answered = self.stats()["records"]["pings_answered"]
             generator = self.begin("--records", 0, "--members", 100, "--pps", 200, "--repetitions", 30, port=port)
@@ -147,8 +147,8 @@ class Rate(unittest.TestCase):
 
     @unittest.skipIf(len(os.sched_getaffinity(0)) < 2, "each queue needs a CPU")
     def test_two_queues_reach_two_workers_in_parts_that_are_sealed_ahead(self):
-        self.start(port=f"spec = memif:{self.path}/memif,role=server\naddress = {NODE}/24",
-                   more="[workers]\ncount = 1\n[protocol]\nbyte_cap = none")
+        self.start(port=f"device = memif:{self.path}/memif,role=server\naddress = {NODE}/24",
+                   more="[workers]\ncount = 1\n[protocol]\nbandwidth_limit = none")
         result = self.generate("--members", 1000, "--queues", 2, "--ahead", 65536, "--trial-ms", 500, "--repetitions", 1,
                                port=f"memif:{self.path}/memif")
         self.assert_answered(result)
@@ -157,7 +157,7 @@ class Rate(unittest.TestCase):
 
     def test_a_memif_with_a_secret_refuses_others_and_the_result_omits_it(self):
         port = f"memif:{self.path}/memif"
-        self.start(port=f"spec = {port},role=server,secret=hush\naddress = {NODE}/24")
+        self.start(port=f"device = {port},role=server,secret=hush\naddress = {NODE}/24")
         self.generate(*SLOW, port=port, status=1)
         self.assertIn("the same id and secret", self.said)
         self.assertEqual(self.generate(*SLOW, port=f"{port},secret=hush")["port"], port)
@@ -165,13 +165,13 @@ class Rate(unittest.TestCase):
     def test_the_cap_is_named_only_if_it_limits(self):
         options = ("--members", 100, "--records", 0, "--trial-ms", 300, "--repetitions", 1)
         # A busy machine does not reach the default cap of a node's first minute.
-        self.start(more="[protocol]\nbyte_cap_joining = 250000")
+        self.start(more="[protocol]\njoin_bandwidth_limit = 250000")
         self.assertTrue(self.generate(*options)["capped"])
-        self.assertIn("protocol.byte_cap = none", self.said)
+        self.assertIn("protocol.bandwidth_limit = none", self.said)
         self.assertTrue(self.generate(*options, "--pps", 50, "--trial-ms", 40, "--search")["capped"])
         self.doCleanups()
         self.setUp()
-        self.start(more="[protocol]\nbyte_cap = none")
+        self.start(more="[protocol]\nbandwidth_limit = none")
         self.assertFalse(self.generate(*options)["capped"])
         self.assertGreater(self.stats()["budget"]["charged_bytes"], 250000)
 
@@ -179,7 +179,7 @@ class Rate(unittest.TestCase):
         """Drops the frames that match an nftables rule. Only a node behind the kernel is affected."""
         run("ip", "address", "add", f"{NODE}/24", "dev", "eth1")
         self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
-        self.start(port=f"address = {NODE}/24", more="[protocol]\nbyte_cap = none")
+        self.start(port=f"address = {NODE}/24", more="[protocol]\nbandwidth_limit = none")
         run("nft", f"add table ip t; add chain ip t c {{ type filter hook input priority 0; }}; add rule ip t c {rule} drop")
         self.addCleanup(run, "nft", "delete table ip t")
 
@@ -200,7 +200,7 @@ class Rate(unittest.TestCase):
         self.assertNotRegex(self.said, "cap|keys")
 
     def test_pings_that_the_generator_is_too_slow_for_are_not_the_nodes_loss(self):
-        self.start(more="[protocol]\nbyte_cap = none")
+        self.start(more="[protocol]\nbandwidth_limit = none")
         result = self.generate(*SLOW, "--records", 0, "--pps", 1000000000, "--ahead", 65536)
         self.assertGreater(result["generator"]["unsent"], 10 * result["offered"])
         self.assertGreater(result["generator"]["late"], 0)
@@ -219,7 +219,7 @@ class Rate(unittest.TestCase):
     def test_a_buffer_does_not_raise_the_rate_above_the_links(self):
         run("ip", "address", "add", f"{NODE}/24", "dev", "eth1")
         self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
-        self.start(port=f"address = {NODE}/24", more="[protocol]\nbyte_cap = none")
+        self.start(port=f"address = {NODE}/24", more="[protocol]\nbandwidth_limit = none")
         answer_bytes = 138
         run("tc", "qdisc", "add", "dev", "eth1", "root", "tbf", "rate", 1000 * answer_bytes * 8, "burst", 1400, "limit", 100000)
         self.addCleanup(run, "tc", "qdisc", "del", "dev", "eth1", "root")
@@ -227,7 +227,7 @@ class Rate(unittest.TestCase):
         self.assertLess(result["answered_max"], 1100)
 
     def test_a_log_has_an_interval_for_each_second_of_each_trial(self):
-        self.start(more="[protocol]\nbyte_cap = none")
+        self.start(more="[protocol]\nbandwidth_limit = none")
         result = self.generate(*SLOW, "--trial-ms", 1200, "--repetitions", 2, "--hdr", self.path / "far.hlog")
         intervals = read_log(self.path / "far.hlog")["NO TAG"]["intervals"]
         self.assertEqual(len({interval["start_ms"] for interval in intervals}), 4)
@@ -241,7 +241,7 @@ class Rate(unittest.TestCase):
 
     def test_a_cluster_in_use_gets_no_invented_members_and_keeps_its_addresses(self):
         self.start()
-        self.start("other", port="spec = af_packet:eth2\naddress = 10.77.0.2/24", more=f"[join]\nseeds = {NODE}")
+        self.start("other", port="device = af_packet:eth2\naddress = 10.77.0.2/24", more=f"[join]\nseeds = {NODE}")
         wait_for("two members", lambda: self.statuses() == ["alive", "alive"])
         self.generate(*SLOW, port="af_packet:eth1", status=1)
         self.assertIn("name a free one with --from", self.said)
@@ -258,7 +258,7 @@ class Rate(unittest.TestCase):
         self.assertEqual(self.statuses(), ["alive"])
 
     def test_a_search_goes_beyond_the_rate_that_it_starts_from(self):
-        self.start(more="[protocol]\nbyte_cap = none")
+        self.start(more="[protocol]\nbandwidth_limit = none")
         result = self.generate(*SLOW, "--search", "--trial-ms", 100, "--records", 0)
         self.assertGreater(result["search"]["pdr_pps"], 2 * 200)
 
@@ -269,7 +269,7 @@ class Rate(unittest.TestCase):
         self.assertEqual(self.statuses().count("alive"), 1)
 
     def test_each_frame_of_a_capture_is_valid_once(self):
-        self.start(more="[protocol]\nbyte_cap = none")
+        self.start(more="[protocol]\nbandwidth_limit = none")
         self.generate("--members", 20, "--ahead", 50, "--pcap", self.path / "load.pcap")
         self.assertEqual(run("tcpdump", "-nr", self.path / "load.pcap", f"udp dst port 7947 and dst {NODE}").count("\n"), 50)
         data, frames = (self.path / "load.pcap").read_bytes()[24:], []
@@ -289,7 +289,7 @@ class Rate(unittest.TestCase):
         self.assertLessEqual(self.stats()["packet_latency_ns"]["count"], timed + 51, "refused frames have no latency")
 
     def test_hdrhistogram_reads_the_latency_that_node_and_generator_show(self):
-        self.start(more="[protocol]\nbyte_cap = none")
+        self.start(more="[protocol]\nbandwidth_limit = none")
         result = self.generate("--members", 100, "--trial-ms", 200, "--repetitions", 1, "--hdr", self.path / "far.hlog")
         far = read_log(self.path / "far.hlog")["NO TAG"]
         self.assertEqual(far["count"], result["answered"])

@@ -96,8 +96,8 @@ TEST_F(Remedy, ANodeThatIsGivenTheMachinesAddressLivesThereByPortUdpOrTakesAnoth
     net().bash("ip -n ${LAB}2 address add 10.77.0.2/24 dev eth0");
     node->start();
     EXPECT_EQ(node->process().ends(), 1);
-    EXPECT_NE(node->process().err().find("port.spec = udp"), std::string::npos);
-    node->start({"--port.spec=udp"});
+    EXPECT_NE(node->process().err().find("port.device = udp"), std::string::npos);
+    node->start({"--port.device=udp"});
     EXPECT_TRUE(joins());
     node->crash();
     node->start({"--port.address=10.77.0.102/24"});
@@ -112,8 +112,8 @@ TEST_F(Remedy, ARefusedNodeIsNamedAndJoinsOnceItsNameModeAndKeyAreThoseOfTheOthe
     run({SL_CLI_PROGRAM, "keygen", other_keys});
     const std::vector<std::pair<std::string, std::string>> mistakes = {
         {"other-cluster", "--cluster.name=other"},
-        {"not-sealed", "--security.mode=off"},
-        {"key-unknown", "--security.keys=" + other_keys}};
+        {"not-sealed", "--security.encryption=off"},
+        {"key-unknown", "--security.key_file=" + other_keys}};
     for (const auto &[alarm, flag] : mistakes) {
         node->start({flag});
         EXPECT_TRUE(first->suffers(alarm));
@@ -223,7 +223,7 @@ TEST_F(Remedy, NodesWhoseSettingsDifferNameMemberAndKeyUntilTheyAreEqual)
     };
     node->start();
     for (const std::string setting :
-         {"cluster.profile=wan", "protocol.max_pause=7s", "protocol.frame_bytes=900"}) {
+         {"cluster.profile=wan", "protocol.max_pause=7s", "protocol.max_udp_payload=900"}) {
         const std::string key = setting.substr(0, setting.find('='));
         ASSERT_TRUE(joins());
         restart({node.get()}, {"--" + setting});
@@ -248,7 +248,7 @@ TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
         set_values(*node, 1);
         return first->alarm("pmtu-short") + node->alarm("pmtu-short") != "";
     }));
-    restart({first.get(), node.get()}, {"--protocol.frame_bytes=900"});
+    restart({first.get(), node.get()}, {"--protocol.max_udp_payload=900"});
     EXPECT_TRUE(joins());
     EXPECT_EQ(node->ask({"kv", "set", "load", "750"})->ends(), 0);
     EXPECT_TRUE(first->says({"kv", "get", "n2", "load"}, "750"));
@@ -258,7 +258,7 @@ TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
 TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
 {
     const auto capped = [](const std::string &cap) {
-        return Flags{"--protocol.byte_cap=" + cap, "--protocol.byte_cap_joining=" + cap};
+        return Flags{"--protocol.bandwidth_limit=" + cap, "--protocol.join_bandwidth_limit=" + cap};
     };
     first->crash();
     first->start(capped("20000"));
@@ -304,7 +304,7 @@ TEST_F(Remedy, TagsThatFindNoRoomAreNamedAndRoomIsMade)
 {
     first->crash();
     first->start({"--node.tags=role=web,rack=7"});
-    node->start({"--protocol.max_member_keys=1"});
+    node->start({"--protocol.kv_max_member_keys=1"});
     ASSERT_TRUE(node->suffers("tags-missing"));
     EXPECT_NE(node->alarm("tags-missing").find("not arrived: n1;"), std::string::npos);
     EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
@@ -322,7 +322,7 @@ TEST_F(Remedy, ANodeWithoutRoomForEventsOrKeysSaysSoUntilItsLimitsAreRaised)
     ASSERT_TRUE(joins());
     EXPECT_EQ(first->ask({"send-event", "deploy", std::string(500, 'p')})->ends(), 0);
     EXPECT_TRUE(node->suffers("state-full"));
-    restart({node.get()}, {SOON, "--protocol.max_member_keys=2"});
+    restart({node.get()}, {SOON, "--protocol.kv_max_member_keys=2"});
     ASSERT_TRUE(joins());
     EXPECT_EQ(first->ask({"send-event", "scale", std::string(500, 'p')})->ends(), 0);
     EXPECT_TRUE(node->says({"events", "--user"}, "scale"));
@@ -360,18 +360,18 @@ TEST_F(Remedy, TheXdpProgramOfAnotherProgramIsUnloadedOrAfPacketUsed)
     run({"clang", "-O2", "-g", "-target", "bpf", "-c", file + ".c", "-o", file + ".o"});
     net().bash("ip -n ${LAB}2 link set dev eth0 xdp obj " + file + ".o sec xdp");
     for (const char *port : {"af_xdp:eth0,shared", "af_xdp:eth0"}) {
-        node->start({std::string("--port.spec=") + port});
+        node->start({std::string("--port.device=") + port});
         EXPECT_EQ(node->process().ends(), 1);
     }
     node->start();
     EXPECT_TRUE(joins()) << "over af_packet";
     node->crash();
-    node->start({"--port.spec=af_xdp:eth0"});
+    node->start({"--port.device=af_xdp:eth0"});
     EXPECT_EQ(node->process().ends(), 1) << "the other program is still there";
     obey();
     std::filesystem::remove(file + ".c");
     std::filesystem::remove(file + ".o");
-    node->start({"--port.spec=af_xdp:eth0"});
+    node->start({"--port.device=af_xdp:eth0"});
     EXPECT_TRUE(node->logs("is up on af_xdp:eth0"));
     EXPECT_TRUE(node->logs("joined"));
 }

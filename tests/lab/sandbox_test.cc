@@ -170,7 +170,7 @@ TEST_F(Sandbox, AKeyFileThatOnlyRootMayReadIsFollowed)
 {
     const std::string keys = roots + "/keys";
     run({"install", "-m", "640", "-g", "54321", node->keys, keys}); /* the node's own group */
-    ASSERT_TRUE(starts({"--security.keys=" + keys, "--security.user=54321"}));
+    ASSERT_TRUE(starts({"--security.key_file=" + keys, "--security.user=54321"}));
     run({SL_CLI_PROGRAM, "keygen", roots + "/next"});
     std::filesystem::rename(roots + "/next", keys);
     EXPECT_TRUE(node->logs("has changed: this node seals with"));
@@ -187,7 +187,7 @@ TEST_F(Sandbox, AReloadReadsFilesThatOnlyRootMayRead)
 {
     run({"install", "-m", "700", "/bin/true", roots + "/hook"});
     configure("[hook]\nprogram = " + roots + "/hook\n[bfd]\npeers = 10.77.0.9\n");
-    ASSERT_TRUE(starts({"--port.spec=af_packet:eth0", "--port.address=10.77.0.8/24"}));
+    ASSERT_TRUE(starts({"--port.device=af_packet:eth0", "--port.address=10.77.0.8/24"}));
     std::ofstream(roots + "/password") << "secret\n";
     configure("auth = sha1\npassword_file = " + roots + "/password\n");
     EXPECT_NE(reload().find("bfd.password_file"), std::string::npos);

@@ -8,7 +8,7 @@ namespace lab
 {
 namespace
 {
-const std::string WHOLE = "--port.spec=af_xdp:eth0", SHARED = "--port.spec=af_xdp:eth0,shared";
+const std::string WHOLE = "--port.device=af_xdp:eth0", SHARED = "--port.device=af_xdp:eth0,shared";
 
 class Share : public LabTest
 {

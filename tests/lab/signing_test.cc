@@ -29,9 +29,9 @@ class Signing : public LabTest
     static Flags with(const std::string &signing, const std::string &name)
     {
         Flags flags = {"--cluster.profile=lan", "--protocol.max_pause=500ms",
-                       "--security.signed_claims=" + signing};
+                       "--security.signing=" + signing};
         if (signing != "no")
-            flags.push_back("--security.node_key=" + key_of(name));
+            flags.push_back("--security.node_key_file=" + key_of(name));
         return flags;
     }
     static testing::AssertionResult all_see(const Cluster &cluster, const std::string &member,
@@ -88,7 +88,7 @@ TEST_F(Signing, AClusterChangesNodeByNodeAndFindsCrashesMeanwhile)
     }
     Node &victim = *cluster.back();
     std::string before = "no";
-    for (const std::string signing : {"change", "yes"}) {
+    for (const std::string signing : {"permissive", "yes"}) {
         for (const auto &node : cluster) {
             if (node == cluster[2])
                 crash_and_return(cluster, victim, before);
@@ -101,9 +101,9 @@ TEST_F(Signing, AClusterChangesNodeByNodeAndFindsCrashesMeanwhile)
                 EXPECT_TRUE(all_read(cluster, owner->name)) << signing << " " << node->name;
         }
         before = signing;
-        if (signing == "change") {
+        if (signing == "permissive") {
             EXPECT_TRUE(await("n1 advises the next step", [&] {
-                return cluster[0]->ask({"info"})->out().find("security.signed_claims = yes") !=
+                return cluster[0]->ask({"info"})->out().find("security.signing = on") !=
                        std::string::npos;
             }));
         }
@@ -123,12 +123,12 @@ TEST_F(Signing, ANodeThatRefusesWhatOthersDoNotSignSaysSoAndJoinsOnceItTakesThat
     cluster.push_back(std::make_unique<Node>(net(), 2));
     cluster[1]->start(with("yes", "n2"));
     EXPECT_TRUE(await("n2 says what to do", [&] {
-        return cluster[1]->ask({"info"})->out().find("security.signed_claims = change") !=
+        return cluster[1]->ask({"info"})->out().find("security.signing = permissive") !=
                std::string::npos;
     }));
     cluster[1]->process().signal(SIGTERM);
     cluster[1]->expect_clean_end();
-    cluster[1]->start(with("change", "n2"));
+    cluster[1]->start(with("permissive", "n2"));
     EXPECT_TRUE(formed(cluster));
 }
 } // namespace

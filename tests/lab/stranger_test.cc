@@ -26,7 +26,7 @@ class Stranger : public LabTest
 {
   protected:
     /* Sealed nodes refuse all frames of a stranger. */
-    const Flags in_the_clear = {"--security.mode=off"};
+    const Flags in_the_clear = {"--security.encryption=off"};
 
     /* n1 and n2, and the kernel of the third namespace as the stranger, at 10.77.0.3. */
     void prepare() override

@@ -69,11 +69,11 @@ class Cluster:
         key = self.path / "authority"
         run(self.programs["starling"], "keygen", self.path / "keys")
         run(self.programs["starling"], "cert", "init-authority", key)
-        (self.path / "groups.conf").write_text("[owners]\nwitnesses = n1\n[owner vip]\ncandidates = n1\nprefer = any\n")
-        self.start_node(1, f"--security.authority={key}.pub", f"--authority.store=file:{self.path}/facts.json",
-                        "--neighbours.members=n2", "--bfd.peers=10.77.0.9", f"--config={self.path}/groups.conf")
-        self.start_node(2, f"--security.authority={key}.pub", "--join.seeds=10.77.0.1")
-        self.start("starling-web", "--socket", self.path / "n1.sock", "--name", "node.example")
+        (self.path / "groups.conf").write_text("[failover]\nvoters = n1\n[vip vip]\ncandidates = n1\nrequire_quorum = no\n")
+        self.start_node(1, f"--security.authority_key_file={key}.pub", f"--authority.store=file:{self.path}/facts.json",
+                        "--fast_probe.members=n2", "--bfd.peers=10.77.0.9", f"--config={self.path}/groups.conf")
+        self.start_node(2, f"--security.authority_key_file={key}.pub", "--join.seeds=10.77.0.1")
+        self.start("starling-web", "--socket", self.path / "n1.sock", "--allowed-host", "node.example")
         wait_for("both nodes are members", lambda: self.status_of("n2") == "alive")
 
     def __exit__(self, *error):
@@ -95,10 +95,10 @@ class Cluster:
         keys = self.path / f"n{number}.keys"
         keys.write_bytes((self.path / "keys").read_bytes())
         keys.chmod(0o600)
-        self.start("starlingd", f"--node.name=n{number}", "--cluster.name=web", "--cluster.profile=edge",
-                   f"--port.spec=af_packet:eth{number}", f"--port.address=10.77.0.{number}/24", f"--security.keys={keys}",
-                   f"--control.socket={self.path}/n{number}.sock", "--eal.huge=no", "--eal.memory_mb=64",
-                   f"--authority.saved={self.path}/n{number}.facts", "--protocol.max_pause=200ms", *options, name=f"n{number}")
+        self.start("starlingd", f"--node.name=n{number}", "--cluster.name=web", "--cluster.profile=fast",
+                   f"--port.device=af_packet:eth{number}", f"--port.address=10.77.0.{number}/24", f"--security.key_file={keys}",
+                   f"--control.socket={self.path}/n{number}.sock", "--eal.hugepages=no", "--eal.memory=64MiB",
+                   f"--authority.cache_file={self.path}/n{number}.facts", "--protocol.max_pause=200ms", *options, name=f"n{number}")
 
     def starling(self, *words):
         return run(self.programs["starling"], "--socket", self.path / "n1.sock", *words)

@@ -42,9 +42,9 @@ class Nodes(Cluster):
         for number in NUMBERS:
             name = f"n{number}"
             self.start("starlingd", f"--node.name={name}", f"--cluster.name={NAME}", "--cluster.profile=lan",
-                       "--protocol.max_pause=2s", "--port.spec=udp:eth1", f"--port.address=10.77.0.{number}/24",
-                       "--join.seeds=10.77.0.1", f"--security.keys={self.path}/keys", f"--control.socket={self.path}/{name}.sock",
-                       f"--authority.saved={self.path}/{name}.facts", "--eal.huge=no", "--eal.memory_mb=64",
+                       "--protocol.max_pause=2s", "--port.device=udp:eth1", f"--port.address=10.77.0.{number}/24",
+                       "--join.seeds=10.77.0.1", f"--security.key_file={self.path}/keys", f"--control.socket={self.path}/{name}.sock",
+                       f"--authority.cache_file={self.path}/{name}.facts", "--eal.hugepages=no", "--eal.memory=64MiB",
                        *(self.certify(name) if self.signs else ()), name=name)
         wait_for("both nodes are members", lambda: self.statuses("n1") == self.statuses("n2") == ["alive", "alive"])
 
@@ -54,8 +54,8 @@ class Nodes(Cluster):
         public = json.loads(run(self.programs["starling"], "cert", "keygen", key, "--json"))["key"]
         run(self.programs["starling"], "cert", "sign", certificate, "--authority", self.path / "ca", "--cluster", NAME,
             "--name", name, "--key", public)
-        return ("--security.signed_claims=yes", f"--security.node_key={key}", f"--security.certificate={certificate}",
-                f"--security.authority={self.path}/ca.pub")
+        return ("--security.signing=on", f"--security.node_key_file={key}", f"--security.cert_file={certificate}",
+                f"--security.authority_key_file={self.path}/ca.pub")
 
     def authority(self):
         return wire.SigningKey(bytes.fromhex(wire.read_credential((self.path / "ca").read_text())["private"]))

@@ -19,7 +19,7 @@ DAY_MS = 86400 * 1000
 
 class ReadNodes(Nodes):
     def certify(self, name):
-        return *super().certify(name), "--hook.program=/bin/true", "--hook.events=all", "--protocol.byte_cap=10000000"
+        return *super().certify(name), "--hook.program=/bin/true", "--hook.events=all", "--protocol.bandwidth_limit=10000000"
 
     def form(self):
         super().form()

@@ -17,8 +17,8 @@ import urllib.request
 PROGRAMS = sys.argv[1:]
 EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starlingd.conf.example"
 PAGE = EXAMPLE.parents[2] / "docs/quickstart.md"
-POLLED = "--port.spec=af_packet:no-such-card --port.address=192.0.2.9/24"
-OWNER = "[node]\nname = a\n[owners]\nwitnesses = a, b, c\n[owner vip]\ncandidates = a, b\n"
+POLLED = "--port.device=af_packet:no-such-card --port.address=192.0.2.9/24"
+OWNER = "[node]\nname = a\n[failover]\nvoters = a, b, c\n[vip vip]\ncandidates = a, b\n"
 UID = 61234
 AS_USER = {"user": UID, "group": UID, "extra_groups": []} if os.geteuid() == 0 else {}
 
@@ -113,8 +113,8 @@ class FirstMinutes(unittest.TestCase):
         self.sh("./starling keygen keys")
         for more, flags, cause in (("origin = owner\n", "", "/usr/share/doc/starling/changelog.gz"),
                                    ("user = no-such-user\n", "", "no-such-user"),
-                                   ("signed_claims = yes\nnode_key = /no/such/key\n", "", "/no/such/key"),
-                                   ("", "--port.spec=af_packet:eth0 --port.address=127.0.0.1/8", "loopback"),
+                                   ("signing = on\nnode_key_file = /no/such/key\n", "", "/no/such/key"),
+                                   ("", "--port.device=af_packet:eth0 --port.address=127.0.0.1/8", "loopback"),
                                    ("", "--print-config --all", "unknown flag --all")):
             status, said = self.check(more, flags)
             self.assertEqual(status, 2, said)
@@ -122,18 +122,18 @@ class FirstMinutes(unittest.TestCase):
 
     def test_check_reads_the_files_users_and_groups_of_every_section(self):
         self.sh("./starling keygen keys; ./starling cert init-authority ca; touch unread; chmod 0 unread")
-        store = "--security.authority=./ca.pub --authority.store=https://127.0.0.1:1"
+        store = "--security.authority_key_file=./ca.pub --authority.store=https://127.0.0.1:1"
         for more, flags, cause in (
-                ("", "--security.authority=/no/such/file", "/no/such/file"),
-                ("", "--security.keys=./unread", "run as root"),
-                ("", f"{store} --authority.ca=/no/such/file", "/no/such/file"),
+                ("", "--security.authority_key_file=/no/such/file", "/no/such/file"),
+                ("", "--security.key_file=./unread", "run as root"),
+                ("", f"{store} --authority.ca_file=/no/such/file", "/no/such/file"),
                 ("[bfd]\npeers = 192.0.2.2\nauth = sha1\npassword_file = /no/such/file\n", POLLED, "/no/such/file"),
                 (OWNER + "check = true\ncheck_user = no-such-user\n", "", "no user 'no-such-user'"),
                 ("", "--control.group=no-such-group", "no group"),
                 ("", "--control.admin_group=no-such-group", "no group"),
                 ("", "--control.socket=/no/such/socket", "cannot make its directory"),
                 ("", f"--control.socket={self.home}/conf", "not a socket"),
-                ("", "--max_members=1000000 --memory_mb=64", "too few")):
+                ("", "--max_members=1000000 --memory=64MiB", "too few")):
             with self.subTest(more + flags):
                 status, said = self.check(more, flags)
                 self.assertEqual(status, 2, said)
@@ -144,10 +144,10 @@ class FirstMinutes(unittest.TestCase):
         for more, flags, expected, cause in (
                 ("", POLLED, 1, "no interface no-such-card"),
                 ("", "--workers.cpus=1023", 1, "CPU 1023"),
-                ("", "--port.spec=udp:no-such-card", 0, "would wait"),
-                ("", "--port.address=127.0.0.1/8 --port.b.spec=udp:no-such-card", 0, "no-such-card"),
+                ("", "--port.device=udp:no-such-card", 0, "would wait"),
+                ("", "--port.address=127.0.0.1/8 --port.b.device=udp:no-such-card", 0, "no-such-card"),
                 (OWNER + "address = 192.0.2.100/24\ninterface = no-such-card\n", "", 0, "no-such-card"),
-                ("", "--security.keys=credential", 0, "not checked")):
+                ("", "--security.key_file=credential", 0, "not checked")):
             with self.subTest(more + flags):
                 status, said = self.check(more, flags)
                 self.assertEqual(status, expected, said)

@@ -5,8 +5,9 @@
 namespace
 {
 
-const std::string kEdge = "nodes 12\nprofile edge\nset byte_cap 20MB\nset byte_cap_joining 20MB\n"
-                          "start formed\nfastprobe n1-n8 n9,n10 every 10ms x3\n";
+const std::string kEdge =
+    "nodes 12\nprofile fast\nset bandwidth_limit 20MB\nset join_bandwidth_limit 20MB\n"
+    "start formed\nfastprobe n1-n8 n9,n10 every 10ms x3\n";
 
 TEST(SimFastprobe, CrashesAreKnownAfterThreeIntervals)
 {
@@ -48,7 +49,8 @@ TEST(SimFastprobe, ALossOfOnePercentIsReportedAndBringsNobodyDown)
 TEST(SimFastprobe, ANeighbourThatHundredsProbeIsNotDrownedInTheirDoubts)
 {
     Played p(
-        "nodes 257\nprofile edge\nset byte_cap 46MB\nset byte_cap_joining 46MB\nstart formed\n"
+        "nodes 257\nprofile fast\nset bandwidth_limit 46MB\nset join_bandwidth_limit 46MB\nstart "
+        "formed\n"
         "fastprobe n1-n256 n257 every 10ms x3\nrun 4s\nat 1s every 50ms until 3s pause n257 for "
         "20ms\n",
         1);
@@ -71,8 +73,8 @@ TEST(SimFastprobe, WrongLinesAreRefusedWithAReason)
               "f:3: '3', expected x and a number of intervals, such as x3");
     EXPECT_EQ(refusal("fastprobe n1 n2 every 1s x3\n"),
               "f:3: interval is 1s, must be within 3ms and 50ms");
-    EXPECT_EQ(refusal("fastprobe n1 n2 every 10ms x3\n").substr(0, 27),
-              "f:3: byte_cap is 100000, mu");
+    EXPECT_EQ(refusal("fastprobe n1 n2 every 10ms x3\n").substr(0, 34),
+              "f:3: bandwidth_limit is 100000, mu");
 }
 
 } // namespace

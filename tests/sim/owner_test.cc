@@ -9,7 +9,7 @@
 namespace
 {
 const uint64_t kMs = 1000000;
-const std::string kNodes = "nodes 6\nstart formed\nwitnesses n1-n3\n";
+const std::string kNodes = "nodes 6\nstart formed\nvoters n1-n3\n";
 
 TEST(SimOwner, TheCheckFindsASecondOwner)
 {
@@ -33,7 +33,7 @@ TEST(SimOwner, AllFaultsTogetherMakeNoSecondOwner)
 // The last answers show all groups free, and then the majority is gone.
 TEST(SimOwner, ACandidateWithoutAnswersDoesNotTryEachGroupAgainAndAgain)
 {
-    Played p("nodes 5\nprofile wan\nstart formed\nwitnesses n1-n4\ngroup a*20 n1-n2\nrun 18s\n"
+    Played p("nodes 5\nprofile wan\nstart formed\nvoters n1-n4\ngroup a*20 n1-n2\nrun 18s\n"
              "at 1s crash n4\nat 6s unfit n1-n2\nat 12400ms pause n3 for 3s\nat 12400ms fit n2\n",
              1);
     EXPECT_LT(p.metric(SIM_METRIC_bytes_to_down_1s), 10000u);
@@ -43,7 +43,7 @@ TEST(SimOwner, ACandidateWithoutAnswersDoesNotTryEachGroupAgainAndAgain)
 // Its tries of the groups are many ASKs in a short time, which must not lengthen the next wait.
 TEST(SimOwner, ACandidateTakesFreeGroupsSoonAfterAShortCut)
 {
-    Played p("nodes 5\nprofile wan\nstart formed\nwitnesses n1-n4\ngroup a*20 n1-n2\nrun 12800ms\n"
+    Played p("nodes 5\nprofile wan\nstart formed\nvoters n1-n4\ngroup a*20 n1-n2\nrun 12800ms\n"
              "at 1s crash n4\nat 6s unfit n1-n2\nat 12400ms cut n3\nat 12400ms fit n2\n"
              "at 12500ms heal\n",
              1);
@@ -91,7 +91,7 @@ TEST(SimOwner, NinetyGroupsCostLittleMoreThanOneAndOtherMembersNothing)
 
 TEST(SimOwner, MoreHoldersThanAGrantNamesStillLetEachGroupFailOver)
 {
-    std::string text = "nodes 24\nstart formed\nwitnesses n1-n3\nrun 9s\nat 6s crash n23\n";
+    std::string text = "nodes 24\nstart formed\nvoters n1-n3\nrun 9s\nat 6s crash n23\n";
     for (int i = 4; i < 24; i++)
         text += "group g" + std::to_string(i) + " n" + std::to_string(i) + ",n24\n";
     Played p(text, 1);
@@ -102,7 +102,7 @@ TEST(SimOwner, MoreHoldersThanAGrantNamesStillLetEachGroupFailOver)
 
 TEST(SimOwner, AThirdVoteFarAwayIsEnough)
 {
-    Played p("nodes 3\nstart formed\nrtt n3 120ms\nwitnesses n1-n3\ngroup vip n1-n2\n"
+    Played p("nodes 3\nstart formed\nrtt n3 120ms\nvoters n1-n3\ngroup vip n1-n2\n"
              "run 12s\nat 6s crash n1\n",
              1);
     EXPECT_EQ(p.metric(SIM_METRIC_take_overs), 1u);
@@ -114,8 +114,9 @@ TEST(SimOwner, WrongLinesAreRefused)
 {
     const auto scenario = std::make_unique<sim_scenario>();
     char why[SIM_WHY_BYTES];
-    for (const char *line : {"group vip*91 n1", "group vip* n1", "group vip n1,n1", "hand n1",
-                             "witnesses n1-n4 promise 5s", "group v*90 n1\nset frame_bytes 722"}) {
+    for (const char *line :
+         {"group vip*91 n1", "group vip* n1", "group vip n1,n1", "hand n1",
+          "voters n1-n4 lease_duration 5s", "group v*90 n1\nset max_udp_payload 722"}) {
         const std::string text = kNodes + line;
         EXPECT_NE(sim_scenario_parse(scenario.get(), "s", text.c_str(), why, sizeof(why)), 0)
             << line;

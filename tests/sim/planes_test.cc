@@ -5,7 +5,7 @@
 
 namespace
 {
-const std::string kEdge = "nodes 20\nprofile edge\nplanes all\nstart formed\n";
+const std::string kEdge = "nodes 20\nprofile fast\nplanes all\nstart formed\n";
 constexpr uint64_t MS = 1000000;
 
 TEST(SimPlanes, APlaneThatFailsForAllIsOneEventEachAndNoSuspicion)
@@ -38,11 +38,11 @@ TEST(SimPlanes, LossAloneBringsNoPlaneOrPathDown)
 TEST(SimPlanes, AFastNeighboursPathIsFoundSilentWithin60msAndTheNeighbourStaysUp)
 {
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
-        Played p(
-            "nodes 20\nplanes all\nstart formed\nset byte_cap 20MB\nset byte_cap_joining 20MB\n"
-            "fastprobe n1 n2 every 10ms x3\nrun 1060ms\nat 1s block " +
-                std::string(sl_plane_name(plane)) + " n1 n2\n",
-            1);
+        Played p("nodes 20\nplanes all\nstart formed\nset bandwidth_limit 20MB\nset "
+                 "join_bandwidth_limit 20MB\n"
+                 "fastprobe n1 n2 every 10ms x3\nrun 1060ms\nat 1s block " +
+                     std::string(sl_plane_name(plane)) + " n1 n2\n",
+                 1);
         const sl_engine *n1 = p.world.nodes[0].engine;
         const uint64_t n2 = p.world.directory.entries[1].id;
         EXPECT_EQ(sl_engine_address(n1, n2).plane, plane ^ 1);
@@ -75,7 +75,7 @@ TEST(SimPlanes, NodesJoinRestartAndMoveByTheSecondPlaneAlone)
 
 TEST(SimPlanes, AnOwnerKeepsItsLeaseWhenEitherPlaneFails)
 {
-    Played p("nodes 20\nplanes all\nstart formed\nwitnesses n1-n3 promise 100ms\ngroup vip "
+    Played p("nodes 20\nplanes all\nstart formed\nvoters n1-n3 lease_duration 100ms\ngroup vip "
              "n4,n5\nrun 12s\n"
              "at 5s block a\nat 8s unblock a\nat 8s block b\n",
              1);

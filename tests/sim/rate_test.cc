@@ -42,7 +42,7 @@ TEST(Rate, SurvivorsAgreeOnTheLastChangesOfAThirdThatDies)
 TEST(Rate, ThroughputScalesWithBandwidthLimit)
 {
     for (const std::string limit : {"2MB", "20MB", "none"}) {
-        Played run("nodes 8\nrtt 500us jitter 100us\nprofile lan\nset byte_cap " + limit +
+        Played run("nodes 8\nrtt 500us jitter 100us\nprofile lan\nset bandwidth_limit " + limit +
                        "\nstart formed\nrun 5s\n"
                        "at 1s every 250us until 3s set 1 nodes k*16000 of 32 bytes\n"
                        "expect state_age_p99 <= 400ms\nexpect state_lost == 0\n",

@@ -52,7 +52,7 @@ TEST(SimRepairs, WhatACutKeepsChangingIsNotInVain)
 TEST(SimRepairs, WhatARevokedNodeClaimsIsNotInVain)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
-        Played run("nodes 4\nprofile edge\nauthority\nstart formed\nrun 22s\n"
+        Played run("nodes 4\nprofile fast\nauthority\nstart formed\nrun 22s\n"
                    "at 1s clog 4 nodes for 9s\nat 5s revoke n2\n",
                    seed);
         EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u) << seed;

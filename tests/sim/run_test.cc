@@ -218,7 +218,7 @@ TEST(SimRun, ADeathByACutStaysTheCutsHoweverLateItIsHeard)
     std::string zones = "zone a 5\nzone b 1\nzone c 1\nzone d 1\nrtt 158us jitter 1us\n";
     for (const char *pair : {"a b", "a c", "a d", "b c", "b d", "c d"})
         zones += std::string("rtt ") + pair + " 1ms jitter 100us\n";
-    Played run(zones + "profile edge\nstart formed\nrun 14s\nat 3226ms cut d\n"
+    Played run(zones + "profile fast\nstart formed\nrun 14s\nat 3226ms cut d\n"
                        "at 10021ms crash 2 nodes\nat 11565ms heal d a\nexpect false_dead == 0\n",
                1280);
     EXPECT_TRUE(run.holds());

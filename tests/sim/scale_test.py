@@ -84,7 +84,7 @@ class AmongTheCrowd(unittest.TestCase):
         name = f"starling-test-{os.getpid()}"
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, unittest.mock.patch.dict(os.environ, NOTIFY_SOCKET="@" + name):
             systemd.bind("\0" + name)
-            with Crowd(BUILD, 10000, node_flags=["--byte_cap_joining=50KB"]) as run:
+            with Crowd(BUILD, 10000, node_flags=["--join_bandwidth_limit=50KB"]) as run:
                 progress = r"it has fetched \d+ of 1000\d members"
                 run.wait(lambda: re.search("STATUS=.*joining; " + progress, systemd.recv(999).decode()))
                 run.logged(rf"(?s)(joining: {progress}.*){{6}}")
@@ -144,7 +144,7 @@ class Consumers(unittest.TestCase):
     def test_the_simple_hook_keeps_its_file_while_the_node_joins(self):
         folder = self.hook(0)
         (folder / "backends").write_text("old\n")
-        with Crowd(BUILD, 10000, node_flags=["--byte_cap_joining=50KB"]) as run:
+        with Crowd(BUILD, 10000, node_flags=["--join_bandwidth_limit=50KB"]) as run:
             run.logged("joining: it has fetched")
             with unittest.mock.patch.dict(os.environ, PATH=f"{BUILD}:{os.defpath}", STARLING_SOCKET=f"{run.folder}/socket"):
                 self.assertIn("not joined", subprocess.run(folder / "hook", capture_output=True, text=True).stderr)

@@ -243,7 +243,7 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
               "f:2: '60', expected a whole number and its unit (us, ms, s, m, h), such as 200ms");
     EXPECT_EQ(refusal("nodes 3\nrun 6s 7s"), "f:2: '7s', expected the end of the line");
     EXPECT_EQ(refusal("nodes 3\nprofile moon"),
-              "f:2: 'moon', expected 'lan', 'wan', 'edge' or 'metered'");
+              "f:2: 'moon', expected 'lan', 'wan', 'fast' or 'metered'");
     EXPECT_EQ(refusal("nodes 3\nset probe_periot 1s"),
               "f:2: no knob 'probe_periot', expected a key of starlingd's [protocol] or one from "
               "bench/sim/language/settings.c; did you mean "
@@ -314,12 +314,12 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
 
 TEST_F(Scenario, AKnobOutOfBoundsIsRefusedInItsOwnLine)
 {
-    EXPECT_EQ(refusal("nodes 3\nset frame_bytes 100\nstart formed\n\n"),
-              "f:2: set frame_bytes 100: frame_bytes is 100, must be within 722 and 8952");
+    EXPECT_EQ(refusal("nodes 3\nset max_udp_payload 100\nstart formed\n\n"),
+              "f:2: set max_udp_payload 100: max_udp_payload is 100, must be within 722 and 8952");
     EXPECT_EQ(refusal("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
                       "set spread 1s\n"),
               "f:4: set dead_retention 10000ms: dead_retention is 10s, must be within 307s and "
-              "8760h: at least zone_patience and one suspicion, so that dead and left members are "
+              "8760h: at least zone_timeout and one suspicion, so that dead and left members are "
               "kept beyond the longest cut");
     EXPECT_EQ(refusal("nodes 3\nset gossip_fanout 99\nstart formed\nset probe_tries 2\n"),
               "f:2: set gossip_fanout 99: gossip_fanout is 99, must be within 1 and 16");
@@ -336,8 +336,8 @@ TEST_F(Scenario, SettingsOfSomeNodesAreCheckedToo)
     EXPECT_EQ(refusal("nodes 9\nstart formed\nset max_pause 1s for n3\nset dead_retention 400s\n"
                       "set gossip_fanout 99 for n4\n"),
               "f:5: set gossip_fanout 99: gossip_fanout is 99, must be within 1 and 16");
-    EXPECT_EQ(refusal("nodes 9\nset byte_cap 9KB for n1"),
-              "f:2: byte_cap for some nodes, expected it for all");
+    EXPECT_EQ(refusal("nodes 9\nset bandwidth_limit 9KB for n1"),
+              "f:2: bandwidth_limit for some nodes, expected it for all");
     EXPECT_EQ(refusal("set probe_tries 2 for n1\nnodes 9"),
               "f:1: 'for' before any node, expected 'nodes' or 'zone' first");
 }

@@ -8,9 +8,10 @@ namespace
 constexpr uint64_t kMs = 1000000;
 
 const std::string kSpoken = "nodes 8\nstart formed\nbfd n1 n2-n8 every 50ms x3\n";
-const std::string kGossip = "nodes 8\nprofile edge\nset byte_cap 20MB\nset byte_cap_joining 20MB\n"
-                            "start formed\nfastprobe n1-n4 n1-n4 every 10ms x3\n"
-                            "bfd n1 n2-n8 by gossip\n";
+const std::string kGossip =
+    "nodes 8\nprofile fast\nset bandwidth_limit 20MB\nset join_bandwidth_limit 20MB\n"
+    "start formed\nfastprobe n1-n4 n1-n4 every 10ms x3\n"
+    "bfd n1 n2-n8 by gossip\n";
 
 TEST(SimSessions, ACrashIsKnownWithinTheDetectionTimeAndTheSessionIsUpAgainAfterTheRestart)
 {

@@ -183,7 +183,7 @@ TEST(SimSwarm, AProtocolTooHastyForItsPausesFailsAndBecomesASmallCase)
 {
     sim_draft draft = pauses();
     for (const char *knob :
-         {"max_pause 10s", "suspicion_min 1ms", "suspicion_max 1ms", "frame_bytes 1000"})
+         {"max_pause 10s", "suspicion_min 1ms", "suspicion_max 1ms", "max_udp_payload 1000"})
         snprintf(draft.knobs[draft.knob_count++], sizeof(draft.knobs[0]), "%s", knob);
     add(&draft, 10000, "pause 5% for 8000ms");
     sim_verdict verdict = play(text_of(draft));
@@ -227,11 +227,11 @@ TEST_P(SimSwarmFound, HoldsSince)
 INSTANTIATE_TEST_SUITE_P(Scenarios, SimSwarmFound, testing::ValuesIn(found()),
                          [](const auto &name) { return name.param; });
 
-// The views agree before the partition. At the end they differ, because zone_patience is short.
+// The views agree before the partition. At the end they differ, because zone_timeout is short.
 TEST(SimSwarm, ViewsThatCannotStayEqualFail)
 {
     sim_draft draft = pauses();
-    snprintf(draft.knobs[0], sizeof(draft.knobs[0]), "zone_patience 1s");
+    snprintf(draft.knobs[0], sizeof(draft.knobs[0]), "zone_timeout 1s");
     draft.knob_count = 1;
     add(&draft, 19000, "cut z1");
     std::string text = text_of(draft);

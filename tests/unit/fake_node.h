@@ -388,7 +388,7 @@ class FakeNode
         if (!members.empty())
             info->self = members[0];
         snprintf(info->cluster, sizeof(info->cluster), "test");
-        snprintf(info->profile, sizeof(info->profile), "edge");
+        snprintf(info->profile, sizeof(info->profile), "fast");
         snprintf(info->port, sizeof(info->port), "ring");
         snprintf(info->version, sizeof(info->version), "0.1.0");
         snprintf(info->security, sizeof(info->security), "sealed, key 52e2, AES-128-GCM by nettle");

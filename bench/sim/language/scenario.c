@@ -123,7 +123,7 @@ static bool nodes_line(struct sim_words *w, struct sim_scenario *s)
 static bool profile_line(struct sim_words *w, struct sim_scenario *s)
 {
     struct sl_config config;
-    const char *expected = "'lan', 'wan', 'edge' or 'metered'";
+    const char *expected = "'lan', 'wan', 'fast' or 'metered'";
     const char *name = sim_take(w, expected);
     if (name == NULL)
         return false;
@@ -236,7 +236,7 @@ static const struct statement {
     {"fastprobe", sim_parse_fastprobe, true, false},
     {"bfd", sim_parse_bfd, true, false},
     {"group", sim_parse_group, true, false},
-    {"witnesses", sim_parse_witnesses, true, false},
+    {"voters", sim_parse_witnesses, true, false},
     {"planes", parse_planes, true, true},
     {"spare", parse_spare, false, true},
     {"tags", tags_line, false, true},

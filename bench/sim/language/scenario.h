@@ -210,7 +210,7 @@ struct sim_bfd {
     uint32_t multiplier;
 };
 
-/* The lines `witnesses` and `group`. Nodes are there by name and by number. */
+/* The lines `voters` and `group`. Nodes are there by name and by number. */
 struct sim_owners {
     uint64_t promise_ns;
     uint32_t list_count, group_count;
@@ -253,7 +253,7 @@ struct sim_scenario {
     bool is_formed;          /* else no node runs at first */
     bool changes_identities; /* addresses, zones or names: views keep cold records of their
                                 own */
-    bool signs_claims;       /* [security] signed_claims = yes */
+    bool signs_claims;       /* [security] signing = on */
     bool has_authority;      /* an authority certified the members' keys */
     bool decides_facts;      /* an authority decides hard facts */
     bool has_liar;           /* a line `lie ... about`: nodes may hold what nobody wrote */

@@ -141,7 +141,8 @@ bool sim_parse_witnesses(struct sim_words *w, struct sim_scenario *s)
     list->count = take_nodes(w, s, SL_OWNER_VOTERS_MAX, nodes);
     for (uint32_t i = 0; i < list->count; i++)
         snprintf(list->names[i], sizeof(list->names[i]), "n%u", nodes[i] + 1);
-    return list->count > 0 && (!sim_accept(w, "promise") || sim_take_duration(w, &o->promise_ns)) &&
+    return list->count > 0 &&
+           (!sim_accept(w, "lease_duration") || sim_take_duration(w, &o->promise_ns)) &&
            is_allowed(w, s);
 }
 
@@ -173,7 +174,7 @@ bool sim_parse_group(struct sim_words *w, struct sim_scenario *s)
     struct sl_owner_group group = {.quorum = SL_QUORUM_REQUIRED};
     uint32_t nodes[SL_OWNER_CANDIDATES_MAX] = {0};
     if (s->owners.list_count == 0)
-        return sim_refuse(w, "a group, expected a line 'witnesses' before");
+        return sim_refuse(w, "a group, expected a line 'voters' before");
     const char *name = sim_take(w, "a group's name");
     if (name == NULL)
         return false;

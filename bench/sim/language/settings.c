@@ -93,10 +93,10 @@ static bool is_twice(struct sim_words *w, const struct sim_scenario *s, const ch
 static bool may_differ(const char *key)
 {
     static const char *const same[] = {
-        "max_members",    "table_load_percent", "member_record_bytes", "max_rumours",
-        "max_suspicions", "frame_bytes",        "max_events",          "max_facts",
-        "max_keys",       "max_member_keys",    "state_bytes",         "member_state_bytes",
-        "byte_cap",       "byte_cap_joining",   "byte_cap_seed"};
+        "max_members",     "table_load_percent",   "member_record_bytes", "max_rumours",
+        "max_suspicions",  "max_udp_payload",      "max_events",          "max_policy_records",
+        "kv_max_keys",     "kv_max_member_keys",   "kv_max_bytes",        "kv_max_member_bytes",
+        "bandwidth_limit", "join_bandwidth_limit", "byte_cap_seed"};
     for (size_t i = 0; i < SL_COUNT_OF(same); i++) {
         if (strcmp(key, same[i]) == 0)
             return false;

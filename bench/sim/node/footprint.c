@@ -51,6 +51,6 @@ void sim_footprint_require(const struct sim_scenario *s)
     if (needed > limit)
         errx(2,
              "%s: not enough memory: %u nodes need an estimated %" PRIu64
-             " MB, but the limit is %" PRIu64 " MB; use fewer nodes or lower max_keys",
+             " MB, but the limit is %" PRIu64 " MB; use fewer nodes or lower kv_max_keys",
              s->path, s->node_count, needed >> 20, limit >> 20);
 }

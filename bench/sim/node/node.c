@@ -151,7 +151,7 @@ const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t n
                                       sim_node_engine_offset());
 }
 
-/* A zone without running nodes looks like one that is cut off, until zone_patience has passed. */
+/* A zone without running nodes looks like one that is cut off, until zone_timeout has passed. */
 static void note_zone(const struct sim_node *node, int more)
 {
     struct sim_world *w = node->world;

@@ -442,7 +442,7 @@ static void draw_freeze(struct sim_drawing *d)
 /* The list can change 4 s after the witnesses have started. */
 static void draw_relist(struct sim_drawing *d)
 {
-    draw_line(d, "witnesses n1-n4");
+    draw_line(d, "voters n1-n4");
     draw_once(d, draw_moment(d, 0), "relist n1-n4");
     draw_repeat(d, draw_between(d, 200, 3000), 0);
 }
@@ -454,7 +454,7 @@ static void draw_owners(struct sim_drawing *d)
         {draw_freeze, 30}, {draw_hand, 50}, {draw_unfit, 40}, {draw_relist, 25}};
     if (!draw_chance(d, 40))
         return;
-    draw_line(d, "witnesses n1-n3");
+    draw_line(d, "voters n1-n3");
     const bool takes_back = draw_chance(d, 30);
     const uint64_t count = draw_between(d, 1, 20);
     draw_line(d, "group a*%" PRIu64 " n4,n1-n2%s%s", count, count % 2 ? " changing" : "",
@@ -576,7 +576,7 @@ static void draw_state(struct sim_drawing *d)
 static const struct sim_terrain terrains[] = {
     {"lan", 4, 300, 2000, 10, 500, 20, 10, 2},
     {"wan", 4, 300, 2000, 200, 2000, 40, 20, 2},
-    {"edge", 2, 100, 500, 1, 50, 6, 1, 1},
+    {"fast", 2, 100, 500, 1, 50, 6, 1, 1},
 };
 
 static void draw_zones(struct sim_drawing *d)
@@ -613,7 +613,7 @@ static void draw_knobs(struct sim_drawing *d)
         {"gossip_fanout", 2, 5, true},         {"probe_tries", 2, 5, true},
         {"probe_helpers", 1, 6, true},         {"suspicion_confirmations", 0, 4, true},
         {"transmit_multiplier", 2, 6, true},   {"max_rumours", 32, 512, true},
-        {"max_suspicions", 8, 128, true},      {"frame_bytes", SL_FRAME_BYTES_MIN, 1400, false},
+        {"max_suspicions", 8, 128, true},      {"max_udp_payload", SL_FRAME_BYTES_MIN, 1400, false},
         {"table_load_percent", 10, 90, false},
     };
     for (size_t i = 0; i < SL_COUNT_OF(knobs); i++) {

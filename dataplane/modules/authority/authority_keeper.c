@@ -46,10 +46,10 @@ static void refuse(struct sl_authority_keeper *k, int error)
     const char *why = strerror(error), *advice = "check the node's memory limits";
     if (error == ENOSPC) {
         why = "there is no room for more";
-        advice = "raise protocol.max_facts of all members";
+        advice = "raise protocol.max_policy_records of all members";
     } else if (error == EMSGSIZE) {
         why = "one is longer than a frame";
-        advice = "raise protocol.frame_bytes of all members, or write a shorter one";
+        advice = "raise protocol.max_udp_payload of all members, or write a shorter one";
     }
     k->is_refused = true;
     sl_alarms_raise(k->alarms, SL_ALARM_FACTS_REFUSED, "", 0, advice,
@@ -248,7 +248,7 @@ static void look_at_error(const struct sl_fact_saver *s, int error)
     else
         sl_alarms_raise(alarms, SL_ALARM_FACTS_UNSAVED, "", 0,
                         "name a file that this node can write, and no other node uses "
-                        "(authority.saved)",
+                        "(authority.cache_file)",
                         "a restart may forget revocations, because they are not saved: %s: %s",
                         s->path, sl_saved_file_reason(error));
 }

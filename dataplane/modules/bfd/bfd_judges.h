@@ -19,7 +19,7 @@ struct sl_bfd_judges {
     void *memory[2];
 };
 
-/* by_gossip must outlive the judges. 0, or -ENOMEM after logging one line; close them in either
+/* gossip_peers must outlive the judges. 0, or -ENOMEM after logging one line; close them in either
  * case. */
 int sl_bfd_judges_open(struct sl_bfd_judges *j, const struct sl_prefixes *by_gossip,
                        uint32_t capacity, struct sl_wake *wake);

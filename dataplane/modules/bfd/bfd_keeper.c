@@ -110,8 +110,8 @@ static void report_place(const struct sl_options *options, uint32_t interface, c
                             : options->port.text);
         return;
     }
-    snprintf(advice, sizeof(advice), "set port.spec = af_packet:%s%s, and restart starlingd", above,
-             options->vlan != 0 ? " and port.vlan = 0" : "");
+    snprintf(advice, sizeof(advice), "set port.device = af_packet:%s%s, and restart starlingd",
+             above, options->vlan != 0 ? " and port.vlan = 0" : "");
     sl_alarms_raise(alarms, SL_ALARM_BFD, "", 0, advice,
                     "bfdd's neighbour %s has no BFD, because it is on %s, an interface above that "
                     "of port %s",

@@ -20,7 +20,7 @@ static const struct sl_option_list prefixes = {parse_prefixes, are_prefixes_equa
 
 static const struct sl_option options[] = {
     SL_OPTION(
-        "bfd", "bfdd", STRING, bfd.bfdd, 0, 107, NULL, "", NULL,
+        "bfd", "frr_socket", STRING, bfd.bfdd, 0, 107, NULL, "", NULL,
         "Socket of FRR's bfdd, which is started with `--dplaneaddr unix:SOCKET`. This node then "
         "runs bfdd's sessions. Empty: none."),
     SL_OPTION_OF_LIST("bfd", "peers", prefixes, bfd.peers, "", NULL,
@@ -42,7 +42,7 @@ static const struct sl_option options[] = {
     SL_OPTION("bfd", "password_file", STRING, bfd.password_file, 0, 255, NULL, "", NULL,
               "With auth: file whose first line is the password, of 1 to 20 bytes."),
     SL_OPTION_OF_LIST(
-        "bfd", "by_gossip", prefixes, bfd.by_gossip, "", NULL,
+        "bfd", "gossip_peers", prefixes, bfd.by_gossip, "", NULL,
         "Addresses and networks of neighbours whose sessions need no BFD packets: such a session "
         "is up while the neighbour is a member that may get traffic. See BFD in starlingd(8)."),
 };
@@ -63,14 +63,14 @@ static int check(const struct sl_option_check *c)
         sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP ? &o->second.port : &o->port;
     if (port->kind == SL_PORT_UDP && (bfd->peers.count > 0 || bfd->bfdd[0] != '\0'))
         return sl_check_refuse(
-            c, "bfd", bfd->peers.count > 0 ? "peers" : "bfdd",
+            c, "bfd", bfd->peers.count > 0 ? "peers" : "frr_socket",
             "BFD packets need an interface and an address of the node's own, such as "
-            "port.spec = af_packet:eth1");
+            "port.device = af_packet:eth1");
     if ((o->port.is_shared || o->second.port.is_shared) && bfd->bfdd[0] != '\0')
         return sl_check_refuse(
-            c, "bfd", "bfdd",
+            c, "bfd", "frr_socket",
             "its packets are for the kernel's address, and a shared port leaves them to "
-            "the kernel; set port.spec = af_packet:%s",
+            "the kernel; set port.device = af_packet:%s",
             o->port.is_shared ? o->port.device : o->second.port.device);
     for (uint32_t i = 0; i < bfd->peers.count; i++) {
         if (bfd->peers.all[i].bits != 128 || !sl_options_is_on_polled_link(o, bfd->peers.all[i].ip))

@@ -75,7 +75,7 @@ static const struct sl_task tasks[] = {
 static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
 {
     (void)r;
-    return is_used() && strcmp(o->section, "bfd") == 0 && strcmp(o->key, "bfdd") != 0;
+    return is_used() && strcmp(o->section, "bfd") == 0 && strcmp(o->key, "frr_socket") != 0;
 }
 
 static void reload(struct sl_reload *r)

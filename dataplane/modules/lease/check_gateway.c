@@ -18,8 +18,8 @@ void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *f)
             continue;
         sl_finding_add(f, SL_LOG_WARNING,
                        "group '%s' will not fail over if its plane goes down, because two members "
-                       "cannot determine whose link failed; set %s in [owner %s] to a router in "
+                       "cannot determine whose link failed; set %s in [vip %s] to a router in "
                        "that plane, and restart the candidates one at a time",
-                       o->leases[i].name, g->v4.set ? "gateway" : "gateway6", o->leases[i].name);
+                       o->leases[i].name, g->v4.set ? "track_ip" : "track_ip6", o->leases[i].name);
     }
 }

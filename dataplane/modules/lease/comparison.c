@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Each node publishes hashes of its settings as soft state, in the keys starling/owners/0 and up.
- * The values are rows of big-endian 32-bit cells: one for [owners], then one for each group. A
+ * The values are rows of big-endian 32-bit cells: one for [failover], then one for each group. A
  * value that is not full is the last. The comparison only raises alarms, and decides no lease. */
 #include "dataplane/modules/lease/comparison.h"
 
@@ -17,9 +17,9 @@
 #define NODES_MAX 4 /* more would leave no room for other alarms */
 #define LASTS_NS  2500000000ull
 
-static const char *const LIST_KEYS[CELLS] = {NULL, "witnesses", "witnesses_version"};
-static const char *const GROUP_KEYS[CELLS] = {NULL,        "candidates", "prefer",
-                                              "take_back", "address",    "address6"};
+static const char *const LIST_KEYS[CELLS] = {NULL, "voters", "voters_version"};
+static const char *const GROUP_KEYS[CELLS] = {
+    NULL, "candidates", "require_quorum", "preempt_delay", "address", "address6"};
 
 struct settings {
     uint32_t count;
@@ -105,12 +105,12 @@ static void publish(const struct comparison *c)
     }
 }
 
-/* group: NULL for [owners]. */
+/* group: NULL for [failover]. */
 static void name_key(struct sl_alarm *t, const char *group, const char *key)
 {
     const size_t used = strlen(t->text);
-    snprintf(t->text + used, sizeof(t->text) - used, "%s[owner%s%s] %s", used > 0 ? ", " : "",
-             group != NULL ? " " : "s", group != NULL ? group : "", key);
+    snprintf(t->text + used, sizeof(t->text) - used, "%s[%s%s] %s", used > 0 ? ", " : "",
+             group != NULL ? "vip " : "failover", group != NULL ? group : "", key);
 }
 
 static void compare_rows(struct sl_alarm *t, const char *group, const uint32_t *a,

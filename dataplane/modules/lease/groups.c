@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The sections [owners] and [owner NAME] of the configuration. */
+/* The sections [failover] and [vip NAME] of the configuration. */
 #include "dataplane/modules/lease/groups.h"
 
 #include <ctype.h>
@@ -13,6 +13,7 @@
 #include "dataplane/config/options_load.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 #include "ports/os/plain_text.h"
 
@@ -91,76 +92,78 @@ static const struct sl_option_list witnesses = {parse_witnesses, are_witnesses_e
 
 static const struct sl_option options[] = {
     SL_OPTION_OF_LIST(
-        "owners", "witnesses", witnesses, ownership.voters, "", NULL,
-        "Names of three or five members that promise each group, [owner NAME], to one of its "
+        "failover", "voters", witnesses, ownership.voters, "", NULL,
+        "Names of three or five members that promise each group, [vip NAME], to one of its "
         "candidates at a time. All candidates and witnesses need the same list. Empty: this node "
         "is neither."),
     SL_OPTION(
-        "owners", "witnesses_version", NUMBER, ownership.voters.version, 1, 65535, NULL, "1", NULL,
+        "failover", "voters_version", NUMBER, ownership.voters.version, 1, 65535, NULL, "1", NULL,
         "Version of the list of witnesses. Raise it by 1 with each name that you add or remove; "
         "see OWNERS in starlingd(8)."),
     SL_OPTION(
-        "owners", "promise", DURATION, ownership.lease_duration_ns, 0, UINT64_MAX, NULL, "0", NULL,
+        "failover", "lease_duration", DURATION, ownership.lease_duration_ns, 0, UINT64_MAX, NULL,
+        "0", NULL,
         "How long a witness's promise lasts, 100ms to 4s. Another candidate serves this long after "
         "the owner's loss, and an owner survives a pause of half this time. 0: 300ms in the "
-        "profile edge, 1s in lan, 4s in wan."),
+        "profile fast, 1s in lan, 4s in wan."),
 };
 
 /* The keys of a group. Their offsets are those of the first group. */
 static const struct sl_option group_keys[SL_GROUP_KEYS] = {
     SL_OPTION_OF_LIST(
-        "owner", "candidates", candidates, leases[0], NULL, "one, two",
+        "vip", "candidates", candidates, leases[0], NULL, "one, two",
         "Members that may own the group, the best one first; or each as NAME:PRIORITY, where the "
         "greatest priority is the best."),
     SL_OPTION(
-        "owner", "prefer", CHOICE, leases[0].quorum, 0, 0, "one|any", "one", NULL,
+        "vip", "require_quorum", CHOICE, leases[0].quorum, 0, 0, "yes|no", "yes", NULL,
         "one: there are never two owners, and there is none without a majority of the witnesses. "
         "any: there is always an owner, and one on each side of a cut, as with VRRP."),
     SL_OPTION(
-        "owner", "take_back", DURATION, leases[0].preempt_delay_ns, 0, UINT64_MAX, NULL, "0", NULL,
+        "vip", "preempt_delay", DURATION, leases[0].preempt_delay_ns, 0, UINT64_MAX, NULL, "0",
+        NULL,
         "Time after which a better candidate that has returned takes the group back. 0: never."),
     SL_OPTION(
-        "owner", "address", PREFIX4, groups[0].v4, 0, 0, NULL, "", NULL,
+        "vip", "address", PREFIX4, groups[0].v4, 0, 0, NULL, "", NULL,
         "IPv4 address that the owner serves. Without any address, the group is only a name, for "
         "programs that act on it."),
-    SL_OPTION("owner", "address6", PREFIX6, groups[0].v6, 0, 0, NULL, "", NULL,
+    SL_OPTION("vip", "address6", PREFIX6, groups[0].v6, 0, 0, NULL, "", NULL,
               "IPv6 address that the owner serves."),
     SL_OPTION(
-        "owner", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
+        "vip", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
         "The kernel's interface that gets the addresses. Without carrier on it, the node gives the "
         "group up. Empty: the node's own polled port answers ARP, neighbour discovery and ping for "
         "the addresses."),
     SL_OPTION_OF_LIST(
-        "owner", "uplinks", uplinks, groups[0].uplinks, "", NULL,
+        "vip", "uplinks", uplinks, groups[0].uplinks, "", NULL,
         "Other interfaces by which packets for the addresses arrive, as with interface = lo and "
         "BGP. They get the fence, too, and one of them must have carrier."),
     SL_OPTION(
-        "owner", "assign", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
+        "vip", "manage_address", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
         "no: another program, such as keepalived, puts the addresses on the interface. The fence "
         "keeps them silent while this node is not the owner."),
-    SL_OPTION("owner", "file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
+    SL_OPTION("vip", "state_file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
               "File that contains 1 while this node is the owner, and else 0, such as keepalived's "
               "track_file. Empty: none."),
-    SL_OPTION("owner", "gateway", GATEWAY4, groups[0].v4, 0, 0, NULL, "", NULL,
+    SL_OPTION("vip", "track_ip", GATEWAY4, groups[0].v4, 0, 0, NULL, "", NULL,
               "IPv4 address that must answer this machine's pings, or the group moves to a "
               "candidate whose gateway answers. Empty: none."),
-    SL_OPTION("owner", "gateway6", GATEWAY6, groups[0].v6, 0, 0, NULL, "", NULL,
+    SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].v6, 0, 0, NULL, "", NULL,
               "IPv6 address that must answer this machine's pings, or the group moves to a "
               "candidate whose gateway answers. Empty: none."),
-    SL_OPTION("owner", "check", STRING, groups[0].check, 0, 255, NULL, "", NULL,
+    SL_OPTION("vip", "check", STRING, groups[0].check, 0, 255, NULL, "", NULL,
               "Shell command that must exit with 0, or the node gives the group up, even if no "
               "other candidate can take it. See CHECKS in starlingd(8). Empty: none."),
     SL_OPTION(
-        "owner", "check_user", STRING, groups[0].check_user, 0, 63, NULL, "", NULL,
+        "vip", "check_user", STRING, groups[0].check_user, 0, 63, NULL, "", NULL,
         "User who runs `check`. Empty: the user who started the node, with few capabilities."),
-    SL_OPTION("owner", "check_timeout", DURATION, groups[0].check_timeout_ns, 0, UINT64_MAX, NULL,
+    SL_OPTION("vip", "check_timeout", DURATION, groups[0].check_timeout_ns, 0, UINT64_MAX, NULL,
               "0", NULL,
               "Time after which `check` is killed and has failed; at most 1h. 0: check_interval."),
-    SL_OPTION("owner", "check_interval", DURATION, groups[0].check_interval_ns, 0, UINT64_MAX, NULL,
+    SL_OPTION("vip", "check_interval", DURATION, groups[0].check_interval_ns, 0, UINT64_MAX, NULL,
               "1s", NULL,
               "Time between two runs of `check`, and between two pings to a gateway; 50ms to 1h."),
     SL_OPTION(
-        "owner", "check_failures", NUMBER, groups[0].check_failures, 1, 100, NULL, "3", NULL,
+        "vip", "check_failures", NUMBER, groups[0].check_failures, 1, 100, NULL, "3", NULL,
         "Number of failed checks, or lost pings, in a row after which the node gives the group "
         "up."),
 };
@@ -190,7 +193,7 @@ static void print_section(FILE *out)
     fprintf(
         out,
         "\n# A group has one owner at a time, which serves its address. Write a section like this "
-        "for each\n# group, %d at most; its keys have no flags.\n#   [owner NAME]\n",
+        "for each\n# group, %d at most; its keys have no flags.\n#   [vip NAME]\n",
         SL_OWNER_GROUPS_MAX);
     for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
         const struct sl_option *o = &group_keys[i];
@@ -203,7 +206,7 @@ static void print_section(FILE *out)
 
 /* ---- reading the sections of groups ---- */
 
-#define WORD "owner"
+#define WORD "vip"
 
 static bool has_section(const char *section)
 {
@@ -229,8 +232,8 @@ static int find_group(struct sl_options *o, const char *section, char *why, size
     uint32_t *count = &o->ownership.group_count;
     if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
         return sl_option_refuse(why, why_bytes,
-                                "a group needs a name without blanks, as in [owner vip-a]; the "
-                                "witnesses of all groups belong to [owners]");
+                                "a group needs a name without blanks, as in [vip vip-a]; the "
+                                "witnesses of all groups belong to [failover]");
     for (uint32_t i = 0; i < *count; i++) {
         if (strcmp(o->leases[i].name, name) == 0)
             return (int)i;
@@ -247,8 +250,12 @@ static int refuse_key(const char *key, char *why, size_t why_bytes)
 {
     uint32_t best = sl_typo_tolerance(key) + 1;
     const char *near = NULL;
-    if (sl_option_find("owners", key) >= 0)
-        return sl_option_refuse(why, why_bytes, "'%s' belongs to [owners], for all groups", key);
+    const struct sl_rename *renamed = sl_renamed_option(WORD, key);
+    if (renamed != NULL)
+        return sl_option_refuse(why, why_bytes, "unknown key '%s'; it was renamed to '%s'", key,
+                                renamed->new_name);
+    if (sl_option_find("failover", key) >= 0)
+        return sl_option_refuse(why, why_bytes, "'%s' belongs to [failover], for all groups", key);
     for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
         const uint32_t distance = sl_typo_distance(key, group_keys[i].key);
         if (distance < best) {
@@ -319,7 +326,7 @@ struct check {
     size_t why_bytes;
 };
 
-/* "FILE:LINE: [owner NAME] key: sentence". A key that is not set gets the group's first line. */
+/* "FILE:LINE: [vip NAME] key: sentence". A key that is not set gets the group's first line. */
 static int __attribute__((format(printf, 3, 4)))
 refuse(const struct check *c, const char *key, const char *format, ...)
 {
@@ -335,8 +342,8 @@ refuse(const struct check *c, const char *key, const char *format, ...)
         if (lines[i] != 0 && (line == 0 || lines[i] < line))
             line = lines[i];
     }
-    return sl_option_refuse(c->why, c->why_bytes, "%s:%u: [owner %s] %s: %s", c->options->file,
-                            line, c->options->leases[c->group].name, key, sentence);
+    return sl_option_refuse(c->why, c->why_bytes, "%s:%u: [vip %s] %s: %s", c->options->file, line,
+                            c->options->leases[c->group].name, key, sentence);
 }
 
 static bool is_same(const struct sl_options_family *a, const struct sl_options_family *b)
@@ -370,7 +377,7 @@ static int check_place(const struct check *c)
     if (!has_interface && g->uplinks.count > 0)
         return refuse(c, "uplinks", "they need an interface, such as lo");
     if (!g->assign && !sl_group_is_fenced(g))
-        return refuse(c, "assign", "the fence needs an address and its interface");
+        return refuse(c, "manage_address", "the fence needs an address and its interface");
     if (!has_interface && sl_group_has_address(g) && (port->kind == SL_PORT_UDP || port->is_shared))
         return refuse(c, "interface",
                       "name the kernel's interface that gets the address, such as eth0");
@@ -394,17 +401,18 @@ static int check_group(const struct check *c)
         return refuse(c, "candidates", "name the members that may own the group, such as one, two");
     if (o->ownership.voters.count == 0)
         return refuse(c, "candidates",
-                      "a group needs witnesses; name three or five members in [owners] witnesses");
+                      "a group needs witnesses; name three or five members in [failover] voters");
     if (g->check_interval_ns < CHECK_INTERVAL_NS_MIN ||
         g->check_interval_ns > CHECK_INTERVAL_NS_MAX)
         return refuse(c, "check_interval", "must be within 50ms and 1h");
     if (g->check_timeout_ns > CHECK_INTERVAL_NS_MAX)
         return refuse(c, "check_timeout", "must be at most 1h");
     if (g->file[0] != '\0' && g->file[0] != '/')
-        return refuse(c, "file", "write an absolute path, such as /run/vip-a.owner");
+        return refuse(c, "state_file", "write an absolute path, such as /run/vip-a.owner");
     for (uint32_t i = 0; i < c->group && g->file[0] != '\0'; i++) {
         if (strcmp(g->file, o->groups[i].file) == 0)
-            return refuse(c, "file", "group '%s' writes this file already", o->leases[i].name);
+            return refuse(c, "state_file", "group '%s' writes this file already",
+                          o->leases[i].name);
     }
     int error = check_address(c, false);
     if (error == 0)
@@ -421,7 +429,7 @@ static void copy_addresses(struct sl_owner_group *lease, const struct sl_options
         memcpy(lease->address6, g->v6.address, sizeof(lease->address6));
 }
 
-/* Checks the groups and [owners] together, and hands them to options->config. */
+/* Checks the groups and [failover] together, and hands them to options->config. */
 static int check(const struct sl_option_check *all)
 {
     struct sl_options *o = all->options;
@@ -444,9 +452,10 @@ static int check(const struct sl_option_check *all)
         if (strncmp(sentence, where, strlen(where)) == 0)
             return refuse(&c, "candidates", "%s", sentence);
     }
-    const char *key =
-        strncmp(sentence, "promise", strlen("promise")) == 0 ? "promise" : "witnesses";
-    return sl_check_refuse(all, "owners", key, "%s", sentence);
+    const char *key = strncmp(sentence, "lease_duration", strlen("lease_duration")) == 0
+                          ? "lease_duration"
+                          : "voters";
+    return sl_check_refuse(all, "failover", key, "%s", sentence);
 }
 
 const struct sl_config_module sl_lease_config_module = {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The sections [owner NAME] of the configuration, of which there is one for each group. */
+/* The sections [vip NAME] of the configuration, of which there is one for each group. */
 #include "dataplane/config/options.h"
 
 __BEGIN_DECLS

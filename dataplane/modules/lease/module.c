@@ -26,12 +26,12 @@ static int check(struct sl_daemon *d)
             continue;
         if (g->interface[0] != '\0' && if_nametoindex(g->interface) == 0)
             SL_LOG(SL_LOG_WARNING,
-                   "[owner %s]: this node cannot hold the group until the machine has an "
+                   "[vip %s]: this node cannot hold the group until the machine has an "
                    "interface '%s'; see `ip link`",
                    o->leases[i].name, g->interface);
         if (g->check_user[0] != '\0' && getpwnam(g->check_user) == NULL) {
             SL_LOG(SL_LOG_ERROR,
-                   "[owner %s]: no user '%s' on this machine; make it (useradd --system), or "
+                   "[vip %s]: no user '%s' on this machine; make it (useradd --system), or "
                    "change check_user",
                    o->leases[i].name, g->check_user);
             return -EINVAL;
@@ -115,13 +115,14 @@ static bool has_witnesses(const struct sl_reload *r)
 
 static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
 {
-    return has_witnesses(r) && strcmp(o->section, "owners") == 0 && strcmp(o->key, "promise") != 0;
+    return has_witnesses(r) && strcmp(o->section, "failover") == 0 &&
+           strcmp(o->key, "lease_duration") != 0;
 }
 
 static const char *next_step(int refusal)
 {
     if (refusal == -EINVAL)
-        return "add or remove one name, and raise witnesses_version by 1; restart a node that has "
+        return "add or remove one name, and raise voters_version by 1; restart a node that has "
                "missed a list";
     if (refusal == -EHOSTUNREACH)
         return "too few of them answer; start the new witness with this list, wait 4 s, and reload "
@@ -140,7 +141,7 @@ static void finish_witnesses(void *context, uint64_t token, int result)
     }
     if (result == 0) {
         keeper.witnesses = r->fresh->ownership.voters;
-        sl_reload_name_key(r->result.taken, "owners", "witnesses");
+        sl_reload_name_key(r->result.taken, "failover", "voters");
     } else {
         snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not applied: %s",
                  next_step(result));
@@ -167,7 +168,7 @@ static void reload(struct sl_reload *r)
 {
     const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
     if (!sl_groups_are_equal(r->options, r->fresh))
-        sl_reload_name_key(r->result.waiting, "owner", "*");
+        sl_reload_name_key(r->result.waiting, "vip", "*");
     if (!has_witnesses(r) || memcmp(fresh, &keeper.witnesses, sizeof(*fresh)) == 0) {
         sl_reload_continue(r);
         return;

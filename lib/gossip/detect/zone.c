@@ -366,7 +366,7 @@ static bool is_dying(const struct sl_engine *e, uint32_t zone)
            e->now_ns - w->silent_ns >= e->config.zone_patience_ns;
 }
 
-/* zone_patience has passed. Every node to which the zones are still unreachable declares the same
+/* zone_timeout has passed. Every node to which the zones are still unreachable declares the same
  * deaths, so they need no rumours. */
 static void declare_deaths(struct sl_engine *e)
 {

@@ -4,7 +4,7 @@
  * The zone rule: a zone that is out of reach is handled as a whole, without a suspicion per member.
  * If no member of a zone answers a node, the zone is silent for this node, which then accuses none
  * of its members. If two others report the same, the zone is unreachable. The first answer ends
- * both; after zone_patience its members are declared dead. One thread.
+ * both; after zone_timeout its members are declared dead. One thread.
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -30,7 +30,7 @@ static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_owne
 }
 
 /* Jitter already shortens the gossip interval by up to an eighth. The profiles are tuned for one
- * round per interval, so a small frame_bytes alone does not enable extra rounds. */
+ * round per interval, so a small max_udp_payload alone does not enable extra rounds. */
 bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_owned *o)
 {
     const uint32_t bytes =

@@ -93,7 +93,7 @@ static void soft_changed(struct sl_engine *e, struct sl_owned *o,
 
 /* Room for keys that members write for each other, when users' keys take all other room. */
 #define URGENT_ITEMS 16
-#define URGENT_SHARE 32 /* 1/32 of max_keys */
+#define URGENT_SHARE 32 /* 1/32 of kv_max_keys */
 
 /* 1 ms to an hour; one digit keeps it small. */
 static const struct sl_histogram_config age_histogram = {

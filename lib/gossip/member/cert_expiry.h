@@ -5,7 +5,7 @@
  *
  * Expiry is a local status and not a condition for merging a claim. An expired member stays in the
  * view, is probed, and exchanges lease frames. Otherwise clock skew would act as a partition, in
- * which views never converge and a group with `prefer = any` gets an owner on each side.
+ * which views never converge and a group with `require_quorum = no` gets an owner on each side.
  *
  * Engine thread only, except where noted.
  */

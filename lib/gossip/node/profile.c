@@ -85,7 +85,7 @@ static void load_wan(struct sl_config *c)
     c->repair_patience_ns = 3 * S;
 }
 
-static void load_edge(struct sl_config *c)
+static void load_fast(struct sl_config *c)
 {
     c->probe_period_ns = 20 * MS;
     c->probe_try_interval_ns = 10 * MS;
@@ -110,7 +110,7 @@ static void load_metered(struct sl_config *c)
     c->message_bandwidth_limit = 10000;
 }
 
-/* A profile's byte_cap_joining brings the view of this many members in about a second. */
+/* A profile's join_bandwidth_limit brings the view of this many members in about a second. */
 #define JOINED_MEMBERS    1024
 /* Caps stay below SL_BYTE_CAP_NONE, and so does the room for state. */
 #define SCALED_BYTES_MAX  (1u << 30)
@@ -156,7 +156,7 @@ int sl_profile_load(struct sl_config *c, const char *profile)
         const char *name;
         void (*load)(struct sl_config *);
     } profiles[] = {
-        {"lan", load_lan}, {"wan", load_wan}, {"edge", load_edge}, {"metered", load_metered}};
+        {"lan", load_lan}, {"wan", load_wan}, {"fast", load_fast}, {"metered", load_metered}};
 
     for (size_t i = 0; i < SL_COUNT_OF(profiles); i++) {
         if (strcmp(profile, profiles[i].name) != 0)
@@ -205,15 +205,15 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"member_record_bytes", c->member_record_bytes, 0, 1024, COUNT, NULL},
         {"max_rumours", c->max_rumours, 16, TABLE_ENTRIES_MAX, COUNT, NULL},
         {"max_suspicions", c->max_suspicions, 4, TABLE_ENTRIES_MAX, COUNT, NULL},
-        {"frame_bytes", c->frame_bytes, SL_FRAME_BYTES_MIN, SL_FRAME_BYTES_MAX, COUNT, NULL},
+        {"max_udp_payload", c->frame_bytes, SL_FRAME_BYTES_MIN, SL_FRAME_BYTES_MAX, COUNT, NULL},
         {"max_events", c->max_events, 0, SL_KEYS_MAX, COUNT, NULL},
-        {"max_facts", c->max_facts, 1, SL_FACTS_MAX, COUNT, NULL},
-        {"max_keys", c->max_keys, 0, SL_KEYS_MAX, COUNT, NULL},
-        {"max_member_keys", c->max_member_keys, 0, SL_KEYS_MAX, COUNT, NULL},
-        {"state_bytes", c->state_bytes, state_bytes, UINT32_MAX, COUNT,
-         "at least 64 bytes for each of max_keys; raise it, or lower max_keys"},
-        {"member_state_bytes", c->member_state_bytes, member_state_bytes, UINT32_MAX, COUNT,
-         "at least 64 bytes for each of max_member_keys; raise it, or lower max_member_keys"},
+        {"max_policy_records", c->max_facts, 1, SL_FACTS_MAX, COUNT, NULL},
+        {"kv_max_keys", c->max_keys, 0, SL_KEYS_MAX, COUNT, NULL},
+        {"kv_max_member_keys", c->max_member_keys, 0, SL_KEYS_MAX, COUNT, NULL},
+        {"kv_max_bytes", c->state_bytes, state_bytes, UINT32_MAX, COUNT,
+         "at least 64 bytes for each of kv_max_keys; raise it, or lower kv_max_keys"},
+        {"kv_max_member_bytes", c->member_state_bytes, member_state_bytes, UINT32_MAX, COUNT,
+         "at least 64 bytes for each of kv_max_member_keys; raise it, or lower kv_max_member_keys"},
         {"probe_tries", c->probe_tries, 1, SL_TRIES_MAX, COUNT, NULL},
         {"probe_helpers", c->probe_helpers, 0, SL_HELPERS_MAX, COUNT, NULL},
         {"probe_helper_rounds", c->probe_helper_rounds, 1, 8, COUNT, NULL},
@@ -223,8 +223,9 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"gossip_near_percent", c->gossip_near_percent, 0, 90, COUNT, NULL},
         {"gossip_mode", c->gossip_mode, SL_GOSSIP_PUSH, SL_GOSSIP_PUSH_PULL, COUNT, NULL},
         {"transmit_multiplier", c->transmit_multiplier, 1, 64, COUNT, NULL},
-        {"byte_cap", c->byte_cap, 4 * SL_FRAME_BYTES_MIN, SL_BYTE_CAP_NONE, COUNT, NULL},
-        {"byte_cap_joining", c->byte_cap_joining, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
+        {"bandwidth_limit", c->byte_cap, 4 * SL_FRAME_BYTES_MIN, SL_BYTE_CAP_NONE, COUNT, NULL},
+        {"join_bandwidth_limit", c->byte_cap_joining, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT,
+         NULL},
         {"message_bandwidth_limit", c->message_bandwidth_limit, SL_FRAME_BYTES_MIN,
          SL_BYTE_CAP_NONE, COUNT, NULL},
         {"byte_cap_seed", c->byte_cap_seed, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
@@ -241,7 +242,7 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
 {
     const uint64_t day = 86400 * S;
     const uint64_t longest_cut_ns = c->zone_patience_ns + c->suspicion_max_ns;
-    static const char outlives[] = "at least zone_patience and one suspicion, so that dead and "
+    static const char outlives[] = "at least zone_timeout and one suspicion, so that dead and "
                                    "left members are kept beyond the longest cut";
     const struct sl_bound bounds[] = {
         {"probe_period", c->probe_period_ns, 1 * MS, day, TIME, NULL},
@@ -253,13 +254,13 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
         {"suspicion_min", c->suspicion_min_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_max", c->suspicion_max_ns, c->suspicion_min_ns, day, TIME,
          "at least suspicion_min"},
-        {"zone_patience", c->zone_patience_ns, 1 * S, day, TIME, NULL},
+        {"zone_timeout", c->zone_patience_ns, 1 * S, day, TIME, NULL},
         {"gossip_interval", c->gossip_interval_ns, 1 * MS, day, TIME, NULL},
         {"gossip_idle_interval", c->gossip_idle_interval_ns, c->gossip_interval_ns, day, TIME,
          "at least gossip_interval"},
-        {"fresh", c->fresh_ns, 1 * S, day, TIME, NULL},
-        {"stale", c->stale_ns, c->fresh_ns, day, TIME, "at least fresh"},
-        {"grace", c->grace_ns, c->stale_ns, 365 * day, TIME, "at least stale"},
+        {"degraded_after", c->fresh_ns, 1 * S, day, TIME, NULL},
+        {"stale_after", c->stale_ns, c->fresh_ns, day, TIME, "at least degraded_after"},
+        {"grace_period", c->grace_ns, c->stale_ns, 365 * day, TIME, "at least stale_after"},
         {"join_grace", c->join_grace_ns, 0, day, TIME, NULL},
         {"join_retry_min", c->join_retry_min_ns, 1 * MS, day, TIME, NULL},
         {"join_retry_max", c->join_retry_max_ns, c->join_retry_min_ns, day, TIME, NULL},

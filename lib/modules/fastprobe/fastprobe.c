@@ -510,7 +510,7 @@ static int check(const struct sl_config *c, char *why, size_t why_bytes)
     snprintf(why, why_bytes,
              "%s is %" PRIu32 ", must be at least %" PRIu64 ": PINGs of %" PRIu32
              " fast neighbours every %s and their answers take %" PRIu64 " bytes a second, and %s",
-             is_joining ? "byte_cap_joining" : "byte_cap", cap, least, count, interval,
+             is_joining ? "join_bandwidth_limit" : "bandwidth_limit", cap, least, count, interval,
              least / fastprobe_share(fastprobe), share);
     return -EINVAL;
 }

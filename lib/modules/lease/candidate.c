@@ -369,7 +369,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
     return result;
 }
 
-/* ---- prefer = any ---- */
+/* ---- require_quorum = no ---- */
 
 /* May this node serve without a majority? A node that has just started may not know its witnesses'
  * addresses yet. */

@@ -87,7 +87,7 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
     if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < WITNESSES_FOR_ONE)
         return sl_refuse(EINVAL, why, why_bytes,
                          "group '%s' prefers one owner, which needs 3 witnesses or more, so that "
-                         "one may fail: name a third member, or set prefer to any",
+                         "one may fail: name a third member, or set require_quorum = no",
                          g->name);
     return check_candidates(g, why, why_bytes);
 }
@@ -101,7 +101,8 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
     if (c->lease_duration_ns != 0 &&
         (c->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
          c->lease_duration_ns > SL_OWNER_LEASE_NS_MAX || c->lease_duration_ns % SL_LEASE_MS != 0))
-        return sl_refuse(EINVAL, why, why_bytes, "promise must be 100 ms to 4 s, in whole ms");
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "lease_duration must be 100 ms to 4 s, in whole ms");
     if (c->group_count > SL_OWNER_GROUPS_MAX)
         return sl_refuse(EINVAL, why, why_bytes, "there are %u groups, must be at most %d",
                          c->group_count, SL_OWNER_GROUPS_MAX);
@@ -109,7 +110,7 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
         return sl_refuse(EINVAL, why, why_bytes, "the array of groups is NULL");
     if (ask_bytes > frame_bytes)
         return sl_refuse(EINVAL, why, why_bytes,
-                         "frame_bytes is %u, must be at least %u for %u groups", frame_bytes,
+                         "max_udp_payload is %u, must be at least %u for %u groups", frame_bytes,
                          (uint32_t)ask_bytes, c->group_count);
     int error = check_witnesses(&c->voters, why, why_bytes);
     for (uint32_t i = 0; error == 0 && i < c->group_count; i++)

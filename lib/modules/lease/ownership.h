@@ -14,7 +14,7 @@ struct sl_engine;
 
 /* ---- configuration: `ownership` of struct sl_config ---- */
 
-/* The promise with which an owner survives a pause of max_pause_ns: 300 ms for the profile edge,
+/* The promise with which an owner survives a pause of max_pause_ns: 300 ms for the profile fast,
  * 1 s for lan, 4 s for wan. */
 uint64_t sl_ownership_usual_promise_ns(uint64_t max_pause_ns);
 

@@ -23,7 +23,7 @@ struct sl_rumour_block {
 struct sl_paths; /* paths.h */
 
 /* The fast path's knowledge of its node. Written by the engine; everything except `block`,
- * `denied`, `birth_word`, `pmtu_bytes`, `pmtu_bytes_least`, `byte_cap`, `word_most`,
+ * `denied`, `birth_word`, `pmtu_bytes`, `pmtu_bytes_least`, `bandwidth_limit`, `word_most`,
  * `soft_sixteenths`, `seed_*`, `has_cluster` and `unreachable_*` is fixed after creation. */
 struct sl_fast {
     const struct sl_view *view;
@@ -42,8 +42,8 @@ struct sl_fast {
     uint32_t cluster_id;
     uint64_t boot_salt;
     uint32_t frame_bytes;
-    uint32_t pmtu_bytes_least; /* longest frame to be sent to any zone; at most frame_bytes; load
-                                  relaxed */
+    uint32_t pmtu_bytes_least; /* longest frame to be sent to any zone; at most max_udp_payload;
+                                  load relaxed */
     uint64_t byte_cap;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
     uint64_t word_most; /* greatest word that is accepted now; load relaxed */
     uint32_t piggyback_bytes_per_second; /* rumours that all lanes' answers may carry */

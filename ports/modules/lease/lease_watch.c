@@ -89,7 +89,7 @@ static void report_majority(const struct snapshot *s)
         sl_alarms_clear(s->alarms, SL_ALARM_NO_MAJORITY, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_NO_MAJORITY, "", 0,
-                        "see whether the witnesses run, and whether all have the same [owners]",
+                        "see whether the witnesses run, and whether all have the same [failover]",
                         "this node cannot get group '%s' from a majority of the witnesses (%s)",
                         s->config->groups[group].name,
                         sl_owner_reason_name(s->groups[group].reason));
@@ -111,7 +111,7 @@ static void report_voters(const struct snapshot *s)
         sl_alarms_clear(s->alarms, SL_ALARM_WITNESS, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_WITNESS, "", 0,
-                        "see whether it runs, and has [owners] witnesses; without a majority of "
+                        "see whether it runs, and has [failover] voters; without a majority of "
                         "the witnesses, groups have no owner",
                         "witness '%s' does not answer", voter_name(s, silent_id).text);
 }
@@ -152,7 +152,7 @@ static void report_unknown_names(const struct snapshot *s)
         if (find_member(s, s->voters[i].id, NULL))
             continue;
         sl_alarms_raise(s->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
-                        "[owners] witnesses has '%s', but no member has this name",
+                        "[failover] voters has '%s', but no member has this name",
                         voter_name(s, s->voters[i].id).text);
         return;
     }
@@ -162,7 +162,7 @@ static void report_unknown_names(const struct snapshot *s)
             if (find_member(s, id_of(s, g->candidates[i].name), NULL))
                 continue;
             sl_alarms_raise(s->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
-                            "[owner %s] candidates has '%s', but no member has this name", g->name,
+                            "[vip %s] candidates has '%s', but no member has this name", g->name,
                             g->candidates[i].name);
             return;
         }

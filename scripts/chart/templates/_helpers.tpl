@@ -24,7 +24,7 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
 
 {{/* The controller needs a local Starling pod, so it inherits the node affinity. Its anti-affinity is always added. */}}
 {{- define "starling.kubeAffinity" -}}
-{{- $affinity := merge (deepCopy .Values.kube.affinity) (pick .Values.affinity "nodeAffinity") }}
+{{- $affinity := merge (deepCopy .Values.controller.affinity) (pick .Values.affinity "nodeAffinity") }}
 {{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
 {{- $selector := dict "matchLabels" (dict "app.kubernetes.io/name" "starling-kube") }}
 {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}

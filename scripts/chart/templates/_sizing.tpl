@@ -22,12 +22,12 @@ that is cordoned or down during an upgrade must not cost a replica permanently.
 
 {{/* A replica without a Node of its own stays Pending and blocks `helm --wait`, so small clusters get fewer. */}}
 {{- define "starling.replicas" -}}
-{{- if ne (toString .Values.kube.replicas) "auto" }}
-  {{- .Values.kube.replicas }}
+{{- if ne (toString .Values.controller.replicas) "auto" }}
+  {{- .Values.controller.replicas }}
 {{- else }}
   {{- $count := 0 }}
   {{- range $node := (lookup "v1" "Node" "" "").items }}
-    {{- $eligible := include "starling.tolerates" (dict "node" $node "tolerations" $.Values.kube.tolerations) }}
+    {{- $eligible := include "starling.tolerates" (dict "node" $node "tolerations" $.Values.controller.tolerations) }}
     {{- range $label, $value := $.Values.nodeSelector }}
       {{- $eligible = and $eligible (eq (dig "metadata" "labels" $label "?" $node) (toString $value)) }}
     {{- end }}

@@ -35,7 +35,7 @@ spec:
       initContainers:
       - name: configure
         {{- include "starling.image" . | nindent 8 }}
-        command: [starling-kube, --node=$(NODE_NAME), --account=/account, --configure=/etc/starling/starlingd.conf]
+        command: [starling-kube, --node=$(NODE_NAME), --service-account-dir=/account, --write-config=/etc/starling/starlingd.conf]
         env:
         - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
         # The configuration is part of the pod, so a change is rolled out, and back, like a new image.
@@ -45,9 +45,9 @@ spec:
             name = {{ .Values.clusterName }}
             [security]
             keys = /secret/keys
-            {{- if not (regexMatch `(?m)^\s*memory_mb\b` .Values.config) }}
+            {{- if not (regexMatch `(?m)^\s*memory\b` .Values.config) }}
             [eal]
-            memory_mb = 64
+            memory = 64MiB
             {{- end }}
             {{- .Values.config | nindent 12 }}
         resources: {{ toJson .Values.webResources }}
@@ -90,10 +90,10 @@ spec:
         - starling-web
         - --listen=[::]:7980
         {{- range list "starling" "starling-local" }}
-        - --name={{ . }}
-        - --name={{ . }}.{{ $.Release.Namespace }}
-        - --name={{ . }}.{{ $.Release.Namespace }}.svc
-        - --name={{ . }}.{{ $.Release.Namespace }}.svc.cluster.local
+        - --allowed-host={{ . }}
+        - --allowed-host={{ . }}.{{ $.Release.Namespace }}
+        - --allowed-host={{ . }}.{{ $.Release.Namespace }}.svc
+        - --allowed-host={{ . }}.{{ $.Release.Namespace }}.svc.cluster.local
         {{- end }}
         ports: [{name: metrics, containerPort: 7980}]
         resources: {{ toJson .Values.webResources }}
@@ -104,7 +104,7 @@ spec:
         - {name: run, mountPath: /run, readOnly: true}
       - name: prune
         {{- include "starling.image" . | nindent 8 }}
-        command: [starling-kube, --node=$(NODE_NAME), --account=/account, --prune=/run/starling/starling.sock]
+        command: [starling-kube, --node=$(NODE_NAME), --service-account-dir=/account, --prune]
         env:
         - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
         resources: {{ toJson .Values.pruneResources }}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-{{- if .Values.kube.enabled }}
+{{- if .Values.controller.enabled }}
 {{- $replicas := include "starling.replicas" . }}
 {{- $maxUnavailable := sub $replicas 1 | max 1 }}
 # A few copies without a leader, and no DaemonSet, because this token must not lie on every machine.
@@ -15,31 +15,31 @@ spec:
     matchLabels: {app.kubernetes.io/name: starling-kube}
   template:
     metadata:
-      labels: {{ merge (dict "app.kubernetes.io/name" "starling-kube") .Values.kube.podLabels | toJson }}
+      labels: {{ merge (dict "app.kubernetes.io/name" "starling-kube") .Values.controller.podLabels | toJson }}
       annotations:
-        {{- range $name, $value := .Values.kube.podAnnotations }}
+        {{- range $name, $value := .Values.controller.podAnnotations }}
         {{ quote $name }}: {{ quote $value }}
         {{- end }}
     spec:
       {{- include "starling.pod" . | nindent 6 }}
-      tolerations: {{ toJson .Values.kube.tolerations }}
-      priorityClassName: {{ quote .Values.kube.priorityClassName }}
+      tolerations: {{ toJson .Values.controller.tolerations }}
+      priorityClassName: {{ quote .Values.controller.priorityClassName }}
       serviceAccountName: starling-kube
       enableServiceLinks: false
       affinity: {{ include "starling.kubeAffinity" . }}
       containers:
       - name: starling-kube
         {{- include "starling.image" . | nindent 8 }}
-        command: [starling-kube, --node=$(NODE_NAME){{ if .Values.kube.act }}, --act{{ end }}]
+        command: [starling-kube, --node=$(NODE_NAME){{ if .Values.controller.dryRun }}, --dry-run{{ end }}]
         env:
         - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
         - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
         ports: [{name: metrics, containerPort: 7981}]
-        resources: {{ toJson .Values.kube.resources }}
+        resources: {{ toJson .Values.controller.resources }}
         securityContext: {{ include "starling.restricted" . }}
         readinessProbe: {httpGet: {path: /ready, port: 7981}, periodSeconds: 2, timeoutSeconds: 5}
         livenessProbe: {httpGet: {path: /live, port: 7981}, timeoutSeconds: 5}
-{{- if .Values.kube.podDisruptionBudget.enabled }}
+{{- if .Values.controller.podDisruptionBudget.enabled }}
 ---
 # Keeps one replica running, but lets a cluster with a single replica be drained.
 apiVersion: policy/v1
@@ -63,7 +63,7 @@ rules:
 - {apiGroups: [""], resources: [nodes], verbs: [get]}
 - {apiGroups: [""], resources: [pods], verbs: [list]}
 - {apiGroups: [""], resources: [services], resourceNames: [starling-local], verbs: [get]}
-{{- if .Values.kube.act }}
+{{- if not .Values.controller.dryRun }}
 - {apiGroups: [""], resources: [pods/status], verbs: [patch]}
 {{- end }}
 ---

@@ -91,7 +91,7 @@ int main(int count, char **arguments)
     if (file != NULL)
         keys[fread(keys, 1, sizeof(keys) - 1, file)] = '\0';
     struct sl_node_options node = {
-        .size_bytes = sizeof(node), .cluster = "demo", .name = arguments[1], .profile = "edge"};
+        .size_bytes = sizeof(node), .cluster = "demo", .name = arguments[1], .profile = "fast"};
     node.v4 = endpoint_of(arguments[2]);
     node.max_pause_ns = 200000000;
     node.keys = keys[0] != '\0' ? keys : NULL;

@@ -55,7 +55,7 @@ static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
         .cluster = "demo",
         .name = getenv("STARLING_NAME"),
         .v4 = guest_endpoint("STARLING_ADDRESS"),
-        .profile = "edge",
+        .profile = "fast",
         .keys = getenv("STARLING_KEYS"),
         .is_insecure = getenv("STARLING_INSECURE") != NULL,
         .fast_probe_tag = getenv("STARLING_FAST") != NULL ? "role=hop" : NULL,

@@ -24,11 +24,11 @@ class Daemon : public testing::Test
         std::ofstream(folder + "/keys") << "AES-128-GCM " << std::string(64, '7') << "\n";
         chmod((folder + "/keys").c_str(), 0600);
         std::ofstream(folder + "/conf")
-            << "[cluster]\nname = test\nprofile = edge\n[node]\nname = self\n"
-            << "[port]\nspec = ring\naddress = 10.9.0.1/24\n"
-            << "[security]\nkeys = " << folder << "/keys\n"
+            << "[cluster]\nname = test\nprofile = fast\n[node]\nname = self\n"
+            << "[port]\ndevice = ring\naddress = 10.9.0.1/24\n"
+            << "[security]\nkey_file = " << folder << "/keys\n"
             << "[control]\nsocket = " << folder << "/socket\n"
-            << "[eal]\nhuge = no\nmemory_mb = 80\n[protocol]\nmax_members = 256\n";
+            << "[eal]\nhugepages = no\nmemory = 80MiB\n[protocol]\nmax_members = 256\n";
     }
 
     ~Daemon() override

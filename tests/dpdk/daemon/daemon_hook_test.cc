@@ -34,7 +34,7 @@ TEST_F(Daemon, AHookGoesOnAfterItsFollowerWasKilled)
 TEST_F(Daemon, AHookGetsTheEventsThatItIsFor)
 {
     const std::string program = hook("echo \"got $STARLING_EVENT\"");
-    start({"--hook.program", program, "--hook.events", "users"});
+    start({"--hook.program", program, "--hook.events", "user"});
     ASSERT_TRUE(says("begins cluster")) << said;
     ask("send-event deploy");
     ASSERT_TRUE(says("got user\n")) << said;

@@ -6,7 +6,7 @@
 
 TEST_F(Daemon, APortThatIsNotThereIsOneLineAndExitCode1)
 {
-    start({"--port.spec", "af_packet:nosuchif0"});
+    start({"--port.device", "af_packet:nosuchif0"});
     EXPECT_EQ(ends(), 1);
     EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
     EXPECT_NE(said.find("nosuchif0"), std::string::npos) << said;
@@ -17,13 +17,13 @@ TEST_F(Daemon, TooLittleMemoryIsOneLineThatSaysHowMuch)
     start({"--protocol.max_members", "4000000"});
     EXPECT_EQ(ends(), 1);
     EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
-    EXPECT_NE(said.find("memory_mb"), std::string::npos) << said;
+    EXPECT_NE(said.find("memory"), std::string::npos) << said;
 }
 
 TEST_F(Daemon, FramesLongerThanThePortTakesAreRefusedWithTheLongestThatFits)
 {
-    start({"--protocol.frame_bytes=8000"});
-    EXPECT_TRUE(says("MTU 1500 is too small for frames of 8000 bytes; set frame_bytes = 1472"))
+    start({"--protocol.max_udp_payload=8000"});
+    EXPECT_TRUE(says("MTU 1500 is too small for frames of 8000 bytes; set max_udp_payload = 1472"))
         << said;
     EXPECT_EQ(ends(), 1);
 }

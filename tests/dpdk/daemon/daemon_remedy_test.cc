@@ -27,8 +27,8 @@ class DaemonRemedy : public Daemon
 TEST_F(DaemonRemedy, FactsAreSavedOnceTheFileCanBeWritten)
 {
     ask("cert init-authority " + folder + "/ca.key");
-    const std::vector<std::string> authority = {"--security.authority", folder + "/ca.key.pub",
-                                                "--authority.saved"};
+    const std::vector<std::string> authority = {"--security.authority_key_file",
+                                                folder + "/ca.key.pub", "--authority.cache_file"};
     auto flags = authority;
     flags.push_back(folder + "/no/where/facts");
     start(flags);
@@ -46,20 +46,25 @@ TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
         return ask("cert sign " + folder + "/" + file + " --authority " + authority +
                    " --cluster test --name self --days " + days + " --key " + public_key);
     };
-    std::vector<std::string> flags = {"--security.signed_claims", "yes",
-                                      "--security.node_key",      own,
-                                      "--security.authority",     authority + ".pub",
-                                      "--authority.saved",        "",
-                                      "--security.certificate",   folder + "/node.cert"};
+    std::vector<std::string> flags = {"--security.signing",
+                                      "yes",
+                                      "--security.node_key_file",
+                                      own,
+                                      "--security.authority_key_file",
+                                      authority + ".pub",
+                                      "--authority.cache_file",
+                                      "",
+                                      "--security.cert_file",
+                                      folder + "/node.cert"};
     sign("node.cert", "1");
     start(flags);
     EXPECT_TRUE(says("certificate: this node's certificate expires within 1 day")) << said;
     EXPECT_NE(sign("node.cert", "365").find("choose another name"), std::string::npos);
     sign("new.cert", "365");
     std::filesystem::rename(folder + "/new.cert", folder + "/node.cert");
-    EXPECT_NE(ask("reload").find("security.certificate"), std::string::npos);
+    EXPECT_NE(ask("reload").find("security.cert_file"), std::string::npos);
     EXPECT_TRUE(says("over (certificate)")) << said;
-    EXPECT_EQ(ask("reload").find("security.certificate"), std::string::npos);
+    EXPECT_EQ(ask("reload").find("security.cert_file"), std::string::npos);
 }
 
 /* A full pipe stands for a journal on a full disk. */

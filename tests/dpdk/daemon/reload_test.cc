@@ -14,7 +14,7 @@
 namespace
 {
 
-const char *const kLeast = "[cluster]\nname = c\n[port]\nspec = ring\naddress = 10.0.0.2/24\n"
+const char *const kLeast = "[cluster]\nname = c\n[port]\ndevice = ring\naddress = 10.0.0.2/24\n"
                            "[node]\nname = n\n";
 
 class Reload : public CapturedLog
@@ -213,10 +213,10 @@ TEST_F(Reload, WhatNeedsARestartIsNotTakenOver)
 TEST_F(Reload, TheMachinesAddressNeedsNoRestartWhenItIsAnother)
 {
     dir.write("c",
-              "[cluster]\nname = c\n[node]\nname = n\ntags = role=cache\n[port]\nspec = udp\n");
+              "[cluster]\nname = c\n[node]\nname = n\ntags = role=cache\n[port]\ndevice = udp\n");
     options->finds_address = true; /* and has found 10.0.0.2 */
     hang_up();
-    EXPECT_TRUE(said("needs a restart: port.spec"));
+    EXPECT_TRUE(said("needs a restart: port.device"));
     EXPECT_FALSE(said("port.address"));
 }
 

@@ -42,7 +42,7 @@ class Attach : public testing::Test
             node[i].is_insecure = 1;
             node[i].cluster = "test";
             node[i].name = names_[i].c_str();
-            node[i].profile = "edge";
+            node[i].profile = "fast";
             node[i].max_members = 64;
             node[i].v4 = endpoint[i];
             options[i].size_bytes = sizeof(options[i]);

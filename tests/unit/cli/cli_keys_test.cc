@@ -71,7 +71,7 @@ TEST_F(CliKeys, FailsWhileTheNodeCannotKnow)
     }
     fake_.keys = {};
     EXPECT_EQ(run({"keyring"}), 1);
-    EXPECT_NE(out_.find("security.mode = off"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("security.encryption = off"), std::string::npos) << out_;
 }
 
 TEST_F(CliKeys, ActionsEditAFileWithoutANode)

@@ -259,10 +259,10 @@ TEST_F(CliState, ARefusalOfAWriteSaysWhatToDo)
     const std::pair<int, std::string> refusals[] = {
         {-ENOENT, "there is no such key; `starling kv list` lists"},
         {-EDQUOT, "as many keys or bytes as one member may have; delete some"},
-        {-ENOSPC, "as protocol.max_keys and state_bytes allow; raise these"},
+        {-ENOSPC, "as protocol.kv_max_keys and kv_max_bytes allow; raise these"},
         {-EMSGSIZE, "do not fit its frames; set a shorter value"},
-        {-EAGAIN, "if that does not help, raise its protocol.state_bytes"},
-        {-EOPNOTSUPP, "keeps no soft state; set protocol.max_keys"},
+        {-EAGAIN, "if that does not help, raise its protocol.kv_max_bytes"},
+        {-EOPNOTSUPP, "keeps no soft state; set protocol.kv_max_keys"},
         {-ESHUTDOWN, "leaving the cluster"},
     };
     for (const auto &[status, text] : refusals) {

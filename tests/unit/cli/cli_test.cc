@@ -133,7 +133,7 @@ TEST_F(Cli, ARefusalOfTagsSaysWhatToDo)
     serve();
     fake_.update_status = -EOPNOTSUPP;
     EXPECT_EQ(run({"tags", "replace", "a=1"}), 1);
-    EXPECT_NE(err_.find("it keeps no soft state; set protocol.max_keys"), std::string::npos)
+    EXPECT_NE(err_.find("it keeps no soft state; set protocol.kv_max_keys"), std::string::npos)
         << err_;
     fake_.update_status = -EAGAIN;
     EXPECT_EQ(run({"tags", "replace", "a=1"}), 1);

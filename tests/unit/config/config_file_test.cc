@@ -42,9 +42,9 @@ class ConfigFile : public ::testing::Test
 
 TEST_F(ConfigFile, SectionsKeysCommentsAndBlanks)
 {
-    EXPECT_EQ(read("# head\n\n[ node ]\n\tname = a b # who\r\nzone=x#y\n[port]\nspec=a=b\nmtu =\n"),
-              0);
-    EXPECT_EQ(seen_, "4 node.name=a b|5 node.zone=x#y|7 port.spec=a=b|8 port.mtu=|");
+    EXPECT_EQ(
+        read("# head\n\n[ node ]\n\tname = a b # who\r\nzone=x#y\n[port]\ndevice=a=b\nmtu =\n"), 0);
+    EXPECT_EQ(seen_, "4 node.name=a b|5 node.zone=x#y|7 port.device=a=b|8 port.mtu=|");
 }
 
 TEST_F(ConfigFile, TheLastLineNeedsNoNewline)

@@ -20,8 +20,8 @@ TEST_F(Options, UnknownKeysSuggestTheNearest)
               "FILE:9: unknown key 'max_fents' in [protocol]; did you mean 'max_events'?")
         << "the first of those that are as near";
     for (const std::string name : {"port2", "plane.b"})
-        EXPECT_EQ(complaint("[" + name + "]\nspec = udp\n"),
-                  "FILE:9: unknown key 'spec' in [" + name + "]; did you mean [port.b]?");
+        EXPECT_EQ(complaint("[" + name + "]\ndevice = udp\n"),
+                  "FILE:9: unknown key 'device' in [" + name + "]; did you mean [port.b]?");
     EXPECT_EQ(complaint("[nor]\nmtu = 9000\n"),
               "FILE:9: unknown key 'mtu' in [nor]; did you mean [node]?")
         << "and not [port] or [log]";
@@ -29,9 +29,10 @@ TEST_F(Options, UnknownKeysSuggestTheNearest)
               "FILE:9: unknown key 'mtu' in [node]; it belongs to [port]");
     EXPECT_EQ(complaint("[node]\ncolour = red\n"),
               "FILE:9: unknown key 'colour' in [node]" SL_OPTIONS_FIND_KEY);
-    EXPECT_EQ(complaint("[limits]\nmax_keyz = 9\n"),
-              "FILE:9: unknown key 'max_keyz' in [limits]: there is no such section; did you mean "
-              "'max_keys' in [protocol]?");
+    EXPECT_EQ(
+        complaint("[limits]\nkv_max_keyz = 9\n"),
+        "FILE:9: unknown key 'kv_max_keyz' in [limits]: there is no such section; did you mean "
+        "'kv_max_keys' in [protocol]?");
     EXPECT_EQ(
         complaint("[limits]\ncolour = red\n"),
         "FILE:9: unknown key 'colour' in [limits]: there is no such section" SL_OPTIONS_FIND_KEY);
@@ -54,22 +55,24 @@ TEST_F(Options, ADuplicateKeyNamesTheFirst)
 TEST_F(Options, ASharedPortIsRefusedWhatOnlyAWholeOneHas)
 {
     const std::string shared =
-        "[cluster]\nname = c\n[port]\nspec = af_xdp:eth0,shared\naddress = 10.0.0.2/24\n";
+        "[cluster]\nname = c\n[port]\ndevice = af_xdp:eth0,shared\naddress = 10.0.0.2/24\n";
     EXPECT_EQ(load(shared + "vlan = 5\n"), -EINVAL);
     EXPECT_EQ(why(), "FILE:6: [port] vlan: a shared port knows no VLAN tags; name the VLAN's own "
-                     "interface, such as eth0.5, in port.spec");
-    EXPECT_EQ(load(shared + "[bfd]\nbfdd = /run/bfdd.sock\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:7: [bfd] bfdd: its packets are for the kernel's address, and a shared "
-                     "port leaves them to the kernel; set port.spec = af_packet:eth0");
+                     "interface, such as eth0.5, in port.device");
+    EXPECT_EQ(load(shared + "[bfd]\nfrr_socket = /run/bfdd.sock\n"), -EINVAL);
+    EXPECT_EQ(why(),
+              "FILE:7: [bfd] frr_socket: its packets are for the kernel's address, and a shared "
+              "port leaves them to the kernel; set port.device = af_packet:eth0");
 }
 
-const std::string kWitnesses = "[owners]\nwitnesses = a, b, c\n";
+const std::string kWitnesses = "[failover]\nvoters = a, b, c\n";
 
 TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
 {
-    const std::string groups = kLeast + kWitnesses +
-                               "[owner x]\ncandidates = b, a\n"
-                               "[owner y]\ncandidates = a:7\nprefer = any\naddress6 = fd77::9/64\n";
+    const std::string groups =
+        kLeast + kWitnesses +
+        "[vip x]\ncandidates = b, a\n"
+        "[vip y]\ncandidates = a:7\nrequire_quorum = no\naddress6 = fd77::9/64\n";
     ASSERT_EQ(load(groups), 0) << why();
     const sl_ownership_config *c = o_->config.ownership;
     ASSERT_EQ(c->group_count, 2u);
@@ -83,43 +86,42 @@ TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
     EXPECT_EQ(o_->groups[1].check_failures, 3u);
     auto before = std::make_unique<sl_options>(*o_);
     EXPECT_TRUE(sl_groups_are_equal(before.get(), o_.get()));
-    ASSERT_EQ(load(groups + "take_back = 1m\n"), 0) << why();
+    ASSERT_EQ(load(groups + "preempt_delay = 1m\n"), 0) << why();
     EXPECT_FALSE(sl_groups_are_equal(before.get(), o_.get()));
 }
 
 TEST_F(Options, AWrongGroupIsNamedWithItsLine)
 {
-    const std::string group = kWitnesses + "[owner x]\ncandidates = a\n";
+    const std::string group = kWitnesses + "[vip x]\ncandidates = a\n";
     const std::pair<std::string, std::string> cases[] = {
         {"addrezs = 10.0.0.9/24",
-         "FILE:12: [owner x] unknown key 'addrezs'; did you mean 'address'?"},
-        {"candidates = b", "FILE:12: [owner x] duplicate key 'candidates': line 11"},
-        {"promise = 1s", "FILE:12: [owner x] 'promise' belongs to [owners]"},
-        {"assign = no", "FILE:12: [owner x] assign: the fence needs an address"},
-        {"check_interval = 1ms", "FILE:12: [owner x] check_interval: must be within"},
-        {"interface = lo\naddress = 10.0.0.9/24", "FILE:13: [owner x] address: an address on lo"},
-        {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [owner x] uplinks: name the"},
-        {"[owner y]\nprefer = any", "FILE:13: [owner y] candidates: name the members"},
-        {"[owner y]\ncandidates = a:b", "FILE:13: [owner y] candidates = a:b: write NAME or"},
-        {"[owner y]\ncandidates = a, a", "FILE:13: [owner y] candidates: group 'y' names"},
-        {"[owner]\ncandidates = a", "FILE:13: [owner] a group needs a name"},
-        {"address = 10.0.0.9/24\n[owner y]\ncandidates = a\naddress = 10.0.0.9/8",
-         "FILE:15: [owner y] address: group 'x' has this address already"},
+         "FILE:12: [vip x] unknown key 'addrezs'; did you mean 'address'?"},
+        {"candidates = b", "FILE:12: [vip x] duplicate key 'candidates': line 11"},
+        {"lease_duration = 1s", "FILE:12: [vip x] 'lease_duration' belongs to [failover]"},
+        {"manage_address = no", "FILE:12: [vip x] manage_address: the fence needs an address"},
+        {"check_interval = 1ms", "FILE:12: [vip x] check_interval: must be within"},
+        {"interface = lo\naddress = 10.0.0.9/24", "FILE:13: [vip x] address: an address on lo"},
+        {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [vip x] uplinks: name the"},
+        {"[vip y]\nrequire_quorum = no", "FILE:13: [vip y] candidates: name the members"},
+        {"[vip y]\ncandidates = a:b", "FILE:13: [vip y] candidates = a:b: write NAME or"},
+        {"[vip y]\ncandidates = a, a", "FILE:13: [vip y] candidates: group 'y' names"},
+        {"[vip]\ncandidates = a", "FILE:13: [vip] a group needs a name"},
+        {"address = 10.0.0.9/24\n[vip y]\ncandidates = a\naddress = 10.0.0.9/8",
+         "FILE:15: [vip y] address: group 'x' has this address already"},
     };
     for (const auto &[keys, sentence] : cases)
         EXPECT_EQ(complaint(group + keys + "\n").substr(0, sentence.size()), sentence);
-    EXPECT_NE(complaint("[owner x]\ncandidates = a\n").find("[owners] witnesses"),
-              std::string::npos);
+    EXPECT_NE(complaint("[vip x]\ncandidates = a\n").find("[failover] voters"), std::string::npos);
 }
 
 TEST_F(Options, MoreThanNinetyGroupsAreRefused)
 {
     std::string groups = kWitnesses;
     for (int i = 0; i < 90; i++)
-        groups += "[owner g" + std::to_string(i) + "]\ncandidates = a\n";
+        groups += "[vip g" + std::to_string(i) + "]\ncandidates = a\n";
     EXPECT_EQ(load(kLeast + groups), 0) << why();
-    EXPECT_EQ(complaint(groups + "[owner more]\ncandidates = a\n"),
-              "FILE:191: [owner more] a node can have at most 90 groups");
+    EXPECT_EQ(complaint(groups + "[vip more]\ncandidates = a\n"),
+              "FILE:191: [vip more] a node can have at most 90 groups");
 }
 
 TEST_F(Options, MissingKeysSayWhatToAdd)
@@ -127,11 +129,11 @@ TEST_F(Options, MissingKeysSayWhatToAdd)
     EXPECT_EQ(load("[node]\nname = n\n"), -EINVAL);
     EXPECT_EQ(why(), "FILE: missing key 'name' in [cluster]; add 'name = example' there or "
                      "--cluster.name=example");
-    EXPECT_EQ(load("[cluster]\nname = c\n[port]\nspec = ring\n"), -EINVAL);
+    EXPECT_EQ(load("[cluster]\nname = c\n[port]\ndevice = ring\n"), -EINVAL);
     EXPECT_EQ(why(),
               "FILE: [port] address: the port needs an address; set address or address6, such "
               "as 192.0.2.1/24");
-    EXPECT_EQ(load_flags({"starlingd", "--spec=ring"}), -EINVAL);
+    EXPECT_EQ(load_flags({"starlingd", "--device=ring"}), -EINVAL);
     EXPECT_EQ(why(), "starlingd: missing --cluster.name=example; add it, or write "
                      "/etc/starling/starlingd.conf, or name another file "
                      "with --config: `starlingd --print-config` writes one");
@@ -144,19 +146,19 @@ TEST_F(Options, BadValuesSayWhatToWrite)
     for (const char *bad : {"200", "ms", "-1s", "1.5s", "200 parsecs", "99999999999999h", ""})
         EXPECT_EQ(complaint(std::string("[protocol]\nmax_pause = ") + bad + "\n"),
                   std::string("FILE:9: [protocol] max_pause = ") + bad + duration);
-    EXPECT_EQ(complaint("[protocol]\nbyte_cap = 5GB\n"),
-              "FILE:9: [protocol] byte_cap = 5GB: write a size below 4 GiB, such as 1232, 100KB or "
-              "1MiB");
+    EXPECT_EQ(complaint("[protocol]\nbandwidth_limit = 5GB\n"),
+              "FILE:9: [protocol] bandwidth_limit = 5GB: expected a rate below 4GiB/s, such as "
+              "100KB/s or 1MB/s");
     EXPECT_EQ(complaint("[port]\nvlan = 4095\n"),
               "FILE:9: [port] vlan = 4095: must be within 0 and 4094");
     EXPECT_EQ(complaint("[port]\nvlan = 0x10\n"),
               "FILE:9: [port] vlan = 0x10: write a whole number");
     EXPECT_EQ(complaint("[protocol]\nmax_members = 4294967296\n"),
               "FILE:9: [protocol] max_members = 4294967296: must be within 0 and 4294967295");
-    EXPECT_EQ(complaint("[eal]\nhuge = maybe\n"),
-              "FILE:9: [eal] huge = maybe: must be one of auto|yes|no");
+    EXPECT_EQ(complaint("[eal]\nhugepages = maybe\n"),
+              "FILE:9: [eal] hugepages = maybe: must be one of auto|yes|no");
     EXPECT_EQ(complaint("[cluster]\nprofile = la\n"),
-              "FILE:9: [cluster] profile = la: must be one of lan|wan|edge|metered");
+              "FILE:9: [cluster] profile = la: must be one of lan|wan|fast|metered");
     EXPECT_EQ(
         complaint("[port]\naddress6 = 10.0.0.1/24\n"),
         "FILE:9: [port] address6 = 10.0.0.1/24: write a unicast address and prefix length, such "
@@ -194,18 +196,19 @@ TEST_F(Options, KeysThatDoNotFitTogetherAreFoundWithTheirLine)
     EXPECT_EQ(complaint("[port]\ngateway6 = 2001:db8::1\n"),
               "FILE:9: [port] gateway6: a gateway needs address6 in [port] as well");
     EXPECT_EQ(complaint("[port]\nmtu = 1200\n"),
-              "FILE:9: [port] mtu: 1200 is less than frame_bytes 1232 and 28 bytes of headers");
+              "FILE:9: [port] mtu: 1200 is less than max_udp_payload 1232 and 28 bytes of headers");
     EXPECT_EQ(complaint("[port]\nudp_port = 65535\n[workers]\ncount = 2\n"),
               "FILE:9: [port] udp_port: the engine and each of 2 workers have a port of their own, "
-              "and spare_ports follow; set at most 65531");
+              "and ecmp_ports follow; set at most 65531");
     EXPECT_EQ(complaint("[workers]\ncount = 2\ncpus = 1,2\n"),
               "FILE:10: [workers] cpus: 2 CPUs for one engine and 2 workers; list 3");
     EXPECT_EQ(complaint("[protocol]\ngossip_fanout = 0\n"),
               "FILE:9: [protocol] gossip_fanout: gossip_fanout is 0, must be within 1 and 16");
-    EXPECT_EQ(complaint("[protocol]\nmax_keys = 100\nmax_member_keys = 101\n"),
-              "FILE:10: [protocol] max_member_keys = 101: exceeds max_keys (100), the limit for "
-              "all members; correct one of them");
-    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nmax_keys = 100\n"), 0) << why_;
+    EXPECT_EQ(
+        complaint("[protocol]\nkv_max_keys = 100\nkv_max_member_keys = 101\n"),
+        "FILE:10: [protocol] kv_max_member_keys = 101: exceeds kv_max_keys (100), the limit for "
+        "all members; correct one of them");
+    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 100\n"), 0) << why_;
 }
 
 TEST_F(Options, ABfdPeerIsANeighbour)
@@ -229,7 +232,7 @@ TEST_F(Options, BadFlagsAreToldByName)
                      "--protocol.max_pause?");
     const std::pair<std::string, std::string> typos[] = {
         {"--cluster.names", "--cluster.name"}, {"--nod.name", "--node.name"},
-        {"--node.mtu", "--port.mtu"},          {"--max_keyz", "--protocol.max_keys"},
+        {"--node.mtu", "--port.mtu"},          {"--kv_max_keyz", "--protocol.kv_max_keys"},
         {"--limits.mtu", "--port.mtu"},
     };
     for (const auto &[wrong, right] : typos) {
@@ -252,8 +255,8 @@ TEST_F(Options, BadFlagsAreToldByName)
 
 TEST_F(Options, ANodeWithoutKeysCannotStartDrained)
 {
-    EXPECT_NE(complaint("[node]\nstart_drained = yes\n[protocol]\nmax_keys = 0\n")
-                  .find("max_keys above 0"),
+    EXPECT_NE(complaint("[node]\nstart_drained = yes\n[protocol]\nkv_max_keys = 0\n")
+                  .find("kv_max_keys above 0"),
               std::string::npos);
 }
 

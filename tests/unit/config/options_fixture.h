@@ -22,7 +22,7 @@
 namespace options_test
 {
 
-inline const char *const kLeast = "[cluster]\nname = c\n[node]\nname = n\n[port]\nspec = ring\n"
+inline const char *const kLeast = "[cluster]\nname = c\n[node]\nname = n\n[port]\ndevice = ring\n"
                                   "address = 10.0.0.2/24\n"; // 7 lines
 
 inline std::string printed(void (*print)(FILE *))

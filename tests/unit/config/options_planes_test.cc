@@ -11,7 +11,7 @@ using SecondPort = Options;
 
 TEST_F(SecondPort, GivesTheNodeItsSecondAddress)
 {
-    ASSERT_EQ(load(kLeast + std::string("[port.b]\nspec = ring\naddress = 10.1.0.2/24\n"),
+    ASSERT_EQ(load(kLeast + std::string("[port.b]\ndevice = ring\naddress = 10.1.0.2/24\n"),
                    {"--udp_port=88"}),
               0)
         << why_;
@@ -31,10 +31,10 @@ TEST_F(SecondPort, ErrorsNameItsOwnLine)
     const std::pair<const char *, const char *> cases[] = {
         {"[port.b]\naddress = 10.1.0.2/24\n",
          ":9: [port.b] address: a second network needs a port"},
-        {"[port.b]\nspec = udp\n", ":9: [port.b] spec: with two networks each port must say"},
-        {"[port.b]\nspec = ring\naddress = 10.0.0.2/24\n",
+        {"[port.b]\ndevice = udp\n", ":9: [port.b] device: with two networks each port must say"},
+        {"[port.b]\ndevice = ring\naddress = 10.0.0.2/24\n",
          ":10: [port.b] address: [port] has this address"},
-        {"[port.b]\nspec = ring\naddress = 10.1.0.2/24\ngateway = 10.0.0.1\n",
+        {"[port.b]\ndevice = ring\naddress = 10.1.0.2/24\ngateway = 10.0.0.1\n",
          ":11: [port.b] gateway: not within"},
     };
     for (const auto &[text, words] : cases)
@@ -43,7 +43,7 @@ TEST_F(SecondPort, ErrorsNameItsOwnLine)
 
 TEST_F(SecondPort, ABfdPeerMayBeOnEitherLink)
 {
-    const std::string both = "[port.b]\nspec = ring\naddress = 10.1.0.2/24\n[bfd]\npeers = ";
+    const std::string both = "[port.b]\ndevice = ring\naddress = 10.1.0.2/24\n[bfd]\npeers = ";
     EXPECT_EQ(load(kLeast + both + "10.0.0.9, 10.1.0.9\n"), 0) << why_;
     EXPECT_NE(complaint(both + "10.2.0.9\n").find("entry 1 is not a neighbour"), std::string::npos);
 }

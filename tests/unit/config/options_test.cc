@@ -111,12 +111,12 @@ TEST_F(Options, QuotesAreTakenOffAndAByteOrderMarkIsSkipped)
 TEST_F(Options, AProfileGivenLastStillComesFirst)
 {
     ASSERT_EQ(
-        load(std::string(kLeast) + "[protocol]\nmax_pause = 200ms\n[cluster]\nprofile = edge\n"), 0)
+        load(std::string(kLeast) + "[protocol]\nmax_pause = 200ms\n[cluster]\nprofile = fast\n"), 0)
         << why();
     EXPECT_EQ(o_->config.probe_period_ns, 20000000u);
     EXPECT_EQ(o_->config.max_pause_ns, 200000000u);
     EXPECT_EQ(o_->config.suspicion_min_ns, 260000000u); // derived from the new pause
-    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nzone_patience = 20s\nmax_pause = 200ms\n"), 0)
+    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nzone_timeout = 20s\nmax_pause = 200ms\n"), 0)
         << why();
     EXPECT_EQ(o_->config.zone_patience_ns, 20000000000u);
 }
@@ -134,7 +134,7 @@ TEST_F(Options, FlagsWinOverTheFileInEveryForm)
 
 TEST_F(Options, AllRequiredKeysMayBeFlags)
 {
-    ASSERT_EQ(load_flags({"starlingd", "--cluster.name=c", "--node.name=n", "--spec=ring",
+    ASSERT_EQ(load_flags({"starlingd", "--cluster.name=c", "--node.name=n", "--device=ring",
                           "--address6=2001:db8::2/64", "--gateway6=2001:db8::1"}),
               0)
         << why();
@@ -146,8 +146,8 @@ TEST_F(Options, ListsAndUnits)
 {
     ASSERT_EQ(load(std::string(kLeast) +
                    "[join]\nseeds = 10.0.0.1, [2001:db8::1]:99,seed.example:7000\n"
-                   "[workers]\ncount = 3\ncpus = 9, 2-4\n[protocol]\nbyte_cap = 200KB\n"
-                   "frame_bytes = 1KiB\ndead_retention = 10m\nmax_pause = 300000 us\n"),
+                   "[workers]\ncount = 3\ncpus = 9, 2-4\n[protocol]\nbandwidth_limit = 200KB\n"
+                   "max_udp_payload = 1KiB\ndead_retention = 10m\nmax_pause = 300000 us\n"),
               0)
         << why();
     ASSERT_EQ(o_->seed_count, 3u);
@@ -163,8 +163,7 @@ TEST_F(Options, ListsAndUnits)
 
 TEST_F(Options, MembersThatLeftAreRememberedAsLongAsDeadOnes)
 {
-    ASSERT_EQ(load(kLeast + std::string("[protocol]\nzone_patience = 2h\ndead_retention = 3h\n")),
-              0)
+    ASSERT_EQ(load(kLeast + std::string("[protocol]\nzone_timeout = 2h\ndead_retention = 3h\n")), 0)
         << why();
     EXPECT_EQ(o_->config.left_retention_ns, o_->config.dead_retention_ns);
 }
@@ -212,15 +211,15 @@ TEST_F(Options, TagsBecomeLines)
 
 TEST_F(Options, TagsNeedSoftState)
 {
-    EXPECT_EQ(complaint("[node]\ntags = role=edge\n[protocol]\nmax_keys = 0\n"),
+    EXPECT_EQ(complaint("[node]\ntags = role=edge\n[protocol]\nkv_max_keys = 0\n"),
               "FILE:9: [node] tags: tags are soft state, which this node keeps none of; leave them "
-              "out, or set protocol.max_keys above 0");
-    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nmax_keys = 0\n"), 0) << why();
+              "out, or set protocol.kv_max_keys above 0");
+    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 0\n"), 0) << why();
 }
 
 TEST_F(Options, AnAuthoritysStoreNeedsItsKeyAndAPlaceThatCanBe)
 {
-    const std::string key = "[security]\nauthority = /ca.pub\n[authority]\n";
+    const std::string key = "[security]\nauthority_key_file = /ca.pub\n[authority]\n";
     for (const char *good : {"file:/facts.json", "http://127.0.0.1:2379",
                              "https://a.example:2379,https://[2001:db8::1]:2379"})
         EXPECT_EQ(load(kLeast + key + "store = " + good + "\n"), 0) << why();
@@ -230,17 +229,19 @@ TEST_F(Options, AnAuthoritysStoreNeedsItsKeyAndAPlaceThatCanBe)
         EXPECT_NE(complaint(key + "store = " + bad + "\n").find("neither file:/PATH"),
                   std::string::npos)
             << bad;
-    EXPECT_NE(complaint("[authority]\nstore = file:/a\n").find("[security] authority"),
+    EXPECT_NE(complaint("[authority]\nstore = file:/a\n").find("[security] authority_key_file"),
               std::string::npos);
     EXPECT_NE(complaint(key + "store = http://a:1\nuser = u\n").find("password_file"),
               std::string::npos);
-    EXPECT_NE(complaint("[authority]\nstale = 1s\n").find("FILE:9: [authority] stale: "),
-              std::string::npos);
+    EXPECT_NE(
+        complaint("[authority]\nstale_after = 1s\n").find("FILE:9: [authority] stale_after: "),
+        std::string::npos);
 }
 
 TEST_F(Options, FastNeighboursComeByNameZoneAndTag)
 {
-    const std::string caps = "[protocol]\nbyte_cap = 50MB\nbyte_cap_joining = 50MB\n[neighbours]\n";
+    const std::string caps =
+        "[protocol]\nbandwidth_limit = 50MB\njoin_bandwidth_limit = 50MB\n[fast_probe]\n";
     ASSERT_EQ(load(kLeast), 0) << why();
     EXPECT_EQ(o_->config.fastprobe, nullptr);
     ASSERT_EQ(load(kLeast + caps + "members = n2, n3\ninterval = 3300us\n"), 0) << why();
@@ -249,7 +250,7 @@ TEST_F(Options, FastNeighboursComeByNameZoneAndTag)
     EXPECT_STREQ(o_->fastprobe.names[1], "n3");
     EXPECT_EQ(o_->fastprobe.interval_ns, 3300000u);
     EXPECT_EQ(o_->fastprobe.multiplier, 3u);
-    for (const char *line : {"own_zone = yes\n", "tag = role=router\n"}) {
+    for (const char *line : {"same_zone = yes\n", "tag = role=router\n"}) {
         ASSERT_EQ(load(kLeast + caps + line), 0) << why();
         EXPECT_EQ(o_->config.fastprobe, &o_->fastprobe);
     }
@@ -258,27 +259,29 @@ TEST_F(Options, FastNeighboursComeByNameZoneAndTag)
 TEST_F(Options, FastNeighboursThatCannotBeAreRefusedWithAReason)
 {
     EXPECT_EQ(
-        complaint("[neighbours]\nmembers = n2\n"),
-        "FILE: [protocol] byte_cap: byte_cap is 100000, must be at least 175542: PINGs of 1 "
+        complaint("[fast_probe]\nmembers = n2\n"),
+        "FILE: [protocol] bandwidth_limit: bandwidth_limit is 100000, must be at least 175542: "
+        "PINGs of 1 "
         "fast neighbours every 10ms and their answers take 43885 bytes a second, and may take "
         "a quarter");
-    EXPECT_EQ(complaint("[neighbours]\nown_zone = yes\ninterval = 1s\n"),
-              "FILE:10: [neighbours] interval: interval is 1s, must be within 3ms and 50ms");
-    EXPECT_EQ(complaint("[neighbours]\ntag = router\n"),
-              "FILE:9: [neighbours] tag: 'router' is no tag; write key=value");
+    EXPECT_EQ(complaint("[fast_probe]\nsame_zone = yes\ninterval = 1s\n"),
+              "FILE:10: [fast_probe] interval: interval is 1s, must be within 3ms and 50ms");
+    EXPECT_EQ(complaint("[fast_probe]\ntag = router\n"),
+              "FILE:9: [fast_probe] tag: 'router' is no tag; write key=value");
 }
 
 TEST_F(Options, AListOfNeighboursIsBounded)
 {
-    std::string names = "n", caps = "[protocol]\nbyte_cap = 100MB\nbyte_cap_joining = 100MB\n";
+    std::string names = "n",
+                caps = "[protocol]\nbandwidth_limit = 100MB\njoin_bandwidth_limit = 100MB\n";
     for (int i = 1; i < SL_FASTPROBE_MAX; i++)
         names += ",n";
-    EXPECT_EQ(load(kLeast + caps + "[neighbours]\nmembers = " + names + "\n"), 0) << why();
-    EXPECT_NE(complaint("[neighbours]\nmembers = " + names + ",n\n").find("more than 256 members"),
+    EXPECT_EQ(load(kLeast + caps + "[fast_probe]\nmembers = " + names + "\n"), 0) << why();
+    EXPECT_NE(complaint("[fast_probe]\nmembers = " + names + ",n\n").find("more than 256 members"),
               std::string::npos);
     std::string tag = "k=" + std::string(SL_FASTPROBE_TAG_BYTES_MAX - 2, 'v');
-    EXPECT_EQ(load(kLeast + caps + "[neighbours]\ntag = " + tag + "\n"), 0) << why();
-    EXPECT_NE(complaint("[neighbours]\ntag = " + tag + "v\n").find("must have 0 to 127 bytes"),
+    EXPECT_EQ(load(kLeast + caps + "[fast_probe]\ntag = " + tag + "\n"), 0) << why();
+    EXPECT_NE(complaint("[fast_probe]\ntag = " + tag + "v\n").find("must have 0 to 127 bytes"),
               std::string::npos);
 }
 
@@ -286,7 +289,7 @@ TEST_F(Options, NoNameMeansTheHostName)
 {
     char host[256];
     gethostname(host, sizeof(host));
-    ASSERT_EQ(load("[cluster]\nname=c\n[port]\nspec=ring\naddress=10.0.0.2/24\n"), 0) << why();
+    ASSERT_EQ(load("[cluster]\nname=c\n[port]\ndevice=ring\naddress=10.0.0.2/24\n"), 0) << why();
     EXPECT_STREQ(o_->config.name, host);
 }
 
@@ -294,7 +297,7 @@ TEST_F(Options, WhereAKeyWasSetIsRemembered)
 {
     char where[4200];
     ASSERT_EQ(load(kLeast, {"--port.mtu=1500"}), 0);
-    sl_options_where(o_.get(), "port", "spec", where, sizeof(where));
+    sl_options_where(o_.get(), "port", "device", where, sizeof(where));
     EXPECT_EQ(where, path_ + ":6");
     sl_options_where(o_.get(), "port", "mtu", where, sizeof(where));
     EXPECT_STREQ(where, "--port.mtu");
@@ -340,7 +343,7 @@ TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
         {"port.address", "--port.address=10.0.0.3/24"},
         {"port.gateway", "--port.gateway=10.0.0.254"},
         {"port.advertise", "--port.advertise=10.0.0.9:7948"},
-        {"port.spec", "--port.spec=af_packet:st0"},
+        {"port.device", "--port.device=af_packet:st0"},
         {"join.seeds", "--join.seeds=10.0.0.7"},
         {"control.mode", "--control.mode=0600"},
         {"protocol.join_retry_max", "--protocol.join_retry_max=300ms"},
@@ -360,7 +363,8 @@ TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
 TEST_F(Options, TablesCapsAndMemoryFollowMaxMembersUnlessTheyAreSet)
 {
     ASSERT_EQ(
-        load("[cluster]\nname = a\n[protocol]\nbyte_cap_joining = 1MB\nmax_members = 163840\n"), 0)
+        load("[cluster]\nname = a\n[protocol]\njoin_bandwidth_limit = 1MB\nmax_members = 163840\n"),
+        0)
         << why();
     EXPECT_EQ(o_->config.byte_cap, 1000000u);
     EXPECT_EQ(o_->config.max_keys, 2 * 163840u);

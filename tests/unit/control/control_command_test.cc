@@ -142,8 +142,8 @@ TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
 TEST_F(Control, TheLogSaysOfAFullNodeNothingThatReadsLikeAFullDisk)
 {
     const std::pair<int, std::string> refusals[] = {
-        {-ENOSPC, "this node's room for the state of all members is full ([protocol] max_keys"},
-        {-EDQUOT, "as much state as one member may have ([protocol] max_member_keys"},
+        {-ENOSPC, "this node's room for the state of all members is full ([protocol] kv_max_keys"},
+        {-EDQUOT, "as much state as one member may have ([protocol] kv_max_member_keys"},
     };
     for (const auto &[status, text] : refusals) {
         fake_.soft.write_status = status;

@@ -126,7 +126,7 @@ TEST_F(AddressLock, AfXdpHasItsInterfaceAloneWhateverTheAddress)
                            sl_process_name(getpid()).text + " on this host uses interface " +
                            device_ +
                            ", which only one process can use with AF_XDP: this node ends; end "
-                           "that one, or set another interface in port.spec");
+                           "that one, or set another interface in port.device");
     sl_address_lock_release(&first_);
     EXPECT_EQ(take_whole(&second_, "af_xdp"), 0);
 }
@@ -155,7 +155,7 @@ TEST_F(AddressLock, APciCardHasOneProcessWhateverTheAddress)
     EXPECT_EQ(said[0], "error starlingd: port pci:" + device_ + ": " +
                            sl_process_name(getpid()).text + " on this host uses " + device_ +
                            ", which only one process can use: this node ends; end that one, or set "
-                           "another card in port.spec");
+                           "another card in port.device");
     sl_address_lock_release(&first_);
     EXPECT_EQ(take_whole(&second_, "pci"), 0);
 }

@@ -32,7 +32,7 @@ class Doctor : public options_test::Options
     void configure(const std::string &port, const std::string &more, uint32_t node)
     {
         ASSERT_EQ(load("[cluster]\nname = c\n[node]\nname = n\n[port]\naddress = 10.0.0.2/24\n"
-                       "spec = " +
+                       "device = " +
                        port + "\n" + more),
                   0)
             << why();

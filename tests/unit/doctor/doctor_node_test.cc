@@ -106,16 +106,16 @@ class DoctorCommand : public cli_test::Cli
   protected:
     std::string configuration(const std::string &more = "")
     {
-        return dir_.write("conf",
-                          options_test::kLeast + std::string("[security]\nmode = off\n") + more);
+        return dir_.write("conf", options_test::kLeast +
+                                      std::string("[security]\nencryption = off\n") + more);
     }
 };
 
 TEST_F(DoctorCommand, AWrongConfigurationIsTheFirstFinding)
 {
-    EXPECT_EQ(run({"doctor", "--config", configuration("[eal]\nmemory_mb = no\n")}), 1);
+    EXPECT_EQ(run({"doctor", "--config", configuration("[eal]\nmemory = no\n")}), 1);
     EXPECT_EQ(out_.find("error: configuration: "), 0u) << out_;
-    EXPECT_NE(out_.find("memory_mb"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("memory"), std::string::npos) << out_;
     EXPECT_NE(out_.find("No node runs"), std::string::npos) << out_;
 }
 

@@ -20,15 +20,15 @@ constexpr const char *kMemory = "MemAvailable:    4096000 kB\nHugePages_Total:  
 
 TEST_F(Doctor, TwoMembersWithTwoPlanesNeedAGateway)
 {
-    const std::string plane = "[port.b]\nspec = udp\naddress = 10.1.0.2/24\n";
-    const std::string group = "[owners]\nwitnesses = n, m, w\n[owner vip]\ncandidates = n, m\n"
+    const std::string plane = "[port.b]\ndevice = udp\naddress = 10.1.0.2/24\n";
+    const std::string group = "[failover]\nvoters = n, m, w\n[vip vip]\ncandidates = n, m\n"
                               "address = 10.0.0.100/24\ninterface = eth0\n";
     configure("udp", plane + group, SL_HAS_NODE);
     d_->sample_count = 2;
     EXPECT_EQ(findings("vip-gateway"), "");
     d_->sample_count = 1;
-    expect("vip-gateway", "set gateway in [owner vip]");
-    configure("udp", plane + group + "gateway = 10.0.0.1\n", SL_HAS_NODE);
+    expect("vip-gateway", "set track_ip in [vip vip]");
+    configure("udp", plane + group + "track_ip = 10.0.0.1\n", SL_HAS_NODE);
     EXPECT_EQ(findings("vip-gateway"), "");
     configure("udp", group, SL_HAS_NODE);
     EXPECT_EQ(findings("vip-gateway"), "");
@@ -37,9 +37,9 @@ TEST_F(Doctor, TwoMembersWithTwoPlanesNeedAGateway)
 TEST_F(Doctor, HugePagesThatAreTooFewComeWithTheNumberToReserve)
 {
     machine_says("/proc/meminfo", kMemory);
-    configure("ring", "[eal]\nhuge = yes\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    configure("ring", "[eal]\nhugepages = yes\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("hugepages"),
-              "error: eal.memory_mb = 64 needs 32 huge pages of 2048 kB, and 10 are free; run "
+              "error: eal.memory = 64MiB needs 32 huge pages of 2048 kB, and 10 are free; run "
               "`sysctl vm.nr_hugepages=42`\n");
     machine_says("/proc/meminfo", "HugePages_Free: 32\nHugepagesize: 2048 kB\n");
     EXPECT_EQ(findings("hugepages"), "");
@@ -51,7 +51,8 @@ TEST_F(Doctor, HugePagesThatAreTooFewComeWithTheNumberToReserve)
 TEST_F(Doctor, HugePagesAndCpusThatACgroupForbidsAreNamed)
 {
     machine_says("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "32\n");
-    configure("ring", "[eal]\nhuge = yes\nmemory_mb = 64\n[workers]\ncpus = 3\n", SL_HAS_NO_NODE);
+    configure("ring", "[eal]\nhugepages = yes\nmemory = 64MiB\n[workers]\ncpus = 3\n",
+              SL_HAS_NO_NODE);
     d_->gets_huge_pages = [](uint32_t) { return false; };
     d_->find_usable_cpus = [](cpu_set_t *usable) { CPU_ZERO(usable); };
     expect("hugepages", "raise the cgroup's limit");
@@ -64,9 +65,9 @@ TEST_F(Doctor, HugePagesAndCpusThatACgroupForbidsAreNamed)
 TEST_F(Doctor, HugePagesMatterToAPciPortOnly)
 {
     machine_says("/proc/meminfo", kMemory);
-    configure("pci:0000:3b:00.0", "[eal]\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    configure("pci:0000:3b:00.0", "[eal]\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     expect("hugepages", "notice: ");
-    configure("af_packet:eth1", "[eal]\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    configure("af_packet:eth1", "[eal]\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("hugepages"), "");
 }
 
@@ -84,9 +85,9 @@ TEST_F(Doctor, ANodeThatRunsHasItsHugePagesAlready)
 TEST_F(Doctor, MoreMemoryThanTheMachineHasIsAnError)
 {
     machine_says("/proc/meminfo", "MemAvailable: 51200 kB\n");
-    configure("ring", "[eal]\nhuge = no\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    configure("ring", "[eal]\nhugepages = no\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("memory"),
-              "error: eal.memory_mb is 64, but this machine has only 50 MB available; lower it, or "
+              "error: eal.memory is 64MiB, but this machine has only 50 MB available; lower it, or "
               "end other programs\n");
     machine_says("/proc/meminfo", "MemAvailable: 65536 kB\n");
     EXPECT_EQ(findings("memory"), "");
@@ -96,7 +97,7 @@ TEST_F(Doctor, APortNeedsMemoryThatItsUserMayLock)
 {
     machine_says("/proc/self/limits",
                  "Max locked memory         8388608      8388608      bytes\n");
-    configure("pci:0000:3b:00.0", "[eal]\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    configure("pci:0000:3b:00.0", "[eal]\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     expect("locked-memory", "may lock 8 MB of memory, and the port needs 64");
     d_->has |= SL_HAS_ITS_USER;
     EXPECT_EQ(findings("locked-memory"), "");
@@ -187,7 +188,8 @@ TEST_F(Doctor, AnInterfaceMustBeUpAndHaveRoomForFrames)
     machine_says(folder + "mtu", "1200\n");
     configure("af_packet:eth1", "", SL_HAS_NO_NODE);
     expect("link-state", "error: interface eth1 is switched off; run `ip link set eth1 up`");
-    expect("mtu", "error: interface eth1 has MTU 1200, and frames of frame_bytes = 1232 need 1260");
+    expect("mtu",
+           "error: interface eth1 has MTU 1200, and frames of max_udp_payload = 1232 need 1260");
     machine_says(folder + "flags", "0x1003\n");
     expect("link-state", "error: interface eth1 has no link");
     machine_says(folder + "operstate", "lowerlayerdown\n");
@@ -234,12 +236,12 @@ TEST_F(Doctor, KeysAreReadAsAtTheStart)
 {
     std::string keys = dir_.write("keys", "nonsense\n");
     chmod(keys.c_str(), 0644);
-    configure("ring", "[security]\nkeys = " + keys + "\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    configure("ring", "[security]\nkey_file = " + keys + "\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
     expect("keys", "run `chmod 600 " + keys + "`");
-    configure("ring", "[security]\nkeys = credential\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    configure("ring", "[security]\nkey_file = credential\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
     EXPECT_EQ(findings("keys"), "") << "systemd gives it to the node alone";
-    configure("ring", "[security]\nmode = off\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
-    expect("keys", "notice: security.mode is off");
+    configure("ring", "[security]\nencryption = off\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    expect("keys", "notice: security.encryption is off");
     d_->has = SL_HAS_OPTIONS | SL_HAS_NO_NODE;
     EXPECT_EQ(findings("keys"), "");
 }

@@ -74,7 +74,7 @@ TEST_F(KeyWatch, ANodeInTheClearIsToldToSealItsFrames)
 {
     d_.is_clear = true;
     drop(SL_DROP_KEY_UNKNOWN);
-    EXPECT_NE(advice().find("security.mode = sealed"), std::string::npos) << advice();
+    EXPECT_NE(advice().find("security.encryption = on"), std::string::npos) << advice();
 }
 
 TEST_F(KeyWatch, OneDamagedFrameIsNoAlarmButManyAre)

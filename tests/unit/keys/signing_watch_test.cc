@@ -38,12 +38,12 @@ class SigningWatch : public CapturedLog
 
 TEST_F(SigningWatch, NamesWhoDoesNotSignAndAdvisesTheNextStepOnceAllHaveForAWhile)
 {
-    EXPECT_EQ(advice_after(0, 2).find("set security.signed_claims = change on n4 and others"), 0u);
-    EXPECT_EQ(advice_after(1, 1).find("set security.signed_claims = change on n4, and"), 0u);
+    EXPECT_EQ(advice_after(0, 2).find("set security.signing = permissive on n4 and others"), 0u);
+    EXPECT_EQ(advice_after(1, 1).find("set security.signing = permissive on n4, and"), 0u);
     EXPECT_EQ(advice_after(1, 0).find("wait"), 0u);
-    EXPECT_EQ(advice_after(10, 1).find("set security.signed_claims = change on n4, and"), 0u);
+    EXPECT_EQ(advice_after(10, 1).find("set security.signing = permissive on n4, and"), 0u);
     EXPECT_EQ(advice_after(10, 0).find("wait"), 0u);
-    EXPECT_NE(advice_after(20, 0).find("security.signed_claims = yes"), std::string::npos);
+    EXPECT_NE(advice_after(20, 0).find("security.signing = on"), std::string::npos);
 }
 
 TEST_F(SigningWatch, EndsAfterTheTimeThatWasSetWhoeverDoesNotSign)

@@ -81,7 +81,7 @@ TEST_F(Web, SaysWhatTheNodeDoesNotHave)
     Client client(at_);
     EXPECT_EQ(client.get("/v1/neighbors"), 404);
     Json error = parse(client.body);
-    EXPECT_NE(text_of(json_object_get(error.get(), "error"), "text").find("[neighbours]"),
+    EXPECT_NE(text_of(json_object_get(error.get(), "error"), "text").find("[fast_probe]"),
               std::string::npos);
 }
 

@@ -39,16 +39,17 @@ static int refuse_foreign(const struct sl_mover_process *p, uint32_t group, cons
     const int link = sl_address_find_foreign(p->netlink, ip);
     if (link < 0)
         SL_LOG(SL_LOG_ERROR,
-               "[owner %s]: cannot read all of this machine's addresses: %s; start the node again "
+               "[vip %s]: cannot read all of this machine's addresses: %s; start the node again "
                "when `ip monitor address` shows fewer changes",
                p->options->leases[group].name, strerror(-link));
     if (link <= 0)
         return link;
     if_indextoname((unsigned)link, name);
-    SL_LOG(SL_LOG_ERROR,
-           "[owner %s]: interface %s has the group's address already, and not from this node; "
-           "choose an address that can move, or set assign = no if another program moves it",
-           p->options->leases[group].name, name);
+    SL_LOG(
+        SL_LOG_ERROR,
+        "[vip %s]: interface %s has the group's address already, and not from this node; "
+        "choose an address that can move, or set manage_address = no if another program moves it",
+        p->options->leases[group].name, name);
     return -EEXIST;
 }
 
@@ -226,7 +227,7 @@ int sl_mover_groups_start(struct sl_mover_process *p)
             change(p, g, false);
         if (g->problem != SL_MOVER_FILE_REFUSED)
             continue;
-        SL_LOG(SL_LOG_ERROR, "[owner %s] file: cannot write %s: %s; choose a file in /run",
+        SL_LOG(SL_LOG_ERROR, "[vip %s] state_file: cannot write %s: %s; choose a file in /run",
                p->options->leases[i].name, g->options->file,
                g->error == ELOOP ? "another user controls a symbolic link on the way"
                                  : strerror(g->error));

@@ -96,12 +96,12 @@ static int refuse(const struct sl_mover_link *l)
 {
     if (l->problem == SL_MOVER_NOT_ETHERNET)
         SL_LOG(SL_LOG_ERROR,
-               "[owner]: interface %s has no Ethernet frames, which the fence needs; name another "
+               "[vip]: interface %s has no Ethernet frames, which the fence needs; name another "
                "interface",
                l->is.name);
     else
         SL_LOG(SL_LOG_ERROR,
-               "[owner]: cannot put the fence on interface %s: %s; it needs the kernel's modules "
+               "[vip]: cannot put the fence on interface %s: %s; it needs the kernel's modules "
                "sch_ingress and cls_bpf, and no discipline `ingress` (`tc qdisc show dev %s`)",
                l->is.name, strerror(l->error), l->is.name);
     return -EIO;

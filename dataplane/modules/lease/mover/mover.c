@@ -70,11 +70,10 @@ uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link
 
 int sl_mover_refuse_fence(int error)
 {
-    SL_LOG(
-        SL_LOG_ERROR,
-        "[owner]: the kernel refuses the fence for the groups' addresses: %s; it needs Linux 5.8, "
-        "and root or CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW",
-        strerror(-error));
+    SL_LOG(SL_LOG_ERROR,
+           "[vip]: the kernel refuses the fence for the groups' addresses: %s; it needs Linux 5.8, "
+           "and root or CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW",
+           strerror(-error));
     return error;
 }
 

@@ -61,7 +61,7 @@ struct sl_mover_group {
     uint64_t openings;      /* as last seen on the board */
     uint32_t announcements; /* since it serves, until the pauses stop growing */
     uint64_t renew_ns, announce_ns;
-    /* Only with assign = no: */
+    /* Only with manage_address = no: */
     uint64_t missed_ns;            /* the addresses must be there by then; 0: they are there */
     uint64_t unassigned_ns;        /* the obstacle NOT_ASSIGNED stands until then */
     uint32_t doublings;            /* of ASSIGN_NS */

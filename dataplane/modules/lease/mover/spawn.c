@@ -22,7 +22,7 @@ static bool is_needed(const struct sl_options *o)
 static int fail(const char *what)
 {
     const int error = errno;
-    SL_LOG(SL_LOG_ERROR, "[owner]: %s: %s; see the limits of this process", what, strerror(error));
+    SL_LOG(SL_LOG_ERROR, "[vip]: %s: %s; see the limits of this process", what, strerror(error));
     return -error;
 }
 
@@ -39,7 +39,7 @@ static int check_clock(void)
     if (s == 0 && ns == 0)
         return 0;
     SL_LOG(SL_LOG_ERROR,
-           "[owner]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the fence would close "
+           "[vip]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the fence would close "
            "at the wrong "
            "time; start the node in the host's time namespace",
            s);

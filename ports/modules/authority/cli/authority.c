@@ -77,7 +77,7 @@ const char *sl_authority_refusal(int error)
 {
     return error == EOPNOTSUPP
                ? "it knows no authority; name the file with its public key in the configuration "
-                 "(security.authority)"
+                 "(security.authority_key_file)"
                : NULL;
 }
 
@@ -155,7 +155,7 @@ static int check_key(const struct sl_cli *cli, const struct sl_cli_writer *w)
     return sl_cli_fail(cli, SL_CLI_REFUSED,
                        "%s is the key of another authority than cluster '%s' has, so its members "
                        "would refuse the fact; use the key whose .pub file they have "
-                       "(security.authority)",
+                       "(security.authority_key_file)",
                        w->wish->authority, w->node.store.cluster);
 }
 
@@ -217,7 +217,7 @@ int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *w, struct 
     if (is_too_long(w, fact))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "the fact is longer than a frame of the cluster; shorten its value, or "
-                           "raise protocol.frame_bytes of all members");
+                           "raise protocol.max_udp_payload of all members");
     if (sl_writer_put(&w->writer, fact) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", w->writer.why);
     return SL_CLI_OK;

@@ -7,7 +7,7 @@
 
 static const char *explain(int error)
 {
-    return error == EOPNOTSUPP ? "it has no fast neighbours; choose some in [neighbours] of its "
+    return error == EOPNOTSUPP ? "it has no fast neighbours; choose some in [fast_probe] of its "
                                  "configuration"
                                : NULL;
 }

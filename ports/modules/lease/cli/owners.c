@@ -19,7 +19,7 @@ static const char *explain(int error)
 {
     switch (error) {
     case EOPNOTSUPP:
-        return "it has no groups; write a section [owner NAME] in its configuration";
+        return "it has no groups; write a section [vip NAME] in its configuration";
     case ESRCH:
         return "it has no such group; `starling vip` lists its groups";
     case ENOENT:

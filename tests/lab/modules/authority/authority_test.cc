@@ -30,7 +30,7 @@ class Facts : public LabTest
     Flags flags(const std::string &store) const
     {
         Flags all = PATIENT;
-        all.push_back("--security.authority=" + key + ".pub");
+        all.push_back("--security.authority_key_file=" + key + ".pub");
         if (!store.empty())
             all.push_back("--authority.store=" + store);
         return all;
@@ -87,8 +87,8 @@ TEST_F(Facts, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
                             "--trusted-ca-file=" + certificate, "--client-cert-auth"});
     Flags all = flags(url);
     all.insert(all.end(),
-               {"--authority.ca=" + certificate, "--authority.certificate=" + certificate,
-                "--authority.key=" + private_key});
+               {"--authority.ca_file=" + certificate, "--authority.client_cert_file=" + certificate,
+                "--authority.client_key_file=" + private_key});
     Cluster cluster = start_cluster(net(), 5, all);
     EXPECT_TRUE(formed(cluster));
     /* The network of etcd is there, and the node's socket everywhere. */
@@ -160,7 +160,7 @@ TEST_F(Facts, InAnEtcdWithANameAreFoundAndAgainOnceItIsBack)
     auto etcd = start_etcd("1", "http://127.0.0.1:2379", {});
     Node node(net(), 1);
     Flags all = flags("http://localhost:2379");
-    all.insert(all.end(), {"--authority.fresh=1s", "--authority.stale=2s"});
+    all.insert(all.end(), {"--authority.degraded_after=1s", "--authority.stale_after=2s"});
     node.start(all);
     EXPECT_TRUE(node.says({"authority"}, "fresh: "));
     etcd.reset();
@@ -209,9 +209,9 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
         if (node.name == "n1")
             all.push_back("--authority.store=" + store);
         all.insert(all.end(),
-                   {"--security.authority=" + accepted, "--security.signed_claims=yes",
-                    "--security.node_key=" + own + ".key", "--join.seeds=10.77.0.1,10.77.0.2",
-                    "--security.certificate=" + own + ".cert"});
+                   {"--security.authority_key_file=" + accepted, "--security.signing=on",
+                    "--security.node_key_file=" + own + ".key", "--join.seeds=10.77.0.1,10.77.0.2",
+                    "--security.cert_file=" + own + ".cert"});
         node.start(all);
     };
     for (int i = 1; i <= 4; i++) {
@@ -284,7 +284,7 @@ TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)
         cluster.push_back(std::make_unique<Node>(net(), i));
         Flags all = flags(i == 2 ? "file:" + path : "");
         if (i == 3)
-            all.push_back("--authority.on_revoked=stop");
+            all.push_back("--authority.on_revoked=exit");
         cluster.back()->start(all);
     }
     EXPECT_TRUE(formed(cluster));

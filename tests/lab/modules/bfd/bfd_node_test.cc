@@ -144,7 +144,7 @@ TEST_F(BfdNode, ANeighbourInAnotherVrfIsNotTakenForOneWithTheSameAddress)
     Bfdd other(net(), "2", "peer 10.9.0.1 multihop local-address 10.9.0.2");
     Bfdd bfdd(net(), "1", peer + " vrf red\n!\n" + peer, true);
     Node node(net(), 1);
-    node.start({"--bfd.bfdd=" + bfdd.data_plane(), "--port.gateway=10.77.0.2"});
+    node.start({"--bfd.frr_socket=" + bfdd.data_plane(), "--port.gateway=10.77.0.2"});
     becomes(node, "up");
     auto said = [&](const std::string &text) {
         return node.process().err().find(text) != std::string::npos;
@@ -169,12 +169,12 @@ TEST_F(BfdNode, OnABridgeAboveThePortASessionNeedsThePortThatIsAdvised)
                "ip -n ${LAB}1 address add 10.9.0.1/24 dev lan0");
     Frr first(net(), 1, 2, true), second(net(), 2, 1);
     Node node(net(), 1);
-    node.start({"--bfd.bfdd=" + first.data_plane()});
+    node.start({"--bfd.frr_socket=" + first.data_plane()});
     EXPECT_TRUE(await("the bridge is named", [&] {
-        return node.process().err().find("set port.spec = af_packet:lan0") != std::string::npos;
+        return node.process().err().find("set port.device = af_packet:lan0") != std::string::npos;
     }));
     node.crash();
-    node.start({"--bfd.bfdd=" + first.data_plane(), "--port.spec=af_packet:lan0"});
+    node.start({"--bfd.frr_socket=" + first.data_plane(), "--port.device=af_packet:lan0"});
     becomes(node, "up");
 }
 
@@ -197,7 +197,7 @@ class BfdRouter : public BfdNode
 
     void start()
     {
-        node->start({"--bfd.bfdd=" + first->data_plane()});
+        node->start({"--bfd.frr_socket=" + first->data_plane()});
     }
     /* Returns the time without a node, once both routers have their routes again. */
     std::chrono::nanoseconds restart(int signal)
@@ -308,8 +308,8 @@ class BfdByGossip : public BfdNode
 
     void start(int number)
     {
-        nodes[number - 1]->start({"--bfd.bfdd=" + routers[number - 1]->data_plane(),
-                                  "--bfd.by_gossip=10.9.0.0/24",
+        nodes[number - 1]->start({"--bfd.frr_socket=" + routers[number - 1]->data_plane(),
+                                  "--bfd.gossip_peers=10.9.0.0/24",
                                   "--node.tags=bfd=fd09::7+10.9.0." + std::to_string(number)});
     }
 

@@ -6,8 +6,8 @@ namespace lab
 {
 namespace
 {
-const Flags WATCHFUL = {"--protocol.max_pause=500ms", "--neighbours.members=n2",
-                        "--protocol.byte_cap=10MB", "--protocol.byte_cap_joining=10MB"};
+const Flags WATCHFUL = {"--protocol.max_pause=500ms", "--fast_probe.members=n2",
+                        "--protocol.bandwidth_limit=10MB", "--protocol.join_bandwidth_limit=10MB"};
 
 class Neighbours : public LabTest
 {

@@ -14,8 +14,8 @@ namespace lab
 namespace
 {
 const std::string V4 = "10.77.0.100", V6 = "fd77::100";
-const std::string GROUP = "[owners]\nwitnesses = n1, n2, n3\npromise = 1s\n"
-                          "[owner vip]\ncandidates = n1, n2\n"
+const std::string GROUP = "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n"
+                          "[vip vip]\ncandidates = n1, n2\n"
                           "address = 10.77.0.100/24\naddress6 = fd77::100/64\n";
 constexpr int CLIENT = 4;
 
@@ -153,7 +153,7 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
 TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
 {
     const mode_t mask = umask(077); /* as in the unit */
-    start("udp", "interface = eth0\nfile = @.owner\ncheck = test ! -e @.sick\n"
+    start("udp", "interface = eth0\nstate_file = @.owner\ncheck = test ! -e @.sick\n"
                  "check_interval = 300ms\ncheck_failures = 2\n");
     umask(mask);
     ASSERT_FALSE(HasFatalFailure());
@@ -190,7 +190,7 @@ TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
 TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
 {
     net().bash("mkdir \"$RUN/n1.state\"");
-    add_node("udp", "interface = eth0\nfile = @.state/owner\n");
+    add_node("udp", "interface = eth0\nstate_file = @.state/owner\n");
     const Node &node = *cluster[0];
     EXPECT_TRUE(node.suffers("witness"));
     EXPECT_TRUE(node.suffers("no-majority"));
@@ -244,8 +244,8 @@ TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
 TEST_F(Owners, ANodeThatHasAnotherNameForAnAddressStandsBy)
 {
     add_node("udp", "interface = eth0\n");
-    group = "[owners]\nwitnesses = n1, n2, n3\npromise = 1s\n"
-            "[owner web]\ncandidates = n1, n2, N3\naddress = 10.77.0.100/24\n";
+    group = "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n"
+            "[vip web]\ncandidates = n1, n2, N3\naddress = 10.77.0.100/24\n";
     add_node("udp", "interface = eth0\n");
     add_node("udp", "interface = eth0\n");
     Node &node = *cluster[1];
@@ -308,20 +308,20 @@ TEST_F(Owners, TheFenceSparesTheMachinesOwnAddressAndGoesWithItsGroup)
     ASSERT_TRUE(other.logs("is up on"));
     EXPECT_NE(filters(1).find("starling_fence"), std::string::npos) << "another node leaves it";
     other.crash();
-    net().bash("sed -i '/^\\[owners\\]/,$d' " + node.config);
+    net().bash("sed -i '/^\\[failover\\]/,$d' " + node.config);
     node.start();
     EXPECT_TRUE(node.logs("no group needs the fence"));
     EXPECT_EQ(filters(1), "");
 }
 
 const std::string GROUP_WITHOUT_ADDRESS =
-    "[owners]\nwitnesses = n1, n2, n3\npromise = 1s\n[owner g]\ncandidates = n1\n";
+    "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n[vip g]\ncandidates = n1\n";
 
 TEST_F(Owners, TheFileSurvivesASecondStartAndIsRepaired)
 {
     group = GROUP_WITHOUT_ADDRESS;
     for (int i = 0; i < 3; i++)
-        add_node("udp", "file = @.owner\n");
+        add_node("udp", "state_file = @.owner\n");
     ASSERT_TRUE(file_says("1"));
     EXPECT_EQ(status_of(mover_of(*cluster[0]), "CapPrm"), "0000000000000002") << "DAC_OVERRIDE";
     const auto written = std::filesystem::last_write_time(folder() + "/n1.owner");
@@ -338,7 +338,7 @@ TEST_F(Owners, TheFileSurvivesASecondStartAndIsRepaired)
 TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
 {
     group = GROUP_WITHOUT_ADDRESS;
-    add_node("udp", "file = @.tree/service/vip/state\ncheck = true\n", {"--help"});
+    add_node("udp", "state_file = @.tree/service/vip/state\ncheck = true\n", {"--help"});
     Node &node = *cluster[0];
     const std::string in_tree = "cd \"$RUN/n1.tree\"; ";
     for (const char *trap :
@@ -377,7 +377,7 @@ TEST_F(Owners, AFalseDeadlineOpensNeitherTheFenceNorTheFile)
     if (SL_SANITIZED)
         GTEST_SKIP() << "a sanitizer must be the first library that is loaded";
     Inside inside;
-    add_node("udp", "interface = eth0\nfile = @.owner\n", {}, inside.wrapper);
+    add_node("udp", "interface = eth0\nstate_file = @.owner\n", {}, inside.wrapper);
     for (int i = 0; i < 2; i++)
         add_node("udp", "interface = eth0\ncheck = false\n");
     ASSERT_TRUE(serves(1));
@@ -410,7 +410,7 @@ TEST_F(Owners, AGroupWithoutAnOwnerIsAnOutageAtEachNode)
 
 TEST_F(Owners, AnOwnerNamesAnotherHostThatHasItsAddress)
 {
-    group = "[owners]\nwitnesses = n1\n[owner vip]\nprefer = any\ncandidates = n1\naddress = "
+    group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\naddress = "
             "10.77.0.100/24\naddress6 = fd77::100/64\n";
     on(CLIENT, "ip address add 10.77.0.100/24 dev eth0");
     add_node("udp", "interface = eth0\n");
@@ -430,7 +430,7 @@ TEST_F(Owners, AnOwnerHandsOverWhenAnotherProgramLetsTheAddressGo)
         on(machine, "ip address add fd77::100/64 dev eth0 nodad");
     }
     for (int i = 0; i < 3; i++)
-        add_node("udp", "interface = eth0\nassign = no\n");
+        add_node("udp", "interface = eth0\nmanage_address = no\n");
     ASSERT_TRUE(await("n1 has the group", [&] {
         return cluster[0]->ask({"vip", "move", "vip", "n1"})->ends() == 0;
     }));
@@ -502,7 +502,8 @@ TEST_F(Owners, ANodeThatStopsWaitsForItsHook)
     std::ofstream(hook) << "#!/bin/sh\n[ $STARLING_EVENT = owner-given ] || exit 0\n"
                            "until [ -e $0.go ]; do sleep 0.05; done; mv $0.go $0.done\n";
     chmod(hook.c_str(), 0755);
-    group = "[owners]\nwitnesses = n1\npromise = 4s\n[owner g]\nprefer = any\ncandidates = n1\n";
+    group = "[failover]\nvoters = n1\nlease_duration = 4s\n[vip g]\nrequire_quorum = "
+            "no\ncandidates = n1\n";
     add_node("udp", "", {"--hook.program=" + hook});
     ASSERT_TRUE(cluster[0]->says({"vip"}, "active"));
     cluster[0]->process().signal(SIGTERM);
@@ -516,7 +517,7 @@ TEST_F(Owners, ANodeThatStopsWaitsForItsHook)
 
 TEST_F(Owners, ACheckThatFailsSaysWhy)
 {
-    group = "[owners]\nwitnesses = n1\n[owner g]\nprefer = any\ncandidates = n1, n2, n3\n";
+    group = "[failover]\nvoters = n1\n[vip g]\nrequire_quorum = no\ncandidates = n1, n2, n3\n";
     add_node("udp", "check_user = nobody\ncheck_timeout = 1m\ncheck = seq 99999 && echo $(id -un) "
                     "$(grep CapPrm /proc/self/status) >&2 && exit 7\n");
     add_node("udp", "check_user = nobody\ncheck_timeout = 300ms\ncheck = echo slow && sleep 999\n");
@@ -529,7 +530,7 @@ TEST_F(Owners, ACheckThatFailsSaysWhy)
 TEST_F(Owners, ASilentGatewayMovesAGroupOnlyToACandidateWhoseGatewayAnswers)
 {
     for (const std::string gateway : {"10.77.0.51", "10.77.0.52", "10.77.0.53"})
-        add_node("udp", "interface = eth0\ncheck_interval = 300ms\ngateway = " + gateway + "\n");
+        add_node("udp", "interface = eth0\ncheck_interval = 300ms\ntrack_ip = " + gateway + "\n");
     ASSERT_TRUE(await("a candidate serves without a gateway", [&] { return answerer(V4) != 0; }));
     const int standby = has_address(1) ? 2 : 1;
     EXPECT_TRUE(cluster[0]->suffers("not-eligible"));
@@ -541,18 +542,18 @@ TEST_F(Owners, NodesNameTheKeysInWhichTheyDiffer)
 {
     std::string many;
     for (int i = 0; i < 88; i++)
-        many += "[owner g" + std::to_string(i) + "]\ncandidates = n1, n2\n";
-    group = "[owners]\nwitnesses = n1, n2, n3\n" + many;
-    add_node("udp", "[owner a]\ncandidates = n1, n2\n[owner b]\ncandidates = n1, n2\n");
-    add_node("udp", "[owner a]\ncandidates = n2, n1\nprefer = any\n");
-    group = "[owners]\nwitnesses = n3, n1\n";
+        many += "[vip g" + std::to_string(i) + "]\ncandidates = n1, n2\n";
+    group = "[failover]\nvoters = n1, n2, n3\n" + many;
+    add_node("udp", "[vip a]\ncandidates = n1, n2\n[vip b]\ncandidates = n1, n2\n");
+    add_node("udp", "[vip a]\ncandidates = n2, n1\nrequire_quorum = no\n");
+    group = "[failover]\nvoters = n3, n1\n";
     add_node("udp", "");
     EXPECT_TRUE(cluster[0]->suffers("owners-differ"));
     EXPECT_TRUE(cluster[0]->says({"--json", "info"},
-                                 "'n2' differs from this node in [owner a] candidates, "
-                                 "[owner a] prefer, [owner b] (missing there)\""));
-    EXPECT_TRUE(cluster[0]->says({"--json", "info"},
-                                 "'n3' differs from this node in [owners] witnesses\""));
+                                 "'n2' differs from this node in [vip a] candidates, "
+                                 "[vip a] require_quorum, [vip b] (missing there)\""));
+    EXPECT_TRUE(
+        cluster[0]->says({"--json", "info"}, "'n3' differs from this node in [failover] voters\""));
     cluster[1]->crash();
     cluster[2]->crash();
     net().bash("sed -i 's/n3, n1/&, n2/' " + cluster[2]->config);
@@ -564,7 +565,8 @@ TEST_F(Owners, NodesNameTheKeysInWhichTheyDiffer)
 TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)
 {
     on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the machine's only one of IPv6 */
-    add_node("udp", "interface = eth0\nassign = no\n", {"--port.address=", "--join.seeds="});
+    add_node("udp", "interface = eth0\nmanage_address = no\n",
+             {"--port.address=", "--join.seeds="});
     ASSERT_TRUE(cluster[0]->says({"members"}, "10.77.0.1"));
     EXPECT_EQ(cluster[0]->ask({"--json", "members"})->out().find(V6), std::string::npos);
 }

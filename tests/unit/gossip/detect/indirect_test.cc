@@ -13,7 +13,7 @@ bool NeedsDetour(Cluster &cluster, int from, const std::string &to)
 
 TEST(Detours, AMemberWhosePathIsCutOneWayIsKnownHereAndAccusedNowhere)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 5);
     cluster.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
     EXPECT_TRUE(cluster.run_until([&] { return NeedsDetour(cluster, 1, "n2"); }, 2 * kS));
@@ -156,7 +156,7 @@ TEST_F(DetourProbes, TheTriesOnAPathThatWasCutDoNotCountAsLoss)
 
 TEST(Detours, AMemberThatDiedLeavesNoDetour)
 {
-    Cluster edge("edge");
+    Cluster edge("fast");
     form(edge, 5);
     edge.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
     ASSERT_TRUE(edge.run_until([&] { return NeedsDetour(edge, 1, "n2"); }, 2 * kS));

@@ -39,7 +39,7 @@ TEST_F(ProbePlan, KnowingNothingItIsAsConfigured)
 
 TEST_F(ProbePlan, MemberThatPausesAsLongAsIsToleratedAnswersBeforeItIsAccused)
 {
-    for (const char *profile : {"lan", "wan", "edge"}) {
+    for (const char *profile : {"lan", "wan", "fast"}) {
         ASSERT_EQ(sl_profile_load(&c, profile), 0);
         struct sl_probe_plan plan = Plan();
         EXPECT_GE(sl_probe_plan_window_ns(&plan), c.max_pause_ns) << profile;

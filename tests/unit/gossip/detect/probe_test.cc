@@ -202,7 +202,7 @@ TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatCameBack)
 TEST(Al8nSuspicion, SubMillisecondProbeIntervalDoesNotGiveZeroSuspicionTime)
 {
     sl_config c;
-    ASSERT_EQ(sl_profile_load(&c, "edge"), 0);
+    ASSERT_EQ(sl_profile_load(&c, "fast"), 0);
     strcpy(c.cluster_name, "test");
     strcpy(c.name, "n1");
     c.v4 = Cluster::address_of(1);
@@ -293,7 +293,7 @@ TEST_F(Probes, PathSlowerThanTheProfileAssumesBringsNoSuspicion)
 
 TEST_F(Probes, FiveMillisecondsBringNoSuspicionInTheEdgeProfile)
 {
-    Cluster slow("edge");
+    Cluster slow("fast");
     slow.delay_ns = 5 * kMs / 2; // a round trip of 5 ms
     for (int i = 1; i <= 10; i++)
         slow.start(i, {1});

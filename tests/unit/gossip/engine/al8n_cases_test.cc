@@ -85,7 +85,7 @@ TEST(Al8nEndpoint, DatagramDelayedAcrossAPartitionOpeningChangesNothing)
 
 TEST(Al8nInvariants, RunningNodeNeverHoldsItselfDeadOrLeft)
 {
-    Cluster cluster("edge", 11);
+    Cluster cluster("fast", 11);
     cluster.loss_percent = 30;
     for (int i = 1; i <= 10; i++)
         cluster.start(i, {1});
@@ -123,7 +123,7 @@ TEST(Al8nEndpoint, LateTickOfAnyLengthAccusesNobody)
 // All nodes restart at once without their incarnations, while one old peer survives.
 TEST(Al8nEndpoint, MassRestartBesideOneSurvivorConverges)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 8);
     cluster.run(2 * kS);
     for (int i = 2; i <= 8; i++)

@@ -56,7 +56,7 @@ TEST(Engine, HundredNodesFormFromOneSeedAtTenPercentLoss)
 
 TEST(Engine, CrashBecomesSuspectThenDeadEverywhere)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 5);
     cluster.run(1 * kS);
     cluster.kill(3);
@@ -118,7 +118,7 @@ TEST(Engine, SuspectedMemberRefutesWithAHigherIncarnation)
 
 TEST(Engine, RestartComesBackWithAHigherIncarnation)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 5);
     uint64_t before = cluster.node(3).word();
     cluster.kill(3);
@@ -131,7 +131,7 @@ TEST(Engine, RestartComesBackWithAHigherIncarnation)
 
 TEST(Engine, RestartWithAClockThatWentBackwardsStillComesBack)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 5);
     uint64_t before = cluster.node(3).word();
     cluster.kill(3);
@@ -219,7 +219,7 @@ TEST(Engine, LastNodeLeavesWithoutWaiting)
 
 TEST(Engine, LeaveCountsTheMembersThatWereTold)
 {
-    for (const char *profile : {"lan", "wan", "edge"}) {
+    for (const char *profile : {"lan", "wan", "fast"}) {
         Cluster cluster(profile);
         form(cluster, 4);
         cluster.run(5 * kS);
@@ -233,7 +233,7 @@ TEST(Engine, LeaveCountsTheMembersThatWereTold)
 
 TEST(Engine, LeaveOfANodeThatNobodyHearsToldNobody)
 {
-    for (const char *profile : {"lan", "wan", "edge"}) {
+    for (const char *profile : {"lan", "wan", "fast"}) {
         Cluster cluster(profile);
         form(cluster, 4);
         cluster.run(5 * kS);
@@ -251,7 +251,7 @@ TEST(Engine, LeaveOfANodeThatNobodyHearsToldNobody)
 
 TEST(Engine, SplitHealsWithoutHelp)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 6);
     cluster.reachable = [](int a, int b) { return (a <= 3) == (b <= 3); };
     ASSERT_TRUE(cluster.run_until(
@@ -264,7 +264,7 @@ TEST(Engine, SplitHealsWithoutHelp)
 
 TEST(Engine, TwoClustersThatNeverMetMergeThroughASharedSeed)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     cluster.reachable = [](int a, int b) { return (a <= 2) == (b <= 2); };
     cluster.start(1, {1});
     cluster.start(2, {1});
@@ -328,7 +328,7 @@ TEST(Engine, LaterStarterOfTheNameOfItsOnlySeedYieldsWhateverTheClocksSay)
     for (int members : {1, 3}) {
         for (int ahead_s : {-50, 0, 50}) {
             SCOPED_TRACE(std::to_string(members) + " members, " + std::to_string(ahead_s) + " s");
-            Cluster cluster("edge");
+            Cluster cluster("fast");
             form(cluster, members);
             cluster.wall_s += (uint64_t)ahead_s;
             cluster.start(9, {1}, "n1");
@@ -358,7 +358,7 @@ TEST(Engine, NameThatMovedToANewAddressIsTakenOver)
 
 TEST(Engine, TwoHoldersOfANameFromTwoSidesOfASplitComeDownToTheFirst)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     cluster.reachable = [](int a, int b) { return (a <= 2) == (b <= 2); };
     cluster.start(1, {1});
     cluster.start(2, {1}, "twin");
@@ -376,7 +376,7 @@ TEST(Engine, TwoHoldersOfANameFromTwoSidesOfASplitComeDownToTheFirst)
 
 TEST(Engine, DeadMembersAreForgottenAfterTheRetention)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     cluster.configure = [](sl_config &c) {
         c.dead_retention_ns = 20 * kS;
         c.zone_patience_ns = 10 * kS;
@@ -395,7 +395,7 @@ TEST(Engine, DeadMembersAreForgottenAfterTheRetention)
 
 TEST(Engine, MembersPastTheCapacityAreRefusedAndCounted)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     cluster.configure = [](sl_config &c) { c.max_members = 4; };
     for (int i = 1; i <= 6; i++)
         cluster.start(i, {1});
@@ -420,7 +420,7 @@ TEST(Engine, AMillionMembersWithShortNamesReserve176BytesEach)
 
 TEST(Engine, RoomForManyMembersChangesNothingOfWhatFewDo)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     cluster.configure = [](sl_config &c) { c.max_members = SL_MEMBERS_MANY + 1; };
     form(cluster, 8);
     cluster.kill(3);
@@ -444,7 +444,7 @@ TEST(Engine, QuietClusterSaysLittle)
 TEST(Engine, SameSeedReplaysTheSameRun)
 {
     auto trace = [](uint64_t seed) {
-        Cluster cluster("edge", seed);
+        Cluster cluster("fast", seed);
         cluster.loss_percent = 5;
         for (int i = 1; i <= 10; i++)
             cluster.start(i, {1});

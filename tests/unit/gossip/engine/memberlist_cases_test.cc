@@ -237,7 +237,7 @@ TEST(MemberlistMembers, JoinToADeadAddressKeepsTryingAndLosesNothing)
 
 TEST(MemberlistMembers, LeaveIsSeenAsLeftNotAsDead)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 3);
     sl_engine_leave(cluster.node(3).engine, cluster.now());
     cluster.node(3).step(nullptr);
@@ -250,7 +250,7 @@ TEST(MemberlistMembers, LeaveIsSeenAsLeftNotAsDead)
 
 TEST(MemberlistMembers, JoinerThatIsShutDownStopsCountingAfterTheSuspicion)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 2);
     cluster.kill(2);
     EXPECT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 1; }, 5 * kS));
@@ -258,7 +258,7 @@ TEST(MemberlistMembers, JoinerThatIsShutDownStopsCountingAfterTheSuspicion)
 
 TEST(MemberlistMembers, DifferentLabelsNeverMeet)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     cluster.start(1, {1});
     cluster.configure = [](sl_config &c) { strcpy(c.cluster_name, "another"); };
     cluster.start(2, {1});
@@ -269,7 +269,7 @@ TEST(MemberlistMembers, DifferentLabelsNeverMeet)
 
 TEST(MemberlistInteg, SixteenNodesConverge)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     for (int i = 1; i <= 16; i++)
         cluster.start(i, {1});
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 2 * kS));

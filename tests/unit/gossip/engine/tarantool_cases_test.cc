@@ -101,7 +101,7 @@ TEST(TarantoolSwim, RefuteByRestartIsANewGeneration)
 
 TEST(TarantoolSwim, UndeadIsKeptListedAsDead)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 2);
     cluster.kill(2);
     ASSERT_TRUE(
@@ -141,7 +141,7 @@ TEST(TarantoolSwim, QuitOfAnUnknownMemberAddsNobody)
 
 TEST(TarantoolSwim, UriUpdateIsNotUndoneByTheOldAddress)
 {
-    Cluster cluster("edge");
+    Cluster cluster("fast");
     form(cluster, 3);
     uint64_t old_word = cluster.node(3).word();
     cluster.kill(3);

@@ -46,7 +46,7 @@ TEST_P(ConfigRetention, OutlivesTheLongestCutOrIsRefusedWithTheReason)
     (c.*GetParam().value_ns)--;
     std::string why = complaint(c);
     EXPECT_EQ(why.find(GetParam().knob), 0u) << why;
-    EXPECT_NE(why.find("zone_patience and one suspicion"), std::string::npos) << why;
+    EXPECT_NE(why.find("zone_timeout and one suspicion"), std::string::npos) << why;
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -59,14 +59,15 @@ TEST(ConfigState, EachKeyNeedsRoomForAValue)
 {
     sl_config c = valid("lan");
     c.max_keys = 65537;
-    EXPECT_EQ(complaint(c), "state_bytes is 4194304, must be within 4194368 and 4294967295: at "
-                            "least 64 bytes for each of max_keys; raise it, or lower max_keys");
+    EXPECT_EQ(complaint(c),
+              "kv_max_bytes is 4194304, must be within 4194368 and 4294967295: at "
+              "least 64 bytes for each of kv_max_keys; raise it, or lower kv_max_keys");
     c.state_bytes = 4194368;
     EXPECT_EQ(complaint(c), "");
     c.max_member_keys = 32769;
     EXPECT_EQ(complaint(c),
-              "member_state_bytes is 2097152, must be within 2097216 and 4294967295: at least 64 "
-              "bytes for each of max_member_keys; raise it, or lower max_member_keys");
+              "kv_max_member_bytes is 2097152, must be within 2097216 and 4294967295: at least 64 "
+              "bytes for each of kv_max_member_keys; raise it, or lower kv_max_member_keys");
 }
 
 TEST(ConfigState, WithoutKeysItNeedsNoRoom)
@@ -78,7 +79,7 @@ TEST(ConfigState, WithoutKeysItNeedsNoRoom)
 
 TEST(ConfigProfiles, AreValidAsTheyAre)
 {
-    for (const char *profile : {"lan", "wan", "edge"})
+    for (const char *profile : {"lan", "wan", "fast"})
         EXPECT_EQ(complaint(valid(profile)), "") << profile;
 }
 

@@ -211,7 +211,7 @@ TEST_F(CliFacts, ANodeThatAnswersForAnotherAuthorityIsNotNeeded)
     serve();
     EXPECT_EQ(decide({"revoke", "east", "--store", store_, "--cluster", "test"}), 0) << err_;
     EXPECT_EQ(decide({"revoke", "east"}), 1);
-    EXPECT_NE(err_.find("security.authority"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
 }
 
 TEST_F(CliFacts, AnotherAuthoritysKeyIsRefused)
@@ -220,7 +220,7 @@ TEST_F(CliFacts, AnotherAuthoritysKeyIsRefused)
     serve();
     EXPECT_EQ(decide({"revoke", "east"}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("security.authority"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
 }
 
 TEST_F(CliFacts, AStoreThatCannotBeReachedIsNamed)
@@ -420,7 +420,7 @@ TEST_F(CliFacts, ANodeWithoutAnAuthoritySaysSo)
     for (const char *command : {"policy", "authority"}) {
         EXPECT_EQ(run({command}), 1);
         expect_one_line_of_error();
-        EXPECT_NE(err_.find("security.authority"), std::string::npos) << err_;
+        EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
     }
 }
 

@@ -462,19 +462,19 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     Name("n2");
     Name("n3");
     EXPECT_NE(sl_config_check(&config, why, sizeof(why)), 0);
-    EXPECT_STREQ(why,
-                 "byte_cap is 100000, must be at least 351085: PINGs of 2 fast neighbours every "
-                 "10ms and their answers take 87771 bytes a second, and may take a quarter");
+    EXPECT_STREQ(
+        why, "bandwidth_limit is 100000, must be at least 351085: PINGs of 2 fast neighbours every "
+             "10ms and their answers take 87771 bytes a second, and may take a quarter");
     config.byte_cap = config.byte_cap_joining = 351085;
     EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
     fastprobe_.lanes = 2;
     EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
     fastprobe_.lanes = 4; // each has a quarter of the cap, and one may get all PINGs
     EXPECT_NE(sl_config_check(&config, why, sizeof(why)), 0);
-    EXPECT_STREQ(why,
-                 "byte_cap is 351085, must be at least 702171: PINGs of 2 fast neighbours every "
-                 "10ms and their answers take 87771 bytes a second, and may all come to one of 4 "
-                 "workers");
+    EXPECT_STREQ(
+        why, "bandwidth_limit is 351085, must be at least 702171: PINGs of 2 fast neighbours every "
+             "10ms and their answers take 87771 bytes a second, and may all come to one of 4 "
+             "workers");
 }
 
 } // namespace
