@@ -176,7 +176,8 @@ static const struct sl_option core[] = {
         "hook", "events", CHOICE, hook_events, 0, 0, "members|user|all|up-set", "members", NULL,
         "Events that start the program. members: those of members and this node. users: those sent "
         "by `starling send-event`. all: both; many events of users then delay the run for a death. "
-        "traffic: only the event 'traffic', which says that the members that may get traffic, or "
+        "traffic: only the event 'up-set-changed', which says that the members that may get "
+        "traffic, or "
         "their tags, have changed; a thousand deaths at once are then one run."),
 
     SL_OPTION("eal", "hugepages", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,

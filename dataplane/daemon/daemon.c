@@ -160,7 +160,7 @@ static void handle_explicit_leave(struct sl_daemon *d)
 
 void sl_daemon_leave(struct sl_daemon *d)
 {
-    static const struct sl_log_event ending = {.id = SL_LOG_ID_ENDING};
+    static const struct sl_log_event ending = {.id = SL_LOG_ID_STOPPING};
     const struct sl_command leave = {.run = sl_command_leave};
     if (d->leave_until_ns != 0)
         return;

@@ -165,7 +165,7 @@ bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node,
         hook->give_up_ns = now_ns + END_NS;
     if (now_ns >= hook->give_up_ns)
         SL_LOG(SL_LOG_WARNING,
-               "the program %s (hook.program) has not finished owner-given; see whether what it "
+               "the program %s (hook.program) has not finished vip-released; see whether what it "
                "has started still runs",
                hook->program);
     return now_ns < hook->give_up_ns;
@@ -178,23 +178,23 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
     bool is_over = !has_keeper(hook);
     int error = is_over ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
     if (is_over)
-        sl_alarms_raise(alarms, SL_ALARM_HOOK, "", 0, "start the node again",
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0, "start the node again",
                         "events no longer reach the program %s (hook.program)", hook->program);
     else if (error != 0)
         sl_alarms_raise(
-            alarms, SL_ALARM_HOOK, "", 0, "correct the file; the next event tries it again",
+            alarms, SL_ALARM_HOOK_FAILED, "", 0, "correct the file; the next event tries it again",
             "the program %s (hook.program) cannot be started: %s", hook->program, strerror(error));
     else if (__atomic_load_n(&hook->follower->is_gone, __ATOMIC_RELAXED))
-        sl_alarms_raise(alarms, SL_ALARM_HOOK, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
                         "`starling events --follow`, which runs it, has ended and is started "
                         "again; if this lasts, see whether `starling` is installed",
                         "events do not reach the program %s (hook.program)", hook->program);
     else if (__atomic_load_n(&hook->follower->failures, __ATOMIC_RELAXED) >= FAILURES_REPORTED)
-        sl_alarms_raise(alarms, SL_ALARM_HOOK, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
                         "see its messages in this node's log; it is run again until it succeeds",
                         "the program %s (hook.program) fails, so traffic may go to members that "
                         "are not up",
                         hook->program);
     else
-        sl_alarms_clear(alarms, SL_ALARM_HOOK, "");
+        sl_alarms_clear(alarms, SL_ALARM_HOOK_FAILED, "");
 }

@@ -17,7 +17,7 @@ struct sl_hook {
     int keeper; /* a pidfd; -1: it could not be started */
     const struct sl_follower *follower;
     struct sl_event_cursor cursor;
-    uint64_t last_given; /* sequence of the last event owner-given before `cursor` */
+    uint64_t last_given; /* sequence of the last event vip-released before `cursor` */
     uint64_t give_up_ns; /* 0: the node does not wait for the program yet */
 };
 
@@ -29,7 +29,7 @@ void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_event
 void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms);
 
 /* Whether a node that has left must still wait, because the program has not finished an event
- * owner-given. The wait is bounded. */
+ * vip-released. The wait is bounded. */
 bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node, uint64_t now_ns);
 
 __END_DECLS

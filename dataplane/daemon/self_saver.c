@@ -147,9 +147,9 @@ static void look_at_error(const struct sl_self_saver *s)
     const struct sl_service_command now = self_text_service(&s->kept, now_s());
     const struct sl_service_command next = self_text_service(&s->saved, now_s());
     if (now.service == next.service && now.for_ns == next.for_ns)
-        sl_alarms_clear(s->alarms, SL_ALARM_HEALTH_UNSAVED, "");
+        sl_alarms_clear(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "");
     else
-        sl_alarms_raise(s->alarms, SL_ALARM_HEALTH_UNSAVED, "", 0,
+        sl_alarms_raise(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "", 0,
                         "announce it again after a restart, or give the node a folder that it "
                         "can write (STATE_DIRECTORY in starlingd(8))",
                         "this node will announce %s after a restart, because it cannot save that "

@@ -17,7 +17,7 @@ static struct rte_mbuf *port_allocate(void *context)
     const bool is_lost = sl_port_is_lost(p->port);
     struct rte_mbuf *m = is_lost ? NULL : rte_pktmbuf_alloc(p->pool);
     if (m == NULL)
-        sl_count(&p->host->counters->drops[is_lost ? SL_DROP_PLANE_DOWN : SL_DROP_MBUF_EMPTY], 1);
+        sl_count(&p->host->counters->drops[is_lost ? SL_DROP_PLANE_DOWN : SL_DROP_NO_MBUF], 1);
     return m;
 }
 
@@ -91,7 +91,7 @@ void sl_engine_host_send(struct sl_engine_host *h, struct rte_mbuf *m, const str
     struct sl_engine_port *p = &h->ports[to->plane];
     m = sl_engine_port_own(p, m);
     if (m != NULL && !sl_neighbour_send(p->neighbours, m, to, source_of(p, flow), h->now_ns))
-        sl_count(&h->counters->drops[SL_DROP_NEIGHBOUR_UNRESOLVED], 1);
+        sl_count(&h->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
 }
 
 static void host_send_copies(struct sl_engine_host *h, struct rte_mbuf *m,

@@ -109,7 +109,7 @@ struct sl_input *sl_handoff_give(struct sl_handoff *h, struct sl_input *filled,
 {
     struct sl_input *next = sl_handoff_borrow(h);
     if (next == NULL) {
-        sl_count(&counters->drops[SL_DROP_ENGINE_INPUT_EMPTY], 1);
+        sl_count(&counters->drops[SL_DROP_NO_HANDOFF_BUFFER], 1);
         return filled;
     }
     if (rte_ring_enqueue(filled->urgent ? h->urgent : h->ordinary, filled) != 0) {
@@ -188,7 +188,7 @@ void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *inpu
     uint32_t *own = unchecked_of(h, input);
     struct sl_input *copy = *own < h->unchecked_share ? sl_handoff_borrow(h) : NULL;
     if (copy == NULL) {
-        sl_count(&counters->drops[SL_DROP_CHECKS_FULL], 1);
+        sl_count(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
         return;
     }
     memcpy(copy, input, sizeof(*input) + input->records_bytes);
@@ -196,7 +196,7 @@ void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *inpu
         (*own)++;
         return;
     }
-    sl_count(&counters->drops[SL_DROP_CHECKS_FULL], 1);
+    sl_count(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
     sl_handoff_return(h, copy);
 }
 

@@ -88,7 +88,7 @@ static void receiver_other(struct sl_receiver *r, struct rte_mbuf *m, enum sl_ne
 static bool receiver_serve(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
                            const struct sl_net_rx *rx)
 {
-    if (r->net->served == NULL || kind != SL_NET_DROP || rx->drop != SL_DROP_IP_NOT_MINE ||
+    if (r->net->served == NULL || kind != SL_NET_DROP || rx->drop != SL_DROP_IP_NOT_LOCAL ||
         !sl_served_answer(r->net->served, r->net, m, &rx->l3))
         return false;
     sl_transmitter_add(r->transmitter, m);
@@ -179,7 +179,7 @@ static void receiver_wait(struct sl_receiver *r, struct rte_mbuf **packets, unsi
         enum sl_net_kind kind = sl_net_classify(r->net, packets[i], &rx);
         if (kind != SL_NET_NEIGHBOUR) {
             kind = SL_NET_DROP;
-            rx.drop = SL_DROP_IP_NOT_MINE;
+            rx.drop = SL_DROP_IP_NOT_LOCAL;
         }
         receiver_other(r, packets[i], kind, &rx);
     }

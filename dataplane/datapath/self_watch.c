@@ -46,8 +46,8 @@ static bool watch_port(struct sl_self_watch *w, uint32_t plane)
  * */
 static bool watch_lost(struct sl_self_watch *w)
 {
-    static const enum sl_drop reasons[] = {SL_DROP_ENGINE_RING_FULL, SL_DROP_ENGINE_INPUT_EMPTY,
-                                           SL_DROP_MBUF_EMPTY, SL_DROP_TX_FULL};
+    static const enum sl_drop reasons[] = {SL_DROP_ENGINE_RING_FULL, SL_DROP_NO_HANDOFF_BUFFER,
+                                           SL_DROP_NO_MBUF, SL_DROP_TX_FULL};
     uint64_t lost = 0;
     for (unsigned i = 0; i < w->worker_count; i++)
         for (unsigned r = 0; r < SL_COUNT_OF(reasons); r++)

@@ -62,7 +62,7 @@ static uint64_t sum_frames(const struct sl_stats_read *stats)
 {
     uint64_t sum = 0;
     for (uint32_t i = 0; i < stats->count; i++) {
-        if (strcmp(stats->metrics[i].name, "classes.rx_frames") == 0)
+        if (strcmp(stats->metrics[i].name, "classes.rx_packets") == 0)
             sum += stats->metrics[i].value;
     }
     return sum;
@@ -110,7 +110,7 @@ static int ask_for_figures(struct sl_doctor *d, struct sl_cli *cli)
 {
     static struct sl_stats_read stats;
     int code = sl_stats_fetch(cli, &stats);
-    d->indirect = sl_stats_value(&stats, "path.detours", "");
+    d->indirect = sl_stats_value(&stats, "path.indirect_members", "");
     d->missed = sl_stats_value(&stats, "drops.count", "RX_MISSED");
     d->received = sum_frames(&stats);
     return code;

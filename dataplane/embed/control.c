@@ -52,7 +52,7 @@ static void watch_device(struct sl_dpdk_control *c, uint32_t plane, uint64_t now
     const enum sl_port_fault fault = sl_port_fault_poll(host->ports[plane].port);
     if (fault != SL_PORT_FAULT_NONE) {
         c->devices[plane].fault_ns = now_ns;
-        sl_alarms_raise(&c->reporter.alarms, SL_ALARM_LINK, subject, 0,
+        sl_alarms_raise(&c->reporter.alarms, SL_ALARM_LINK_DOWN, subject, 0,
                         "the application must recover its port; restart it if it does not",
                         "port %s: %s", plane == 0 ? c->port : c->second_port,
                         sl_port_fault_text(fault));
@@ -63,7 +63,7 @@ static void watch_device(struct sl_dpdk_control *c, uint32_t plane, uint64_t now
     if (received > c->devices[plane].received &&
         now_ns - c->devices[plane].fault_ns > FAULT_SETTLE_NS) {
         c->devices[plane].fault_ns = 0;
-        sl_alarms_clear(&c->reporter.alarms, SL_ALARM_LINK, subject);
+        sl_alarms_clear(&c->reporter.alarms, SL_ALARM_LINK_DOWN, subject);
     }
     c->devices[plane].received = received;
 }

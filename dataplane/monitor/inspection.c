@@ -267,7 +267,7 @@ void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *st
     }
     free(latency_ns);
     for (uint32_t i = 0; i < r->host.port_count; i++)
-        stats->counters.drops[SL_DROP_NEIGHBOUR_UNRESOLVED] +=
+        stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] +=
             sl_neighbours_unanswered(r->host.ports[i].neighbours);
 }
 

@@ -28,8 +28,8 @@ void sl_service_report_open(struct sl_service_report *r, const struct sl_node_ac
 static void write_status(char *out, size_t out_bytes, const struct sl_node_info *info)
 {
     static const char *const phases[] = {
-        [SL_PHASE_ALONE] = "joining", [SL_PHASE_JOINING] = "joining",
-        [SL_PHASE_MEMBER] = "member", [SL_PHASE_LEAVING] = "leaving",
+        [SL_PHASE_STANDALONE] = "joining", [SL_PHASE_JOINING] = "joining",
+        [SL_PHASE_MEMBER] = "member",      [SL_PHASE_LEAVING] = "leaving",
         [SL_PHASE_LEFT] = "has left",
     };
     int used = snprintf(out, out_bytes, "cluster '%s': %s; members: %u of %u up, %u dead",
@@ -51,7 +51,7 @@ static void report_status(struct sl_service_report *r, uint64_t now_ns)
     memset(&info, 0, sizeof(info));
     if (r->node->info(r->node->context, &info) != 0)
         return;
-    bool joins = info.phase == SL_PHASE_JOINING || info.phase == SL_PHASE_ALONE;
+    bool joins = info.phase == SL_PHASE_JOINING || info.phase == SL_PHASE_STANDALONE;
     bool is_ready = r->is_ready || (info.phase == SL_PHASE_MEMBER && info.waits_for[0] == '\0') ||
                     (joins && now_ns - r->began_ns >= SL_SERVICE_REPORT_PATIENCE_NS);
     write_status(message, sizeof(status), &info);
@@ -77,7 +77,7 @@ static void report_reload(struct sl_service_report *r)
 /* A core polls at least every few milliseconds, also when it has nothing to do. */
 static bool do_cores_run(struct sl_service_report *r)
 {
-    static const struct sl_log_event event = {.id = SL_LOG_ID_CORE_STANDS};
+    static const struct sl_log_event event = {.id = SL_LOG_ID_CORE_STALLED};
     static struct sl_node_stats stats; /* larger than a stack should hold */
     memset(&stats, 0, sizeof(stats));
     bool run = r->node->stats(r->node->context, &stats) == 0;

@@ -18,7 +18,7 @@ static int notify(struct sl_engine *engine, uint64_t now_ns, const void *argumen
     char text[SL_NAME_BYTES_MAX];
     const int text_bytes = snprintf(text, sizeof(text), "%u %s up", notice->up_count,
                                     notice->up_count == 1 ? "member is" : "members are");
-    const struct sl_event event = {.type = SL_EVENT_TRAFFIC,
+    const struct sl_event event = {.type = SL_EVENT_UP_SET_CHANGED,
                                    .id = notice->self_id,
                                    .user = {.name = text, .name_bytes = (uint8_t)text_bytes}};
     (void)engine;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Adds the event "traffic" whenever the set of members that
+ * Adds the event "up-set-changed" whenever the set of members that
  * may get traffic changes, or their tags do. Changes of many members at once make one event. A
  * change that is undone at once makes one, too, because a program may have listed the members in
  * between. An event also follows when this node's link is back, because the kernel forgets next

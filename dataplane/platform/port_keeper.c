@@ -25,7 +25,7 @@
 #include "ports/os/loop.h"
 #include "ports/os/plain_text.h"
 
-/* ---- the alarm `link`: why a port reaches nobody, and what to do ---- */
+/* ---- the alarm `link-down`: why a port reaches nobody, and what to do ---- */
 
 struct cause {
     char what[128];
@@ -79,20 +79,20 @@ static void link_report(struct sl_alarms *alarms, const struct sl_options *optio
 {
     const char *spec = options->port.text;
     if (link == SL_LINK_UP) {
-        sl_alarms_clear(alarms, SL_ALARM_LINK, link_subject(options));
+        sl_alarms_clear(alarms, SL_ALARM_LINK_DOWN, link_subject(options));
         return;
     }
     if (link == SL_LINK_GONE && port->is_lost && options->lacks_address) {
         char lack[128];
         sl_machine_address_say_lack(options, lack, sizeof(lack));
-        sl_alarms_raise(alarms, SL_ALARM_LINK, link_subject(options), 0,
+        sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0,
                         "the node opens the port as soon as the machine has it",
                         "port %s: this machine does not yet have %s; %s", spec, lack,
                         link_consequence(options));
         return;
     }
     if (link == SL_LINK_GONE) {
-        sl_alarms_raise(alarms, SL_ALARM_LINK, link_subject(options), 0,
+        sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0,
                         "the port is opened again as soon as there is an interface of that name",
                         "port %s: interface %s %s, %s", spec, options->port.device,
                         port->is_lost ? "cannot be used yet" : "was deleted",
@@ -100,7 +100,7 @@ static void link_report(struct sl_alarms *alarms, const struct sl_options *optio
         return;
     }
     const struct cause cause = find_cause(options, port);
-    sl_alarms_raise(alarms, SL_ALARM_LINK, link_subject(options), 0, cause.advice,
+    sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0, cause.advice,
                     "port %s: %s, %s%s", spec, cause.what, link_consequence(options),
                     sl_options_has_planes(options) ? "" : " and accuses nobody meanwhile");
 }
@@ -274,7 +274,7 @@ static void keeper_try_later(struct sl_port_keeper *k, int error)
     k->reopen_wait_ns =
         k->reopen_wait_ns == 0 ? REOPEN_NS_MIN : RTE_MIN(2 * k->reopen_wait_ns, REOPEN_NS_MAX);
     k->reopen_ns = sl_loop_now_ns() + k->reopen_wait_ns;
-    sl_alarms_raise(k->alarms, SL_ALARM_LINK, link_subject(k->options), 0,
+    sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
                     "the log's line before this one says what to do; the node tries again",
                     "port %s: cannot be opened again: %s; %s", k->options->port.text,
                     strerror(-error), link_consequence(k->options));
@@ -372,8 +372,8 @@ static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner
         keeper_lacks_program(k) ? "its XDP program was removed" : "its device or its server is new";
     if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->own->port->is_lost) {
         why = "its server has refused this node";
-        sl_alarms_raise(k->alarms, SL_ALARM_LINK, link_subject(k->options), 0, SL_MEMIF_REFUSED,
-                        "port %s: %s", k->options->port.text, why);
+        sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
+                        SL_MEMIF_REFUSED, "port %s: %s", k->options->port.text, why);
     }
     if (needs_start(&k->options->port)) {
         SL_LOG(SL_LOG_ERROR,
@@ -431,8 +431,8 @@ static int handle_fault(struct sl_port_keeper *k)
     }
     if (k->own->port->is_lost)
         return 0;
-    sl_alarms_clear(k->alarms, SL_ALARM_LINK, link_subject(k->options));
-    sl_alarms_raise(k->alarms, SL_ALARM_LINK, link_subject(k->options), 0,
+    sl_alarms_clear(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options));
+    sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
                     "check `dmesg`, and restart starlingd when the device is available",
                     "port %s: %s; %s", spec->text, sl_port_fault_text(k->fault),
                     link_consequence(k->options));
@@ -530,13 +530,13 @@ static void keeper_report_addresses(struct sl_port_keeper *k)
     k->watch.addresses_changed = false;
     if (sl_kernel_has_address(k->watch.name, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
-        sl_alarms_raise(k->alarms, SL_ALARM_KERNEL_ADDRESS, link_subject(k->options), 0,
+        sl_alarms_raise(k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_subject(k->options), 0,
                         SL_OWN_ADDRESS,
                         "port %s: the kernel has this node's address %s, and answers "
                         "beside it",
                         o->port.text, address);
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_KERNEL_ADDRESS, link_subject(k->options));
+        sl_alarms_clear(k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_subject(k->options));
 }
 
 /* Frames that the kernel merged cannot be told apart any more. DPDK's other drivers get them before
@@ -558,11 +558,11 @@ static void keeper_stop_merging(struct sl_port_keeper *k)
                "off now (rx-udp-gro-forwarding, rx-gro-list), because the node needs each frame",
                spec->text, k->watch.name);
     else if (result == -EPERM)
-        sl_alarms_raise(k->alarms, SL_ALARM_MERGED, link_subject(k->options), 0, advice,
+        sl_alarms_raise(k->alarms, SL_ALARM_GRO_ENABLED, link_subject(k->options), 0, advice,
                         "port %s: the kernel merges UDP frames on %s, and merged ones are lost",
                         spec->text, k->watch.name);
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_MERGED, link_subject(k->options));
+        sl_alarms_clear(k->alarms, SL_ALARM_GRO_ENABLED, link_subject(k->options));
 }
 
 /* A node whose program was replaced does not end, because it could not start again. */
@@ -574,15 +574,15 @@ static void keeper_report_xdp(struct sl_port_keeper *k)
     k->xdp_ns = sl_loop_now_ns() + XDP_LOOK_NS;
     if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
         sl_alarms_raise(
-            k->alarms, SL_ALARM_XDP, link_subject(o), 0,
+            k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0,
             "have its owner (see `ip link`) leave this interface alone, or use af_packet",
             "port %s: another XDP program has replaced the node's", o->port.text);
     else if (sl_interface_has_unread_queues(k->watch.name, o->workers + 1))
-        sl_alarms_raise(k->alarms, SL_ALARM_XDP, link_subject(o), 0, SL_UNREAD_QUEUES,
+        sl_alarms_raise(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0, SL_UNREAD_QUEUES,
                         "port %s: the node reads only %u of the receive queues, so frames are lost",
                         o->port.text, o->workers + 1);
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_XDP, link_subject(o));
+        sl_alarms_clear(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o));
 }
 
 static void keeper_report_link(struct sl_port_keeper *k)

@@ -33,8 +33,8 @@ struct sl_step {
 };
 
 enum sl_phase {
-    SL_PHASE_ALONE,   /* created; it has no seeds, or none yet */
-    SL_PHASE_JOINING, /* asking seeds and pulling the view, or waiting for the name */
+    SL_PHASE_STANDALONE, /* created; it has no seeds, or none yet */
+    SL_PHASE_JOINING,    /* asking seeds and pulling the view, or waiting for the name */
     SL_PHASE_MEMBER,
     SL_PHASE_LEAVING, /* spreading LEFT */
     SL_PHASE_LEFT,

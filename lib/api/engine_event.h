@@ -67,5 +67,6 @@ static inline bool sl_event_is_of_zone(enum sl_event_type type)
 /* `cold` names a zone, not a member. */
 static inline bool sl_event_names_zone(enum sl_event_type type)
 {
-    return sl_event_is_of_zone(type) || type == SL_EVENT_PMTU_SHORT || type == SL_EVENT_PMTU_LONG;
+    return sl_event_is_of_zone(type) || type == SL_EVENT_PMTU_REDUCED ||
+           type == SL_EVENT_PMTU_RESTORED;
 }

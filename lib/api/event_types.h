@@ -3,55 +3,66 @@
 /* The names of the event types. The list is private so that programs do not compile it in. */
 #include "lib/starling/event.h"
 
-#define SL_EVENTS(X)                           \
-    X(MEMBER_ALIVE, "alive")                   \
-    X(MEMBER_SUSPECT, "suspect")               \
-    X(MEMBER_DEAD, "dead")                     \
-    X(MEMBER_LEFT, "left")                     \
-    X(MEMBER_UPDATED, "updated")               \
-    X(MEMBER_REAPED, "forgotten")              \
-    X(SELF_ACCUSED, "accused")                 \
-    X(SELF_JOINED, "joined")                   \
-    X(SELF_LEFT, "self-left")                  \
-    X(CONFLICT, "conflict")                    \
-    X(CONFLICT_YIELD, "conflict-yield")        \
-    X(MEMBERS_FULL, "members-full")            \
-    X(ZONE_UNREACHABLE, "zone-unreachable")    \
-    X(ZONE_REACHABLE, "zone-reachable")        \
-    X(LINK_DOWN, "link-down")                  \
-    X(LINK_UP, "link-up")                      \
-    X(ADDRESS_CONFLICT, "address-conflict")    \
-    X(PMTU_SHORT, "pmtu-short")                \
-    X(PMTU_LONG, "pmtu-long")                  \
-    X(MEMBER_REMOVED, "removed")               \
-    X(SERVICE, "service")                      \
-    X(USER, "user")                            \
-    X(KEY_REFUSED, "key-refused")              \
-    X(REVOKED, "revoked")                      \
-    X(ALLOWED, "allowed")                      \
-    X(AUTHORITY_STALE, "authority-stale")      \
-    X(AUTHORITY_FRESH, "authority-fresh")      \
-    X(NEIGHBOR_DOWN, "neighbour-down")         \
-    X(NEIGHBOR_UP, "neighbour-up")             \
-    X(NEIGHBOR_DEGRADED, "neighbour-degraded") \
-    X(NEIGHBOR_OK, "neighbour-ok")             \
-    X(BFD_DOWN, "bfd-down")                    \
-    X(BFD_UP, "bfd-up")                        \
-    X(ISOLATED, "cut-off")                     \
-    X(RECONNECTED, "in-reach")                 \
-    X(TRAFFIC, "traffic")                      \
-    X(VIP_ACQUIRED, "owner-taken")             \
-    X(VIP_RELEASED, "owner-given")             \
-    X(VIP_MOVED, "owner-other")                \
-    X(PLANE_DOWN, "plane-down")                \
-    X(PLANE_UP, "plane-up")                    \
-    X(PATH_DOWN, "path-down")                  \
-    X(PATH_UP, "path-up")                      \
-    X(MEMBER_UP, "up")                         \
-    X(MEMBER_DOWN, "down")                     \
-    X(MESSAGE, "message")                      \
-    X(VALUE, "value")                          \
-    X(LOG, "log")
+/* X(constant, name, description) */
+#define SL_EVENTS(X)                                                                               \
+    X(MEMBER_ALIVE, "alive", "A member was discovered, restarted, or refuted a suspicion.")        \
+    X(MEMBER_SUSPECT, "suspect", "A member failed a probe and is suspected of having failed.")     \
+    X(MEMBER_DEAD, "dead", "A member was declared dead.")                                          \
+    X(MEMBER_LEFT, "left", "A member left gracefully.")                                            \
+    X(MEMBER_UPDATED, "updated", "A live member has a new address or incarnation.")                \
+    X(MEMBER_REAPED, "reaped",                                                                     \
+      "A dead or departed member was deleted at the end of the retention period.")                 \
+    X(SELF_SUSPECTED, "self-suspected",                                                            \
+      "This node was reported as suspect or dead and refuted the report.")                         \
+    X(SELF_JOINED, "joined", "This node joined the cluster or bootstrapped a new one.")            \
+    X(SELF_LEFT, "self-left", "This node finished leaving the cluster.")                           \
+    X(NAME_CONFLICT, "name-conflict", "Another node is using this node's name.")                   \
+    X(NAME_IN_USE, "name-in-use",                                                                  \
+      "This node is waiting to join because another node had its name first.")                     \
+    X(MEMBER_LIMIT, "member-limit", "A new member was rejected because the member table is full.") \
+    X(ZONE_UNREACHABLE, "zone-unreachable", "An entire zone stopped responding.")                  \
+    X(ZONE_REACHABLE, "zone-reachable", "A zone is reachable again.")                              \
+    X(LINK_DOWN, "link-down", "This node's link went down.")                                       \
+    X(LINK_UP, "link-up", "This node's link came back up.")                                        \
+    X(ADDRESS_CONFLICT, "address-conflict",                                                        \
+      "Another host is using the address of this node or of a neighbor.")                          \
+    X(PMTU_REDUCED, "pmtu-reduced",                                                                \
+      "Large packets to a zone are lost, so the node now sends smaller ones.")                     \
+    X(PMTU_RESTORED, "pmtu-restored", "Large packets reach a zone again.")                         \
+    X(MEMBER_REMOVED, "removed", "An operator removed a dead or departed member.")                 \
+    X(DRAIN_CHANGED, "drain-changed",                                                              \
+      "A member started draining, entered maintenance, or resumed service.")                       \
+    X(USER, "user", "A member broadcast a user event.")                                            \
+    X(KEY_REJECTED, "key-rejected",                                                                \
+      "A node claimed a member's name with a different signing key.")                              \
+    X(REVOKED, "revoked", "The authority revoked a member, possibly this node.")                   \
+    X(UNREVOKED, "unrevoked", "The authority lifted a revocation.")                                \
+    X(POLICY_STALE, "policy-stale", "No member has reached the policy store recently.")            \
+    X(POLICY_FRESH, "policy-fresh", "A member reached the policy store again.")                    \
+    X(NEIGHBOR_DOWN, "neighbor-down", "A neighbor stopped responding to fast probes.")             \
+    X(NEIGHBOR_UP, "neighbor-up", "A neighbor started responding to fast probes.")                 \
+    X(NEIGHBOR_DEGRADED, "neighbor-degraded",                                                      \
+      "The path to a neighbor has high packet loss or latency.")                                   \
+    X(NEIGHBOR_OK, "neighbor-ok", "A degraded path to a neighbor recovered.")                      \
+    X(BFD_DOWN, "bfd-down", "A BFD session went down.")                                            \
+    X(BFD_UP, "bfd-up", "A BFD session came up.")                                                  \
+    X(ISOLATED, "isolated", "No other member responds to this node.")                              \
+    X(RECONNECTED, "reconnected", "This node is no longer isolated.")                              \
+    X(UP_SET_CHANGED, "up-set-changed",                                                            \
+      "The members that should receive traffic changed, or their addresses or tags did.")          \
+    X(VIP_ACQUIRED, "vip-acquired", "This node became the owner of a VIP group.")                  \
+    X(VIP_RELEASED, "vip-released", "This node no longer owns a VIP group.")                       \
+    X(VIP_MOVED, "vip-moved", "Another member became the owner of a VIP group.")                   \
+    X(PLANE_DOWN, "plane-down",                                                                    \
+      "A plane lost its link, or many members stopped responding on it.")                          \
+    X(PLANE_UP, "plane-up", "A plane recovered.")                                                  \
+    X(PATH_DOWN, "path-down", "A member responds on only one of the two planes.")                  \
+    X(PATH_UP, "path-up", "A member responds again on a plane where its path was down.")           \
+    X(MEMBER_UP, "up", "A member should now receive traffic.")                                     \
+    X(MEMBER_DOWN, "down", "A member should no longer receive traffic.")                           \
+    X(MESSAGE, "message", "A member sent a direct message to this node.")                          \
+    X(VALUE, "value", "A watched key was set or deleted (embedded nodes only).")                   \
+    X(LOG, "log", "The node logged a message (embedded nodes only).")
 
-#define SL_EVENT_PLUS_ONE(name, text) +1
-#define SL_EVENT_COUNT                (0 SL_EVENTS(SL_EVENT_PLUS_ONE))
+#define SL_EVENT_PLUS_ONE(name, text, description) +1
+#define SL_EVENT_COUNT                             (0 SL_EVENTS(SL_EVENT_PLUS_ONE))

@@ -160,7 +160,7 @@ static inline uint32_t sl_node_live_count(const struct sl_node_info *info)
 /* Returns a name such as "joining". */
 static inline const char *sl_phase_name(uint32_t phase)
 {
-    static const char *const names[] = {"alone", "joining", "member", "leaving", "left"};
+    static const char *const names[] = {"standalone", "joining", "member", "leaving", "left"};
     return phase <= SL_PHASE_LEFT ? names[phase] : "?";
 }
 

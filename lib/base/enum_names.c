@@ -12,7 +12,7 @@ static const char *find_name(const char *const *names, size_t count, uint64_t va
 const char *sl_event_name(uint32_t type)
 {
     static const char *const names[SL_EVENT_COUNT] = {
-#define EVENT_NAME(name, text) [SL_EVENT_##name] = text,
+#define EVENT_NAME(name, text, description) [SL_EVENT_##name] = text,
         SL_EVENTS(EVENT_NAME)
 #undef EVENT_NAME
     };
@@ -36,11 +36,11 @@ const char *sl_owner_reason_name(uint64_t reason)
         [SL_OWNER_MAJORITY] = "majority",
         [SL_OWNER_UNOPPOSED] = "unopposed",
         [SL_OWNER_STANDBY] = "standby",
-        [SL_OWNER_REQUESTING] = "asking",
-        [SL_OWNER_WAITING] = "witnesses-wait",
-        [SL_OWNER_NO_QUORUM] = "no-majority",
-        [SL_OWNER_VOTER_MISMATCH] = "other-list",
-        [SL_OWNER_NO_CANDIDATE] = "no-candidate",
+        [SL_OWNER_REQUESTING] = "requesting",
+        [SL_OWNER_WAITING] = "voters-not-ready",
+        [SL_OWNER_NO_QUORUM] = "no-quorum",
+        [SL_OWNER_VOTER_MISMATCH] = "voter-mismatch",
+        [SL_OWNER_NO_CANDIDATE] = "not-candidate",
         [SL_OWNER_MOVED] = "moved",
         [SL_OWNER_EXPIRED] = "expired",
         [SL_OWNER_LEAVING] = "leaving",

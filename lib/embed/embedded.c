@@ -83,7 +83,7 @@ static void host_check(void *context, const struct sl_input *input)
 {
     const struct sl_node *node = context;
     if (!sl_node_trust_enqueue(node->own->trust, input))
-        sl_count(&node->own->counters.drops[SL_DROP_CHECKS_FULL], 1);
+        sl_count(&node->own->counters.drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
 }
 
 static void host_sign(void *context, const uint8_t *message, size_t bytes,

@@ -80,7 +80,7 @@ static enum sl_verdict on_ack(struct sl_pass *pass)
     /* Relays only the target's own ACK, so only once. Otherwise two members with crossed views
      * could relay it for ever. */
     if (body->target_id != pass->frame->header.sender_id)
-        return sl_pass_drop(pass, SL_DROP_TARGET_OTHER);
+        return sl_pass_drop(pass, SL_DROP_TARGET_MISMATCH);
     if (sl_pass_sender(pass)->slot == SL_SLOT_NONE)
         return sl_pass_drop(pass, SL_DROP_SENDER_UNVALIDATED);
     return sl_pass_relay(pass, SL_FRAME_ACK, body->prober_id);
@@ -92,17 +92,17 @@ static enum sl_verdict on_probe(struct sl_pass *pass)
     switch (__builtin_expect(pass->frame->header.type, SL_FRAME_PING)) {
     case SL_FRAME_PING:
         if (body->target_id != pass->fast->self_id)
-            return sl_pass_drop(pass, SL_DROP_TARGET_OTHER);
+            return sl_pass_drop(pass, SL_DROP_TARGET_MISMATCH);
         return answer_ping(pass);
     case SL_FRAME_PING_REQ:
         if (body->prober_id != pass->frame->header.sender_id)
-            return sl_pass_drop(pass, SL_DROP_FRAME_FIELD);
+            return sl_pass_drop(pass, SL_DROP_WIRE_FIELD);
         return body->target_id == pass->fast->self_id ? answer_ping(pass) : sl_pass_help(pass);
     case SL_FRAME_ACK:
         return on_ack(pass);
     default: /* NACK */
         if (body->prober_id != pass->fast->self_id)
-            return sl_pass_drop(pass, SL_DROP_TARGET_OTHER);
+            return sl_pass_drop(pass, SL_DROP_TARGET_MISMATCH);
         return hand_to_engine(pass, true);
     }
 }
@@ -148,10 +148,10 @@ static void compare_views(struct sl_pass *pass)
     if (pass->frame->header.unsettled != 0 ||
         __atomic_load_n(&own->unsettled, __ATOMIC_RELAXED) != 0)
         return;
-    sl_count(&lane->counters->settled_frames, 1);
+    sl_count(&lane->counters->view_comparisons, 1);
     if (pass->frame->header.view_hash == __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED))
         return;
-    sl_count(&lane->counters->settled_unequal, 1);
+    sl_count(&lane->counters->view_mismatches, 1);
     if (lane->mismatch_reported_ns != 0 &&
         pass->now_ns - lane->mismatch_reported_ns < MISMATCH_INTERVAL_NS)
         return;
@@ -186,7 +186,7 @@ static void hand_over(struct sl_pass *pass)
     input->records_bytes = (uint16_t)(pass->novel_bytes + pass->digest_bytes);
     for (uint32_t i = 0; i < pass->confirmed_count; i++)
         pass->lane->confirmed[pass->confirmed[i] >> 56] = pass->confirmed[i];
-    sl_count(&pass->lane->counters->records_novel, pass->novel_count);
+    sl_count(&pass->lane->counters->records_new, pass->novel_count);
     pass->io->to_engine = true;
 }
 
@@ -233,7 +233,7 @@ static inline enum sl_drop accept(struct sl_pass *pass)
     const uint8_t type = header->type;
     sl_header_take_summary(pass->io->bytes, &pass->frame->header);
     if (!read_body(pass, type))
-        return SL_DROP_FRAME_FIELD;
+        return SL_DROP_WIRE_FIELD;
 
     struct sl_counters *counters = pass->lane->counters;
     sl_count(&counters->rx_frames[class_of_type[type]], 1);
@@ -276,9 +276,9 @@ static inline void count_records(struct sl_pass *pass)
     struct sl_counters *counters = pass->lane->counters;
     sl_count(&counters->records_stale, pass->stale_count);
     if (__builtin_expect((pass->over_count | pass->unknown_count | pass->ahead_count) != 0, 0)) {
-        sl_count(&counters->drops[SL_DROP_RECORDS_OVER], pass->over_count);
+        sl_count(&counters->drops[SL_DROP_TOO_MANY_RECORDS], pass->over_count);
         sl_count(&counters->drops[SL_DROP_MEMBER_UNKNOWN], pass->unknown_count);
-        sl_count(&counters->drops[SL_DROP_WORD_AHEAD], pass->ahead_count);
+        sl_count(&counters->drops[SL_DROP_FUTURE_GENERATION], pass->ahead_count);
     }
 }
 
@@ -318,7 +318,7 @@ static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_pass *
     if (sl_pass_sender(pass)->standing < SL_STANDING_KNOWN || pass->novel_bytes != 0 ||
         !sl_pass_keep(pass, pass->io->bytes + SL_HEADER_BYTES,
                       sl_be16_load(pass->io->bytes + SL_HEADER_BYTES + 2)))
-        return sl_pass_drop(pass, SL_DROP_MESSAGE_REFUSED);
+        return sl_pass_drop(pass, SL_DROP_MESSAGE_REJECTED);
     if (!sl_cpu_has_credit(account, pass->now_ns)) {
         sl_frame_refuse(pass->lane, pass->frame, SL_DROP_MESSAGE_RATE);
         return SL_VERDICT_DROP;
@@ -342,7 +342,7 @@ static inline enum sl_verdict act(struct sl_pass *pass)
     pass->is_load_low =
         sl_pass_has_room(pass, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
     if (!pass->is_load_low && is_beyond_share(pass))
-        return sl_pass_drop(pass, SL_DROP_SENDER_OVER);
+        return sl_pass_drop(pass, SL_DROP_SENDER_RATE_LIMIT);
     enum sl_verdict verdict = dispatch(pass);
     if (verdict == SL_VERDICT_DROP)
         return verdict;

@@ -41,7 +41,7 @@ bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traff
     uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
     uint64_t sum = sl_meter_sum(meter, pass->now_ns) + bytes;
     if (sum * lane->lane_count * 16 > cap * share) {
-        sl_count(&lane->counters->drops[SL_DROP_UNVALIDATED_CAP], 1);
+        sl_count(&lane->counters->drops[SL_DROP_UNVALIDATED_LIMIT], 1);
         return false;
     }
     sl_meter_add(meter, pass->now_ns, bytes);
@@ -142,7 +142,7 @@ static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
     uint64_t acks_bytes = sl_meter_sum(&lane->acks[rank], pass->now_ns) + bytes;
     bool scarce = acks_bytes * lane->lane_count * 16 > cap * ACK_SIXTEENTHS;
     if (scarce && sl_word_status(body->target_word) == SL_DEAD)
-        return SL_DROP_BYTE_CAP;
+        return SL_DROP_BANDWIDTH_LIMIT;
     bool direct = !scarce && pass->frame->header.sender_id == body->prober_id;
     uint64_t occasion = scarce ? pass->now_ns >> 30 : pass->frame->header.probe;
     uint64_t way = (scarce ? 0 : zone_of_sender(pass) << 8) + 2 * rank + direct;
@@ -152,7 +152,7 @@ static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
     uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
     const bool are_few = acks_bytes * lane->lane_count * FEW_ACKS_PARTS <= cap;
     if (acks >= (direct || scarce ? ACKS_DIRECT : are_few ? SL_HELPERS_MAX : ACKS_RELAYED))
-        return scarce ? SL_DROP_BYTE_CAP : SL_DROP_PING_SURPLUS;
+        return scarce ? SL_DROP_BANDWIDTH_LIMIT : SL_DROP_PING_REDUNDANT;
     *place = key | (acks + 1);
     for (uint32_t i = 0; i <= rank; i++)
         sl_meter_add(&lane->acks[i], pass->now_ns, bytes);
@@ -241,7 +241,7 @@ enum sl_verdict sl_pass_help(struct sl_pass *pass)
     if (!may_help(pass))
         return sl_pass_drop(pass, SL_DROP_SENDER_UNVALIDATED);
     if (!sl_pass_has_room(pass, RELAY_BYTES, RELAY_SIXTEENTHS))
-        return sl_pass_drop(pass, SL_DROP_BYTE_CAP);
+        return sl_pass_drop(pass, SL_DROP_BANDWIDTH_LIMIT);
     if (!sl_pass_sender_is_validated(pass) && !sl_pass_may_serve(pass, RELAY_BYTES, SL_CLASS_PROBE))
         return SL_VERDICT_DROP;
     enum sl_verdict verdict = sl_pass_relay(pass, SL_FRAME_PING, body->target_id);

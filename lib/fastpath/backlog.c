@@ -18,7 +18,7 @@ bool sl_backlog_may_ack(struct sl_pass *pass)
     uint64_t *place = &lane->acked[key >> 56];
     const uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
     if (acks == ACKS_MAX) {
-        sl_count(&lane->counters->drops[SL_DROP_PING_SURPLUS], 1);
+        sl_count(&lane->counters->drops[SL_DROP_PING_REDUNDANT], 1);
         return false;
     }
     *place = key | (acks + 1);

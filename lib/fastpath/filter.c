@@ -75,7 +75,7 @@ static __attribute__((noinline)) void take_state(struct sl_pass *pass, const uin
                                                  uint32_t length)
 {
     if (sl_pass_sender(pass)->standing < SL_STANDING_KNOWN) {
-        sl_count(&pass->lane->counters->drops[SL_DROP_PARCEL_REFUSED], 1);
+        sl_count(&pass->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
     }
     if (pass->novel_count == SL_STEP_RECORDS_MAX || !sl_pass_keep(pass, at, length)) {
@@ -322,7 +322,7 @@ static void take_parcel(struct sl_pass *pass, const uint8_t *at, uint32_t length
 {
     if (length > SL_PARCEL_BYTES_MAX || pass->novel_bytes + length > pass->fast->frame_bytes ||
         !sl_pass_sender_is_validated(pass)) {
-        sl_count(&pass->lane->counters->drops[SL_DROP_PARCEL_REFUSED], 1);
+        sl_count(&pass->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
     }
     uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID), word = sl_be64_load(at + SL_RECORD_AT_WORD);

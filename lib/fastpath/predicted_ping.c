@@ -111,7 +111,7 @@ void sl_predicted_end(struct sl_predicted *u)
     sl_count(&counters->pings_answered, u->frames);
     sl_count(&counters->pings_fastpath, u->frames);
     sl_count(&counters->records_stale, u->stale_count);
-    sl_count(&counters->settled_frames, u->settled_count);
+    sl_count(&counters->view_comparisons, u->settled_count);
 }
 
 bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,

@@ -114,7 +114,7 @@ static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_
         if (frames[i].verdict == SL_VERDICT_DROP)
             continue;
         if (__builtin_expect(is_over_share(fast, lane, now_ns, &frames[i].header), 0)) {
-            sl_frame_refuse(lane, &frames[i], SL_DROP_SENDER_OVER);
+            sl_frame_refuse(lane, &frames[i], SL_DROP_SENDER_RATE_LIMIT);
             continue;
         }
         sealed[taken].frame = frames[i].io->bytes;
@@ -129,7 +129,7 @@ static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_
             sl_frame_refuse(lane, whose[i], refused);
             if (refused == SL_DROP_KEY_UNKNOWN)
                 sl_sealed_count_unknown_key(fast, lane, whose[i]);
-            if (refused == SL_DROP_OLD_BOOT || refused == SL_DROP_REPLAYED)
+            if (refused == SL_DROP_OLD_KEY_EPOCH || refused == SL_DROP_REPLAYED)
                 answer_old_counter(fast, lane, now_ns, whose[i], sealed[i].newest);
         } else if (__builtin_expect(whose[i]->header.type == SL_FRAME_OLD_COUNTER, 0)) {
             take_old_counter(fast, lane, whose[i]->io->bytes);

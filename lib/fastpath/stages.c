@@ -9,9 +9,9 @@
 #include "lib/wire/frame_take.h"
 
 static const uint8_t drop_of_error[] = {
-    [SL_WIRE_SHORT] = SL_DROP_FRAME_SHORT,       [SL_WIRE_VERSION_UNKNOWN] = SL_DROP_FRAME_VERSION,
-    [SL_WIRE_TYPE_UNKNOWN] = SL_DROP_FRAME_TYPE, [SL_WIRE_FLAGS_UNKNOWN] = SL_DROP_FRAME_FLAGS,
-    [SL_WIRE_FIELD_BAD] = SL_DROP_FRAME_FIELD,
+    [SL_WIRE_SHORT] = SL_DROP_WIRE_TRUNCATED,   [SL_WIRE_VERSION_UNKNOWN] = SL_DROP_WIRE_VERSION,
+    [SL_WIRE_TYPE_UNKNOWN] = SL_DROP_WIRE_TYPE, [SL_WIRE_FLAGS_UNKNOWN] = SL_DROP_WIRE_FLAGS,
+    [SL_WIRE_FIELD_BAD] = SL_DROP_WIRE_FIELD,
 };
 
 void sl_lane_init(struct sl_lane *lane, uint8_t id, uint8_t lane_count,
@@ -38,7 +38,7 @@ static inline void admit(const struct sl_fast *fast, struct sl_lane *lane, struc
     if (__builtin_expect(error != SL_WIRE_OK, 0))
         sl_frame_refuse(lane, frame, (enum sl_drop)drop_of_error[error]);
     else if (__builtin_expect(frame->header.cluster_id != fast->cluster_id, 0))
-        sl_frame_refuse(lane, frame, SL_DROP_CLUSTER_OTHER);
+        sl_frame_refuse(lane, frame, SL_DROP_CLUSTER_MISMATCH);
     else if (__builtin_expect(is_denied(fast, frame->header.sender_id), 0))
         sl_frame_refuse(lane, frame, SL_DROP_DENIED);
 }

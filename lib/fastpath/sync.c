@@ -166,7 +166,7 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
     /* A comparison may also end early because it has gone through many gone members. */
     bool stuck = body.salt == 0 && bytes == 0 && body.last_id != pass->body.sync.last_id;
     if (stuck || body.last_id < body.first_id)
-        return sl_pass_drop(pass, SL_DROP_ANSWER_NO_ROOM);
+        return sl_pass_drop(pass, SL_DROP_AMPLIFICATION_LIMIT);
     sl_sync_body_write(pass->io->bytes, &body);
     sl_count(&pass->lane->counters->syncs_answered, 1);
     return sl_pass_answer(pass, is_of_members ? SL_FRAME_SYNC : SL_FRAME_STATE, records_at + bytes,
@@ -186,7 +186,7 @@ enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass)
     uint32_t served = validated ? served_bytes(pass) : 0;
     sixteenths += __atomic_load_n(&pass->fast->soft_sixteenths, __ATOMIC_RELAXED);
     if (!sl_pass_has_room(pass, limit + served, sixteenths))
-        return sl_pass_drop(pass, SL_DROP_BYTE_CAP);
+        return sl_pass_drop(pass, SL_DROP_BANDWIDTH_LIMIT);
     if (!validated && !sl_pass_may_serve(pass, limit, SL_CLASS_BULK))
         return SL_VERDICT_DROP;
     return answer(pass, sl_view_store(pass->fast->view),
@@ -204,10 +204,10 @@ enum sl_verdict sl_pass_answer_state(struct sl_pass *pass)
         return SL_VERDICT_DONE;
     }
     if (store == NULL || standing != SL_STANDING_VALIDATED)
-        return sl_pass_drop(pass, SL_DROP_STATE_REFUSED);
+        return sl_pass_drop(pass, SL_DROP_STATE_REQUEST_REJECTED);
     uint32_t limit = length_limit(pass);
     uint32_t sixteenths = kind == SL_STORE_FACTS ? SL_FACTS_SIXTEENTHS : SL_STATE_SIXTEENTHS;
     if (!sl_pass_has_room(pass, limit + served_bytes(pass), sixteenths))
-        return sl_pass_drop(pass, SL_DROP_STATE_REFUSED);
+        return sl_pass_drop(pass, SL_DROP_STATE_REQUEST_REJECTED);
     return answer(pass, store, limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, true);
 }

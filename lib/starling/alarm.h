@@ -14,7 +14,7 @@ extern "C" {
 struct sl_node_alarm {
     size_t size_bytes;   /**< Set to sizeof(struct sl_node_alarm). */
     uint64_t since_ns;   /**< Unix time at which the alarm was raised, in nanoseconds. */
-    char name[24];       /**< Stable identifier, such as "certificate". */
+    char name[24];       /**< Stable identifier, such as "cert-expiring". */
     char subject[64];    /**< The seed, zone, or group concerned, or an empty string. */
     char text[240];      /**< What is wrong. The wording may change between releases. */
     char advice[240];    /**< The remedy. It refers to options by their names in starlingd. */

@@ -123,7 +123,7 @@ struct sl_dpdk_second_port {
  * length. The options are copied, but the mempools and contexts must outlive the node.
  *
  * Setting `has_telemetry`, `control_socket`, or `log` starts a thread on DPDK's control CPUs, which
- * serves operators, evaluates alarms, and reports #SL_EVENT_TRAFFIC.
+ * serves operators, evaluates alarms, and reports #SL_EVENT_UP_SET_CHANGED.
  */
 struct sl_dpdk_options {
     /** Set to `sizeof(struct sl_dpdk_options)`; see version.h. */

@@ -35,7 +35,7 @@ enum sl_event_type {
     /** A dead or departed member was deleted at the end of the retention period. */
     SL_EVENT_MEMBER_REAPED,
     /** This node was reported as suspect or dead. It refutes the report immediately. */
-    SL_EVENT_SELF_ACCUSED,
+    SL_EVENT_SELF_SUSPECTED,
     /**
      * This node has a complete view. The event follows the initial #SL_EVENT_MEMBER_UP events.
      * `endpoint` is the seed that replied; `detail` is "bootstrapped" if the node started a new
@@ -45,11 +45,11 @@ enum sl_event_type {
     /** This node has finished leaving. */
     SL_EVENT_SELF_LEFT,
     /** Another node, at `endpoint`, uses this node's name. */
-    SL_EVENT_CONFLICT,
+    SL_EVENT_NAME_CONFLICT,
     /** This node is waiting because the node at `endpoint` had the name first. */
-    SL_EVENT_CONFLICT_YIELD,
+    SL_EVENT_NAME_IN_USE,
     /** The member table is full, so a member was rejected. Reported at most once per second. */
-    SL_EVENT_MEMBERS_FULL,
+    SL_EVENT_MEMBER_LIMIT,
     /** The zone `name` is unreachable as a whole. */
     SL_EVENT_ZONE_UNREACHABLE,
     /** The zone `name` is reachable again. */
@@ -61,25 +61,25 @@ enum sl_event_type {
     /** The MAC address `name` also uses `endpoint`, an address of this node or of a neighbor. */
     SL_EVENT_ADDRESS_CONFLICT,
     /** Large frames to the zone `name` are lost, so the node sends smaller ones. */
-    SL_EVENT_PMTU_SHORT,
+    SL_EVENT_PMTU_REDUCED,
     /** Large frames reach the zone `name` again. */
-    SL_EVENT_PMTU_LONG,
+    SL_EVENT_PMTU_RESTORED,
     /** An operator removed a dead or departed member. */
     SL_EVENT_MEMBER_REMOVED,
     /** A member's service state changed to `detail`, such as "draining". */
-    SL_EVENT_SERVICE,
+    SL_EVENT_DRAIN_CHANGED,
     /** A member called sl_node_send_event(). `detail` is the event's name. */
     SL_EVENT_USER,
     /** The node at `endpoint` claimed a member's name with a different signing key. */
-    SL_EVENT_KEY_REFUSED,
+    SL_EVENT_KEY_REJECTED,
     /** The authority revoked a member, possibly this node. */
     SL_EVENT_REVOKED,
     /** The authority lifted a revocation. */
-    SL_EVENT_ALLOWED,
+    SL_EVENT_UNREVOKED,
     /** No node has reached the authority's store recently. */
-    SL_EVENT_AUTHORITY_STALE,
+    SL_EVENT_POLICY_STALE,
     /** A node has reached the authority's store again. */
-    SL_EVENT_AUTHORITY_FRESH,
+    SL_EVENT_POLICY_FRESH,
     /** A member stopped responding to fast probes. */
     SL_EVENT_NEIGHBOR_DOWN,
     /** A member responds to fast probes. */
@@ -97,7 +97,7 @@ enum sl_event_type {
     /** This node is no longer isolated. */
     SL_EVENT_RECONNECTED,
     /** The set of members or addresses that should receive traffic has changed. */
-    SL_EVENT_TRAFFIC,
+    SL_EVENT_UP_SET_CHANGED,
     /** This node now owns the group `detail`. `payload` is the reason; see owner.h. */
     SL_EVENT_VIP_ACQUIRED,
     /** This node no longer owns the group `detail`. */

@@ -96,7 +96,7 @@ static inline enum sl_class sl_record_class(uint8_t type)
         SL_MEMBER_RECORDS(SL_RECORD_CASE)
 #undef SL_RECORD_CASE
     default:
-        return type < SL_RECORD_PARCEL_SOFT ? SL_CLASS_HARD : SL_CLASS_SOFT;
+        return type < SL_RECORD_PARCEL_SOFT ? SL_CLASS_POLICY : SL_CLASS_STATE;
     }
 }
 

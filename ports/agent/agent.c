@@ -71,7 +71,7 @@ static void note_event(void *agent, const struct sl_node_event *event)
  * join, and would put this node into its pools. So would one that has refused all members. */
 static bool refresh_pools(struct sl_agent *a)
 {
-    bool is_busy = a->node->engine->phase != SL_PHASE_ALONE && a->join_error != -EKEYREJECTED;
+    bool is_busy = a->node->engine->phase != SL_PHASE_STANDALONE && a->join_error != -EKEYREJECTED;
     for (int steps = 0; is_busy && steps < POOL_STEPS;) {
         const int before = steps;
         for (struct sl_pool *pool = a->node->pools; pool != NULL; pool = sl_pool_next(pool)) {

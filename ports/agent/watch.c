@@ -71,8 +71,8 @@ static void follow_keys(struct sl_agent *a)
 static int explain_join(struct sl_agent *a)
 {
     const struct sl_alarms *alarms = &a->node->monitor->reporter.alarms;
-    const struct sl_alarm *joining = sl_alarms_first(alarms, SL_ALARM_JOINING);
-    const struct sl_alarm *seed = sl_alarms_first(alarms, SL_ALARM_SEED);
+    const struct sl_alarm *joining = sl_alarms_first(alarms, SL_ALARM_NOT_JOINED);
+    const struct sl_alarm *seed = sl_alarms_first(alarms, SL_ALARM_SEED_UNREACHABLE);
     const struct sl_alarm *key = a->node->engine->stats.key_mismatch != 0
                                      ? joining
                                      : sl_alarms_first(alarms, SL_ALARM_KEY_UNKNOWN);
@@ -105,7 +105,7 @@ void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
     } else if (event->type == SL_EVENT_SELF_JOINED ||
                (a->join_error == -EKEYREJECTED && !has_refused_all(a->node->engine))) {
         a->join_error = 0;
-    } else if (event->type == SL_EVENT_CONFLICT_YIELD) {
+    } else if (event->type == SL_EVENT_NAME_IN_USE) {
         a->join_error =
             sl_refuse(EEXIST, a->join_why, SL_ERRBUF_SIZE,
                       "the member at %s has the name '%s'; end it, or give this node another name",

@@ -338,7 +338,7 @@ static int event_exec(const struct sl_cli *cli, const char *program, const json_
     return SL_CLI_OK;
 }
 
-/* Runs the program for the synthetic event "compare", which means that the program's list of
+/* Runs the program for the synthetic event "resync", which means that the program's list of
  * members may differ from the node's. Does nothing until the node has joined. Uses its own
  * connection, and returns like event_exec(). */
 static int event_exec_compare(const struct sl_cli *cli, const char *program, bool *has_failed)
@@ -349,7 +349,7 @@ static int event_exec_compare(const struct sl_cli *cli, const char *program, boo
         return code;
     const struct sl_feed_event blank = {.time_ns = sl_time_ns(CLOCK_REALTIME)};
     json_auto_t *event = sl_event_json(&blank, cli->client.life);
-    json_object_set_new(event, "type", json_string("compare"));
+    json_object_set_new(event, "type", json_string("resync"));
     return event_exec(cli, program, event, 0, has_failed);
 }
 
@@ -366,7 +366,7 @@ static int event_exec_compare(const struct sl_cli *cli, const char *program, boo
 #define RERUN_FIRST_NS      125000000ull
 #define RERUN_DOUBLINGS_MAX 5
 
-/* With --members, a program that is behind by more events gets one "compare" in their place. The
+/* With --members, a program that is behind by more events gets one "resync" in their place. The
  * backlog is measured once in BACKLOG_EVERY events. */
 #define BACKLOG_MAX   4096
 #define BACKLOG_EVERY 64
@@ -431,7 +431,7 @@ static int run_program(struct events *e, json_t *event)
     return e->is_followed ? SL_CLI_OK : code;
 }
 
-/* Runs the program for the event "compare" if it may have missed something. A node that has not
+/* Runs the program for the event "resync" if it may have missed something. A node that has not
  * joined knows too few members; its joining triggers the comparison. */
 static void settle(struct events *e)
 {
@@ -457,7 +457,7 @@ static bool is_wanted(const struct events *e, json_t *event)
     if (e->skips_old)
         return false;
     if (e->only_traffic)
-        return sl_json_is(event, "type", "traffic");
+        return sl_json_is(event, "type", "up-set-changed");
     const bool is_of_user =
         sl_json_is(event, "type", "user") || sl_json_is(event, "type", "message");
     return is_of_user ? !e->no_users : !e->only_users;
@@ -470,12 +470,12 @@ static uint64_t ask_newest(const struct sl_cli *cli)
     return ask_aside(cli, "info", NULL, &info) == SL_CLI_OK ? sl_json_number(info, "sequence") : 0;
 }
 
-/* The list of members shows the outcome of these events, but not of one such as `owner-given`. */
+/* The list of members shows the outcome of these events, but not of one such as `vip-released`. */
 static bool is_in_list(const json_t *event)
 {
-    static const char *const types[] = {"alive",     "suspect",   "dead",    "left", "updated",
-                                        "forgotten", "removed",   "service", "up",   "down",
-                                        "path-up",   "path-down", "traffic"};
+    static const char *const types[] = {"alive",   "suspect",   "dead",          "left", "updated",
+                                        "reaped",  "removed",   "drain-changed", "up",   "down",
+                                        "path-up", "path-down", "up-set-changed"};
     for (size_t i = 0; i < SL_COUNT_OF(types); i++) {
         if (sl_json_is(event, "type", types[i]))
             return true;
@@ -534,7 +534,7 @@ static int take(struct events *e, json_t *event)
         defer_message(e, event);
         return SL_CLI_OK;
     }
-    if (e->program != NULL && sl_json_is(event, "type", "traffic")) {
+    if (e->program != NULL && sl_json_is(event, "type", "up-set-changed")) {
         json_decref(e->traffic);
         e->traffic = json_incref(event);
         return SL_CLI_OK;
@@ -714,7 +714,7 @@ const struct sl_cli_command sl_cli_events = {
         "                 STARLING_EVENT, STARLING_NAME, STARLING_STATUS and STARLING_ADDRESS.\n"
         "                 STARLING_UP is yes if traffic may go to that member now, else no;\n"
         "                 it is empty while the node joins.\n"
-        "                 With --follow, the event 'compare' says that the program may have\n"
+        "                 With --follow, the event 'resync' says that the program may have\n"
         "                 missed something: `starling members` shows the current state.\n"
         "                 With --up-set, it also follows each run of the program that failed\n"
         "No event says which tag has changed: `starling kv watch tag/` does.\n",

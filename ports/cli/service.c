@@ -44,7 +44,7 @@ static void warn_if_unsaved(struct sl_cli *cli)
     if (sl_cli_ask_info(cli, &info) != SL_CLI_OK)
         return;
     for (uint32_t i = 0; i < info.alarm_count; i++) {
-        if (strcmp(info.alarms[i].kind, "health-unsaved") == 0)
+        if (strcmp(info.alarms[i].kind, "drain-save-failed") == 0)
             fprintf(stderr, "starling %s: %s; %s\n", cli->command->name,
                     sl_text_safe(info.alarms[i].text).text,
                     sl_text_safe(info.alarms[i].advice).text);

@@ -86,8 +86,8 @@ static json_t *sessions_json(const json_t *sessions)
             json_pack("{s:I, s:s, s:i, s:s, s:s, s:o, s:o}", "discriminator",
                       (json_int_t)sl_json_number(json_object_get(b, "local"), "discriminator"),
                       "peer", address, "port", remote.port, "state", sl_json_text(b, "state"),
-                      "provider", sl_json_text(b, "provider"), "ups",
-                      number_json(sl_json_number(b, "ups")), "downs",
+                      "provider", sl_json_text(b, "provider"), "up-count",
+                      number_json(sl_json_number(b, "ups")), "down-count",
                       number_json(sl_json_number(b, "downs"))));
     }
     return list;
@@ -136,7 +136,7 @@ static int print(const struct sl_cli *cli, const struct shown *s)
         "version", sl_text_json(s->info.version), "uptime", number_json(s->info.uptime_ns));
     json_object_set_new(node, "member", members_json(&s->members));
     json_object_set_new(node, "zone", zones_json(&s->members));
-    json_object_set_new(node, "session", sessions_json(s->sessions));
+    json_object_set_new(node, "bfd-session", sessions_json(s->sessions));
     json_object_set_new(node, "counter", counters_json(&s->stats));
     json_object_set_new(node, "alarm", alarms_json(&s->info));
     return sl_cli_print_bare_json(cli, json_pack("{s:o}", "starling:node", node), JSON_INDENT(1));

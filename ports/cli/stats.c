@@ -54,8 +54,7 @@ static double stats_load(const struct sl_stats_view *view, const char *worker)
    the node's start. */
 static double stats_unequal(const struct sl_stats_read *from, const struct sl_stats_read *to)
 {
-    return share(growth(from, to, "view.settled_unequal", ""),
-                 growth(from, to, "view.settled_frames", ""));
+    return share(growth(from, to, "view.mismatches", ""), growth(from, to, "view.comparisons", ""));
 }
 
 int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *read)
@@ -234,9 +233,9 @@ json_t *sl_stats_state_json(const struct sl_stats_read *read)
                      (json_int_t)sl_stats_value(read, "state_age_ns.count", ""), "age_p50_ns",
                      (json_int_t)sl_stats_value(read, "state_age_ns.p50", ""), "age_p99_ns",
                      (json_int_t)sl_stats_value(read, "state_age_ns.p99", ""), "future_timestamps",
-                     (json_int_t)sl_stats_value(read, "state.ahead", ""), "propagation_ns",
-                     (json_int_t)sl_stats_value(read, "state.spread_ns", ""), "throttle_delay_ns",
-                     (json_int_t)sl_stats_value(read, "state.gap_ns", ""));
+                     (json_int_t)sl_stats_value(read, "state.future_timestamps", ""), "propagation_ns",
+                     (json_int_t)sl_stats_value(read, "state.propagation_ns", ""), "throttle_delay_ns",
+                     (json_int_t)sl_stats_value(read, "state.throttle_delay_ns", ""));
 }
 
 void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
@@ -251,7 +250,7 @@ bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_rea
 {
     char half[24], most[24];
     uint64_t count = sl_stats_value(read, "state_age_ns.count", "");
-    uint64_t ahead = sl_stats_value(read, "state.ahead", "");
+    uint64_t ahead = sl_stats_value(read, "state.future_timestamps", "");
     sl_text_duration(half, sizeof(half), sl_stats_value(read, "state_age_ns.p50", ""));
     sl_text_duration(most, sizeof(most), sl_stats_value(read, "state_age_ns.p99", ""));
     snprintf(out, SL_STATS_LINE_BYTES,
@@ -264,8 +263,8 @@ bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_rea
 bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
 {
     char spread[24], gap[24];
-    const uint64_t spread_ns = sl_stats_value(read, "state.spread_ns", "");
-    const uint64_t gap_ns = sl_stats_value(read, "state.gap_ns", "");
+    const uint64_t spread_ns = sl_stats_value(read, "state.propagation_ns", "");
+    const uint64_t gap_ns = sl_stats_value(read, "state.throttle_delay_ns", "");
     sl_text_duration(spread, sizeof(spread), spread_ns);
     sl_text_duration(gap, sizeof(gap), gap_ns);
     snprintf(out, SL_STATS_LINE_BYTES,
@@ -281,9 +280,9 @@ bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_r
  * are the columns of classes. */
 #define CLASS_COLUMNS 4
 static const char *const in_tables[] = {
-    "classes.rx_frames", "classes.rx_bytes",    "classes.tx_frames", "classes.tx_bytes",
-    "drops.count",       "workers.cpu",         "workers.lcore",     "workers.polls",
-    "workers.busy_ns",   "workers.empty_polls", "workers.asleep_ns"};
+    "classes.rx_packets", "classes.rx_bytes",    "classes.tx_packets", "classes.tx_bytes",
+    "drops.count",        "workers.cpu",         "workers.lcore",      "workers.polls",
+    "workers.busy_ns",    "workers.empty_polls", "workers.asleep_ns"};
 
 /* Histogram buckets are left out of the text, because percentiles are shorter. */
 static bool is_bucket(const struct sl_control_metric *m)
@@ -376,7 +375,7 @@ static void add_value(struct sl_cli_table *table, const struct sl_control_metric
         sl_cli_table_add(table, NULL, "%s", text);
     } else if (strcmp(metric->unit, "permille") == 0) {
         sl_cli_table_add(table, NULL, "%.1f %%", (double)metric->value / 10);
-    } else if (strcmp(metric->name, "keys.used") == 0) { /* as `keyring` shows a key's id */
+    } else if (strcmp(metric->name, "keys.primary_id") == 0) { /* as `keyring` shows a key's id */
         sl_cli_table_add(table, NULL, "%04" PRIx64, metric->value);
     } else {
         sl_cli_table_add(table, NULL, "%" PRIu64, metric->value);

@@ -19,7 +19,7 @@
 #define NAMED_MAX 3 /* more members are only counted */
 #define ZONES_MAX 6 /* the dead of further zones share one problem */
 
-#define ALONE "alone" /* kinds of alarms */
+#define ALONE "isolated" /* kinds of alarms */
 #define ZONE  "zone-unreachable"
 #define OWNER "no-owner"
 #define PLANE "plane-down"

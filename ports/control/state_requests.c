@@ -171,7 +171,7 @@ static int begin_watch(struct sl_call *call)
 
 static int put_changes(struct sl_call *call)
 {
-    static const char *const types[] = {"present", "set", "deleted", "expired", "forgotten"};
+    static const char *const types[] = {"present", "set", "deleted", "expired", "reaped"};
     for (int i = 0; i < SL_CALL_ITEMS; i++) {
         struct sl_node_change change = {0};
         const int found = call->node->watched(call->node->context, call->watch, &change);

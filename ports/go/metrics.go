@@ -7,7 +7,7 @@ import "C"
 
 import "time"
 
-// Counters returns the node's counters and gauges by name, such as "probes.failed" or "health" (the
+// Counters returns the node's counters and gauges by name, such as "probes.failed" or "local_health_score" (the
 // local health score, where 0 is best). A label follows a slash, as in "drops.count/CHECKSUM".
 //
 // The names are those of "starling --json stats". In addition, "go.messages_dropped" counts the
@@ -52,7 +52,7 @@ func (n *Node) RTT() RTTSummary {
 
 // Alarm is a problem that the node currently has. starling-alarms(7) explains each one.
 type Alarm struct {
-	Name    string // stable identifier, such as "certificate"
+	Name    string // stable identifier, such as "cert-expiring"
 	Subject string // the seed or zone concerned, if any
 	Text    string // what is wrong
 	Advice  string // the remedy, which refers to options by their names in starlingd

@@ -131,13 +131,13 @@ func TestFailedJoinIsReportedAndNewSeedRecovers(t *testing.T) {
 	for _, alarm := range b.Alarms() {
 		alarms[alarm.Name] = alarm
 	}
-	alarm := alarms["joining"]
+	alarm := alarms["not-joined"]
 	if !alarm.IsError || alarm.Advice == "" || time.Since(alarm.Since).Abs() > time.Hour {
 		t.Errorf("incomplete alarm in %+v", alarms)
 	}
 	wantErr(t, b.Join(ctx, address(start(t, Config{Name: "c"}))), nil)
 	b.Close()
-	if !strings.Contains(log.String(), "error: joining: "+alarm.Text) {
+	if !strings.Contains(log.String(), "error: not-joined: "+alarm.Text) {
 		t.Errorf("the alarm is not in the log:\n%s", &log)
 	}
 }
@@ -258,7 +258,7 @@ func TestProbesAppearInCountersAndRTT(t *testing.T) {
 	if rtt := b.RTT(); rtt.P50 <= 0 || rtt.P90 < rtt.P50 || rtt.P99 < rtt.P90 || rtt.Max <= 0 || rtt.Sum <= 0 {
 		t.Errorf("inconsistent summary %+v", rtt)
 	}
-	for _, name := range []string{"health", "probes.failed", "drops.count/CHECKSUM"} {
+	for _, name := range []string{"local_health_score", "probes.failed", "drops.count/CHECKSUM"} {
 		if _, ok := b.Counters()[name]; !ok {
 			t.Errorf("counter %q is missing", name)
 		}

@@ -67,7 +67,7 @@ static void look_up_kubelet(struct sl_kube_controller *k, struct sl_kube_machine
     m->kubelet = NULL;
     sl_kube_case_close(&m->state);
     if (m != &k->control)
-        report(k, m->name, SL_KUBE_NO_NODE);
+        report(k, m->name, SL_KUBE_NODE_NOT_FOUND);
 }
 
 /* A refusal is an answer, because the machine's kernel runs. An unreachable host or network is

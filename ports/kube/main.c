@@ -95,9 +95,11 @@ static bool is_ready(void)
 
 static void print_metrics(FILE *out)
 {
-    fputs(COUNTER("cases_total", "Verdicts on silent machines, by the rule that decided."), out);
-#define PRINT(name, label, text) \
-    print_value(out, "cases_total{outcome=\"" label "\"}", &controller.outcomes[SL_KUBE_##name]);
+    fputs(COUNTER("decisions_total", "Verdicts on silent machines, by the rule that decided."),
+          out);
+#define PRINT(name, label, text)                               \
+    print_value(out, "decisions_total{outcome=\"" label "\"}", \
+                &controller.outcomes[SL_KUBE_##name]);
     SL_KUBE_OUTCOMES(PRINT)
     fputs(COUNTER("pods_marked_total", "Pods that this copy has marked as not ready."), out);
     print_value(out, "pods_marked_total", &controller.pods_marked);

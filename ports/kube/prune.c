@@ -10,7 +10,7 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define SCAN_INTERVAL_S    5 /* well below the one minute after which StarlingDead fires */
+#define SCAN_INTERVAL_S    5 /* well below the one minute after which StarlingMemberFailed fires */
 #define SCANS_PER_INTERVAL 3 /* in the whole cluster, on average; bounds the API server's load */
 #define CONTROL_TIMEOUT_MS 5000
 

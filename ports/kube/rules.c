@@ -18,13 +18,13 @@ static enum sl_kube_outcome judge(const struct sl_kube_case *c, const struct sl_
     if (!e->is_dead && !e->has_left)
         return SL_KUBE_NOT_DEAD;
     if (e->recent > 1 && 3 * e->recent > e->live + e->recent)
-        return SL_KUBE_MANY;
+        return SL_KUBE_MASS_FAILURE;
     if (e->probe == SL_KUBE_UNANSWERED && !e->control_answers)
-        return SL_KUBE_NO_CONTROL;
+        return SL_KUBE_CONTROLLER_ISOLATED;
     if (c->unanswered < UNANSWERED_MIN)
         return SL_KUBE_ERROR;
     if (!c->was_confirmed && now_ns < c->rest_until_ns)
-        return SL_KUBE_RESTING;
+        return SL_KUBE_COOLDOWN;
     return SL_KUBE_CONFIRMED;
 }
 
@@ -34,7 +34,7 @@ static enum sl_kube_outcome step_open(struct sl_kube_case *c, const struct sl_ku
 {
     if (e->probe == SL_KUBE_ANSWERED) {
         c->stage = c->was_confirmed ? SL_KUBE_CLOSED : SL_KUBE_WATCHING;
-        return SL_KUBE_ANSWERS;
+        return SL_KUBE_KUBELET_REACHABLE;
     }
     c->unanswered = e->probe == SL_KUBE_UNANSWERED && e->control_answers ? c->unanswered + 1 : 0;
     const enum sl_kube_outcome verdict = judge(c, e, now_ns);
@@ -96,7 +96,7 @@ enum sl_kube_outcome sl_kube_case_step(struct sl_kube_case *c, const struct sl_k
     if (!e->is_silent && !e->has_left) {
         const bool was_open = c->stage == SL_KUBE_OPEN;
         c->stage = SL_KUBE_IDLE;
-        return was_open ? SL_KUBE_BACK : SL_KUBE_NO_OUTCOME;
+        return was_open ? SL_KUBE_RECOVERED : SL_KUBE_NO_OUTCOME;
     }
     update_stage(c, e, now_ns);
     if (e->probe != SL_KUBE_NOT_PROBED)

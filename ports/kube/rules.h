@@ -13,16 +13,17 @@ __BEGIN_DECLS
 #define SL_KUBE_ROUND_REQUESTS 12                 /* to the API server, so 48 a second */
 
 /* How a case ends: its label in the metrics, and its text in the log. */
-#define SL_KUBE_OUTCOMES(X)                                                           \
-    X(CONFIRMED, "confirmed", "its member is down, and its kubelet's port is silent") \
-    X(BACK, "r1_back", "its member is no longer silent")                              \
-    X(NOT_DEAD, "r1_not_dead", "its member was not declared dead")                    \
-    X(ANSWERS, "r2_answers", "its member is silent, but the machine answers")         \
-    X(NO_NODE, "r2_no_node", "it is not a Node with an InternalIP")                   \
-    X(NO_CONTROL, "r3_no_control", "no third machine answers at its kubelet's port")  \
-    X(MANY, "r4_many", "too many machines fell silent")                               \
-    X(RESTING, "r6_resting", "its last verdict is less than 30 s old")                \
-    X(ERROR, "r7_error", "requests or connections failed, or took too long")
+#define SL_KUBE_OUTCOMES(X)                                                                    \
+    X(CONFIRMED, "confirmed", "its member is down, and its kubelet's port is silent")          \
+    X(RECOVERED, "recovered", "its member is no longer silent")                                \
+    X(NOT_DEAD, "not_dead", "its member was not declared dead")                                \
+    X(KUBELET_REACHABLE, "kubelet_reachable", "its member is silent, but the machine answers") \
+    X(NODE_NOT_FOUND, "node_not_found", "it is not a Node with an InternalIP")                 \
+    X(CONTROLLER_ISOLATED, "controller_isolated",                                              \
+      "no third machine answers at its kubelet's port")                                        \
+    X(MASS_FAILURE, "mass_failure", "too many machines fell silent")                           \
+    X(COOLDOWN, "cooldown", "its last verdict is less than 30 s old")                          \
+    X(ERROR, "error", "requests or connections failed, or took too long")
 
 enum sl_kube_outcome {
 #define SL_KUBE_OUTCOME_ENUM(name, label, text) SL_KUBE_##name,

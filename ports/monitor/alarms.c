@@ -8,7 +8,7 @@
 const char *sl_alarm_name(enum sl_alarm_kind kind)
 {
     static const char *const names[] = {
-#define SL_ALARM_NAME(name, text, level) text,
+#define SL_ALARM_NAME(name, text, level, description) text,
         SL_ALARMS(SL_ALARM_NAME)
 #undef SL_ALARM_NAME
     };
@@ -18,7 +18,7 @@ const char *sl_alarm_name(enum sl_alarm_kind kind)
 enum sl_log_level sl_alarm_level(const char *kind)
 {
     static const enum sl_log_level levels[] = {
-#define SL_ALARM_LEVEL(name, text, level) SL_LOG_##level,
+#define SL_ALARM_LEVEL(name, text, level, description) SL_LOG_##level,
         SL_ALARMS(SL_ALARM_LEVEL)
 #undef SL_ALARM_LEVEL
     };
@@ -33,7 +33,7 @@ enum sl_log_level sl_alarm_level(const char *kind)
 static struct sl_log_event log_event(enum sl_alarm_kind kind, const char *subject, bool is_over)
 {
     static const enum sl_log_id ids[] = {
-#define SL_ALARM_ID(name, text, level) [SL_ALARM_##name] = SL_LOG_ID_ALARM_##name,
+#define SL_ALARM_ID(name, text, level, description) [SL_ALARM_##name] = SL_LOG_ID_ALARM_##name,
         SL_ALARMS(SL_ALARM_ID)
 #undef SL_ALARM_ID
     };
@@ -139,6 +139,7 @@ bool sl_alarms_has(const struct sl_alarms *t, enum sl_alarm_kind kind)
 
 bool sl_alarms_has_no_link(const struct sl_alarms *t)
 {
-    return find(t, SL_ALARM_LINK, "") < t->count ||
-           (find(t, SL_ALARM_LINK, "a") < t->count && find(t, SL_ALARM_LINK, "b") < t->count);
+    return find(t, SL_ALARM_LINK_DOWN, "") < t->count ||
+           (find(t, SL_ALARM_LINK_DOWN, "a") < t->count &&
+            find(t, SL_ALARM_LINK_DOWN, "b") < t->count);
 }

@@ -13,65 +13,102 @@
 
 __BEGIN_DECLS
 
-/* name, text that users see, how bad it is: ERROR means that the node, or a part of the cluster,
- * does not do its work now. starling-alarms(7) has a paragraph for each. */
+/* X(constant, name, severity, description). ERROR means that the node or part of the cluster is out
+ * of service. starling-alarms(7) gives the remedy for each alarm. */
 #define SL_ALARMS(X)                                                                               \
-    X(JOINING, "joining", ERROR)               /* no member has answered yet */                    \
-    X(SEED, "seed", WARNING)                   /* one seed does not help */                        \
-    X(NAME_CONFLICT, "name-conflict", ERROR)   /* another node uses this node's name */            \
-    X(TABLE_FULL, "table-full", ERROR)         /* members are refused */                           \
-    X(LINK, "link", ERROR)                     /* the port's link is down or gone */               \
-    X(KERNEL_ADDRESS, "kernel-address", ERROR) /* the kernel answers on the port's interface */    \
-    X(ADDRESS_CONFLICT, "address-conflict", ERROR) /* another host claims this node's address */   \
-    X(UNREACHED, "unreached", ERROR)               /* nobody can open a flow to this node */       \
-    X(ZONE, "zone-unreachable", ERROR)             /* nobody in a zone answers */                  \
-    X(PLANE, "plane-down", WARNING)            /* one of two planes has no link, or is silent */   \
-    X(SWAPPED, "planes-swapped", ERROR)        /* its plane a is the members' plane b */           \
-    X(PMTU, "pmtu-short", WARNING)             /* long frames to a zone vanish */                  \
-    X(OTHER_CLUSTER, "other-cluster", WARNING) /* frames of another cluster come in */             \
-    X(SETTINGS, "settings-differ", WARNING)    /* a member has another profile, or the like */     \
-    X(BYTE_CAP, "byte-cap", WARNING)         /* frames are not sent, because the cap is reached */ \
-    X(TAGS_MISSING, "tags-missing", WARNING) /* members are not up, for lack of their tags */      \
-    X(MESSAGE_RATE, "message-rate", WARNING) /* received messages are dropped */                   \
-    X(STATE_RATE, "state-rate", WARNING)     /* members write more than the cap carries */         \
-    X(STATE_FULL, "state-full", WARNING)     /* keys or events of members are refused */           \
-    X(OVERLOAD, "overload", WARNING)         /* frames are lost inside this node */                \
-    X(LOG_LOST, "log-lost", WARNING)         /* stderr does not take lines */                      \
-    X(ALONE, "alone", ERROR)                 /* all others have died, or this node is cut off */   \
-    X(OFF, "switched-off", ERROR)            /* a node inside another program has failed */        \
-    X(POOL_OUTGROWN, "pool-outgrown", WARNING) /* a pool's table is too small */                   \
-    X(CLOCK, "clock", WARNING)                 /* it shows an impossible time */                   \
-    X(NOT_SEALED, "not-sealed", WARNING)       /* frames in the clear come in */                   \
-    X(NOT_SIGNED, "not-signed", WARNING)       /* claims that nobody signed are accepted */        \
-    X(KEY_UNKNOWN, "key-unknown", WARNING)     /* frames under a key that this node lacks */       \
-    X(FORGED, "forged", WARNING)               /* frames that no member sealed */                  \
-    X(MERGED, "merged-frames", WARNING)        /* the kernel merges frames before we get them */   \
-    X(XDP, "xdp", ERROR)                       /* frames do not reach the af_xdp port */           \
-    X(KEY_FILE, "key-file", WARNING)           /* the node cannot use it */                        \
-    X(CERTIFICATE, "certificate", WARNING)     /* this node's ends soon */                         \
-    X(MASS_EXPIRY, "mass-expiry", ERROR)       /* most certificates appear expired */              \
-    X(AUTHORITY, "authority", WARNING)         /* its store does not answer this node */           \
-    X(BAD_FACT, "bad-fact", WARNING)           /* the store has something that it did not sign */  \
-    X(FACTS_LOST, "facts-lost", WARNING)       /* the store has forgotten some */                  \
-    X(STORES_DIFFER, "stores-differ", WARNING) /* its servers are of different clusters */         \
-    X(FACTS_REFUSED, "facts-refused", WARNING) /* there is no room for them */                     \
-    X(FACTS_UNSAVED, "facts-unsaved", WARNING) /* a restart might forget them */                   \
-    X(HEALTH_UNSAVED, "health-unsaved", WARNING) /* a restart forgets what was announced */        \
-    X(HOOK, "hook", WARNING)                     /* events reach no program */                     \
-    X(BFD, "bfd-refused", WARNING)               /* a neighbour of bfdd's can have no session */   \
-    X(FENCE, "fence", WARNING)                   /* the kernel may not enforce a lease */          \
-    X(NOT_ELIGIBLE, "not-eligible", WARNING)     /* this node cannot own a group */                \
-    X(NO_MAJORITY, "no-majority", ERROR)         /* witnesses promise a group to nobody */         \
-    X(WITNESS, "witness", WARNING)               /* a witness does not answer */                   \
-    X(NO_MEMBER, "no-such-member", WARNING)      /* a candidate or witness is no member */         \
-    X(NO_OWNER, "no-owner", ERROR)               /* nobody serves a group */                       \
-    X(SHARED, "address-shared", ERROR)           /* another host has a group's address */          \
-    X(OWNERS_DIFFER, "owners-differ", WARNING)   /* a node has other witnesses or groups */        \
-    X(STALE, "stale-facts", WARNING)             /* nobody reaches the store */                    \
-    X(REVOKED, "revoked", ERROR)                 /* the authority has revoked this node */
+    X(NOT_JOINED, "not-joined", ERROR, "This node has not joined a cluster yet.")                  \
+    X(SEED_UNREACHABLE, "seed-unreachable", WARNING,                                               \
+      "A seed does not resolve or does not respond.")                                              \
+    X(NAME_CONFLICT, "name-conflict", ERROR, "Another node is using this node's name.")            \
+    X(MEMBER_LIMIT, "member-limit", ERROR,                                                         \
+      "The member table is full, so new members are rejected.")                                    \
+    X(LINK_DOWN, "link-down", ERROR, "The link is down, or the node cannot use its interface.")    \
+    X(KERNEL_ADDRESS_CONFLICT, "kernel-address-conflict", ERROR,                                   \
+      "The kernel also has the node's address on a polled interface.")                             \
+    X(ADDRESS_CONFLICT, "address-conflict", ERROR,                                                 \
+      "Another host or process is using this node's address.")                                     \
+    X(INBOUND_BLOCKED, "inbound-blocked", ERROR,                                                   \
+      "Members reply to this node, but their own probes do not reach it.")                         \
+    X(ZONE_UNREACHABLE, "zone-unreachable", ERROR, "No member of a zone responds.")                \
+    X(PLANE_DOWN, "plane-down", WARNING,                                                           \
+      "One of the two planes has no link, or many members do not respond on it.")                  \
+    X(PLANES_SWAPPED, "planes-swapped", ERROR,                                                     \
+      "This node's planes a and b are reversed compared with most members.")                       \
+    X(PMTU_REDUCED, "pmtu-reduced", WARNING,                                                       \
+      "Large packets to a zone are lost, so the node sends smaller ones.")                         \
+    X(CLUSTER_MISMATCH, "cluster-mismatch", WARNING,                                               \
+      "Packets are arriving from a node with a different cluster name.")                           \
+    X(CONFIG_MISMATCH, "config-mismatch", WARNING,                                                 \
+      "A member has a different value for an option that must match.")                             \
+    X(BANDWIDTH_LIMITED, "bandwidth-limited", WARNING, "The bandwidth limit is delaying updates.") \
+    X(TAGS_MISSING, "tags-missing", WARNING,                                                       \
+      "Live members receive no traffic because their tags have not arrived.")                      \
+    X(MESSAGES_DROPPED, "messages-dropped", WARNING,                                               \
+      "Incoming messages exceed the message bandwidth limit.")                                     \
+    X(STATE_THROTTLED, "state-throttled", WARNING,                                                 \
+      "Members are updating keys faster than the bandwidth limit allows.")                         \
+    X(STATE_FULL, "state-full", WARNING,                                                           \
+      "Keys or events from other members are rejected because a limit was reached.")               \
+    X(OVERLOAD, "overload", WARNING, "The node is dropping packets because it cannot keep up.")    \
+    X(LOGS_DROPPED, "logs-dropped", WARNING,                                                       \
+      "Log messages are dropped because standard error is not being read.")                        \
+    X(ISOLATED, "isolated", ERROR, "No other member responds to this node.")                       \
+    X(NODE_FAILED, "node-failed", ERROR, "An embedded node has stopped after a fatal error.")      \
+    X(POOL_UNDERSIZED, "pool-undersized", WARNING,                                                 \
+      "A pool's lookup table is too small to balance its members evenly.")                         \
+    X(CLOCK_INVALID, "clock-invalid", WARNING, "The system clock is wrong by decades.")            \
+    X(ENCRYPTION_MISMATCH, "encryption-mismatch", WARNING,                                         \
+      "Unencrypted packets are arriving, but this node requires encryption.")                      \
+    X(SIGNING_INCOMPLETE, "signing-incomplete", WARNING,                                           \
+      "Signing is still permissive, or only some of the members sign.")                            \
+    X(KEY_UNKNOWN, "key-unknown", WARNING,                                                         \
+      "Incoming packets are encrypted with a key that this node does not have.")                   \
+    X(AUTH_FAILED, "auth-failed", WARNING,                                                         \
+      "Incoming packets fail authentication because they are forged or corrupted.")                \
+    X(GRO_ENABLED, "gro-enabled", WARNING,                                                         \
+      "Generic receive offload (GRO) is coalescing packets before they reach the node.")           \
+    X(XDP_BYPASSED, "xdp-bypassed", ERROR, "Packets are not reaching the AF_XDP port.")            \
+    X(KEY_FILE_INVALID, "key-file-invalid", WARNING,                                               \
+      "The key file is missing, malformed, or readable by other users.")                           \
+    X(CERT_EXPIRING, "cert-expiring", WARNING,                                                     \
+      "This node's certificate expires within 30 days or has expired.")                            \
+    X(MASS_EXPIRY, "mass-expiry", ERROR,                                                           \
+      "The certificates of most members appear to have expired.")                                  \
+    X(STORE_UNREACHABLE, "store-unreachable", WARNING, "This node cannot read the policy store.")  \
+    X(POLICY_INVALID, "policy-invalid", WARNING,                                                   \
+      "The policy store contains a record that the authority did not sign.")                       \
+    X(POLICY_LOST, "policy-lost", WARNING, "Records have disappeared from the policy store.")      \
+    X(STORE_MISMATCH, "store-mismatch", WARNING,                                                   \
+      "The policy store's servers belong to different etcd clusters.")                             \
+    X(POLICY_REJECTED, "policy-rejected", WARNING,                                                 \
+      "Policy records exceed this node's count or size limit.")                                    \
+    X(POLICY_SAVE_FAILED, "policy-save-failed", WARNING,                                           \
+      "The policy cache cannot be written, so a restart could lose revocations.")                  \
+    X(DRAIN_SAVE_FAILED, "drain-save-failed", WARNING,                                             \
+      "The drain or maintenance state cannot be saved and would not survive a restart.")           \
+    X(HOOK_FAILED, "hook-failed", WARNING, "The hook program cannot be started or keeps failing.") \
+    X(BFD_REJECTED, "bfd-rejected", WARNING,                                                       \
+      "The node cannot run a BFD session that FRR requested.")                                     \
+    X(FENCE_FAILED, "fence-failed", WARNING, "The node cannot fence or assign a VIP.")             \
+    X(NOT_ELIGIBLE, "not-eligible", WARNING,                                                       \
+      "A failed check, link, or tracked address prevents this node from owning a VIP.")            \
+    X(NO_QUORUM, "no-quorum", ERROR,                                                               \
+      "This candidate cannot obtain a majority of the votes and knows of no other owner.")         \
+    X(VOTER_UNREACHABLE, "voter-unreachable", WARNING,                                             \
+      "A voter does not respond to this candidate.")                                               \
+    X(UNKNOWN_MEMBER, "unknown-member", WARNING,                                                   \
+      "A configured candidate or voter is not a known member.")                                    \
+    X(NO_OWNER, "no-owner", ERROR, "No node is serving a VIP group.")                              \
+    X(DUPLICATE_VIP, "duplicate-vip", ERROR,                                                       \
+      "Another host responds for a VIP that this node owns.")                                      \
+    X(FAILOVER_MISMATCH, "failover-mismatch", WARNING,                                             \
+      "A candidate or voter has different failover settings.")                                     \
+    X(POLICY_STALE, "policy-stale", WARNING,                                                       \
+      "No member has reached the policy store recently, so revocations may be missing.")           \
+    X(REVOKED, "revoked", ERROR, "The authority has revoked this node.")
 
 enum sl_alarm_kind {
-#define SL_ALARM_ENUM(name, text, level) SL_ALARM_##name,
+#define SL_ALARM_ENUM(name, text, level, description) SL_ALARM_##name,
     SL_ALARMS(SL_ALARM_ENUM)
 #undef SL_ALARM_ENUM
         SL_ALARM_KINDS

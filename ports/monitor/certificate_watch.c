@@ -11,9 +11,9 @@ void sl_certificate_watch_poll(struct sl_alarms *t, struct sl_certificate_status
         "traffic";
     char warning[SL_CERTIFICATE_WARNING_BYTES];
     if (sl_certificate_format_warning(status.until_s, t->time_ns / SL_SECOND_NS, warning))
-        sl_alarms_raise(t, SL_ALARM_CERTIFICATE, "", 0, advice, "%s", warning);
+        sl_alarms_raise(t, SL_ALARM_CERT_EXPIRING, "", 0, advice, "%s", warning);
     else
-        sl_alarms_clear(t, SL_ALARM_CERTIFICATE, NULL);
+        sl_alarms_clear(t, SL_ALARM_CERT_EXPIRING, NULL);
     if (status.is_mass_expiry)
         sl_alarms_raise(t, SL_ALARM_MASS_EXPIRY, "", 0,
                         "correct this machine's clock, or renew the certificates of all members",

@@ -6,7 +6,7 @@
 
 __BEGIN_DECLS
 
-/** Raise or clear the alarms `certificate` and `mass-expiry`. Call it at least once a second. */
+/** Raise or clear the alarms `cert-expiring` and `mass-expiry`. Call it at least once a second. */
 void sl_certificate_watch_poll(struct sl_alarms *alarms, struct sl_certificate_status status);
 
 __END_DECLS

@@ -33,19 +33,19 @@ static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
 {
     switch (reason) {
     case SL_DROP_NOT_GOSSIP:
-    case SL_DROP_IP_NOT_MINE:
+    case SL_DROP_IP_NOT_LOCAL:
     case SL_DROP_FROM_SELF:
         return SL_LOG_DEBUG;
     case SL_DROP_DUPLICATE_NODE: /* an alarm if it lasts */
-    case SL_DROP_ANSWER_NO_ROOM:
-    case SL_DROP_PERHAPS_RECORDED:
-    case SL_DROP_NEIGHBOUR_UNRESOLVED:
+    case SL_DROP_AMPLIFICATION_LIMIT:
+    case SL_DROP_POSSIBLE_REPLAY:
+    case SL_DROP_NEIGHBOR_UNRESOLVED:
     case SL_DROP_PLANE_DOWN: /* an alarm says so */
-    case SL_DROP_PING_SURPLUS:
-    case SL_DROP_TARGET_OTHER:
+    case SL_DROP_PING_REDUNDANT:
+    case SL_DROP_TARGET_MISMATCH:
     case SL_DROP_TARGET_UNKNOWN:
     case SL_DROP_BFD_ADMIN_DOWN:
-    case SL_DROP_BFD_ECHO_OLD: /* a kernel on the neighbour's port may return it as well */
+    case SL_DROP_BFD_ECHO_STALE: /* a kernel on the neighbour's port may return it as well */
         return SL_LOG_INFO;
     case SL_DROP_UNSOLICITED:    /* an answer that came late */
     case SL_DROP_BFD_NO_SESSION: /* the neighbour began first, or goes on a little longer */
@@ -68,43 +68,45 @@ struct rule {
 #define TABLE_FULL_ADVICE "raise protocol.max_members on all nodes, and restart them one by one"
 
 static const struct rule rules[SL_DROP_COUNT] = {
-    [SL_DROP_CLUSTER_OTHER] = {SL_ALARM_OTHER_CLUSTER, false, "",
-                               "frames of a cluster with another name come in and are refused",
-                               "compare cluster.name there and here; if that node belongs to "
-                               "another cluster, correct its seeds (join.seeds); then restart it"},
-    [SL_DROP_NOT_SEALED] = {SL_ALARM_NOT_SEALED, false, "",
-                            "frames in the clear come in and are refused",
-                            "the node there has security.encryption = off: set it to on, copy a "
-                            "member's key file to it, and restart it"},
+    [SL_DROP_CLUSTER_MISMATCH] =
+        {SL_ALARM_CLUSTER_MISMATCH, false, "",
+         "frames of a cluster with another name come in and are refused",
+         "compare cluster.name there and here; if that node belongs to "
+         "another cluster, correct its seeds (join.seeds); then restart it"},
+    [SL_DROP_UNENCRYPTED] = {SL_ALARM_ENCRYPTION_MISMATCH, false, "",
+                             "frames in the clear come in and are refused",
+                             "the node there has security.encryption = off: set it to on, copy a "
+                             "member's key file to it, and restart it"},
     [SL_DROP_KEY_UNKNOWN] =
         {SL_ALARM_KEY_UNKNOWN, false, "", "frames come in under a key that this node does not have",
          "if that is a member that missed a change of keys, give it a member's key file; if it is "
          "this node, do that here. Anybody can send such frames"},
     /* A bit may change on any link. */
-    [SL_DROP_FORGED] = {SL_ALARM_FORGED, true, "",
-                        "frames come in that no member sealed, or that were damaged on the way",
-                        "see which program sends them there (`ss -uapn`), and end it; if none "
-                        "does, a device on the way damages packets, or another host uses that "
-                        "address"},
+    [SL_DROP_AUTH_FAILED] =
+        {SL_ALARM_AUTH_FAILED, true, "",
+         "frames come in that no member sealed, or that were damaged on the way",
+         "see which program sends them there (`ss -uapn`), and end it; if none "
+         "does, a device on the way damages packets, or another host uses that "
+         "address"},
     [SL_DROP_CLAIM_UNSIGNED] =
-        {SL_ALARM_NOT_SIGNED, false, "others",
+        {SL_ALARM_SIGNING_INCOMPLETE, false, "others",
          "the members that answer do not sign what they say, so this node "
          "refuses it, and stays alone",
          "set security.signing = permissive on this node and restart it, and "
          "then on each of the others"},
-    [SL_DROP_IP_MERGED] = {SL_ALARM_MERGED, false, "way",
-                           "a kernel on the way merges UDP frames, and merged ones are lost",
-                           "on the host whose card receives the frames for this machine, run "
-                           "`ethtool -K CARD rx-udp-gro-forwarding off rx-gro-list off`"},
+    [SL_DROP_GRO_COALESCED] = {SL_ALARM_GRO_ENABLED, false, "way",
+                               "a kernel on the way merges UDP frames, and merged ones are lost",
+                               "on the host whose card receives the frames for this machine, run "
+                               "`ethtool -K CARD rx-udp-gro-forwarding off rx-gro-list off`"},
     /* A frame that this node sent before its restart may arrive late. */
     [SL_DROP_DUPLICATE_NODE] =
         {SL_ALARM_ADDRESS_CONFLICT, true, "twin",
          "another node with this node's name sends from this node's own address",
          "a cloned machine? give one of the two an address, a MAC address and a "
          "node.name of its own"},
-    [SL_DROP_MEMBERS_FULL] = {SL_ALARM_TABLE_FULL, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
+    [SL_DROP_MEMBER_LIMIT] = {SL_ALARM_MEMBER_LIMIT, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
     /* A cold record may be free a moment later. */
-    [SL_DROP_MEMBER_RECORDS_FULL] = {SL_ALARM_TABLE_FULL, true, "", TABLE_FULL_TEXT,
+    [SL_DROP_MEMBER_RECORDS_FULL] = {SL_ALARM_MEMBER_LIMIT, true, "", TABLE_FULL_TEXT,
                                      TABLE_FULL_ADVICE},
     [SL_DROP_STATE_FULL] =
         {SL_ALARM_STATE_FULL, false, "",
@@ -113,14 +115,15 @@ static const struct rule rules[SL_DROP_COUNT] = {
          "kv_max_bytes, kv_max_member_keys, kv_max_member_bytes or max_policy_records in "
          "[protocol] on all "
          "nodes, and restart them one by one"},
-    [SL_DROP_MESSAGE_RATE] = {SL_ALARM_MESSAGE_RATE, false, "",
+    [SL_DROP_MESSAGE_RATE] = {SL_ALARM_MESSAGES_DROPPED, false, "",
                               "received messages exceed the bandwidth limit and are dropped",
                               "send fewer messages to this node, or raise its "
                               "protocol.message_bandwidth_limit and restart it"},
-    [SL_DROP_BYTE_CAP] = {SL_ALARM_BYTE_CAP, false, "",
-                          "frames are held back, because the byte cap is reached",
-                          "see which class fills it (`starling stats`); if this lasts, raise "
-                          "protocol.bandwidth_limit on all nodes, and restart them one by one"},
+    [SL_DROP_BANDWIDTH_LIMIT] =
+        {SL_ALARM_BANDWIDTH_LIMITED, false, "",
+         "frames are held back, because the byte cap is reached",
+         "see which class fills it (`starling stats`); if this lasts, raise "
+         "protocol.bandwidth_limit on all nodes, and restart them one by one"},
 };
 
 static const struct rule rule_in_clear = {
@@ -130,21 +133,21 @@ static const struct rule rule_in_clear = {
 
 static bool is_loss(enum sl_drop reason)
 {
-    return reason == SL_DROP_ENGINE_RING_FULL || reason == SL_DROP_ENGINE_INPUT_EMPTY ||
-           reason == SL_DROP_MBUF_EMPTY || reason == SL_DROP_TX_FULL ||
-           reason == SL_DROP_RX_MISSED || reason == SL_DROP_BFD_RING_FULL;
+    return reason == SL_DROP_ENGINE_RING_FULL || reason == SL_DROP_NO_HANDOFF_BUFFER ||
+           reason == SL_DROP_NO_MBUF || reason == SL_DROP_TX_FULL || reason == SL_DROP_RX_MISSED ||
+           reason == SL_DROP_BFD_RING_FULL;
 }
 
 /* Whether another alarm explains the drops. */
 static bool is_explained(const struct sl_alarms *t, enum sl_drop reason)
 {
     switch (reason) {
-    case SL_DROP_FORGED: /* short frames that were merged look like one that was forged */
-        return sl_alarms_has(t, SL_ALARM_MERGED);
+    case SL_DROP_AUTH_FAILED: /* short frames that were merged look like one that was forged */
+        return sl_alarms_has(t, SL_ALARM_GRO_ENABLED);
     case SL_DROP_TX_FULL: /* a node whose link is down cannot send */
-        return sl_alarms_has(t, SL_ALARM_LINK);
-    case SL_DROP_BYTE_CAP: /* a node that nobody answers asks all of them again and again */
-        return sl_alarms_has(t, SL_ALARM_ALONE);
+        return sl_alarms_has(t, SL_ALARM_LINK_DOWN);
+    case SL_DROP_BANDWIDTH_LIMIT: /* a node that nobody answers asks all of them again and again */
+        return sl_alarms_has(t, SL_ALARM_ISOLATED);
     default:
         return false;
     }
@@ -189,7 +192,7 @@ static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_dr
     /* Members refuse a few unsigned claims at any time, such as news of items that have expired. */
     if (is_explained(t, reason) || (reason == SL_DROP_CLAIM_UNSIGNED && !w->is_alone))
         return;
-    if (reason == SL_DROP_BYTE_CAP) {
+    if (reason == SL_DROP_BANDWIDTH_LIMIT) {
         w->cap_history |= w->looked_ns >= w->awake_ns;
         if (__builtin_popcount(w->cap_history) < CAP_POLLS_MIN)
             return;
@@ -201,8 +204,8 @@ static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_dr
                         "frames are lost in this node: %s", sl_drop_text(reason));
     else if (rule->text != NULL && (lasts || !rule->must_last))
         sl_alarms_raise(t, rule->kind, rule->subject,
-                        reason == SL_DROP_BYTE_CAP ? LOSS_NS : w->refused_ns, rule->advice, "%s%s",
-                        rule->text, sender);
+                        reason == SL_DROP_BANDWIDTH_LIMIT ? LOSS_NS : w->refused_ns, rule->advice,
+                        "%s%s", rule->text, sender);
 }
 
 static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t count, uint64_t now_ns)

@@ -12,7 +12,7 @@
 
 /* Each event of the engine has an id in the log. */
 static const enum sl_log_id ids[SL_EVENT_COUNT] = {
-#define SL_EVENT_ID(name, text) [SL_EVENT_##name] = SL_LOG_ID_##name,
+#define SL_EVENT_ID(name, text, description) [SL_EVENT_##name] = SL_LOG_ID_##name,
     SL_EVENTS(SL_EVENT_ID)
 #undef SL_EVENT_ID
 };
@@ -151,18 +151,18 @@ static bool is_reported_elsewhere(enum sl_event_type type)
     switch (type) {
     case SL_EVENT_SELF_JOINED:
     case SL_EVENT_SELF_LEFT:
-    case SL_EVENT_CONFLICT:
-    case SL_EVENT_MEMBERS_FULL:
+    case SL_EVENT_NAME_CONFLICT:
+    case SL_EVENT_MEMBER_LIMIT:
     case SL_EVENT_ZONE_UNREACHABLE:
     case SL_EVENT_ZONE_REACHABLE:
-    case SL_EVENT_PMTU_SHORT:
-    case SL_EVENT_PMTU_LONG:
+    case SL_EVENT_PMTU_REDUCED:
+    case SL_EVENT_PMTU_RESTORED:
     case SL_EVENT_LINK_DOWN:
     case SL_EVENT_LINK_UP:
     case SL_EVENT_PLANE_DOWN:
     case SL_EVENT_PLANE_UP:
-    case SL_EVENT_AUTHORITY_STALE:
-    case SL_EVENT_AUTHORITY_FRESH:
+    case SL_EVENT_POLICY_STALE:
+    case SL_EVENT_POLICY_FRESH:
     case SL_EVENT_ISOLATED:
     case SL_EVENT_RECONNECTED:
     case SL_EVENT_VALUE:
@@ -213,20 +213,20 @@ static bool put_member(struct sl_event_line *line, const struct sl_feed_event *e
 static bool put_identity(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
-    case SL_EVENT_SELF_ACCUSED:
+    case SL_EVENT_SELF_SUSPECTED:
         put_refuted(line, e);
         return true;
-    case SL_EVENT_KEY_REFUSED:
+    case SL_EVENT_KEY_REJECTED:
         put_key_refused(line, e);
         return true;
     case SL_EVENT_REVOKED:
         put(line, SL_LOG_WARNING, "the authority has revoked member '%s': all members refuse it",
             e->name);
         return true;
-    case SL_EVENT_ALLOWED:
+    case SL_EVENT_UNREVOKED:
         put(line, SL_LOG_NOTICE, "the authority allows member '%s' again", e->name);
         return true;
-    case SL_EVENT_CONFLICT_YIELD:
+    case SL_EVENT_NAME_IN_USE:
         put(line, SL_LOG_ERROR,
             "another node was first to use the name '%s', at %s: this one waits until that one is "
             "gone, and then joins; or give it a name of its own (node.name)",
@@ -276,7 +276,7 @@ static bool put_service(struct sl_event_line *line, const struct sl_feed_event *
     case SL_EVENT_VIP_MOVED:
         put_owner(line, e);
         return true;
-    case SL_EVENT_SERVICE:
+    case SL_EVENT_DRAIN_CHANGED:
         put(line, SL_LOG_NOTICE, "member '%s' announces: %s", e->name, e->detail);
         return true;
     case SL_EVENT_MEMBER_UP:
@@ -285,7 +285,7 @@ static bool put_service(struct sl_event_line *line, const struct sl_feed_event *
     case SL_EVENT_MEMBER_DOWN:
         put(line, SL_LOG_INFO, "member '%s' may get no traffic", e->name);
         return true;
-    case SL_EVENT_TRAFFIC:
+    case SL_EVENT_UP_SET_CHANGED:
         put(line, SL_LOG_INFO, "traffic may go to other members than before: %s", e->detail);
         return true;
     case SL_EVENT_MESSAGE:
@@ -317,8 +317,8 @@ static const char *zone_name(const struct sl_feed_event *e)
 void sl_event_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
-    case SL_EVENT_CONFLICT:
-    case SL_EVENT_CONFLICT_YIELD:
+    case SL_EVENT_NAME_CONFLICT:
+    case SL_EVENT_NAME_IN_USE:
         sl_alarms_raise(t, SL_ALARM_NAME_CONFLICT, "", CONFLICT_NS,
                         "give one of the two a name of its own (node.name)",
                         "another node uses this node's name at %s",
@@ -328,32 +328,32 @@ void sl_event_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
         sl_alarms_clear(t, SL_ALARM_NAME_CONFLICT, "");
         break;
     case SL_EVENT_ZONE_UNREACHABLE:
-        sl_alarms_raise(t, SL_ALARM_ZONE, e->name, 0,
+        sl_alarms_raise(t, SL_ALARM_ZONE_UNREACHABLE, e->name, 0,
                         "see whether the zone has power and a route to this node",
                         "nobody in zone '%s' answers", e->name);
         break;
     case SL_EVENT_ZONE_REACHABLE:
-        sl_alarms_clear(t, SL_ALARM_ZONE, e->name);
+        sl_alarms_clear(t, SL_ALARM_ZONE_UNREACHABLE, e->name);
         break;
     case SL_EVENT_PLANE_DOWN:
-        sl_alarms_raise(t, SL_ALARM_PLANE, e->detail, 0,
+        sl_alarms_raise(t, SL_ALARM_PLANE_DOWN, e->detail, 0,
                         "see this node's cable in that plane, and the plane's switches; "
                         "`starling members --paths` shows each path",
                         "plane %s is down, so this node depends on its other plane", e->detail);
         break;
     case SL_EVENT_PLANE_UP:
-        sl_alarms_clear(t, SL_ALARM_PLANE, e->detail);
+        sl_alarms_clear(t, SL_ALARM_PLANE_DOWN, e->detail);
         break;
-    case SL_EVENT_PMTU_SHORT:
+    case SL_EVENT_PMTU_REDUCED:
         sl_alarms_raise(
-            t, SL_ALARM_PMTU, zone_name(e), 0,
+            t, SL_ALARM_PMTU_REDUCED, zone_name(e), 0,
             "repair the path; or lower protocol.max_udp_payload on all nodes to the pmtu_bytes of "
             "`starling stats`, and restart them one by one",
             "long frames to zone '%s' are lost on the way, so only short ones are sent there",
             zone_name(e));
         break;
-    case SL_EVENT_PMTU_LONG:
-        sl_alarms_clear(t, SL_ALARM_PMTU, zone_name(e));
+    case SL_EVENT_PMTU_RESTORED:
+        sl_alarms_clear(t, SL_ALARM_PMTU_REDUCED, zone_name(e));
         break;
     default:
         break;

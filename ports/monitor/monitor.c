@@ -31,14 +31,15 @@ static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
 /* Members that require signatures drop an unsigned claim silently, and never probe its sender. */
 static void check_own_signature(const struct sl_engine *engine, struct sl_alarms *alarms)
 {
-    if (sl_alarms_has(alarms, SL_ALARM_UNREACHED) && sl_engine_is_unsigned_among_signers(engine))
+    if (sl_alarms_has(alarms, SL_ALARM_INBOUND_BLOCKED) &&
+        sl_engine_is_unsigned_among_signers(engine))
         sl_alarms_raise(
-            alarms, SL_ALARM_NOT_SIGNED, "self", 0,
+            alarms, SL_ALARM_SIGNING_INCOMPLETE, "self", 0,
             "give it a signing key (`starling cert keygen`), and a certificate if they "
             "have an authority; for starlingd, set security.signing = on",
             "this node lacks the signature or certificate that others have, so they may reject it");
     else
-        sl_alarms_clear(alarms, SL_ALARM_NOT_SIGNED, "self");
+        sl_alarms_clear(alarms, SL_ALARM_SIGNING_INCOMPLETE, "self");
 }
 
 /* Deadlines are multiples of the interval, so that a late poll does not delay the next one. */
@@ -75,9 +76,9 @@ void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_n
 void sl_monitor_report_key_file(struct sl_alarms *alarms, const char *error)
 {
     if (error == NULL)
-        sl_alarms_clear(alarms, SL_ALARM_KEY_FILE, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_KEY_FILE_INVALID, NULL);
     else
-        sl_alarms_raise(alarms, SL_ALARM_KEY_FILE, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_KEY_FILE_INVALID, "", 0,
                         "repair the file, or copy a member's over it; until then this node keeps "
                         "its keys, but could not start again",
                         "%s", error);
@@ -86,10 +87,10 @@ void sl_monitor_report_key_file(struct sl_alarms *alarms, const char *error)
 void sl_monitor_report_pools(struct sl_alarms *alarms, uint32_t outgrown_count)
 {
     if (outgrown_count == 0)
-        sl_alarms_clear(alarms, SL_ALARM_POOL_OUTGROWN, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_POOL_UNDERSIZED, NULL);
     else
         sl_alarms_raise(
-            alarms, SL_ALARM_POOL_OUTGROWN, "", 0,
+            alarms, SL_ALARM_POOL_UNDERSIZED, "", 0,
             "recreate the pool with a larger table size, the same on all nodes; this remaps all "
             "hashes once",
             "a pool has more members than a quarter of its table size, so its load is uneven");
@@ -97,7 +98,7 @@ void sl_monitor_report_pools(struct sl_alarms *alarms, uint32_t outgrown_count)
 
 void sl_monitor_report_failure(struct sl_alarms *alarms, const char *reason)
 {
-    sl_alarms_raise(alarms, SL_ALARM_OFF, "", 0,
+    sl_alarms_raise(alarms, SL_ALARM_NODE_FAILED, "", 0,
                     "the program goes on with the members that it knew; restart it soon",
                     "this node is switched off: %.200s", reason);
 }

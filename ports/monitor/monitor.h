@@ -44,13 +44,13 @@ SL_MONITOR_MODULES(SL_MONITOR_MODULE_DECLARE)
 /** Log new events, and update the alarms. Call it at least once per second. */
 void sl_monitor_poll(struct sl_monitor *monitor, uint64_t now_ns, uint64_t unix_time_ns);
 
-/** Raise the `key-file` alarm, or clear it if @p error is NULL. */
+/** Raise the `key-file-invalid` alarm, or clear it if @p error is NULL. */
 void sl_monitor_report_key_file(struct sl_alarms *alarms, const char *error);
 
-/** Raise the `pool-outgrown` alarm of an embedded node, or clear it if @p outgrown_count is 0. */
+/** Raise the `pool-undersized` alarm of an embedded node, or clear it if @p outgrown_count is 0. */
 void sl_monitor_report_pools(struct sl_alarms *alarms, uint32_t outgrown_count);
 
-/** Raise the `switched-off` alarm of an embedded node. */
+/** Raise the `node-failed` alarm of an embedded node. */
 void sl_monitor_report_failure(struct sl_alarms *alarms, const char *reason);
 
 __END_DECLS

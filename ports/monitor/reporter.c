@@ -102,7 +102,8 @@ static void report_event(struct sl_reporter *r, const struct sl_feed_event *even
             " events came too fast to be logged; `starling members` shows the current state",
             r->cursor.lost);
     sl_event_line(&line, event);
-    if (event->type == SL_EVENT_SELF_ACCUSED && sl_alarms_has(&r->alarms, SL_ALARM_UNREACHED))
+    if (event->type == SL_EVENT_SELF_SUSPECTED &&
+        sl_alarms_has(&r->alarms, SL_ALARM_INBOUND_BLOCKED))
         line.level = SL_LOG_DEBUG; /* the alarm's line names the cause */
     if (line.text[0] != '\0')
         report_line(r, event, &line, now_ns);
@@ -134,9 +135,9 @@ static void report_left(struct sl_reporter *r, const struct sl_feed_event *event
     struct sl_node_info info = {0};
     r->node->stats(r->node->context, &stats);
     r->node->info(r->node->context, &info);
-    uint64_t informed = stats.engine.leave_told;
+    uint64_t informed = stats.engine.leave_notified_members;
     uint32_t others = sl_node_live_count(&info);
-    if (stats.engine.leave_lost != 0)
+    if (stats.engine.leave_incomplete != 0)
         sl_log_event_line(SL_LOG_WARNING, &about,
                           "has left before all its events were sent, so the last ones are lost; "
                           "after many events, wait some seconds before you stop the node");
@@ -179,20 +180,20 @@ static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info,
     uint32_t live = sl_node_live_count(info);
     r->knows_nobody = live <= 1;
     r->alone = info->phase == SL_PHASE_MEMBER && live == 1 && lost;
-    if (!(r->alone || stats->engine.cut_off != 0) || info->self.revoked)
-        sl_alarms_clear(&r->alarms, SL_ALARM_ALONE, NULL);
+    if (!(r->alone || stats->engine.isolated != 0) || info->self.revoked)
+        sl_alarms_clear(&r->alarms, SL_ALARM_ISOLATED, NULL);
     else if (!sl_alarms_has_no_link(&r->alarms))
-        sl_alarms_raise(&r->alarms, SL_ALARM_ALONE, "", 0, advice,
+        sl_alarms_raise(&r->alarms, SL_ALARM_ISOLATED, "", 0, advice,
                         "no other member answers this node");
-    if (sl_alarms_has(&r->alarms, SL_ALARM_ALONE))
-        sl_alarms_clear(&r->alarms, SL_ALARM_BYTE_CAP, NULL); /* only a consequence */
+    if (sl_alarms_has(&r->alarms, SL_ALARM_ISOLATED))
+        sl_alarms_clear(&r->alarms, SL_ALARM_BANDWIDTH_LIMITED, NULL); /* only a consequence */
 }
 
 static void report_reachability(struct sl_reporter *r, const struct sl_node_stats *stats,
                                 const struct sl_member_info *self)
 {
     if (stats->engine.unreachable == 0) {
-        sl_alarms_clear(&r->alarms, SL_ALARM_UNREACHED, NULL);
+        sl_alarms_clear(&r->alarms, SL_ALARM_INBOUND_BLOCKED, NULL);
         return;
     }
     const struct sl_endpoint *at = sl_endpoint_is_set(&self->v4) ? &self->v4 : &self->v6;
@@ -202,7 +203,7 @@ static void report_reachability(struct sl_reporter *r, const struct sl_node_stat
              "N; behind NAT, set port.advertise to the public address and forward its port to "
              "this node",
              at->port);
-    sl_alarms_raise(&r->alarms, SL_ALARM_UNREACHED, "", 0, advice,
+    sl_alarms_raise(&r->alarms, SL_ALARM_INBOUND_BLOCKED, "", 0, advice,
                     "members answer this node, but none of their probes reaches it at %s: they "
                     "see another address, or a firewall blocks incoming UDP",
                     sl_endpoint_text(at).text);
@@ -213,7 +214,7 @@ static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)
     r->long_gaps = gap_ns >= GAP_LONG_NS ? r->long_gaps + 1 : 0;
     if (r->long_gaps >= GAP_LOOKS)
         sl_alarms_raise(
-            &r->alarms, SL_ALARM_STATE_RATE, "", GAP_LASTS_NS,
+            &r->alarms, SL_ALARM_STATE_THROTTLED, "", GAP_LASTS_NS,
             "write less often or shorter values; or raise protocol.bandwidth_limit on all "
             "nodes, and restart them one by one",
             "the members write more than the byte cap carries, so changes of their "
@@ -249,12 +250,12 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
             r->drops.awake_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
         r->drops.is_alone = r->knows_nobody;
         sl_drop_watch_look(&r->drops, &r->alarms, stats.counters.drops, now_ns);
-        watch_state_rate(r, stats.engine.state_gap_ns);
+        watch_state_rate(r, stats.engine.state_throttle_delay_ns);
         report_reachability(r, &stats, &info.self);
         sl_swap_watch_look(&r->alarms, r->node, &info.self);
     }
     if (!sl_log_recover() || lost != r->log_lost)
-        sl_alarms_raise(&r->alarms, SL_ALARM_LOG_LOST, "", LOG_LOST_NS,
+        sl_alarms_raise(&r->alarms, SL_ALARM_LOGS_DROPPED, "", LOG_LOST_NS,
                         "see whether the program that reads stderr still runs",
                         "lines of log are lost, because stderr does not take them");
     r->log_lost = lost;
@@ -265,9 +266,9 @@ static void watch_clock(struct sl_reporter *r, uint64_t time_ns)
 {
     uint64_t now_s = time_ns / SL_SECOND_NS;
     if (now_s >= SL_GENERATION_EPOCH_S && now_s <= SL_GENERATION_START_MAX)
-        sl_alarms_clear(&r->alarms, SL_ALARM_CLOCK, NULL);
+        sl_alarms_clear(&r->alarms, SL_ALARM_CLOCK_INVALID, NULL);
     else
-        sl_alarms_raise(&r->alarms, SL_ALARM_CLOCK, "", 0, "set it (NTP, timedatectl)",
+        sl_alarms_raise(&r->alarms, SL_ALARM_CLOCK_INVALID, "", 0, "set it (NTP, timedatectl)",
                         "the clock of this host is decades off, and with it the times of log and "
                         "events");
 }

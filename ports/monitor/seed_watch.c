@@ -123,14 +123,14 @@ static void raise_silent(const struct sl_seed_watch *w, struct sl_alarms *t,
              "see whether a member runs there, with cluster.name = %.63s and %.30s, and whether "
              "VLAN, route and firewall let UDP port %u through",
              w->network.config->cluster_name, key, at->port);
-    sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0, advice, "'%.100s' does not answer at %s%s",
-                    s->text, sl_endpoint_text(at).text,
+    sl_alarms_raise(t, SL_ALARM_SEED_UNREACHABLE, s->text, 0, advice,
+                    "'%.100s' does not answer at %s%s", s->text, sl_endpoint_text(at).text,
                     w->gets_own_frames ? ", or leads to this node itself" : "");
 }
 
 static void raise_loop(struct sl_alarms *t, const struct sl_seed_state *s)
 {
-    sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0,
+    sl_alarms_raise(t, SL_ALARM_SEED_UNREACHABLE, s->text, 0,
                     "put members' own addresses into [join] seeds, not a balanced one; in "
                     "Kubernetes, use a headless Service",
                     "'%.100s' leads to this node itself: its own frames come back", s->text);
@@ -144,13 +144,14 @@ static void look_at(const struct sl_seed_watch *w, struct sl_alarms *t,
     struct sl_seed_verdict v = sl_seed_verdict(w->network, s);
     waits &= !(v.is_self && may_be_self);
     if (v.what[0] != '\0' && (waits || s->error != 0))
-        sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0, v.advice, "'%.100s' %s", s->text, v.what);
+        sl_alarms_raise(t, SL_ALARM_SEED_UNREACHABLE, s->text, 0, v.advice, "'%.100s' %s", s->text,
+                        v.what);
     else if (waits && w->gets_own_frames && !may_be_self && v.addresses == 1)
         raise_loop(t, s);
     else if (waits)
         raise_silent(w, t, s, &v.asked);
     else
-        sl_alarms_clear(t, SL_ALARM_SEED, s->text);
+        sl_alarms_clear(t, SL_ALARM_SEED_UNREACHABLE, s->text);
 }
 
 static bool is_there(const char *subject, const struct sl_seed_state *states, uint32_t count)
@@ -167,9 +168,10 @@ static void forget_others(struct sl_alarms *t, const struct sl_seed_state *state
 {
     for (uint32_t i = t->count; i-- > 0;) {
         const struct sl_alarm_now *alarm = &t->list[i];
-        if (alarm->kind == SL_ALARM_SEED && !is_there(alarm->shown.subject, states, count)) {
+        if (alarm->kind == SL_ALARM_SEED_UNREACHABLE &&
+            !is_there(alarm->shown.subject, states, count)) {
             struct sl_alarm gone = alarm->shown;
-            sl_alarms_clear(t, SL_ALARM_SEED, gone.subject);
+            sl_alarms_clear(t, SL_ALARM_SEED_UNREACHABLE, gone.subject);
         }
     }
 }
@@ -186,7 +188,7 @@ static bool has_waited(struct sl_seed_watch *w, const struct sl_alarms *t, enum 
                        uint32_t count, uint64_t now_ns)
 {
     bool joins = (phase == SL_PHASE_JOINING && !w->is_answered) ||
-                 (phase == SL_PHASE_ALONE && (count > 0 || w->is_manual));
+                 (phase == SL_PHASE_STANDALONE && (count > 0 || w->is_manual));
     bool is_first = phase == SL_PHASE_MEMBER && w->has_met_nobody;
     if (!(joins || is_first) || is_held_up(t)) {
         w->joining_since_ns = 0;
@@ -202,15 +204,16 @@ void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_alarms *t, enum sl_ph
 {
     bool waits = has_waited(w, t, phase, count, now_ns);
     if (w->has_key_mismatch)
-        sl_alarms_raise(t, SL_ALARM_JOINING, "", 0, "copy the key file from a running member",
+        sl_alarms_raise(t, SL_ALARM_NOT_JOINED, "", 0, "copy the key file from a running member",
                         "key mismatch: a seed sends packets under a key that this node lacks");
     else if (waits && phase != SL_PHASE_MEMBER)
-        sl_alarms_raise(t, SL_ALARM_JOINING, "", 0,
-                        w->is_manual ? MANUAL_JOIN_ADVICE
-                                     : "see each seed's reason in the alarms named seed",
+        sl_alarms_raise(t, SL_ALARM_NOT_JOINED, "", 0,
+                        w->is_manual
+                            ? MANUAL_JOIN_ADVICE
+                            : "see each seed's reason in the alarms named seed-unreachable",
                         "this node has not joined: no seed answers");
     else
-        sl_alarms_clear(t, SL_ALARM_JOINING, NULL);
+        sl_alarms_clear(t, SL_ALARM_NOT_JOINED, NULL);
     forget_others(t, states, count);
     for (uint32_t i = 0; i < count; i++)
         look_at(w, t, &states[i], waits, count > 1 || phase == SL_PHASE_MEMBER);

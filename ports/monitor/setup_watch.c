@@ -32,9 +32,9 @@ void sl_setup_watch_report(const struct sl_setup_watch *w, struct sl_alarms *ala
 {
     for (uint32_t key = 0; key < SL_SETUP_KEYS; key++) {
         if (w->names[key][0] == '\0')
-            sl_alarms_clear(alarms, SL_ALARM_SETTINGS, settings[key].key);
+            sl_alarms_clear(alarms, SL_ALARM_CONFIG_MISMATCH, settings[key].key);
         else
-            sl_alarms_raise(alarms, SL_ALARM_SETTINGS, settings[key].key, 0,
+            sl_alarms_raise(alarms, SL_ALARM_CONFIG_MISMATCH, settings[key].key, 0,
                             "give this key the same value at all nodes, and restart those that "
                             "you changed, one by one",
                             "member '%s' and this node differ in %s, so %s", w->names[key],

@@ -50,11 +50,11 @@ bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_alarms *t,
         w->started_ns = t->now_ns;
     const uint64_t lasted_ns = t->now_ns - w->started_ns;
     if (lasted_ns >= lasts_ns) {
-        sl_alarms_clear(t, SL_ALARM_NOT_SIGNED, NULL);
+        sl_alarms_clear(t, SL_ALARM_SIGNING_INCOMPLETE, NULL);
         return false;
     }
     advise(advice, sizeof(advice), s, is_settled(w, t->now_ns, s), lasts_ns - lasted_ns);
-    sl_alarms_raise(t, SL_ALARM_NOT_SIGNED, "", 0, advice,
+    sl_alarms_raise(t, SL_ALARM_SIGNING_INCOMPLETE, "", 0, advice,
                     "unsigned claims are accepted, so whoever has the cluster's key can speak "
                     "for every member");
     return true;

@@ -44,9 +44,9 @@ void sl_swap_watch_look(struct sl_alarms *alarms, const struct sl_node_access *n
         lead += swapped == m ? 1 : -1;
     }
     if (lead <= 0)
-        sl_alarms_clear(alarms, SL_ALARM_SWAPPED, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_PLANES_SWAPPED, NULL);
     else
-        sl_alarms_raise(alarms, SL_ALARM_SWAPPED, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_PLANES_SWAPPED, "", 0,
                         "exchange the sections [port] and [port.b] at the node that differs "
                         "from the others, and restart it; `starling members --paths` shows all",
                         "the two ports seem swapped: this node's address in plane b, %s, is in "

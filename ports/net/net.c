@@ -121,7 +121,7 @@ static enum sl_net_kind drop_cut_off(const struct sl_net *net, struct sl_net_rx 
                                      uint32_t bytes)
 {
     bool is_merged = upper == IPPROTO_UDP && bytes > net->mtu && net->mtu != 0;
-    return drop(rx, is_merged ? SL_DROP_IP_MERGED : SL_DROP_IP_MALFORMED);
+    return drop(rx, is_merged ? SL_DROP_GRO_COALESCED : SL_DROP_IP_MALFORMED);
 }
 
 static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struct rte_mbuf *m,
@@ -139,7 +139,7 @@ static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struc
 
     if (unlikely(!to_my_mac || !net->v4.set || memcmp(&ip->dst_addr, net->v4.address, 4) != 0) &&
         !may_be_bfd(net, to_my_mac, ip->next_proto_id, ip + 1, total - header))
-        return drop(rx, SL_DROP_IP_NOT_MINE);
+        return drop(rx, SL_DROP_IP_NOT_LOCAL);
     if (unlikely(ip->version_ihl != V4_NO_OPTIONS ||
                  (ip->fragment_offset &
                   rte_cpu_to_be_16(RTE_IPV4_HDR_MF_FLAG | RTE_IPV4_HDR_OFFSET_MASK))))
@@ -169,7 +169,7 @@ static enum sl_net_kind classify_nd(const struct sl_net *net, struct sl_net_rx *
     if (bytes < sizeof(*nd) || nd->code != 0 || ip->hop_limits != SL_ND_HOP_LIMIT)
         return drop(rx, SL_DROP_IP_MALFORMED);
     if (nd->type == SL_ND_SOLICITATION && !is_my_v6(net, nd->target))
-        return drop(rx, SL_DROP_IP_NOT_MINE);
+        return drop(rx, SL_DROP_IP_NOT_LOCAL);
     return SL_NET_NEIGHBOUR;
 }
 
@@ -184,7 +184,7 @@ static enum sl_net_kind classify_icmp6(const struct sl_net *net, struct sl_net_r
     if (icmp->icmp_type == SL_ND_SOLICITATION || icmp->icmp_type == SL_ND_ADVERTISEMENT)
         return classify_nd(net, rx, ip, bytes);
     if (!to_me)
-        return drop(rx, SL_DROP_IP_NOT_MINE);
+        return drop(rx, SL_DROP_IP_NOT_LOCAL);
     if (!sl_source_is_v6(sl_ipv6_source(ip)))
         return drop(rx, SL_DROP_IP_MALFORMED);
     if (icmp->icmp_type != SL_ICMP6_ECHO_REQUEST || icmp->icmp_code != 0)
@@ -236,7 +236,7 @@ static inline enum sl_net_kind classify_v6(const struct sl_net *net, const struc
         to_me = true;
     bool to_my_group = to[0] == 0xff && sl_nd_is_my_group(net, to);
     if (unlikely(!net->v6.set || (!to_me && !to_my_group)))
-        return drop(rx, SL_DROP_IP_NOT_MINE);
+        return drop(rx, SL_DROP_IP_NOT_LOCAL);
 
     rx->l3.is_v6 = true;
     rx->from = sl_endpoint_v6(sl_ipv6_source(ip), 0);
@@ -245,7 +245,7 @@ static inline enum sl_net_kind classify_v6(const struct sl_net *net, const struc
     if (ip->proto == IPPROTO_ICMPV6)
         return classify_icmp6(net, rx, ip, bytes, to_me);
     if (!to_me)
-        return drop(rx, SL_DROP_IP_NOT_MINE);
+        return drop(rx, SL_DROP_IP_NOT_LOCAL);
     return drop(rx, is_extension(ip->proto) ? SL_DROP_IP_FRAGMENT : SL_DROP_NOT_GOSSIP);
 }
 
@@ -267,7 +267,7 @@ static enum sl_net_kind classify_arp(const struct sl_net *net, const struct rte_
     memcpy(&mine, net->v4.address, sizeof(mine));
     if (!net->v4.set ||
         (data->arp_tip != mine && data->arp_tip != data->arp_sip && data->arp_sip != mine))
-        return drop(rx, SL_DROP_IP_NOT_MINE);
+        return drop(rx, SL_DROP_IP_NOT_LOCAL);
     return SL_NET_NEIGHBOUR;
 }
 

@@ -5,7 +5,7 @@
  * part of the name. A new figure needs no change here.
  *
  *   probes.started                -> starling_probes_started_total
- *   path.round_trip_ns            -> starling_path_round_trip_seconds
+ *   path.rtt_ns                   -> starling_path_rtt_seconds
  *   drops.count, reason CHECKSUM  -> starling_drops_total{reason="CHECKSUM"}
  *   classes.tx_bytes, class probe -> starling_class_tx_bytes_total{class="probe"}
  */

@@ -152,6 +152,48 @@ static void label_plane(struct sl_control_metric *m)
         memcpy(named, "a plane", strlen("a plane"));
 }
 
+/* The node reports these states as numbers. Prometheus gets one series per state instead. */
+static const struct state_set {
+    const char *metric, *label, *help;
+    const char *states[6]; /* indexed by the metric's value, and terminated by NULL */
+} state_sets[] = {
+    {"phase",
+     "phase",
+     "1 for this node's current phase, and 0 for the others",
+     {"standalone", "joining", "member", "leaving", "left"}},
+    {"policy.freshness",
+     "state",
+     "1 for the policy's current freshness, and 0 for the others",
+     {"fresh", "degraded", "stale"}},
+};
+
+static const struct state_set *find_state_set(const char *metric)
+{
+    for (size_t i = 0; i < SL_COUNT_OF(state_sets); i++) {
+        if (strcmp(state_sets[i].metric, metric) == 0)
+            return &state_sets[i];
+    }
+    return NULL;
+}
+
+static void put_state_set(struct output *out, const struct state_set *set,
+                          const struct sl_control_metric *m)
+{
+    const struct sl_metric_name name = sl_metric_name(m);
+    put_head(out, name.family, "gauge", "", set->help);
+    for (uint32_t i = 0; set->states[i] != NULL; i++)
+        printf("%s{%s=\"%s\"} %d\n", name.family, set->label, set->states[i], m->value == i);
+}
+
+/* The ID is formatted as in `starling keyring`. */
+static void put_primary_key(struct output *out, uint64_t id)
+{
+    put_head(out, out->is_openmetrics ? "starling_primary_key" : "starling_primary_key_info",
+             out->is_openmetrics ? "info" : "gauge", "",
+             "ID of the key that encrypts outgoing packets, or 0000 if encryption is off");
+    printf("starling_primary_key_info{id=\"%04" PRIx64 "\"} 1\n", id);
+}
+
 static void put_figures(struct output *out, struct sl_stats_read *stats)
 {
     for (uint32_t i = 0; i < stats->count; i++)
@@ -159,7 +201,12 @@ static void put_figures(struct output *out, struct sl_stats_read *stats)
     for (uint32_t i = 0; i < stats->count; i++) {
         if (!is_first(stats, i) || strstr(stats->metrics[i].name, OF_TIMES) != NULL)
             continue;
-        if (strstr(stats->metrics[i].name, OF_BUCKETS) != NULL)
+        const struct state_set *set = find_state_set(stats->metrics[i].name);
+        if (set != NULL)
+            put_state_set(out, set, &stats->metrics[i]);
+        else if (strcmp(stats->metrics[i].name, "keys.primary_id") == 0)
+            put_primary_key(out, stats->metrics[i].value);
+        else if (strstr(stats->metrics[i].name, OF_BUCKETS) != NULL)
             put_histogram(out, stats, i);
         else
             put_family(out, stats, i);
@@ -247,9 +294,9 @@ static void put_owners(struct output *out, const json_t *owners)
 {
     for (size_t i = 0; i < json_array_size(owners); i++) {
         const json_t *group = json_array_get(owners, i);
-        put_head(out, "starling_group_served", "gauge", "",
+        put_head(out, "starling_vip_owned", "gauge", "",
                  "1 if this node serves the group; the sum over all nodes should be 1");
-        put_label("starling_group_served{", "group", sl_json_text(group, "group"));
+        put_label("starling_vip_owned{", "group", sl_json_text(group, "group"));
         printf("} %d\n", sl_json_flag(group, "active"));
     }
 }
@@ -265,7 +312,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     int code = sl_cli_ask_info(cli, &info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &stats);
-    if (code == SL_CLI_OK && sl_stats_value(&stats, "owners.groups", "") > 0)
+    if (code == SL_CLI_OK && sl_stats_value(&stats, "vip.groups", "") > 0)
         code = sl_cli_try(cli, "vip", NULL, &owners);
     if (code != SL_CLI_OK)
         return code;

@@ -108,7 +108,7 @@ TEST_F(Keeper, AFactThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
         open();
         EXPECT_EQ(run(-error), 0);
         EXPECT_TRUE(heartbeat.is_complete);
-        EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_FACTS_REFUSED));
+        EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
         sl_authority_keeper_close(&keeper);
     }
 }
@@ -136,11 +136,11 @@ TEST_F(Keeper, AFactThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
     EXPECT_EQ(run(-ENOSPC), 0);
     sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(run(), 0);
-    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_FACTS_REFUSED));
+    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
     keeper.again_ns = 0;
     sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(run(), 1);
-    EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_FACTS_REFUSED));
+    EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
 TEST_F(Keeper, AFactThatMustWaitIsTriedAgain)
@@ -198,7 +198,7 @@ TEST_F(Keeper, AFileThatCannotBeWrittenIsAnAlarm)
     struct sl_fact_saver saver = {};
     open();
     sl_fact_saver_open(&saver, (folder.path + "/none/saved").c_str(), &keeper);
-    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_FACTS_UNSAVED));
+    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_SAVE_FAILED));
     sl_fact_saver_poll(&saver);
     sl_fact_saver_close(&saver);
 }
@@ -219,7 +219,7 @@ TEST_F(Keeper, AFactThatWaitsForEverDoesNotHoldUpTheHeartbeat)
         ASSERT_LT(++tries, 100);
         ASSERT_FALSE(commands.empty());
     }
-    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_FACTS_REFUSED));
+    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
 TEST_F(Keeper, ReadsAnEtcdOnlyWhileItIsARelay)
@@ -230,12 +230,12 @@ TEST_F(Keeper, ReadsAnEtcdOnlyWhileItIsARelay)
     is_relay = true;
     sl_authority_keeper_poll(&keeper);
     EXPECT_NE(keeper.source, nullptr);
-    while (!sl_alarms_has(&alarms, SL_ALARM_AUTHORITY))
+    while (!sl_alarms_has(&alarms, SL_ALARM_STORE_UNREACHABLE))
         sl_loop_turn(&loop, 1000);
     is_relay = false;
     sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(keeper.source, nullptr);
-    EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_AUTHORITY));
+    EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_STORE_UNREACHABLE));
 }
 } // namespace
 } // namespace authority

@@ -76,7 +76,7 @@ DEFECTS = {
     "drain_keeps_vip": [fault("draining", VIPS["vipa"].candidates), VIP_LOST, LATER],
     "vip_fails_over": [fault("kill", ["n3"]), VIP_LOST, LATER],
     "bfd_stays_up": [event("bfd-down")],
-    "no_false_alarm": [record("alarms", alarms={"forged": "text"})],
+    "no_false_alarm": [record("alarms", alarms={"auth-failed": "text"})],
     "no_storm": [record("traffic", bytes_per_s={"n1": 10**6})],
     "doctor_clean": [record("doctor", output="warning: loss: text")],
     "all_up": [snapshot(up=["n3"])],
@@ -95,7 +95,7 @@ DEFECTS = {
     "vips_served": [VIP_LOST, snapshot()],
     "owners_known": [snapshot(owners={"vipa": "n1"})],
     "bfd_up": [snapshot("n6", bfd=["down"])],
-    "alarms_clear": [snapshot(alarms={"alone": "text"})],
+    "alarms_clear": [snapshot(alarms={"isolated": "text"})],
 }
 
 

@@ -8,7 +8,7 @@ HOOKS = {
     "up-set": "list_members",
     "members": """case $STARLING_EVENT in
 up | down) echo "$STARLING_NAME $STARLING_EVENT" >>hook.out ;;
-compare) list_members ;;
+resync) list_members ;;
 esac""",
 }
 

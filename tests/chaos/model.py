@@ -148,9 +148,9 @@ class Model:
                 process.received.add(record["payload"])
             case "joined":
                 process.joined = self.now
-            case "cut-off":
+            case "isolated":
                 process.isolated_until = self.now + ISOLATION_HOLD_S
-            case "in-reach":
+            case "reconnected":
                 process.isolated_until = self.now
 
 

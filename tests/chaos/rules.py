@@ -15,9 +15,9 @@ MAX_FD_GROWTH = 10
 
 HARMLESS_TO_VIPS = {"rotate_key", "kill_etcd", "fill_disk", "move_vips"}
 # No fault gives a reason for these alarms.
-FALSE_ALARMS = set("""name-conflict table-full address-conflict planes-swapped other-cluster settings-differ state-full
-    not-sealed not-signed forged key-file certificate bad-fact facts-lost stores-differ facts-refused address-shared
-    owners-differ fence pmtu-short state-rate kernel-address""".split())
+FALSE_ALARMS = set("""name-conflict member-limit address-conflict planes-swapped cluster-mismatch config-mismatch state-full
+    encryption-mismatch signing-incomplete auth-failed key-file-invalid cert-expiring policy-invalid policy-lost store-mismatch policy-rejected duplicate-vip
+    failover-mismatch fence-failed pmtu-reduced state-throttled kernel-address-conflict""".split())
 SLOW_ALARMS = {"key-unknown"}  # these last for a minute, so only the final check waits for them
 HOST_FINDINGS = {"overload", "clock-sync", "clock-source", "kernel-drops", "arp-table", "cpu-contention", "governor"}
 

@@ -187,10 +187,10 @@ class Faults(unittest.TestCase):
 
     @contextlib.contextmanager
     def second_opinion_objects(self):
-        before = cases("r2_answers")
+        before = cases("kubelet_reachable")
         with self.no_endpoint_is_removed():
             yield
-        self.assertGreater(cases("r2_answers"), before)
+        self.assertGreater(cases("kubelet_reachable"), before)
 
     def pause(self, pid):
         os.kill(pid, signal.SIGSTOP)
@@ -384,9 +384,9 @@ class Faults(unittest.TestCase):
 
     def test_two_of_three_machines_are_left_to_kubernetes(self):
         with self.no_endpoint_is_removed():
-            before = cases("r4_many")
+            before = cases("mass_failure")
             cluster.shell("ip link set n2 down; ip link set n3 down")
-            wait_for("R4 objects", lambda: cases("r4_many") > before)
+            wait_for("R4 objects", lambda: cases("mass_failure") > before)
             cluster.shell("ip link set n2 up; ip link set n3 up")
 
     # The last one by its name.

@@ -263,7 +263,7 @@ TEST(Agent, SaysWhyItDoesNotJoinAndIsInNoPool)
     EXPECT_EQ(wrong.Wait(), -EHOSTUNREACH);
     EXPECT_TRUE(strstr(wrong.why, ("does not answer at " + a.At()).c_str())) << wrong.why;
     EXPECT_TRUE(a.Sees(SL_EVENT_LOG, "a key that this node does not have"));
-    EXPECT_TRUE(asked.Sees(SL_EVENT_LOG, "joining: "));
+    EXPECT_TRUE(asked.Sees(SL_EVENT_LOG, "not-joined: "));
     EXPECT_EQ(asked.Wait(), -ENOKEY);
     EXPECT_TRUE(lost.Sees(SL_EVENT_LOG, "cannot be resolved"));
     EXPECT_EQ(twin.Wait(), -EEXIST) << twin.why;
@@ -302,7 +302,7 @@ TEST(Agent, HasNotJoinedWhileItRefusesAllMembers)
     ASSERT_EQ(a.Start(), 0);
     ASSERT_EQ(b.Start(a.At()), 0) << b.why;
     sl_pool *pool = b.Pool();
-    ASSERT_TRUE(b.Sees(SL_EVENT_LOG, "not-signed: "));
+    ASSERT_TRUE(b.Sees(SL_EVENT_LOG, "signing-incomplete: "));
     EXPECT_EQ(b.Wait(), -EKEYREJECTED);
     EXPECT_EQ(sl_pool_pick_id(pool, 1), 0u);
     ASSERT_EQ(c.Start(b.At()), 0);
@@ -369,7 +369,7 @@ TEST(Agent, FollowsItsKeyFileFromAnyFolderAndSurvivesABadOne)
     ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "has changed"));
     dir.write("keys", "nonsense");
     ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "keeps its keys"));
-    EXPECT_NE(AlarmText(a.Node(), "key-file"), "");
+    EXPECT_NE(AlarmText(a.Node(), "key-file-invalid"), "");
     ASSERT_EQ(b.Start(a.At()), 0);
     EXPECT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
 }

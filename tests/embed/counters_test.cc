@@ -25,12 +25,12 @@ TEST(EmbeddedCounters, SayWhatTheNodeDoes)
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
-    EXPECT_EQ(0u, Counter(a, "drops.count", "NOT_SEALED"));
+    EXPECT_EQ(0u, Counter(a, "drops.count", "UNENCRYPTED"));
     clear.Start({&a});
     network.Run(1000);
-    EXPECT_GT(Counter(a, "drops.count", "NOT_SEALED"), 0u);
+    EXPECT_GT(Counter(a, "drops.count", "UNENCRYPTED"), 0u);
     EXPECT_GT(Counter(a, "probes.started"), 0u);
     EXPECT_GT(Counter(a, "records.pings_answered"), 0u) << "by the fast path";
-    EXPECT_EQ(1u, Counter(a, "keys.held"));
-    EXPECT_EQ(0u, Counter(clear, "keys.held"));
+    EXPECT_EQ(1u, Counter(a, "keys.installed"));
+    EXPECT_EQ(0u, Counter(clear, "keys.installed"));
 }

@@ -73,7 +73,7 @@ TEST(Message, ItsReceiverChecksLengthSenderAndReceiver)
     network.Run(10);
     EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 2u);
     EXPECT_EQ(Drops(b, SL_DROP_RECORD_MALFORMED), 3u);
-    EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REFUSED), 2u);
+    EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REJECTED), 2u);
 }
 
 TEST(Message, ForEarlierGenerationIsRefused)
@@ -85,7 +85,7 @@ TEST(Message, ForEarlierGenerationIsRefused)
     Forge(a, b, IdOf(b), 30, 0, 0, 1);
     network.Run(10);
     EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 0u);
-    EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REFUSED), 1u);
+    EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REJECTED), 1u);
 }
 
 TEST(Message, CannotBeReplayedAfterRestartInSameSecond)
@@ -119,7 +119,7 @@ TEST(Message, WithUnknownTopicOrCriticalFlagIsRefused)
     Forge(a, b, IdOf(b), 100, 0, 64);
     network.Run(10);
     EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 1u);
-    EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REFUSED), 2u);
+    EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REJECTED), 2u);
     EXPECT_EQ(Drops(b, SL_DROP_RECORD_MALFORMED), 2u);
 }
 
@@ -153,13 +153,13 @@ TEST(Message, NeedsThePairsKeyWhereMembersSign)
     Forge(b, a, IdOf(a), 20);
     network.Run(10);
     EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent);
-    EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_REFUSED), 1u);
+    EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_REJECTED), 1u);
 
     /* Secrets of other members can displace this one. A frame then goes under the group key. */
     sl_pairs_wipe(b.node->sealing->node.pairs);
     sl_pair_keys_forget(&b.node->sealing->seal.pair_keys);
     ASSERT_EQ(Send(b, IdOf(a), 8), 0);
-    ASSERT_TRUE(network.Until([&] { return Drops(a, SL_DROP_MESSAGE_REFUSED) == 2; }));
+    ASSERT_TRUE(network.Until([&] { return Drops(a, SL_DROP_MESSAGE_REJECTED) == 2; }));
     EXPECT_EQ(memmem(a.node->own->input->records, 28, "pppppppp", 8), nullptr);
     ASSERT_EQ(Send(b, IdOf(a), 8), 0);
     network.Run(10);

@@ -52,8 +52,8 @@ TEST_F(NodeAlarms, JoiningIsListedAndLoggedUntilASeedReplies)
 {
     sl_node_alarm alarm = {};
     b.Start({&a});
-    ASSERT_TRUE(Becomes(b, "joining", true));
-    EXPECT_TRUE(Logs(b, "joining: "));
+    ASSERT_TRUE(Becomes(b, "not-joined", true));
+    EXPECT_TRUE(Logs(b, "not-joined: "));
     EXPECT_EQ(sl_node_alarms(nullptr, nullptr, 0), -EBADF);
     EXPECT_EQ(sl_node_alarms(b.node, nullptr, 1), -EINVAL);
     EXPECT_EQ(sl_node_alarms(b.node, &alarm, 1), -EINVAL);
@@ -62,8 +62,8 @@ TEST_F(NodeAlarms, JoiningIsListedAndLoggedUntilASeedReplies)
     EXPECT_TRUE(alarm.is_error);
     EXPECT_NEAR(alarm.since_ns / 1e9, kNowS + 3, 1);
     a.Start();
-    ASSERT_TRUE(Becomes(b, "joining", false));
-    EXPECT_TRUE(Logs(b, "over (joining)"));
+    ASSERT_TRUE(Becomes(b, "not-joined", false));
+    EXPECT_TRUE(Logs(b, "over (not-joined)"));
 }
 
 TEST_F(NodeAlarms, ExpiringCertificateIsReportedUntilRenewed)
@@ -71,9 +71,9 @@ TEST_F(NodeAlarms, ExpiringCertificateIsReportedUntilRenewed)
     const Credentials expiring("a", 1, kNowS, 86400), renewed("a", 1, kNowS, 90 * 86400);
     expiring.Give(a.options);
     a.Start();
-    ASSERT_TRUE(Becomes(a, "certificate", true));
+    ASSERT_TRUE(Becomes(a, "cert-expiring", true));
     ASSERT_EQ(sl_node_set_certificate(a.node, renewed.texts[2].c_str(), nullptr), 0);
-    EXPECT_TRUE(Becomes(a, "certificate", false));
+    EXPECT_TRUE(Becomes(a, "cert-expiring", false));
 }
 
 TEST_F(NodeAlarms, UnsignedNodeAmongSignersReportsItAndTakesNoTraffic)
@@ -84,7 +84,7 @@ TEST_F(NodeAlarms, UnsignedNodeAmongSignersReportsItAndTakesNoTraffic)
     a.Start();
     b.Start({&a});
     c.Start({&a});
-    EXPECT_TRUE(Becomes(c, "not-signed", true));
+    EXPECT_TRUE(Becomes(c, "signing-incomplete", true));
     EXPECT_FALSE(c.Sees(c));
 }
 
@@ -95,7 +95,7 @@ TEST_F(NodeAlarms, NodeWithoutRequiredCertificateReportsItAndTakesNoTraffic)
     b.options.node_key = of_b.texts[0].c_str();
     a.Start();
     b.Start({&a});
-    EXPECT_TRUE(Becomes(b, "not-signed", true));
+    EXPECT_TRUE(Becomes(b, "signing-incomplete", true));
     EXPECT_FALSE(b.Sees(b));
 }
 
@@ -131,7 +131,7 @@ TEST_P(ReplacedSigningKey, KeepsTheNodeOutOfServiceUntilItsNameIsForgotten)
 {
     RestartWithNewKey();
     EXPECT_FALSE(network.Until([&] { return c.Sees(c); }, 20000));
-    EXPECT_TRUE(Becomes(c, "unreached", true));
+    EXPECT_TRUE(Becomes(c, "inbound-blocked", true));
     EXPECT_TRUE(network.Until([&] { return c.Sees(c) && a.Sees(c); }, 240000));
 }
 
@@ -165,17 +165,17 @@ TEST_F(NodeAlarms, UnsignedNodeStaysUpWhileSignersAcceptIt)
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return b.Sees(b) && b.Sees(a); }));
     EXPECT_FALSE(network.Until([&] { return !b.Sees(b); }, 5000));
-    EXPECT_NE(AlarmText(a.node, "not-signed"), "");
+    EXPECT_NE(AlarmText(a.node, "signing-incomplete"), "");
 }
 
 TEST_F(NodeAlarms, DifferingSettingNamesTheMember)
 {
     b.options.max_pause_ns = 70000000;
     a.Start();
-    EXPECT_EQ(AlarmText(a.node, "settings-differ"), "");
+    EXPECT_EQ(AlarmText(a.node, "config-mismatch"), "");
     b.Start({&a});
-    ASSERT_TRUE(Becomes(a, "settings-differ", true));
-    EXPECT_TRUE(Logs(a, "settings-differ: member 'b'"));
+    ASSERT_TRUE(Becomes(a, "config-mismatch", true));
+    EXPECT_TRUE(Logs(a, "config-mismatch: member 'b'"));
 }
 
 TEST_F(NodeAlarms, DroppedMessagesRaiseAlarmUntilSendersSlowDown)
@@ -186,13 +186,13 @@ TEST_F(NodeAlarms, DroppedMessagesRaiseAlarmUntilSendersSlowDown)
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
-    for (int i = 0; i < 5000 && AlarmText(a.node, "message-rate").empty(); i++) {
+    for (int i = 0; i < 5000 && AlarmText(a.node, "messages-dropped").empty(); i++) {
         sl_node_send(b.node, network.now_ns, sl_node_member_id(b.node, "a"), payload,
                      sizeof(payload), 0);
         network.Run(2);
     }
-    EXPECT_TRUE(Logs(a, "message-rate: received messages exceed"));
-    EXPECT_TRUE(Becomes(a, "message-rate", false));
+    EXPECT_TRUE(Logs(a, "messages-dropped: received messages exceed"));
+    EXPECT_TRUE(Becomes(a, "messages-dropped", false));
 }
 
 TEST_F(NodeAlarms, OutgrownPoolIsReportedUntilItIsRecreated)
@@ -208,7 +208,7 @@ TEST_F(NodeAlarms, OutgrownPoolIsReportedUntilItIsRecreated)
         options.table_size = table_size;
         ASSERT_EQ(sl_pool_create(a.node, &options, &pool), 0);
         Refresh(pool);
-        EXPECT_EQ(AlarmText(a.node, "pool-outgrown").empty(), table_size == 251);
+        EXPECT_EQ(AlarmText(a.node, "pool-undersized").empty(), table_size == 251);
         sl_pool_destroy(pool);
     }
 }
@@ -230,11 +230,11 @@ TEST_F(NodeAlarms, MissingVotersRaiseLeaseAlarmsUntilTheyStart)
     config.context = &network;
     config.read_clock = [](void *context) { return static_cast<Network *>(context)->now_ns; };
     a.options.ownership = b.options.ownership = c.options.ownership = &config;
-    const auto names = {"no-owner", "no-majority", "witness", "no-such-member"};
+    const auto names = {"no-owner", "no-quorum", "voter-unreachable", "unknown-member"};
     ASSERT_NO_FATAL_FAILURE(a.Start());
     for (const char *name : names)
         EXPECT_TRUE(Becomes(a, name, true)) << name;
-    EXPECT_EQ(AlarmText(a.node, "witness"), "witness 'b' does not answer");
+    EXPECT_EQ(AlarmText(a.node, "voter-unreachable"), "witness 'b' does not answer");
     b.Start({&a});
     c.Start({&a});
     for (const char *name : names)

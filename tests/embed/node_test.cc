@@ -56,8 +56,7 @@ TEST(EmbeddedNode, ThatBeganWithoutSeedsWaitsForItsNameAndThenTakesIt)
     later.options.unix_time_ns += 3000000000;
     later.Start();
     ASSERT_EQ(0, sl_node_join(later.node, network.now_ns, &a.endpoint, 1));
-    ASSERT_TRUE(
-        network.Until([&] { return later.Count(SL_EVENT_CONFLICT_YIELD, later.name) > 0; }));
+    ASSERT_TRUE(network.Until([&] { return later.Count(SL_EVENT_NAME_IN_USE, later.name) > 0; }));
     first.Kill();
     EXPECT_TRUE(network.Until([&] { return later.Sees(a); }, 60000));
 }

@@ -143,6 +143,6 @@ TEST(EmbeddedOptions, BoundTheNumberOfMembers)
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
     c.Start({&a});
-    EXPECT_TRUE(network.Until([&] { return a.Count(SL_EVENT_MEMBERS_FULL, a.name) > 0; }));
+    EXPECT_TRUE(network.Until([&] { return a.Count(SL_EVENT_MEMBER_LIMIT, a.name) > 0; }));
     EXPECT_FALSE(a.Sees(c));
 }

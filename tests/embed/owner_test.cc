@@ -8,7 +8,7 @@ TEST_F(Owner, TheBestCandidateServesOnceTheWitnessesHaveWaited)
 {
     Start();
     Run(3900);
-    EXPECT_EQ(d.Why(), "witnesses-wait");
+    EXPECT_EQ(d.Why(), "voters-not-ready");
     EXPECT_LT(Until([&] { return d.Serves(); }), 120u);
     EXPECT_EQ(Run(2000), 0u);
     EXPECT_TRUE(sl_owner_may_serve(sl_owner_deadline(d.node, 0), network.now_ns));
@@ -19,7 +19,7 @@ TEST_F(Owner, TheBestCandidateServesOnceTheWitnessesHaveWaited)
     EXPECT_EQ(e.Last(SL_EVENT_VIP_MOVED), "d vip standby");
     EXPECT_EQ(a.Last(SL_EVENT_VIP_MOVED), "d vip standby");
     EXPECT_EQ(e.Count(SL_EVENT_VIP_MOVED, "d"), 1u);
-    EXPECT_EQ(a.Why() + " " + d.Why() + " " + e.Why(), "no-candidate majority standby");
+    EXPECT_EQ(a.Why() + " " + d.Why() + " " + e.Why(), "not-candidate majority standby");
 }
 
 /* At the shortest promise, an owner sends 2^31 ASKs in less than two years. */
@@ -40,7 +40,7 @@ TEST_F(Owner, AnOwnerThatIsCutOffStopsBeforeTheNextBeginsAndDoesNotTakeTheGroupB
     Until([&] { return e.Serves(); });
     Run(500);
     EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip expired");
-    EXPECT_EQ(d.Why(), "no-majority");
+    EXPECT_EQ(d.Why(), "no-quorum");
     network.cut.clear();
     EXPECT_EQ(Run(3000), 0u);
     EXPECT_TRUE(e.Serves());
@@ -196,7 +196,7 @@ TEST_F(Owner, WitnessesRefuseAnotherListWithTheirVersion)
     d.config.voters = List(1, "abe");
     Start();
     Until([&] { return e.Serves(); });
-    EXPECT_EQ(d.Why(), "other-list");
+    EXPECT_EQ(d.Why(), "voter-mismatch");
     Run(1000);
     const sl_owner_voters next = List(2, "abce");
     EXPECT_EQ(sl_owner_set_voters(d.node, network.now_ns, &next), -EAGAIN);
@@ -210,7 +210,7 @@ TEST_F(Owner, AnOwnerSaysThatAWitnessWhichItNeedsHasAnotherList)
     a.config.voters = List(1, "ace");
     a.Start({&c});
     Run(1000);
-    EXPECT_EQ(d.Why(), "other-list");
+    EXPECT_EQ(d.Why(), "voter-mismatch");
 }
 
 TEST_F(Owner, AWitnessThatCameByACheckedStepCannotHoldACandidateBack)
@@ -232,7 +232,7 @@ TEST_F(Owner, AWitnessThatCameByACheckedStepCannotHoldACandidateBack)
 TEST_F(Owner, AnOwnerGivesItsPromisesBackThreeTimes)
 {
     Form();
-    const uint64_t *asks = &sl_engine_stats(d.node->engine)->owners_asks, before = *asks;
+    const uint64_t *asks = &sl_engine_stats(d.node->engine)->vip_vote_requests, before = *asks;
     ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
     Run(11);
     EXPECT_EQ(*asks - before, 3u);
@@ -260,7 +260,7 @@ TEST_F(Owner, ACandidateThatStartsWithOtherWitnessesDoesNotBecomeASecondOwner)
             member->Start({&a});
         }
         EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 6000)) << version;
-        EXPECT_EQ(e.Why(), "other-list");
+        EXPECT_EQ(e.Why(), "voter-mismatch");
     }
     d.Kill();
     Until([&] { return e.Serves(); });
@@ -367,7 +367,7 @@ TEST_F(Owner, AnOwnerAsksAgainSoonIfTheWitnessesThatAnswerPromiseTooLittle)
     const uint64_t before_ns = d.fence_ns;
     Until([&] { return d.fence_ns != before_ns; });
     /* The next three regular ASKs are all that the lease has time for. */
-    const uint64_t *asks = &sl_engine_stats(d.node->engine)->owners_asks, last = *asks + 3;
+    const uint64_t *asks = &sl_engine_stats(d.node->engine)->vip_vote_requests, last = *asks + 3;
     network.cut = {{&b, &d}};
     EXPECT_EQ(Until([&] { return *asks >= last; }) + Run(3), 0u);
     network.cut.clear();

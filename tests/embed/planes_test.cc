@@ -137,7 +137,7 @@ TEST(StandIns, OfTwoNodesWithOneNameTheLaterOneWaits)
     later.options.unix_time_ns += 3000000000;
     StartWithout(0, later, a, network.now_ns);
     network.Run(20000);
-    EXPECT_EQ(later.Count(SL_EVENT_CONFLICT_YIELD, later.name), 1u);
+    EXPECT_EQ(later.Count(SL_EVENT_NAME_IN_USE, later.name), 1u);
     EXPECT_EQ(later.Count(SL_EVENT_SELF_JOINED, later.name), 0u);
     const uint64_t id = sl_node_member_id(a.node, "b");
     auto member = Sized<sl_member>();
@@ -174,7 +174,7 @@ TEST(StandIns, WithIpv6ANameIsNotTakenFromItsHolderIfOnlyOneOfTheTwoHasAStandIn)
         later.options.unix_time_ns += 3000000000;
         start(later, is_of_later);
         network.Run(20000);
-        EXPECT_EQ(later.Count(SL_EVENT_CONFLICT_YIELD, later.name), 1u);
+        EXPECT_EQ(later.Count(SL_EVENT_NAME_IN_USE, later.name), 1u);
         EXPECT_EQ(later.Count(SL_EVENT_SELF_JOINED, later.name), 0u);
         auto member = Sized<sl_member>();
         ASSERT_TRUE(sl_node_member(a.node, sl_node_member_id(a.node, "b"), &member));
@@ -192,8 +192,8 @@ TEST(StandIns, OfTwoNodesWithOneNameThatStartTogetherOneWaits)
     StartWithout(0, one, a, network.now_ns);
     StartWithout(0, other, a, network.now_ns);
     network.Run(30000);
-    EXPECT_EQ(one.Count(SL_EVENT_CONFLICT_YIELD, one.name) +
-                  other.Count(SL_EVENT_CONFLICT_YIELD, other.name),
+    EXPECT_EQ(one.Count(SL_EVENT_NAME_IN_USE, one.name) +
+                  other.Count(SL_EVENT_NAME_IN_USE, other.name),
               1u);
 }
 

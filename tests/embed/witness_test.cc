@@ -69,11 +69,11 @@ TEST_F(Owner, WhereMembersSignOnlyThePairsKeyCounts)
     }
     Form();
     const auto *stats = sl_engine_stats(a.node->engine);
-    const uint64_t before = stats->owners_grants;
+    const uint64_t before = stats->vip_vote_replies;
     Ask(d, 1, 1, true, Group("other"), true);
-    EXPECT_EQ(stats->owners_grants, before);
+    EXPECT_EQ(stats->vip_vote_replies, before);
     Ask(d, 1, 1, true, Group("other"), false);
-    EXPECT_EQ(stats->owners_grants, before + 1);
+    EXPECT_EQ(stats->vip_vote_replies, before + 1);
 }
 
 TEST_F(Owner, AWitnessPromisesEachNameAndEachAddressToOneAsker)

@@ -39,7 +39,7 @@ TEST_F(Alone, IsNotCutOffWhileItsGatewayAnswers)
     ASSERT_TRUE(formed(cluster));
     crash_others(cluster);
     EXPECT_TRUE(finds_others_dead(*cluster[0]));
-    EXPECT_FALSE(cluster[0]->reported("cut-off", "n1"));
+    EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
 TEST_F(Alone, IsNotCutOffWhileAHostAnswersThatSpokeToIt)
@@ -49,7 +49,7 @@ TEST_F(Alone, IsNotCutOffWhileAHostAnswersThatSpokeToIt)
     net().bash("ip netns exec \"${LAB}4\" ping -c 1 -W 10 10.77.0.1");
     crash_others(cluster);
     EXPECT_TRUE(finds_others_dead(*cluster[0]));
-    EXPECT_FALSE(cluster[0]->reported("cut-off", "n1"));
+    EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
 /* There the kernel answers for a machine whose node is gone, and nobody for one without power. */
@@ -61,7 +61,7 @@ TEST_F(Alone, IsNotCutOffOnTheMachinesAddressWhetherTheOthersCrashOrLoseTheirPow
     cluster[1]->crash();
     net().bash("lab_isolate 3");
     EXPECT_TRUE(finds_others_dead(*cluster[0]));
-    EXPECT_FALSE(cluster[0]->reported("cut-off", "n1"));
+    EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
 /* Many machines have their default route in another network than the one of their cluster. */
@@ -71,7 +71,7 @@ TEST_F(Alone, IsCutOffThoughAGatewayOfAnotherNetworkAnswers)
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
     ASSERT_TRUE(formed(cluster));
     net().bash("lab_isolate 1");
-    EXPECT_TRUE(await("n1 is cut off", [&] { return cluster[0]->reported("cut-off", "n1"); }));
+    EXPECT_TRUE(await("n1 is cut off", [&] { return cluster[0]->reported("isolated", "n1"); }));
     EXPECT_FALSE(cluster[0]->reported("dead", "n2"));
 }
 
@@ -95,7 +95,7 @@ TEST_F(Alone, IsNotCutOffWhileItsGatewayAnswersOverIpv6Alone)
     cluster[1]->crash();
     net().bash("lab_isolate 3");
     EXPECT_TRUE(finds_others_dead(*cluster[0]));
-    EXPECT_FALSE(cluster[0]->reported("cut-off", "n1"));
+    EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
 TEST_F(Alone, IsCutOffIfTheOthersMachinesAnswerAndOnlyGossipIsLost)
@@ -106,7 +106,7 @@ TEST_F(Alone, IsCutOffIfTheOthersMachinesAnswerAndOnlyGossipIsLost)
                "$nft add table bridge gossip\n"
                "$nft 'add chain bridge gossip lost { type filter hook forward priority 0; }'\n"
                "$nft add rule bridge gossip lost udp dport 7947-8000 drop");
-    EXPECT_TRUE(await("n1 is cut off", [&] { return cluster[0]->reported("cut-off", "n1"); }));
+    EXPECT_TRUE(await("n1 is cut off", [&] { return cluster[0]->reported("isolated", "n1"); }));
     EXPECT_FALSE(cluster[0]->reported("dead", "n2"));
 }
 } // namespace

@@ -390,7 +390,7 @@ TEST_F(Keys, MembersThatSignChangeOneByOneAndLoseNoFrame)
         ASSERT_TRUE(gets_safe(n(1), ids));
     }
     for (const auto &node : cluster) {
-        EXPECT_EQ(node->dropped("KEY_UNKNOWN") + node->dropped("FORGED"), 0) << node->name;
+        EXPECT_EQ(node->dropped("KEY_UNKNOWN") + node->dropped("AUTH_FAILED"), 0) << node->name;
         EXPECT_EQ(suspicions_of(*node), 0) << node->name;
     }
 }
@@ -429,7 +429,7 @@ TEST_F(Keys, ANodeThatGetsAWrongKeySaysSoAndReturnsWithTheRightOne)
     EXPECT_TRUE(waits_for(n(1), "n2 dead"));
     give(2, old_key.line);
     EXPECT_TRUE(formed(cluster));
-    EXPECT_TRUE(n(2).recovers("alone"));
+    EXPECT_TRUE(n(2).recovers("isolated"));
 }
 
 TEST_F(Keys, ABadOrMissingFileChangesNothingAndIsAnAlarmUntilItIsMended)
@@ -441,7 +441,7 @@ TEST_F(Keys, ABadOrMissingFileChangesNothingAndIsAnAlarmUntilItIsMended)
     fs::remove(n(2).keys);
     EXPECT_TRUE(n(2).says({"info"}, "there is none"));
     give(2, old_key.line);
-    EXPECT_TRUE(n(2).recovers("key-file"));
+    EXPECT_TRUE(n(2).recovers("key-file-invalid"));
     EXPECT_TRUE(gets_safe(n(2), old_key.id));
     EXPECT_EQ(suspicions_of(n(1)), 0);
 }
@@ -469,7 +469,7 @@ TEST_F(Keys, ANodeInTheClearAndTheSealedOnesSayWhyTheyDoNotMeet)
     Flags flags = PATIENT;
     flags.push_back("--security.encryption=off");
     clear.start(flags);
-    EXPECT_TRUE(n(1).says({"info"}, "not-sealed"));
+    EXPECT_TRUE(n(1).says({"info"}, "encryption-mismatch"));
     EXPECT_EQ(clear.info("security"), "off");
     EXPECT_NE(clear.ask({"keyring"})->out().find("security.encryption = off"), std::string::npos);
 }

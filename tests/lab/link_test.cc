@@ -76,7 +76,7 @@ TEST_F(Link, DownAndUpIsToldAndNobodyIsAccusedMeanwhile)
     EXPECT_TRUE(cluster[1]->reported("link-up", "n2"));
     expect_clean_ends(cluster);
     EXPECT_NE(cluster[1]->process().err().find("the link is down"), std::string::npos);
-    EXPECT_NE(cluster[1]->process().err().find("over (link)"), std::string::npos);
+    EXPECT_NE(cluster[1]->process().err().find("over (link-down)"), std::string::npos);
 }
 
 TEST_F(Link, ANodeStartsWhileItIsDownSaysSoAndJoinsWhenItIsUp)
@@ -128,7 +128,7 @@ TEST_F(Link, TheNodesOwnAddressAtTheKernelIsAnAlarmWhileItIsThere)
     EXPECT_TRUE(said("the kernel has this node's address 10.77.0.2 on eth0"));
     EXPECT_EQ(node.process().err().find("10.99.0.1"), std::string::npos);
     ip("address flush dev eth0");
-    EXPECT_TRUE(said("over (kernel-address)"));
+    EXPECT_TRUE(said("over (kernel-address-conflict)"));
 }
 
 /* The node works on, and would find out only at its next start, perhaps months later. */
@@ -231,9 +231,9 @@ TEST_F(Link, QueuesThatAfXdpDoesNotReadAreNamedUntilTheCardHasFewer)
     doctor.ends();
     EXPECT_NE(doctor.out().find("would read only 1 of"), std::string::npos) << doctor.out();
     node.start();
-    ASSERT_TRUE(node.suffers("xdp"));
+    ASSERT_TRUE(node.suffers("xdp-bypassed"));
     net().bash("ip netns exec ${LAB}2 ethtool -L eth0 rx 1");
-    EXPECT_TRUE(node.recovers("xdp"));
+    EXPECT_TRUE(node.recovers("xdp-bypassed"));
 }
 
 TEST_F(Link, AnInterfaceMadeAgainThatDoesNotServeIsTriedAgain)

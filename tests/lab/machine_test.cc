@@ -66,10 +66,10 @@ TEST_F(Machine, GetsItsAddressLateAndAnotherOneAndItsNodeFollows)
     address(2, "add 10.77.0.2/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
     address(2, "delete 10.77.0.2/24");
-    EXPECT_TRUE(late.suffers("link"));
+    EXPECT_TRUE(late.suffers("link-down"));
     address(2, "add 10.77.0.22/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.22"));
-    EXPECT_TRUE(late.recovers("link"));
+    EXPECT_TRUE(late.recovers("link-down"));
     EXPECT_TRUE(late.alive({"n1", "n2"}));
 }
 
@@ -124,7 +124,7 @@ TEST_F(Machine, GetsItsInterfaceAnewAndItsNodeGoesOn)
                "ip -n \"${LAB}2\" link add eth0 type veth peer name p2 netns \"${LAB}sw\"\n"
                "ip -n \"${LAB}sw\" link set p2 master br0 up\n"
                "ip -n \"${LAB}2\" link set eth0 up");
-    EXPECT_TRUE(bound.suffers("link"));
+    EXPECT_TRUE(bound.suffers("link-down"));
     EXPECT_TRUE(await("n2 is dead", [&] { return first.status_of("n2") == "dead"; }));
     address(2, "add 10.77.0.2/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
@@ -190,7 +190,7 @@ TEST_F(Machine, LacksTheFamilyOfANamedSeedAndItsNodeKeepsItsAddress)
     Node node(net(), 1, "udp");
     node.start({"--port.address=", "--join.seeds=seed"}, with_seed_at("fd77::9"));
     EXPECT_TRUE(node.logs("has only IPv6, and this node has none"));
-    EXPECT_EQ(node.alarm("link"), "");
+    EXPECT_EQ(node.alarm("link-down"), "");
 }
 
 TEST_F(Machine, HasATemporaryIpv6AddressAndItsNodeTakesTheStableOne)
@@ -215,10 +215,10 @@ TEST_F(Machine, BlockedInboundTrafficRaisesAlarmThatNamesThePort)
                      "udp dport > 1023 drop; }'");
     first.start();
     closed.start();
-    ASSERT_TRUE(closed.suffers("seed"));
-    EXPECT_NE(closed.alarm("seed").find("UDP port 7947"), std::string::npos);
+    ASSERT_TRUE(closed.suffers("seed-unreachable"));
+    EXPECT_NE(closed.alarm("seed-unreachable").find("UDP port 7947"), std::string::npos);
     net().bash(nft + "insert rule inet x i udp dport 7947 accept");
-    EXPECT_TRUE(closed.recovers("seed"));
+    EXPECT_TRUE(closed.recovers("seed-unreachable"));
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 
@@ -236,7 +236,7 @@ TEST_F(Machine, LosesItsAddressAndItsNodeDoesNotTakeOneOfContainers)
     second.start({"--port.address=", "--port.device=udp"});
     ASSERT_TRUE(is_at(first, "n2", "10.77.0.2"));
     address(2, "delete 10.77.0.2/24");
-    EXPECT_TRUE(second.suffers("link"));
+    EXPECT_TRUE(second.suffers("link-down"));
 }
 
 TEST_F(Machine, HasOnlyAnAddressOfContainersAtFirstAndItsNodeWaits)
@@ -262,7 +262,7 @@ TEST_F(Machine, LosesItsDefaultRouteAndItsNodeStays)
     second.crash();
     second.start(ANY_ADDRESS);
     EXPECT_TRUE(is_at(second, "n1", "10.77.0.1"));
-    EXPECT_EQ(first.alarm("link"), "");
+    EXPECT_EQ(first.alarm("link-down"), "");
 }
 
 TEST_F(Machine, GetsATooSmallMtuAndItsNodeSaysSo)
@@ -280,9 +280,9 @@ TEST_F(Machine, LosesItsCarrierAndItsNodeSaysSo)
     Cluster cluster = start_cluster(net(), 2, {}, "udp");
     ASSERT_TRUE(formed(cluster));
     net().bash("ip -n \"${LAB}sw\" link set p2 down");
-    EXPECT_TRUE(cluster[1]->suffers("link"));
+    EXPECT_TRUE(cluster[1]->suffers("link-down"));
     net().bash("ip -n \"${LAB}sw\" link set p2 up");
-    EXPECT_TRUE(cluster[1]->recovers("link"));
+    EXPECT_TRUE(cluster[1]->recovers("link-down"));
 }
 
 TEST_F(Machine, HasAnotherWayToItsNodesAddress)
@@ -301,7 +301,7 @@ TEST_F(Machine, HasAnotherWayToItsNodesAddress)
     cluster[0]->crash();
     cluster[0]->start({"--port.device=udp"});
     EXPECT_TRUE(formed(cluster));
-    EXPECT_EQ(cluster[1]->alarm("link"), "");
+    EXPECT_EQ(cluster[1]->alarm("link-down"), "");
 }
 
 TEST_F(Machine, SendsNothingAndItsNodeSaysWhy)
@@ -311,10 +311,10 @@ TEST_F(Machine, SendsNothingAndItsNodeSaysWhy)
     net().bash("ip netns exec \"${LAB}2\" nft -f - <<END\n"
                "table inet x { chain o { type filter hook output priority 0;\n"
                "udp sport 7947 drop; }; }\nEND");
-    EXPECT_TRUE(cluster[1]->suffers("link"));
-    EXPECT_NE(cluster[1]->alarm("link").find("Operation not permitted"), std::string::npos);
+    EXPECT_TRUE(cluster[1]->suffers("link-down"));
+    EXPECT_NE(cluster[1]->alarm("link-down").find("Operation not permitted"), std::string::npos);
     net().bash("ip netns exec \"${LAB}2\" nft flush ruleset");
-    EXPECT_TRUE(cluster[1]->recovers("link"));
+    EXPECT_TRUE(cluster[1]->recovers("link-down"));
     EXPECT_TRUE(formed(cluster));
 }
 

@@ -214,7 +214,7 @@ TEST_F(EmulatedNic, RemovalKeepsNodeOnOtherPlaneUntilThatFails)
     ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
     add_trait("removed");
     ASSERT_TRUE(node.logs("the device was removed"));
-    EXPECT_PRED_FORMAT2(IsSubstring, "restart starlingd", node.alarm("link"));
+    EXPECT_PRED_FORMAT2(IsSubstring, "restart starlingd", node.alarm("link-down"));
     EXPECT_TRUE(answers_probes(node));
     shell("ip link set eth1 down");
     EXPECT_EQ(node.process().ends(), 1);
@@ -347,7 +347,7 @@ TEST_F(Nic, MemifSecretAppearsInNoOutput)
     const std::string spec = "memif:" + scratch + "/m,secret=Sesame42,role=server";
     Node node(net(), 1);
     node.start({"--port.device=" + spec});
-    ASSERT_TRUE(node.suffers("link"));
+    ASSERT_TRUE(node.suffers("link-down"));
     EXPECT_PRED_FORMAT2(IsSubstring, "secret=*,role=server", node.info("port"));
     EXPECT_PRED_FORMAT2(IsNotSubstring, "Sesame", node.ask({"info"})->out() + node.process().err());
     node.crash();

@@ -48,7 +48,7 @@ TEST_F(Operator, AProgramOfTheirsFollowsMembers)
     EXPECT_TRUE(groups("1003 "));
     cluster[1]->start();
     EXPECT_TRUE(groups("1002/1003 "));
-    EXPECT_EQ(cluster[0]->info("alarms").find("hook"), std::string::npos);
+    EXPECT_EQ(cluster[0]->info("alarms").find("hook-failed"), std::string::npos);
     cluster[0]->crash();
     cluster[1]->crash();
     cluster[0]->start({"--hook.program=" + example}, {"env", "NEXT_HOPS_DEVICE=eth0"});
@@ -148,7 +148,7 @@ TEST_F(Operator, ANodeThatCannotJoinSaysWhomItAskedAndWhyNot)
     EXPECT_TRUE(silent.says({"info"}, "'10.77.0.9'"));
     EXPECT_TRUE(alone.logs("'10.77.0.1' does not answer"));
     EXPECT_TRUE(alone.says({"info"}, "'10.77.0.1' does not answer"));
-    EXPECT_TRUE(other.logs("other-cluster: "));
+    EXPECT_TRUE(other.logs("cluster-mismatch: "));
     EXPECT_EQ(silent.phase(), "joining");
 }
 

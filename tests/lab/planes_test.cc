@@ -163,13 +163,13 @@ TEST_F(Planes, ANodeStartsWithoutTheAddressOfEitherAndTakesItLater)
     for (auto &node : cluster)
         node->start(flags);
     ASSERT_TRUE(all_live(cluster));
-    EXPECT_NE(n3.alarm("link").find("does not yet have an address"), std::string::npos);
+    EXPECT_NE(n3.alarm("link-down").find("does not yet have an address"), std::string::npos);
     net().bash("lab_plug 2 1500; ip -n \"${LAB}2\" address add 10.77.0.2/24 dev eth0;"
                "ip -n \"${LAB}3\" address add 10.79.0.3/24 dev eth1");
     EXPECT_TRUE(shows(n1, "10.77.0.2:7947 up"));
     EXPECT_TRUE(shows(n1, "10.79.0.3:7947 up"));
     for (Node *node : {&n2, &n3})
-        EXPECT_TRUE(node->recovers("link") && node->recovers("plane-down"));
+        EXPECT_TRUE(node->recovers("link-down") && node->recovers("plane-down"));
     expect_no_death();
 }
 
@@ -200,10 +200,10 @@ TEST_F(Planes, OneInWhichAllMachinesHaveRefusedToSendComesBack)
     net().bash(nft + "'add table ip f; add chain ip f out { type filter hook output priority 0; }; "
                      "add rule ip f out oifname eth0 drop'; done");
     for (const auto &node : cluster)
-        ASSERT_TRUE(node->suffers("link") && node->suffers("plane-down"));
+        ASSERT_TRUE(node->suffers("link-down") && node->suffers("plane-down"));
     net().bash(nft + "flush ruleset; done");
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->recovers("link") && node->recovers("plane-down"));
+        EXPECT_TRUE(node->recovers("link-down") && node->recovers("plane-down"));
     expect_no_death();
 }
 
@@ -273,7 +273,7 @@ TEST_F(Planes, TheGatewayOfTheSecondShowsThatAllOthersAreDown)
     EXPECT_TRUE(await("n1 holds the others dead", [&] {
         return cluster[0]->status_of("n2") == "dead" && cluster[0]->status_of("n3") == "dead";
     }));
-    EXPECT_FALSE(cluster[0]->reported("cut-off", "n1"));
+    EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
 /* A broken one of several equal links takes the frames between the usual ports. The firewall of the

@@ -189,7 +189,7 @@ testing::AssertionResult hears_garbage(Lab &lab, const Node &node)
 {
     return await("a datagram comes in", [&] {
         send_garbage(lab, 1);
-        return node.dropped("FRAME_SHORT") > 0;
+        return node.dropped("WIRE_TRUNCATED") > 0;
     });
 }
 
@@ -201,7 +201,7 @@ TEST_F(Port, EveryFrameThatAStandingNodeHasNoRoomForIsCounted)
         node.start();
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
         ASSERT_TRUE(hears_garbage(net(), node)) << port;
-        auto counted = [&] { return node.dropped("FRAME_SHORT") + node.dropped("RX_MISSED"); };
+        auto counted = [&] { return node.dropped("WIRE_TRUNCATED") + node.dropped("RX_MISSED"); };
         long long before = counted();
         node.process().signal(SIGSTOP);
         send_garbage(net(), MORE_THAN_ANY_RING_HOLDS);

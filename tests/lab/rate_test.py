@@ -173,7 +173,7 @@ class Rate(unittest.TestCase):
         self.setUp()
         self.start(more="[protocol]\nbandwidth_limit = none")
         self.assertFalse(self.generate(*options)["capped"])
-        self.assertGreater(self.stats()["budget"]["charged_bytes"], 250000)
+        self.assertGreater(self.stats()["bandwidth"]["charged_bytes"], 250000)
 
     def drop_at_node(self, rule):
         """Drops the frames that match an nftables rule. Only a node behind the kernel is affected."""
@@ -280,7 +280,7 @@ class Rate(unittest.TestCase):
         wire.bind(("eth2", 0))
         def counts():
             stats = self.stats()
-            return stats["classes"][0]["rx_frames"], sum(d["count"] for d in stats["drops"] if d["reason"] == "REPLAYED")
+            return stats["classes"][0]["rx_packets"], sum(d["count"] for d in stats["drops"] if d["reason"] == "REPLAYED")
         received, timed = counts()[0], self.stats()["packet_latency_ns"]["count"]
         for replayed in (0, 50):
             for frame in frames:

@@ -73,7 +73,7 @@ TEST_F(Remedy, ANodeJoinsOnceItsSeedRuns)
     EXPECT_TRUE(node->logs("no seed answers"));
     first->start();
     EXPECT_TRUE(joins());
-    EXPECT_TRUE(node->logs("over (joining)"));
+    EXPECT_TRUE(node->logs("over (not-joined)"));
 }
 
 TEST_F(Remedy, ASeedInAnotherNetworkIsReachedByAGateway)
@@ -102,7 +102,7 @@ TEST_F(Remedy, ANodeThatIsGivenTheMachinesAddressLivesThereByPortUdpOrTakesAnoth
     node->crash();
     node->start({"--port.address=10.77.0.102/24"});
     EXPECT_TRUE(joins());
-    EXPECT_EQ(node->process().err().find("kernel-address"), std::string::npos);
+    EXPECT_EQ(node->process().err().find("kernel-address-conflict"), std::string::npos);
 }
 
 /* One setting after the other is wrong, and the first node's alarm names it. */
@@ -111,8 +111,8 @@ TEST_F(Remedy, ARefusedNodeIsNamedAndJoinsOnceItsNameModeAndKeyAreThoseOfTheOthe
     const std::string other_keys = folder() + "/other.keys";
     run({SL_CLI_PROGRAM, "keygen", other_keys});
     const std::vector<std::pair<std::string, std::string>> mistakes = {
-        {"other-cluster", "--cluster.name=other"},
-        {"not-sealed", "--security.encryption=off"},
+        {"cluster-mismatch", "--cluster.name=other"},
+        {"encryption-mismatch", "--security.encryption=off"},
         {"key-unknown", "--security.key_file=" + other_keys}};
     for (const auto &[alarm, flag] : mistakes) {
         node->start({flag});
@@ -154,14 +154,14 @@ TEST_F(Remedy, WhoeverSendsForgedFramesIsFoundAndEnded)
                            "    udp.sendto(bytes.fromhex(sys.argv[1]), ('10.77.0.1', 7947))\n"
                            "    time.sleep(0.1)\n",
                            hex}));
-    EXPECT_TRUE(first->suffers("forged"));
-    EXPECT_NE(first->alarm("forged").find("(from 10.77.0.3:"), std::string::npos);
+    EXPECT_TRUE(first->suffers("auth-failed"));
+    EXPECT_NE(first->alarm("auth-failed").find("(from 10.77.0.3:"), std::string::npos);
     std::string programs = run(net().inside("3", {"ss", "-uapn"}));
     size_t pid = programs.find("pid=");
     ASSERT_NE(pid, std::string::npos) << programs;
     EXPECT_EQ(std::stoi(programs.substr(pid + 4)), forger.pid());
     forger.signal(SIGTERM);
-    EXPECT_TRUE(first->recovers("forged"));
+    EXPECT_TRUE(first->recovers("auth-failed"));
 }
 
 TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
@@ -185,9 +185,9 @@ TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
     ASSERT_TRUE(await("n1 receives merged frames", [&] {
         run(net().inside("2", {"bash", "-c",
                                "for i in {1..8}; do printf %900s; done >/dev/udp/10.77.0.1/7947"}));
-        return !first->alarm("merged-frames").empty();
+        return !first->alarm("gro-enabled").empty();
     }));
-    std::string advice = first->alarm("merged-frames");
+    std::string advice = first->alarm("gro-enabled");
     size_t begin = advice.find('`') + 1;
     std::string command = advice.substr(begin, advice.find('`', begin) - begin);
     command.replace(command.find("CARD"), 4, "p2");
@@ -195,7 +195,7 @@ TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
     first->crash();
     first->start({SOON, "--join.seeds=10.77.0.2"});
     EXPECT_TRUE(first->says({"kv", "list"}, "k39"));
-    EXPECT_EQ(first->dropped("IP_MERGED"), 0);
+    EXPECT_EQ(first->dropped("GRO_COALESCED"), 0);
 }
 
 TEST_F(Remedy, NodesWhoseTableIsFullTakeAllMembersOnceItIsLarger)
@@ -206,11 +206,11 @@ TEST_F(Remedy, NodesWhoseTableIsFullTakeAllMembersOnceItIsLarger)
         one->start({SOON, "--protocol.max_members=2"});
     ASSERT_TRUE(joins());
     last.start();
-    EXPECT_TRUE(first->suffers("table-full"));
+    EXPECT_TRUE(first->suffers("member-limit"));
     restart({first.get(), node.get()}, {"--protocol.max_members=4"});
     for (Node *one : {first.get(), node.get(), &last}) {
         EXPECT_TRUE(await(one->name + " sees all", [&] { return one->alive({"n1", "n2", "n3"}); }));
-        EXPECT_TRUE(one->recovers("table-full"));
+        EXPECT_TRUE(one->recovers("member-limit"));
     }
 }
 
@@ -219,7 +219,7 @@ TEST_F(Remedy, NodesWhoseSettingsDifferNameMemberAndKeyUntilTheyAreEqual)
     const auto names = [](Node &at, const std::string &member, const std::string &key) {
         const std::string text = "member '" + member + "' and this node differ in " + key;
         return await(text,
-                     [&] { return at.alarm("settings-differ").find(text) != std::string::npos; });
+                     [&] { return at.alarm("config-mismatch").find(text) != std::string::npos; });
     };
     node->start();
     for (const std::string setting :
@@ -232,7 +232,7 @@ TEST_F(Remedy, NodesWhoseSettingsDifferNameMemberAndKeyUntilTheyAreEqual)
     }
     restart({node.get()}, {});
     EXPECT_TRUE(joins());
-    EXPECT_TRUE(first->recovers("settings-differ"));
+    EXPECT_TRUE(first->recovers("config-mismatch"));
     EXPECT_TRUE(
         first->says({"members", "--json", "--name", "n2"},
                     "\"" + std::string(sl_build_version, strcspn(sl_build_version, "~+")) + "\""));
@@ -246,13 +246,13 @@ TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
     ASSERT_TRUE(joins());
     EXPECT_TRUE(await("long frames are missed", [&] {
         set_values(*node, 1);
-        return first->alarm("pmtu-short") + node->alarm("pmtu-short") != "";
+        return first->alarm("pmtu-reduced") + node->alarm("pmtu-reduced") != "";
     }));
     restart({first.get(), node.get()}, {"--protocol.max_udp_payload=900"});
     EXPECT_TRUE(joins());
     EXPECT_EQ(node->ask({"kv", "set", "load", "750"})->ends(), 0);
     EXPECT_TRUE(first->says({"kv", "get", "n2", "load"}, "750"));
-    EXPECT_TRUE(first->recovers("pmtu-short"));
+    EXPECT_TRUE(first->recovers("pmtu-reduced"));
 }
 
 TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
@@ -266,19 +266,19 @@ TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
     ASSERT_TRUE(joins());
     EXPECT_TRUE(await("the cap is reached", [&] {
         set_values(*node, 10);
-        return node->alarm("byte-cap") != "";
+        return node->alarm("bandwidth-limited") != "";
     }));
     EXPECT_TRUE(await("changes wait", [&] {
         set_values(*node, 10);
-        return node->alarm("state-rate") != "";
+        return node->alarm("state-throttled") != "";
     }));
     restart({first.get(), node.get()}, capped("1MB"));
     EXPECT_TRUE(joins());
     set_values(*node, 30);
     EXPECT_TRUE(first->says({"kv", "list"}, "k29"));
-    EXPECT_EQ(node->dropped("BYTE_CAP"), 0);
-    EXPECT_TRUE(node->recovers("byte-cap"));
-    EXPECT_TRUE(node->recovers("state-rate"));
+    EXPECT_EQ(node->dropped("BANDWIDTH_LIMIT"), 0);
+    EXPECT_TRUE(node->recovers("bandwidth-limited"));
+    EXPECT_TRUE(node->recovers("state-throttled"));
 }
 
 TEST_F(Remedy, HigherMessageLimitStopsDrops)
@@ -291,7 +291,7 @@ TEST_F(Remedy, HigherMessageLimitStopsDrops)
     ASSERT_TRUE(joins());
     EXPECT_TRUE(await("messages are dropped", [&] {
         send_burst('a');
-        return node->alarm("message-rate") != "";
+        return node->alarm("messages-dropped") != "";
     }));
     restart({node.get()}, {"--protocol.message_bandwidth_limit=none"});
     ASSERT_TRUE(joins());

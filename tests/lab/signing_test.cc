@@ -110,7 +110,7 @@ TEST_F(Signing, AClusterChangesNodeByNodeAndFindsCrashesMeanwhile)
     }
     for (const auto &node : cluster) {
         expect_no_death_seen(*node, victim.name);
-        EXPECT_EQ(node->ask({"info"})->out().find("not-signed"), std::string::npos);
+        EXPECT_EQ(node->ask({"info"})->out().find("signing-incomplete"), std::string::npos);
     }
 }
 

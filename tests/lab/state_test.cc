@@ -59,7 +59,7 @@ TEST_F(State, AValueIsReadElsewhereOutlivesItsOwnerAndEndsWithTheOwnersNextLife)
     EXPECT_TRUE(comes(reader, {"kv", "list"}, "n2, gone  load"));
     owner.start(PATIENT);
     EXPECT_TRUE(comes(reader, get, "there is no such key"));
-    EXPECT_TRUE(is_watched("  forgotten  n2  load\n"));
+    EXPECT_TRUE(is_watched("  reaped     n2  load\n"));
     say(owner, {"kv", "set", "load", "43"});
     EXPECT_TRUE(comes(reader, get, "\"value\": 43,"));
     EXPECT_TRUE(is_watched("  n2  load  43\n"));
@@ -133,9 +133,9 @@ TEST_F(State, AnAnnouncementHoldsWhenTheDiskIsReadOnlyAtTheNextStart)
     node.crash();
     node.start(PATIENT, read_only);
     EXPECT_TRUE(node.says({"health"}, "State: draining"));
-    EXPECT_EQ(node.alarm("health-unsaved"), "");
+    EXPECT_EQ(node.alarm("drain-save-failed"), "");
     say(node, {"resume"});
-    EXPECT_NE(node.alarm("health-unsaved").find("Read-only file system"), std::string::npos);
+    EXPECT_NE(node.alarm("drain-save-failed").find("Read-only file system"), std::string::npos);
     EXPECT_TRUE(node.says({"health"}, "State: serving"));
     run({"rm", "-r", disk});
 }
@@ -156,8 +156,8 @@ TEST_F(State, ANodeWhoseDiskHangsAnswersReportsAndFeedsTheWatchdog)
 
     disk.hangs(true);
     say(node, {"drain"});
-    EXPECT_NE(node.alarm("health-unsaved").find("its disk does not answer"), std::string::npos);
-    ASSERT_TRUE(node.suffers("key-file"));
+    EXPECT_NE(node.alarm("drain-save-failed").find("its disk does not answer"), std::string::npos);
+    ASSERT_TRUE(node.suffers("key-file-invalid"));
     EXPECT_NE(node.ask({"keyring"})->out().find("its key file"), std::string::npos);
     other.crash();
     EXPECT_TRUE(await("n1 reports it", [&] { return node.reported("dead", "n2"); }));
@@ -168,8 +168,8 @@ TEST_F(State, ANodeWhoseDiskHangsAnswersReportsAndFeedsTheWatchdog)
     say(node, {"maintenance"}); /* while the first write still waits */
 
     disk.hangs(false);
-    EXPECT_TRUE(node.recovers("health-unsaved"));
-    EXPECT_TRUE(node.recovers("key-file"));
+    EXPECT_TRUE(node.recovers("drain-save-failed"));
+    EXPECT_TRUE(node.recovers("key-file-invalid"));
     node.crash();
     node.start(PATIENT);
     EXPECT_TRUE(node.says({"health"}, "State: maintenance"));

@@ -5,7 +5,7 @@ import { EventEmitter, once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 
-const CLASSES = ["probe", "refutation", "suspicion", "membership", "hard", "soft", "bulk"];
+const CLASSES = ["probe", "refutation", "suspicion", "membership", "policy", "state", "bulk"];
 const STARTED = 1_797_900_000;
 const LIFE = 7;
 const NS = 1e6;
@@ -167,19 +167,19 @@ export class Cluster {
     const rate = (number) => Math.round(number * (1 + 0.2 * wave + 0.05 * Math.random()));
     const frames = (name) => (name === "probe" ? 100 : 10);
     const classes = CLASSES.map((name) => ({
-      ...{ class: name, rx_frames_per_second: rate(frames(name)), tx_frames_per_second: rate(0.9 * frames(name)) },
+      ...{ class: name, rx_packets_per_second: rate(frames(name)), tx_packets_per_second: rate(0.9 * frames(name)) },
       ...{ rx_bytes_per_second: rate(90 * frames(name)), tx_bytes_per_second: rate(80 * frames(name)) },
     }));
     const drops = [
-      { reason: "IP_NOT_MINE", count: 35, text: "not for this node's address", per_second: 0 },
-      { reason: "FORGED", count: 4100, text: "sealed frame forged or damaged", per_second: rate(12) },
+      { reason: "IP_NOT_LOCAL", count: 35, text: "not for this node's address", per_second: 0 },
+      { reason: "AUTH_FAILED", count: 4100, text: "sealed frame forged or damaged", per_second: rate(12) },
       { reason: "CHECKSUM", count: 0, text: "bad IP or UDP checksum", per_second: 0 },
     ];
     const neighbours = { up: 1, degraded: 0, down: 1 };
     const workers = [0, 1].map((worker) => ({ worker, load: 0.05 + 0.03 * worker + 0.02 * wave }));
     return {
-      ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbours, view: { mismatch_ratio: 0.004 * (1 + wave) } },
-      owners: { groups: 1 },
+      ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbors: neighbours, view: { mismatch_ratio: 0.004 * (1 + wave) } },
+      vip: { groups: 1 },
       ...{
         packet_latency_ns: percentiles(1_503),
         probe_rtt_ns: percentiles(71_679),

@@ -75,7 +75,7 @@ test("a list does not undo the events that overtook it", () => {
 
 test("a list is read again if it lacks an event that only a list can show", () => {
   const members = membersOf(member("a"), member("b"));
-  const events = numbered(event("suspect", "a"), event("traffic", "a"), event("dead", "b"));
+  const events = numbered(event("suspect", "a"), event("up-set-changed", "a"), event("dead", "b"));
   assert.equal(members.catchUp({ instance_id: 7, sequence: 1 }, events), false);
   assert.equal(members.byId.get("b").status, "dead");
   assert.ok(members.catchUp({ instance_id: 7, sequence: 2 }, events));

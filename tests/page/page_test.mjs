@@ -52,7 +52,7 @@ test("keeps a death that overtook the list of members", () =>
   visit(new Cluster(10), async (page, cluster) => {
     await shows(page, "#title", /All 10/);
     cluster.members[1].status = "draining";
-    cluster.send({ type: "service", name: "node-2", id: cluster.members[1].id });
+    cluster.send({ type: "drain-changed", name: "node-2", id: cluster.members[1].id });
     const sendOldList = await cluster.holdList();
     cluster.change(4, "dead", 2);
     await shows(page, "#legend", /1 dead/);
@@ -66,7 +66,7 @@ test("shows a member that its node no longer reaches, though it gets an older li
     await shows(page, "#title", /All 10/);
     const oldList = await (await fetch(`${address}v1/members/changes`)).text();
     cluster.members[4].status = "unreachable";
-    cluster.send({ type: "traffic", name: "node-1", id: cluster.members[0].id });
+    cluster.send({ type: "up-set-changed", name: "node-1", id: cluster.members[0].id });
     (await cluster.holdList())(oldList);
     await shows(page, "#legend", /1 unreachable/);
   }));
@@ -83,7 +83,7 @@ test("follows changes for which no event arrives", () =>
 test("shows the node's own alarms, with what to do", () => {
   const cluster = new Cluster(3);
   cluster.alarms = [
-    { kind: "seed", subject: "", text: "seed 192.0.2.9 does not answer", advice: "start `it`", since_ns: 1 },
+    { kind: "seed-unreachable", subject: "", text: "seed 192.0.2.9 does not answer", advice: "start `it`", since_ns: 1 },
   ];
   return visit(cluster, async (page) => {
     await shows(page, "#alarms", /Seed 192\.0\.2\.9 does not answer.*Start it/);

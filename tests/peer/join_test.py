@@ -134,12 +134,12 @@ class Member(unittest.TestCase):
         self.assertIn(peer.claim(), peer.pull(address(2), peer.id, peer.id), "the fields are passed on")
         n1 = peer.cluster.id_of("n1")
         body = wire.PROBE_BODY.pack(n1, peer.id, 0)
-        for reason, header in (("KEY_UNKNOWN", {"suite": 4}), ("KEY_UNKNOWN", {"suite": 5}), ("FRAME_FLAGS", {"flags": 1})):
+        for reason, header in (("KEY_UNKNOWN", {"suite": 4}), ("KEY_UNKNOWN", {"suite": 5}), ("WIRE_FLAGS", {"flags": 1})):
             before = nodes.dropped(reason)
             peer.send(address(1), peer.frame(Type.PING, body, **header))
             wait_for(f"n1 counts {header}", lambda reason=reason, before=before: nodes.dropped(reason) == before + 1)
         peer.send(address(1), peer.frame(12, os.urandom(64)), n1)
-        wait_for("n1 counts the frame of a key exchange", lambda: nodes.dropped("FRAME_TYPE") == 1)
+        wait_for("n1 counts the frame of a key exchange", lambda: nodes.dropped("WIRE_TYPE") == 1)
         notice = struct.pack(">QQ", peer.id, peer.word)
         peer.ask(address(1), Type.PING, body + wire.record(143, notice) + wire.record(193, notice), n1)
         self.expect_to_stay(nodes, peer)

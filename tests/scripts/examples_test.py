@@ -61,7 +61,7 @@ esac
         return (self.folder / "asked").read_text().splitlines()
 
     def test_the_kernel_has_a_group_of_the_members_that_are_up(self):
-        for event in ("compare", "traffic"):
+        for event in ("resync", "up-set-changed"):
             self.assertEqual(self.asked("next-hops", event), [
                 "link set lo up", "nexthop replace id 1002 via 192.0.2.2 dev eth1 onlink", "nexthop replace id 1003 via 192.0.2.3 dev eth1 onlink",
                 "nexthop replace id 1004 via 192.0.2.4 dev eth1 onlink", "nexthop replace id 100 group 1002/1003/1004",
@@ -69,28 +69,28 @@ esac
 
     def test_vpp_has_a_path_for_each_member_that_is_up(self):
         route = "198.51.100.0/24 via 192.0.2"
-        self.assertEqual(self.asked("vpp-paths", "compare"), [f"ip route add {route}.3 via 192.0.2.4", f"ip route del {route}.9"])
+        self.assertEqual(self.asked("vpp-paths", "resync"), [f"ip route add {route}.3 via 192.0.2.4", f"ip route del {route}.9"])
 
     def test_grout_has_a_group_of_the_members_that_are_up(self):
-        self.assertEqual(self.asked("grout-next-hops", "compare"), [
+        self.assertEqual(self.asked("grout-next-hops", "resync"), [
             "nexthop add l3 iface p0 id 1003 address 192.0.2.3", "nexthop add l3 iface p0 id 1004 address 192.0.2.4",
             "nexthop add group id 100 member 1002 member 1003 member 1004", "nexthop del 1009"])
 
     def test_tags_and_members_without_ipv4_change_no_next_hop(self):
         liar = member(4, tags={"address4": "203.0.113.2:1", "address6": "x"})
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
-            self.assertEqual(self.asked(example, "traffic", MEMBERS[:3] + [liar, member(5, address4=None)]),
-                             self.asked(example, "traffic"))
+            self.assertEqual(self.asked(example, "up-set-changed", MEMBERS[:3] + [liar, member(5, address4=None)]),
+                             self.asked(example, "up-set-changed"))
 
     def test_the_last_member_stays_because_a_group_must_not_be_empty(self):
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
-            self.assertEqual(self.asked(example, "traffic", [member(1, self=True)]), [])
+            self.assertEqual(self.asked(example, "up-set-changed", [member(1, self=True)]), [])
 
     def test_a_node_that_does_not_answer_is_a_failure_so_that_the_program_runs_again(self):
         (self.folder / "starling").write_text("#!/bin/sh\nexit 3\n")
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
             with self.assertRaises(subprocess.CalledProcessError):
-                self.asked(example, "traffic")
+                self.asked(example, "up-set-changed")
 
     def test_other_events_change_nothing(self):
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):

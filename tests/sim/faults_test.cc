@@ -123,14 +123,14 @@ TEST(SimFaults, FarNodesAreFarFromTheFirstFrameOn)
 {
     std::string text = "nodes 8\nprofile lan\nstart formed\nrun 5s\n";
     Played far(text + "rtt n1 n2-n8 300ms jitter 0ms\n", 1), near(text, 1);
-    EXPECT_GT(sl_engine_stats(far.world.nodes[0].engine)->path_round_trip_ns, 250000000u);
-    EXPECT_LT(sl_engine_stats(near.world.nodes[0].engine)->path_round_trip_ns, 10000000u);
+    EXPECT_GT(sl_engine_stats(far.world.nodes[0].engine)->path_rtt_ns, 250000000u);
+    EXPECT_LT(sl_engine_stats(near.world.nodes[0].engine)->path_rtt_ns, 10000000u);
 }
 
 TEST(SimFaults, ARoundTripMayChangeDuringARun)
 {
     Played run("nodes 8\nprofile lan\nstart formed\nrun 20s\nat 5s rtt n1 200ms\n", 1);
-    EXPECT_GT(sl_engine_stats(run.world.nodes[0].engine)->path_round_trip_ns, 150000000u);
+    EXPECT_GT(sl_engine_stats(run.world.nodes[0].engine)->path_rtt_ns, 150000000u);
 }
 
 TEST(SimFaults, AForgedClaimIsHeldUntilItsOwnerRisesAboveIt)

@@ -47,7 +47,7 @@ TEST(SimPlanes, AFastNeighboursPathIsFoundSilentWithin60msAndTheNeighbourStaysUp
         const uint64_t n2 = p.world.directory.entries[1].id;
         EXPECT_EQ(sl_engine_address(n1, n2).plane, plane ^ 1);
         EXPECT_LE(p.metric(SIM_METRIC_pair_moved), 60 * MS);
-        EXPECT_EQ(sl_engine_stats(n1)->fastprobe_downs, 0u);
+        EXPECT_EQ(sl_engine_stats(n1)->fastprobe_failures, 0u);
     }
 }
 
@@ -87,7 +87,7 @@ TEST(SimPlanes, AnOwnerKeepsItsLeaseWhenEitherPlaneFails)
 TEST(SimPlanes, LaterTriesGetAroundOneBrokenLinkOfSixteen)
 {
     Played p("nodes 50\nspare ports\nstart formed\nrun 10s\nflows 6.25%\n", 1);
-    EXPECT_LT(p.metric(SIM_METRIC_probes_saved), p.metric(SIM_METRIC_probes) / 32);
+    EXPECT_LT(p.metric(SIM_METRIC_probes_indirect), p.metric(SIM_METRIC_probes) / 32);
     EXPECT_GT(p.metric(SIM_METRIC_frames_lost), p.metric(SIM_METRIC_frames_sent) / 32);
 }
 } // namespace

@@ -13,7 +13,7 @@ TEST(SimRepairs, SessionsOfAQuietClusterAreFollowedAndDoRepair)
 {
     Played run(kMissed, 1);
     EXPECT_GT(run.metric(SIM_METRIC_repairs_judged), 0u);
-    EXPECT_GT(run.metric(SIM_METRIC_sync_learned), 0u);
+    EXPECT_GT(run.metric(SIM_METRIC_syncs_updates_received), 0u);
     EXPECT_EQ(run.metric(SIM_METRIC_views_wrong), 0u);
     EXPECT_EQ(sim_invariants_broken(&run.world.invariants), 0u);
 }

@@ -89,7 +89,7 @@ class AmongTheCrowd(unittest.TestCase):
                 run.wait(lambda: re.search("STATUS=.*joining; " + progress, systemd.recv(999).decode()))
                 run.logged(rf"(?s)(joining: {progress}.*){{6}}")
                 run.wait(lambda: re.search(progress, run.starling("info")))
-                self.assertNotRegex(run.log.read_text(), "seed|byte-cap")
+                self.assertNotRegex(run.log.read_text(), "seed|bandwidth-limited")
 
 
 def ask(run, request, **fields):

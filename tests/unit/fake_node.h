@@ -415,16 +415,16 @@ class FakeNode
         if (plain_stats)
             return 0;
         stats->counters.rx_frames[SL_CLASS_PROBE] = 100 * n;
-        stats->counters.tx_bytes[SL_CLASS_SOFT] = 5000 * n;
+        stats->counters.tx_bytes[SL_CLASS_STATE] = 5000 * n;
         stats->counters.drops[SL_DROP_CHECKSUM] = 3 * n;
-        stats->counters.settled_frames = 10 * n;
-        stats->counters.settled_unequal = n;
+        stats->counters.view_comparisons = 10 * n;
+        stats->counters.view_mismatches = n;
         stats->engine.suspicions_raised = 7;
         stats->engine.health = 2;
         stats->engine.stalls = 3;
-        stats->engine.path_round_trip_ns = 1500000;
-        stats->engine.path_lost_permille = 20;
-        stats->engine.deaths_refuted = 2;
+        stats->engine.path_rtt_ns = 1500000;
+        stats->engine.path_loss_permille = 20;
+        stats->engine.false_positives = 2;
         const uint64_t round_trips[] = {9, 1000, 2000, 3000, 4000, 5000, 9000}; // not its buckets
         memcpy(&stats->times[SL_HISTOGRAM_PROBE_RTT], round_trips, sizeof(round_trips));
         stats->worker_count = 1;

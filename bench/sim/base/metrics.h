@@ -33,10 +33,10 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(probes, COUNT, "probes started")                                                         \
     X(stalls, COUNT, "times that a node detected a stall of its own")                          \
     X(probes_failed, COUNT, "probes that failed in all tries and with helpers")                \
-    X(rumours_sent, COUNT, "records in rounds and behind PINGs")                               \
+    X(rumors_sent, COUNT, "records in rounds and behind PINGs")                                \
     X(syncs, COUNT, "views pulled, to join or to repair")                                      \
     X(syncs_failed, COUNT, "syncs in which something was not answered, or left out")           \
-    X(sync_learned, COUNT, "changes of views by answers to syncs")                             \
+    X(syncs_updates_received, COUNT, "changes of views by answers to syncs")                   \
     X(repairs_judged, COUNT, "syncs in a quiet cluster whose effect was checked")              \
     X(sync_bytes, BYTES, "bytes sent to pull and to answer pulls")                             \
     X(refused, COUNT, "rumours and suspicions that found no room")                             \
@@ -104,7 +104,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(plane_down_max, NS, "last fault of a plane until a node reports it")                     \
     X(pair_moved, NS, "`block a n1 n2` until n1 sends to n2 by the other plane for good")      \
     X(plane_up_max, NS, "end of that fault until a node reports the plane up")                 \
-    X(probes_saved, COUNT, "probes that were answered only through a helper")                  \
+    X(probes_indirect, COUNT, "probes that were answered only through a helper")               \
     X(sessions_up, COUNT, "at the end: sides of BFD sessions that are up")                     \
     X(sessions_false_down, COUNT, "times that a BFD session went down without a fault")        \
     X(session_down_p50, NS, "a fault of path or node until a side is down")                    \

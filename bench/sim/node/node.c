@@ -61,7 +61,7 @@ static void send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
     struct sim_node *node = context;
     if (traffic == SL_CLASS_BULK && buffer->bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST)
         sim_repairs_asked(node, sim_world_at(node->world, to));
-    if (traffic == SL_CLASS_SOFT)
+    if (traffic == SL_CLASS_STATE)
         node->world->sample_bytes += (uint64_t)to_count * sample_bytes(buffer->bytes, length_bytes);
     const bool is_of_lease = sim_leases_count(node, buffer->bytes, length_bytes, false);
     if (node->world->scenario->has_spare_ports &&
@@ -334,26 +334,26 @@ void sim_node_absorb(struct sim_node *node)
     sim_world_count(w, SIM_METRIC_refutations, stats->refutations);
     sim_world_count(w, SIM_METRIC_probes, stats->probes);
     sim_world_count(w, SIM_METRIC_probes_failed, stats->probes_failed);
-    sim_world_count(w, SIM_METRIC_probes_saved, stats->probes_saved);
+    sim_world_count(w, SIM_METRIC_probes_indirect, stats->probes_indirect);
     sim_world_count(w, SIM_METRIC_stalls, stats->stalls);
-    sim_world_count(w, SIM_METRIC_rumours_sent, stats->rumours_sent);
+    sim_world_count(w, SIM_METRIC_rumors_sent, stats->rumors_sent);
     sim_world_count(w, SIM_METRIC_syncs, stats->syncs_started);
     sim_world_count(w, SIM_METRIC_syncs_failed, stats->syncs_failed);
-    sim_world_count(w, SIM_METRIC_sync_learned, stats->sync_learned);
+    sim_world_count(w, SIM_METRIC_syncs_updates_received, stats->syncs_updates_received);
     sim_world_count(w, SIM_METRIC_sync_bytes, counters->tx_bytes[SL_CLASS_BULK]);
     sim_world_count(w, SIM_METRIC_refused,
-                    counters->drops[SL_DROP_RUMOURS_FULL] +
+                    counters->drops[SL_DROP_RUMOR_QUEUE_FULL] +
                         counters->drops[SL_DROP_SUSPICIONS_FULL]);
-    sim_world_count(w, SIM_METRIC_state_sent, counters->tx_frames[SL_CLASS_SOFT]);
+    sim_world_count(w, SIM_METRIC_state_sent, counters->tx_frames[SL_CLASS_STATE]);
     sim_world_count(w, SIM_METRIC_state_refused, counters->drops[SL_DROP_STATE_FULL]);
     const uint64_t *drops = node->counters->drops;
     sim_world_count(w, SIM_METRIC_seal_refused,
-                    drops[SL_DROP_NOT_SEALED] + drops[SL_DROP_KEY_UNKNOWN] +
-                        drops[SL_DROP_PAIR_UNKNOWN] + drops[SL_DROP_FORGED]);
+                    drops[SL_DROP_UNENCRYPTED] + drops[SL_DROP_KEY_UNKNOWN] +
+                        drops[SL_DROP_PAIR_KEY_UNKNOWN] + drops[SL_DROP_AUTH_FAILED]);
     sim_world_count(w, SIM_METRIC_replays_refused,
-                    drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_BOOT]);
+                    drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_KEY_EPOCH]);
     sim_leases_absorb(node);
-    w->state_bytes += counters->tx_bytes[SL_CLASS_SOFT];
+    w->state_bytes += counters->tx_bytes[SL_CLASS_STATE];
     w->node_ns += w->now_ns - node->born_ns;
 }
 

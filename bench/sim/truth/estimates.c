@@ -28,7 +28,7 @@ void sim_estimates_written(struct sim_world *w)
     uint64_t *values = sim_allocated(malloc(w->scenario->node_count * sizeof(*values)));
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (w->nodes[i].state != SIM_NODE_DOWN)
-            values[count++] = sl_engine_stats(w->nodes[i].engine)->state_spread_ns;
+            values[count++] = sl_engine_stats(w->nodes[i].engine)->state_propagation_ns;
     }
     for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
         estimates->read_ns[i][estimates->count % SIM_ESTIMATES_KEPT] =

@@ -163,7 +163,7 @@ static bool judge(struct sim_world *w, struct sim_repair *r)
         peer->life != r->peer_life || !is_quiet(w) || lacks_room(w, r))
         return true;
     const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
-    if (stats->syncs_ended < r->number)
+    if (stats->syncs_finished < r->number)
         return false;
     if (r->ended_ns == 0) {
         r->ended_ns = w->now_ns;
@@ -198,7 +198,7 @@ void sim_repairs_check_ends(struct sim_world *w)
         if (node->sync_began_ns == 0)
             continue;
         bool is_over = node->state == SIM_NODE_DOWN ||
-                       sl_engine_stats(node->engine)->syncs_ended >= node->sync_number;
+                       sl_engine_stats(node->engine)->syncs_finished >= node->sync_number;
         if (node->state == SIM_NODE_PAUSED || node->is_starved)
             node->sync_began_ns = w->now_ns;
         else if (is_over || !sim_check_session(&w->invariants, sim_world_ns(w), i,

@@ -404,7 +404,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
             sim_world_ns(w) - w->watch.starts[viewer->start].at_ns;
         return;
     case SL_EVENT_REVOKED:
-    case SL_EVENT_ALLOWED:
+    case SL_EVENT_UNREVOKED:
         saw_decision(w, viewer, find_member(w, event->id), event);
         return;
     case SL_EVENT_NEIGHBOR_UP:
@@ -418,16 +418,16 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
     case SL_EVENT_PATH_UP:
         planes_event(w, event);
         return;
-    case SL_EVENT_AUTHORITY_STALE:
+    case SL_EVENT_POLICY_STALE:
         sim_world_count(w, SIM_METRIC_facts_stale, 1);
         return;
     case SL_EVENT_USER:
         sim_items_event(viewer, event);
         return;
-    case SL_EVENT_MEMBERS_FULL:
+    case SL_EVENT_MEMBER_LIMIT:
         viewer->was_full = true;
         return;
-    case SL_EVENT_CONFLICT_YIELD:
+    case SL_EVENT_NAME_IN_USE:
         viewer->crash = SIM_NEWS_NONE;
         viewer->has_left = true;
         return;

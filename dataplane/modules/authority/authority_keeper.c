@@ -52,7 +52,7 @@ static void refuse(struct sl_authority_keeper *k, int error)
         advice = "raise protocol.max_udp_payload of all members, or write a shorter one";
     }
     k->is_refused = true;
-    sl_alarms_raise(k->alarms, SL_ALARM_FACTS_REFUSED, "", 0, advice,
+    sl_alarms_raise(k->alarms, SL_ALARM_POLICY_REJECTED, "", 0, advice,
                     "facts of the authority are missing here: %s", why);
 }
 
@@ -109,7 +109,7 @@ static void pump(struct sl_authority_keeper *k)
         .run = sl_facts_heartbeat, .arguments = &k->heartbeat, .bytes = sizeof(k->heartbeat)};
     k->has_heartbeat = k->node->submit(k->node->context, &command) != 0;
     if (!k->is_refused && k->heartbeat.is_complete)
-        sl_alarms_clear(k->alarms, SL_ALARM_FACTS_REFUSED, NULL);
+        sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
 }
 
 /* ---- from the store ---- */
@@ -145,10 +145,10 @@ static void take_heartbeat(void *context, const struct sl_authority_heartbeat *h
 }
 
 static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
-    [SL_AUTHORITY_UNREACHABLE] = SL_ALARM_AUTHORITY,
-    [SL_AUTHORITY_BAD_FACT] = SL_ALARM_BAD_FACT,
-    [SL_AUTHORITY_LOST] = SL_ALARM_FACTS_LOST,
-    [SL_AUTHORITY_APART] = SL_ALARM_STORES_DIFFER,
+    [SL_AUTHORITY_UNREACHABLE] = SL_ALARM_STORE_UNREACHABLE,
+    [SL_AUTHORITY_BAD_FACT] = SL_ALARM_POLICY_INVALID,
+    [SL_AUTHORITY_LOST] = SL_ALARM_POLICY_LOST,
+    [SL_AUTHORITY_APART] = SL_ALARM_STORE_MISMATCH,
 };
 
 static void take_alarm(void *context, enum sl_authority_alarm alarm, const char *text,
@@ -171,7 +171,7 @@ static void begin(struct sl_authority_keeper *k)
     k->again_ns = sl_loop_now_ns() + AGAIN_NS;
     int error = sl_authority_source_open(&k->source, k->loop, k->store, &news);
     if (error != 0)
-        sl_alarms_raise(k->alarms, SL_ALARM_AUTHORITY, "", 0,
+        sl_alarms_raise(k->alarms, SL_ALARM_STORE_UNREACHABLE, "", 0,
                         error == -ELIBACC ? "install libcurl4"
                                           : "see the limits of memory and open files",
                         "cannot read the authority's facts: %s", strerror(-error));
@@ -210,7 +210,7 @@ void sl_authority_keeper_poll(struct sl_authority_keeper *k)
     if (should_read && k->source == NULL)
         begin(k);
     else if (!should_read)
-        sl_alarms_clear(k->alarms, SL_ALARM_FACTS_REFUSED, NULL);
+        sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
     if (k->source != NULL)
         sl_authority_source_know(k->source, now.status.revision, now.status.facts);
     pump(k);
@@ -244,9 +244,9 @@ static void look_at_error(const struct sl_fact_saver *s, int error)
 {
     struct sl_alarms *alarms = s->keeper->alarms;
     if (error == 0)
-        sl_alarms_clear(alarms, SL_ALARM_FACTS_UNSAVED, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_POLICY_SAVE_FAILED, NULL);
     else
-        sl_alarms_raise(alarms, SL_ALARM_FACTS_UNSAVED, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_POLICY_SAVE_FAILED, "", 0,
                         "name a file that this node can write, and no other node uses "
                         "(authority.cache_file)",
                         "a restart may forget revocations, because they are not saved: %s: %s",

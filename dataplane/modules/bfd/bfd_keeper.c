@@ -100,7 +100,7 @@ static void report_place(const struct sl_options *options, uint32_t interface, c
 {
     char above[IF_NAMESIZE], advice[128];
     if (!find_above(options->port.device, interface, above)) {
-        sl_alarms_raise(alarms, SL_ALARM_BFD, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "keep it out of BFD, or start bfdd without --dplaneaddr",
                         "bfdd's neighbour %s has no BFD, because it is not on the interface of "
                         "%s %s",
@@ -112,7 +112,7 @@ static void report_place(const struct sl_options *options, uint32_t interface, c
     }
     snprintf(advice, sizeof(advice), "set port.device = af_packet:%s%s, and restart starlingd",
              above, options->vlan != 0 ? " and port.vlan = 0" : "");
-    sl_alarms_raise(alarms, SL_ALARM_BFD, "", 0, advice,
+    sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0, advice,
                     "bfdd's neighbour %s has no BFD, because it is on %s, an interface above that "
                     "of port %s",
                     who, above, options->port.text);
@@ -131,7 +131,7 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_opt
             first = &r->all[i].path;
     }
     if (first == NULL) {
-        sl_alarms_clear(alarms, SL_ALARM_BFD, "");
+        sl_alarms_clear(alarms, SL_ALARM_BFD_REJECTED, "");
         return;
     }
     const struct sl_endpoint remote = sl_bfd_remote_endpoint(first);
@@ -141,7 +141,7 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_opt
     if (check_port(options, own, first) == -ENODEV)
         report_place(options, first->interface, who, alarms);
     else
-        sl_alarms_raise(alarms, SL_ALARM_BFD, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "set port.address or port.address6, and restart starlingd",
                         "bfdd's neighbour %s has no BFD, because this node has no address of "
                         "its family",

@@ -206,7 +206,7 @@ static bool lend(void *context, struct sl_buffer *buffer)
         return false;
     struct rte_mbuf *m = rte_pktmbuf_alloc(p->pool);
     if (m == NULL) {
-        sl_count(&s->host->counters->drops[SL_DROP_MBUF_EMPTY], 1);
+        sl_count(&s->host->counters->drops[SL_DROP_NO_MBUF], 1);
         return false;
     }
     buffer->bytes = rte_pktmbuf_mtod(m, uint8_t *);
@@ -234,7 +234,7 @@ static struct rte_mbuf *begin_packet(struct sl_bfd_speaker *s, const struct sl_b
     bool has_next = sl_net_bfd_next_hop(p->net, path, next_hop);
     if (has_next && sl_neighbour_find(p->neighbours, next_hop, mac))
         return sl_engine_port_own(p, m);
-    sl_count(&s->host->counters->drops[SL_DROP_NEIGHBOUR_UNRESOLVED], 1);
+    sl_count(&s->host->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
     rte_pktmbuf_free(m);
     if (has_next)
         sl_neighbour_resolve(p->neighbours, next_hop, s->now_ns);
@@ -391,7 +391,7 @@ static enum sl_bfd_drop receive(struct sl_bfd_speaker *s, const struct sl_net_bf
 
 void sl_bfd_speaker_input(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *rx, uint64_t now_ns)
 {
-    _Static_assert(SL_DROP_BFD_ECHO_OLD - SL_DROP_BFD_VERSION ==
+    _Static_assert(SL_DROP_BFD_ECHO_STALE - SL_DROP_BFD_VERSION ==
                        SL_BFD_DROP_ECHO_OLD - SL_BFD_DROP_VERSION,
                    "a drop reason for each reason of the table, in its order");
     note_time(s, now_ns);

@@ -148,7 +148,7 @@ static void compare_with(struct comparison *c, const char *name)
             name_key(&t, g->name, "(missing there)");
     }
     if (t.text[0] != '\0' && c->differing++ < NODES_MAX)
-        sl_alarms_raise(c->keeper->alarms, SL_ALARM_OWNERS_DIFFER, name, LASTS_NS,
+        sl_alarms_raise(c->keeper->alarms, SL_ALARM_FAILOVER_MISMATCH, name, LASTS_NS,
                         "make the files equal; witnesses need `starling reload` (see OWNERS in "
                         "starlingd(8)), and a group needs a restart",
                         "member '%s' differs from this node in %s", name, t.text);

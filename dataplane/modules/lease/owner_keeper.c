@@ -435,17 +435,17 @@ static void report_fence(const struct sl_owner_keeper *k)
     const struct sl_options_group *g = &k->options->groups[group];
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
     if (owner_keeper_lacks_mover(k))
-        sl_alarms_raise(k->alarms, SL_ALARM_FENCE, "", 0, "start the node again",
+        sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "start the node again",
                         "the process starling-mover does not run, so this node takes no "
                         "group that needs it");
     else if (worst.problem != SL_MOVER_FINE)
-        sl_alarms_raise(k->alarms, SL_ALARM_FENCE, "", 0, PROBLEMS[worst.problem].advice,
+        sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, PROBLEMS[worst.problem].advice,
                         "group '%s': %s %s%s%s", k->options->leases[group].name,
                         PROBLEMS[worst.problem].text,
                         worst.problem == SL_MOVER_FILE_REFUSED ? g->file : link,
                         worst.error != 0 ? ": " : "", worst.error ? strerror(worst.error) : "");
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_FENCE, "");
+        sl_alarms_clear(k->alarms, SL_ALARM_FENCE_FAILED, "");
 }
 
 static const struct {
@@ -505,7 +505,8 @@ static void report_conflict(const struct sl_owner_keeper *k)
         const uint8_t *mac = (const uint8_t *)&word;
         if (word == 0)
             continue;
-        sl_alarms_raise(k->alarms, SL_ALARM_SHARED, "", SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
+        sl_alarms_raise(k->alarms, SL_ALARM_DUPLICATE_VIP, "",
+                        SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
                         "find that host, and remove the address there",
                         "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, answers for the "
                         "address of group '%s'",

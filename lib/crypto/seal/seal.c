@@ -286,7 +286,7 @@ open_with_derived_key(struct sl_seal *s, const struct candidate *c,
     struct sl_association *a = c->association;
     sl_aead_key_set(aead, s->trial_key, key->raw);
     if (!opens(aead, s->trial_key, c->frame))
-        return SL_DROP_FORGED;
+        return SL_DROP_AUTH_FAILED;
     if (!sl_replay_jumps(a->accepted, c->frame->header->counter)) {
         sl_associations_give_slot(c->heard, a);
         a->key_id = c->group->id;
@@ -333,16 +333,16 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
     bool is_old = header->counter <= newest;
     c->frame->newest = 0;
     if (!sl_associations_allow(c->heard, a, header))
-        return SL_DROP_WORD_AHEAD;
+        return SL_DROP_FUTURE_GENERATION;
     if (is_old && !charge_old_frame(s, header))
-        return SL_DROP_OLD_BOOT;
+        return SL_DROP_OLD_KEY_EPOCH;
     if (!prepare_key(s, c))
-        return SL_DROP_PAIR_UNKNOWN;
+        return SL_DROP_PAIR_KEY_UNKNOWN;
     if (!opens(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
-        return SL_DROP_FORGED;
+        return SL_DROP_AUTH_FAILED;
     if (is_old) {
         c->frame->newest = newest;
-        return SL_DROP_OLD_BOOT;
+        return SL_DROP_OLD_KEY_EPOCH;
     }
     if (a == NULL)
         a = sl_associations_add(c->heard, header);
@@ -371,16 +371,16 @@ static inline enum sl_drop judge(const struct sl_seal *s, const struct sl_key_ri
     const struct sl_header *header = f->header;
     uint64_t lane_counter = sl_be64_load(f->frame + SL_HEADER_LANE_AT);
     if (__builtin_expect(header->suite == 0, 0))
-        return SL_DROP_NOT_SEALED;
+        return SL_DROP_UNENCRYPTED;
     const struct sl_group_key *key = sl_key_ring_find(ring, header->key_id);
     if (__builtin_expect(key == NULL || key->suite != header->suite, 0))
         return SL_DROP_KEY_UNKNOWN;
     if (is_of_pair(f) && (s->node->pairs == NULL || header->sender_id == s->node->pairs->self_id))
-        return SL_DROP_PAIR_UNKNOWN;
+        return SL_DROP_PAIR_KEY_UNKNOWN;
     *group = key;
     uint16_t check = sl_be16_load(f->frame + AT_CHECK);
     return sl_envelope_check(key, header->sender_id, lane_counter) == check ? SL_DROP_COUNT
-                                                                            : SL_DROP_FORGED;
+                                                                            : SL_DROP_AUTH_FAILED;
 }
 
 static void open_batch(struct sl_seal *s, struct batch *b)
@@ -390,7 +390,7 @@ static void open_batch(struct sl_seal *s, struct batch *b)
     sl_aead_open_n(&s->node->aeads[b->suite], b->texts, b->count);
     for (uint32_t i = 0; i < b->count; i++) {
         const struct candidate *c = b->candidates[i];
-        c->frame->refused = b->texts[i].is_good ? note(c, c->association) : SL_DROP_FORGED;
+        c->frame->refused = b->texts[i].is_good ? note(c, c->association) : SL_DROP_AUTH_FAILED;
     }
     b->count = 0;
 }

@@ -107,8 +107,8 @@ struct sl_sealed {
     enum sl_drop refused;
     const struct sl_header *header; /* for opening: the header as it was admitted */
     uint64_t to_id;                 /* for sealing: the one member that is to open it; 0: all */
-    uint64_t newest; /* SL_DROP_OLD_BOOT, SL_DROP_REPLAYED: the counter that this sender would have
-                        to exceed; 0: the frame was not opened, and may be anybody's */
+    uint64_t newest; /* SL_DROP_OLD_KEY_EPOCH, SL_DROP_REPLAYED: the counter that this sender would
+                        have to exceed; 0: the frame was not opened, and may be anybody's */
 };
 
 /* Takes memory from the arena, like sl_associations_create(). The ring must have a key by now, and

@@ -80,7 +80,7 @@ static uint32_t find(struct sl_engine *e, const struct sl_record *r, uint64_t *h
     if (sl_word_incarnation(r->word) <= sl_word_incarnation(*held) ||
         r->word <= sl_self_word_accused(e))
         return slot;
-    sl_engine_drop(e, SL_DROP_WORD_AHEAD);
+    sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
     return SL_SLOT_NONE;
 }
 
@@ -143,7 +143,7 @@ static void check_death(struct sl_engine *e, const struct sl_member_source *sour
     if (has_room_to_check(e))
         sl_probe_start(e, slot, is_long ? SL_PROBE_FINAL : SL_PROBE_CHECK, word);
     else
-        sl_engine_drop(e, SL_DROP_BYTE_CAP);
+        sl_engine_drop(e, SL_DROP_BANDWIDTH_LIMIT);
 }
 
 /* Holds a DEAD back as a suspicion. If that has lasted long enough, or there is no room for it, the

@@ -101,7 +101,7 @@ bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input 
     if (lives == NULL || slot == SL_SLOT_NONE || from == SL_SLOT_NONE)
         return true;
     if (!counts(e, slot, input)) {
-        sl_engine_drop(e, SL_DROP_UNPAIRED_ANSWER);
+        sl_engine_drop(e, SL_DROP_PAIR_KEY_REQUIRED);
         return false;
     }
     if ((input->header.lane & SL_LANE_PAIR) != 0) {

@@ -25,14 +25,14 @@ static struct sl_indirect *find(struct sl_engine *e, uint64_t id)
 
 static void set(struct sl_engine *e, struct sl_indirect *d, uint64_t id, uint32_t lost_tries)
 {
-    uint64_t needed = e->stats.detours;
+    uint64_t needed = e->stats.indirect_members;
     needed -= d->lost_tries >= TRIES_WANTED;
     needed += lost_tries >= TRIES_WANTED;
-    if (needed != e->stats.detours)
+    if (needed != e->stats.indirect_members)
         sl_engine_note_member(e, d->slot);
     __atomic_store_n(&d->lost_tries, lost_tries, __ATOMIC_RELAXED);
     __atomic_store_n(&d->id, id, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.detours, needed, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.indirect_members, needed, __ATOMIC_RELAXED);
 }
 
 /* The path works, so the tries before were lost by chance. */

@@ -13,7 +13,7 @@
 static void notify_conflict(struct sl_engine *e, enum sl_event_type type,
                             const struct sl_endpoint *endpoint, uint64_t other_birth)
 {
-    bool again = type == SL_EVENT_CONFLICT && e->detect->name_conflict_notified_ns != 0 &&
+    bool again = type == SL_EVENT_NAME_CONFLICT && e->detect->name_conflict_notified_ns != 0 &&
                  e->now_ns - e->detect->name_conflict_notified_ns < NOTIFY_INTERVAL_NS;
     if (again)
         return;
@@ -62,7 +62,7 @@ bool sl_name_conflict_is_twin(struct sl_engine *e, uint64_t word)
     twin->since_ns = e->now_ns;
     if (++twin->overtaken <= OVERTAKEN_MAX)
         return false;
-    notify_conflict(e, SL_EVENT_CONFLICT, twin_endpoint(e), word);
+    notify_conflict(e, SL_EVENT_NAME_CONFLICT, twin_endpoint(e), word);
     return true;
 }
 
@@ -188,7 +188,7 @@ void sl_name_conflict_frame(struct sl_engine *e, const struct sl_input *input)
 {
     /* While joining, this node's own probe decides. */
     if (e->phase == SL_PHASE_MEMBER)
-        notify_conflict(e, SL_EVENT_CONFLICT, &input->from, 0);
+        notify_conflict(e, SL_EVENT_NAME_CONFLICT, &input->from, 0);
 }
 
 /* Counts the other node's answers in a row. */
@@ -237,6 +237,6 @@ void sl_name_conflict_answer(struct sl_engine *e, const struct sl_probe *probe,
     } else {
         sl_refute_claim(e, probe->word);
     }
-    notify_conflict(e, answers == RIVAL_ANSWERS ? SL_EVENT_CONFLICT_YIELD : SL_EVENT_CONFLICT,
+    notify_conflict(e, answers == RIVAL_ANSWERS ? SL_EVENT_NAME_IN_USE : SL_EVENT_NAME_CONFLICT,
                     &probe->endpoint, other_birth);
 }

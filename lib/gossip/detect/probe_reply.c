@@ -148,7 +148,7 @@ static void take_answer(struct sl_engine *e, struct sl_probe *p, const struct sl
         return;
     }
     if (!direct)
-        SL_STAT(e, probes_saved);
+        SL_STAT(e, probes_indirect);
     if (sl_probe_measures_health(&answered))
         sl_stall_note_health(e, -1);
     if (answered.purpose == SL_PROBE_ROUND)

@@ -79,7 +79,7 @@ static bool is_key_rejected(const struct sl_engine *e, struct sl_reachability *r
 {
     if (!e->evidence.is_signed || e->evidence.is_certified || e->detect->answers.has_paired)
         return false;
-    const uint64_t auth_failures = SL_LANE_TOTAL(e, drops[SL_DROP_FORGED]);
+    const uint64_t auth_failures = SL_LANE_TOTAL(e, drops[SL_DROP_AUTH_FAILED]);
     if (auth_failures != r->auth_failures) {
         r->auth_failures = auth_failures;
         r->auth_failed_ns = e->now_ns;

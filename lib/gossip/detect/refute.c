@@ -49,7 +49,7 @@ static void rise_above(struct sl_engine *e, uint64_t word)
     if (e->phase >= SL_PHASE_LEAVING)
         return;
     if (word > most_answered(e, word)) {
-        sl_engine_drop(e, SL_DROP_WORD_AHEAD);
+        sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
         return;
     }
     uint64_t previous = e->self_word;
@@ -69,7 +69,7 @@ static void rise_above(struct sl_engine *e, uint64_t word)
     const bool is_at_fault = !later_life && is_borne_out(e);
     if (is_at_fault && sl_word_status(word) != SL_ALIVE)
         note_accused(e);
-    sl_member_notify(e, SL_EVENT_SELF_ACCUSED, SL_SLOT_NONE, raised, word, 0);
+    sl_member_notify(e, SL_EVENT_SELF_SUSPECTED, SL_SLOT_NONE, raised, word, 0);
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
         sl_self_spread(e);
     if (is_at_fault && !sl_word_is_live(word))

@@ -34,8 +34,8 @@ void sl_engine_publish_paths(struct sl_engine *e)
         slowest_ns = trip->smoothed_ns > slowest_ns ? trip->smoothed_ns : slowest_ns;
         lost = trip->lost > lost ? trip->lost : lost;
     }
-    __atomic_store_n(&e->stats.path_round_trip_ns, slowest_ns, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.path_lost_permille, lost * 1000 >> 16, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.path_rtt_ns, slowest_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.path_loss_permille, lost * 1000 >> 16, __ATOMIC_RELAXED);
 }
 
 void sl_stall_late_step(struct sl_engine *e)
@@ -155,7 +155,7 @@ bool sl_engine_is_cut_off(const struct sl_engine *e, uint64_t since_ns)
 
 static void publish_cut_off(struct sl_engine *e, bool is_cut_off)
 {
-    __atomic_store_n(&e->stats.cut_off, is_cut_off, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.isolated, is_cut_off, __ATOMIC_RELAXED);
     sl_member_notify(e, is_cut_off ? SL_EVENT_ISOLATED : SL_EVENT_RECONNECTED, SL_SLOT_NONE,
                      e->self_word, 0, 0);
 }
@@ -163,14 +163,14 @@ static void publish_cut_off(struct sl_engine *e, bool is_cut_off)
 void sl_stall_heard(struct sl_engine *e)
 {
     __atomic_store_n(&e->detect->heard_ns, e->now_ns, __ATOMIC_RELAXED);
-    if (e->stats.cut_off != 0)
+    if (e->stats.isolated != 0)
         publish_cut_off(e, false);
 }
 
 void sl_stall_unanswered(struct sl_engine *e, uint64_t since_ns)
 {
     uint64_t heard_ns = e->detect->heard_ns;
-    if (e->stats.cut_off == 0 && e->phase == SL_PHASE_MEMBER && heard_ns < since_ns &&
+    if (e->stats.isolated == 0 && e->phase == SL_PHASE_MEMBER && heard_ns < since_ns &&
         e->now_ns - heard_ns >= e->config.suspicion_min_ns && !sl_stall_are_others_down(e))
         publish_cut_off(e, true);
 }

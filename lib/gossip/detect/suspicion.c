@@ -181,7 +181,7 @@ void sl_suspicion_heard(struct sl_engine *e, uint32_t slot, uint64_t word,
     bool news = word > sl_view_slot_word(e->view, slot);
     struct sl_suspicion *s = accuse(e, slot, word, accuser);
     if (news)
-        SL_STAT(e, suspicions_heard);
+        SL_STAT(e, suspicions_received);
     if (s != NULL)
         arm(e, s, slot);
 }

@@ -281,7 +281,7 @@ void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
     w->silent_ns = e->now_ns;
     w->next_probe_ns = next_probe_ns(e, zone);
     sl_zones_set_silent(&e->zones, zone, true);
-    SL_STAT(e, zone_doubts);
+    SL_STAT(e, zone_suspicions);
     if (!sl_timer_is_set(&e->detect->zone_timer))
         sl_timer_set(&e->timers, &e->detect->zone_timer, e->now_ns + e->config.gossip_interval_ns);
     sl_gossip_hasten(e);

@@ -180,7 +180,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
         return NULL;
     sl_engine_name_timers(e);
     sl_self_create(e, wall_s);
-    sl_engine_set_phase(e, SL_PHASE_ALONE);
+    sl_engine_set_phase(e, SL_PHASE_STANDALONE);
     e->spread->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
     sl_pmtu_create(e);
     start_timers(e);

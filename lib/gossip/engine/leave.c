@@ -15,7 +15,7 @@
  * at least as often as it probes. */
 #define HEARD_PERIODS 2
 
-static uint64_t leave_told(const struct sl_engine *e)
+static uint64_t leave_notified_members(const struct sl_engine *e)
 {
     uint64_t lasted_ns = e->now_ns - e->leave->started_ns;
     if (e->now_ns - e->detect->heard_ns > lasted_ns + HEARD_PERIODS * e->config.probe_period_ns)
@@ -35,13 +35,14 @@ static bool has_unsent_events(const struct sl_engine *e)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
     return o != NULL &&
-           ((o->rumours.used_lists[SL_CLASS_SOFT] | o->rumours.used_lists[SL_CLASS_BULK]) & 1) != 0;
+           ((o->rumours.used_lists[SL_CLASS_STATE] | o->rumours.used_lists[SL_CLASS_BULK]) & 1) !=
+               0;
 }
 
 static void finish_leaving(struct sl_engine *e)
 {
-    __atomic_store_n(&e->stats.leave_told, leave_told(e), __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.leave_lost, e->peers.count > 0 && has_unsent_events(e),
+    __atomic_store_n(&e->stats.leave_notified_members, leave_notified_members(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.leave_incomplete, e->peers.count > 0 && has_unsent_events(e),
                      __ATOMIC_RELAXED);
     sl_engine_set_phase(e, SL_PHASE_LEFT);
     sl_member_notify(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);

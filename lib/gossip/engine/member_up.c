@@ -41,7 +41,7 @@ static bool is_on_good_path(const struct sl_engine *e, uint64_t id)
 static bool is_all_well(const struct sl_engine *e)
 {
     const struct sl_engine_stats *stats = &e->stats;
-    return (__atomic_load_n(&stats->detours, __ATOMIC_RELAXED) |
+    return (__atomic_load_n(&stats->indirect_members, __ATOMIC_RELAXED) |
             __atomic_load_n(&stats->zones_unreachable, __ATOMIC_RELAXED) |
             __atomic_load_n(&stats->fastprobe_down, __ATOMIC_RELAXED)) == 0 &&
            is_one_family(e);

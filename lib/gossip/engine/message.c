@@ -84,7 +84,7 @@ void sl_message_take(struct sl_engine *e, const struct sl_input *input)
     else if (may_be_forged || slot == SL_SLOT_NONE || slot == e->self_slot ||
              !sl_engine_is_at(e, slot, &input->from) || !is_addressed_to_self(e, input->records) ||
              !is_supported(input->records))
-        sl_engine_drop(e, SL_DROP_MESSAGE_REFUSED);
+        sl_engine_drop(e, SL_DROP_MESSAGE_REJECTED);
     else
         report(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
 }

@@ -38,7 +38,7 @@ static void merge_about_self(struct sl_engine *e, const struct sl_member_source 
         return;
     bool mine = r->type != SL_RECORD_ALIVE || is_at_my_address(e, &r->identity);
     if (r->type == SL_RECORD_ALIVE && !sl_merge_is_of_its_name(e, r, e->self_slot)) {
-        sl_engine_drop(e, SL_DROP_FRAME_FIELD);
+        sl_engine_drop(e, SL_DROP_WIRE_FIELD);
         return;
     }
     /* An expired key has no right to the name. Refute its claim only if a peer holds it, so that
@@ -164,7 +164,7 @@ static void merge_all(struct sl_engine *e, struct sl_member_source *source)
     for (uint32_t i = 0; i < count; i++) {
         source->seen_slot = slots[i];
         if (records[i].word > word_most) {
-            sl_engine_drop(e, SL_DROP_WORD_AHEAD);
+            sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
         } else if (!merge(e, source, &records[i])) {
             error = SL_WIRE_RECORD_BAD;
             break;

@@ -80,7 +80,7 @@ void sl_load_own(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
                  uint32_t limit_bytes)
 {
     uint32_t left = SL_STEP_RECORDS_MAX;
-    for (int traffic = SL_CLASS_HARD; traffic <= SL_CLASS_BULK; traffic++) {
+    for (int traffic = SL_CLASS_POLICY; traffic <= SL_CLASS_BULK; traffic++) {
         uint32_t entry = o->rumours.lists[traffic][0].head;
         for (; entry != SL_ENTRY_NONE && left > 0; entry = o->rumours.all[entry].next, left--) {
             if (o->rumours.all[entry].hops == 0)
@@ -94,7 +94,7 @@ void sl_load_own(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
 /* Lists up to `most` rumours whose items are only named, the least sent first. */
 static void list_named(const struct sl_rumours *rumours, struct sl_load *load, uint32_t most)
 {
-    for (enum sl_class traffic = SL_CLASS_HARD; traffic <= SL_CLASS_BULK; traffic++) {
+    for (enum sl_class traffic = SL_CLASS_POLICY; traffic <= SL_CLASS_BULK; traffic++) {
         uint32_t entry = sl_rumours_walk_from(rumours, traffic, SL_SENDS_WHOLE);
         while (entry != SL_ENTRY_NONE && rumours->all[entry].sends < SL_SENDS_HELD &&
                load->named_count < most) {
@@ -135,17 +135,17 @@ void sl_load_news(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
     if (misfit == SL_ENTRY_NONE || sl_owned_is_busy(e, o))
         load_haves(o, load, limit_bytes - urgent_bytes);
     load->first = SL_ENTRY_NONE;
-    if (misfit != SL_ENTRY_NONE && o->rumours.all[misfit].traffic == SL_CLASS_HARD)
+    if (misfit != SL_ENTRY_NONE && o->rumours.all[misfit].traffic == SL_CLASS_POLICY)
         misfit = SL_ENTRY_NONE;
-    load_items(e, o, load, SL_CLASS_HARD, SL_ENTRY_NONE, limit_bytes);
+    load_items(e, o, load, SL_CLASS_POLICY, SL_ENTRY_NONE, limit_bytes);
     if (!load_misfit(e, o, load, misfit, limit_bytes, is_whole_frame))
         return;
     bool are_busy = o->rumours.used_lists[SL_CLASS_BULK] != 0;
     uint32_t kept = are_busy ? (limit_bytes - load->length_bytes) / BUSY_SHARE : 0;
-    uint32_t reached = load_items(e, o, load, SL_CLASS_SOFT, SL_ENTRY_NONE, limit_bytes - kept);
+    uint32_t reached = load_items(e, o, load, SL_CLASS_STATE, SL_ENTRY_NONE, limit_bytes - kept);
     load_items(e, o, load, SL_CLASS_BULK, SL_ENTRY_NONE, limit_bytes);
     if (kept > 0)
-        load_items(e, o, load, SL_CLASS_SOFT, reached, limit_bytes);
+        load_items(e, o, load, SL_CLASS_STATE, reached, limit_bytes);
 }
 
 bool sl_load_is_full(const struct sl_owned *o, const struct sl_load *load)

@@ -149,12 +149,12 @@ static void note_age(struct sl_engine *e, struct sl_owned *o, const struct sl_st
     uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
     if (o->age_ns == NULL)
         return;
-    SL_STAT(e, state_taken);
+    SL_STAT(e, state_updates_received);
     sl_count(&e->stats.state_hops, r->hops);
     if (written_us <= now_us)
         sl_histogram_record(o->age_ns, (now_us - written_us) * 1000);
     else
-        SL_STAT(e, state_ahead);
+        SL_STAT(e, state_future_timestamps);
 }
 
 /* Changes from before this node's start say nothing about how fast changes spread. */
@@ -331,7 +331,7 @@ static bool read(struct sl_engine *e, const uint8_t *record, uint32_t length_byt
     if (!in->o->keeps_signatures)
         in->record.tail = NULL;
     if (sl_item_version(in->record.word) > version_most(e)) {
-        sl_engine_drop(e, SL_DROP_WORD_AHEAD);
+        sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
         return false;
     }
     in->record.hops = (uint8_t)(in->record.hops + (in->record.hops < UINT8_MAX));

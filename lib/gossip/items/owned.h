@@ -206,7 +206,7 @@ static inline bool sl_owned_is_hard(const struct sl_owned *o)
 }
 static inline enum sl_class sl_owned_class(const struct sl_owned *o)
 {
-    return sl_owned_is_hard(o) ? SL_CLASS_HARD : SL_CLASS_SOFT;
+    return sl_owned_is_hard(o) ? SL_CLASS_POLICY : SL_CLASS_STATE;
 }
 
 /* Is this kind spread with fewer copies now (pace.h)? Facts never are. */
@@ -218,7 +218,7 @@ static inline bool sl_owned_is_busy(const struct sl_engine *e, struct sl_owned *
 /* Does the record of a fact, or of one of Starling's own keys, wait to be sent? */
 static inline bool sl_owned_has_urgent(const struct sl_owned *o)
 {
-    return (o->rumours.used_lists[SL_CLASS_HARD] & 1) != 0;
+    return (o->rumours.used_lists[SL_CLASS_POLICY] & 1) != 0;
 }
 
 /* Bytes that the budget leaves now: for a round in all its copies, and for items that this node

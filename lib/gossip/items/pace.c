@@ -99,7 +99,7 @@ void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_coun
     const uint64_t takes_ns =
         pace->backlog_bytes * SECOND_US / (e->config.byte_cap / USUAL_SHARE) * 1000;
     pace->gap_ns = GAIN * less(takes_ns, SLACK_ROUNDS * e->config.gossip_interval_ns);
-    __atomic_store_n(&e->stats.state_gap_ns, pace->gap_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.state_throttle_delay_ns, pace->gap_ns, __ATOMIC_RELAXED);
 }
 
 /* The cap carries it if all members send an equal share. So no owner waits longer than that share

@@ -93,14 +93,14 @@ static enum sl_class urgency(const struct sl_engine *e, const struct sl_owned *o
 {
     struct sl_owner *owner = &o->owners[place->owner_slot];
     if (is_urgent(o, place->slot))
-        return SL_CLASS_HARD;
+        return SL_CLASS_POLICY;
     uint16_t second = (uint16_t)(e->now_ns / SL_SECOND_NS);
     if (owner->second != second) {
         owner->second = second;
         owner->changes = 0;
     }
     owner->changes = (uint16_t)(owner->changes + (owner->changes < UINT16_MAX));
-    return owner->changes > BUSY_CHANGES ? SL_CLASS_BULK : SL_CLASS_SOFT;
+    return owner->changes > BUSY_CHANGES ? SL_CLASS_BULK : SL_CLASS_STATE;
 }
 
 void sl_news_hasten(struct sl_engine *e, struct sl_owned *o)
@@ -135,7 +135,7 @@ static struct sl_rumour *add(struct sl_engine *e, struct sl_owned *o, uint32_t s
     sl_news_hasten(e, o);
     count_queued(e, o, slot);
     if (!sl_rumours_add(&o->rumours, slot, o->config.record_type, traffic, 0, sends)) {
-        sl_engine_drop(e, SL_DROP_RUMOURS_FULL);
+        sl_engine_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return NULL;
     }
     struct sl_rumour *rumour = &o->rumours.all[o->rumours.lists[traffic][sends].head];
@@ -166,8 +166,8 @@ void sl_news_pass_on(struct sl_engine *e, struct sl_owned *o, const struct sl_ow
                      uint8_t hops, bool is_nameable)
 {
     const enum sl_class traffic = urgency(e, o, place);
-    const bool is_named = is_nameable && traffic != SL_CLASS_HARD && is_widely_known(e, o, hops) &&
-                          sl_owned_is_busy(e, o);
+    const bool is_named = is_nameable && traffic != SL_CLASS_POLICY &&
+                          is_widely_known(e, o, hops) && sl_owned_is_busy(e, o);
     struct sl_rumour *rumour = add(e, o, place->slot, traffic, is_named ? SL_SENDS_WHOLE : 0);
     if (rumour != NULL) {
         rumour->hops = hops;
@@ -184,7 +184,7 @@ void sl_news_name_rest(struct sl_owned *o)
 {
     struct sl_rumours *rumours = &o->rumours;
     uint32_t left = 2 * SL_STEP_RECORDS_MAX;
-    for (int traffic = SL_CLASS_SOFT; traffic <= SL_CLASS_BULK; traffic++) {
+    for (int traffic = SL_CLASS_STATE; traffic <= SL_CLASS_BULK; traffic++) {
         uint32_t entry = rumours->lists[traffic][0].head;
         for (uint32_t next; entry != SL_ENTRY_NONE && left > 0; entry = next, left--) {
             next = rumours->all[entry].next;
@@ -383,7 +383,7 @@ static bool send_round(struct sl_engine *e, struct sl_owned *o, bool is_news, bo
 static bool has_released_rumors(const struct sl_owned *o)
 {
     const uint64_t *lists = o->rumours.used_lists;
-    return (lists[SL_CLASS_HARD] | lists[SL_CLASS_SOFT] |
+    return (lists[SL_CLASS_POLICY] | lists[SL_CLASS_STATE] |
             (lists[SL_CLASS_BULK] & ~(1ull << SL_SENDS_HELD))) != 0;
 }
 
@@ -418,7 +418,7 @@ static void publish(struct sl_engine *e, const struct sl_owned *o)
 {
     __atomic_store_n(&e->stats.state_keys, o->store.totals.live_count, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.state_bytes, o->text_bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.state_spread_ns, estimate_spread_ns(e, o), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.state_propagation_ns, estimate_spread_ns(e, o), __ATOMIC_RELAXED);
 }
 
 void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)

@@ -117,7 +117,7 @@ static uint32_t now_us(const struct sl_engine *e)
 static bool is_due(const struct sl_engine *e, const struct sl_want *q)
 {
     const uint64_t round_ns = e->config.gossip_interval_ns * 3 / 4;
-    const uint64_t path_ns = e->stats.path_round_trip_ns * 5 / 4;
+    const uint64_t path_ns = e->stats.path_rtt_ns * 5 / 4;
     return q->tries == 0 ||
            (now_us(e) - q->sent_us) * 1000ull >= (round_ns > path_ns ? round_ns : path_ns);
 }

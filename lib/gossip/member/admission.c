@@ -133,11 +133,11 @@ void sl_admission_refused(struct sl_engine *e, int error)
         sl_engine_drop(e, SL_DROP_MEMBER_RECORDS_FULL);
         return;
     }
-    sl_engine_drop(e, SL_DROP_MEMBERS_FULL);
+    sl_engine_drop(e, SL_DROP_MEMBER_LIMIT);
     if (e->member->full_notified_ns == 0 ||
         e->now_ns - e->member->full_notified_ns >= SL_SECOND_NS) {
         e->member->full_notified_ns = e->now_ns;
-        sl_member_notify(e, SL_EVENT_MEMBERS_FULL, SL_SLOT_NONE, e->self_word, 0, 0);
+        sl_member_notify(e, SL_EVENT_MEMBER_LIMIT, SL_SLOT_NONE, e->self_word, 0, 0);
     }
 }
 
@@ -159,16 +159,16 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
     enum standing standing = standing_of(e, source, r);
     if (!is_new(e, source, r)) {
         /* The sender's answer is new, and what it sends after that is accepted. */
-        sl_engine_drop(e, SL_DROP_PERHAPS_RECORDED);
+        sl_engine_drop(e, SL_DROP_POSSIBLE_REPLAY);
         sl_admission_ask(e, source->input, source->input->header.sender_id);
         return false;
     }
     if (standing != FIRST_HAND && !has_share(e, standing, sl_cold_bytes(&r->identity))) {
-        sl_engine_drop(e, SL_DROP_UNVERIFIED_FULL);
+        sl_engine_drop(e, SL_DROP_PROVISIONAL_LIMIT);
         return false;
     }
     if (standing != FIRST_HAND && is_too_soon(e)) {
-        sl_engine_drop(e, SL_DROP_NEWCOMERS);
+        sl_engine_drop(e, SL_DROP_JOIN_RATE_LIMIT);
         return false;
     }
     int error = add_with_room(e, r, standing == FIRST_HAND, slot);

@@ -122,9 +122,9 @@ static void became_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
     bool removed = !dead && accuser_id != 0;
     sl_engine_member_gone(e, slot);
     if (dead && accuser_id != e->self_id)
-        SL_STAT(e, deaths_heard);
+        SL_STAT(e, deaths_received);
     if (removed && accuser_id != e->self_id)
-        SL_STAT(e, removals_heard);
+        SL_STAT(e, removals_received);
     sl_retention_note(e);
     sl_member_notify(e, event_of_end(word, removed), slot, word, previous, accuser_id);
 }
@@ -143,7 +143,7 @@ static void raise_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
         sl_view_raise(e->view, slot, word);
     sl_settle_note(e);
     if (is_false_death(e, slot, word, previous))
-        SL_STAT(e, deaths_refuted);
+        SL_STAT(e, false_positives);
     sl_ages_note(&m->ages, slot, e->now_ns - e->started_ns);
     if (is_gone(previous) != is_gone(word))
         m->gone_count += is_gone(word) ? 1u : -1u;
@@ -280,7 +280,7 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
     uint64_t held = 0;
     uint32_t slot = find(e, source->seen_slot, r->id, &held);
     if (!sl_merge_is_of_its_name(e, r, slot)) {
-        sl_engine_drop(e, SL_DROP_FRAME_FIELD);
+        sl_engine_drop(e, SL_DROP_WIRE_FIELD);
         return;
     }
     if (slot == SL_SLOT_NONE) {
@@ -340,7 +340,7 @@ int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uin
         return -EBUSY;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    SL_STAT(e, removals_made);
+    SL_STAT(e, removals_issued);
     if (sl_word_status(held) == SL_LEFT && sl_view_is_removed(e->view, slot))
         sl_gossip_spread(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED),
                          e->self_id);

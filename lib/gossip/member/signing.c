@@ -70,13 +70,13 @@ bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
 static void report(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
 {
     struct sl_signing *s = &e->member->signing;
-    sl_engine_drop(e, SL_DROP_KEY_OTHER);
+    sl_engine_drop(e, SL_DROP_SIGNING_KEY_MISMATCH);
     if (s->notified_ns != 0 && e->now_ns - s->notified_ns < NOTIFY_INTERVAL_NS)
         return;
     s->notified_ns = e->now_ns;
     bool is_own = slot == e->self_slot;
     struct sl_event event = {
-        .type = SL_EVENT_KEY_REFUSED,
+        .type = SL_EVENT_KEY_REJECTED,
         .id = claim->id,
         .word = sl_view_slot_word(e->view, slot),
         .previous_word = claim->word,

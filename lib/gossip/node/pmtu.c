@@ -105,7 +105,7 @@ void sl_pmtu_confirm(struct sl_engine *e, uint32_t zone, uint32_t bytes)
         return;
     pmtu->confirmations++;
     if (is_confirmed(pmtu))
-        notify(e, SL_EVENT_PMTU_SHORT, zone);
+        notify(e, SL_EVENT_PMTU_REDUCED, zone);
 }
 
 uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
@@ -145,6 +145,6 @@ void sl_pmtu_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool ans
         return;
     pmtu->wait_ns = TEST_NS_MIN;
     if (is_confirmed(pmtu))
-        notify(e, SL_EVENT_PMTU_LONG, zone);
+        notify(e, SL_EVENT_PMTU_RESTORED, zone);
     pmtu->confirmations = 0;
 }

@@ -15,8 +15,8 @@
 static const uint32_t shares[SL_CLASS_COUNT] = {[SL_CLASS_REFUTATION] = 3,
                                                 [SL_CLASS_SUSPICION] = 3,
                                                 [SL_CLASS_MEMBERSHIP] = 2,
-                                                [SL_CLASS_HARD] = 1,
-                                                [SL_CLASS_SOFT] = 1};
+                                                [SL_CLASS_POLICY] = 1,
+                                                [SL_CLASS_STATE] = 1};
 
 static uint32_t sum_of_shares(const struct sl_rumours *rumours)
 {
@@ -214,13 +214,13 @@ void sl_gossip_spread(struct sl_engine *e, uint32_t item, uint8_t record_type,
     bool behind = record_type == SL_RECORD_SUSPECT && !sl_health_is_mass_death(&e->health);
     uint32_t sends = behind ? sends_limit(e) - e->config.gossip_fanout : 0;
     if (!sl_rumours_add(rumours, item, record_type, traffic, accuser_id, sends)) {
-        sl_engine_drop(e, SL_DROP_RUMOURS_FULL);
+        sl_engine_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return;
     }
     /* A leaving node cannot wait until others pull. */
     if (e->config.gossip_mode == SL_GOSSIP_PULL && e->phase < SL_PHASE_LEAVING)
         sl_rumours_make_pull_only(rumours, item, e->now_ns + e->config.repair_patience_ns);
-    __atomic_store_n(&e->stats.rumours_waiting, sl_rumours_count(rumours), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.rumors_queued, sl_rumours_count(rumours), __ATOMIC_RELAXED);
     sl_gossip_hasten(e);
 }
 
@@ -287,8 +287,8 @@ void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uin
         sl_rumours_charge(&s->rumours, payload->entries[i], sends, limit, pull_only_until_ns);
     }
     sl_meter_add(&s->parcels.meter, e->now_ns, payload->parcel_bytes * (uint64_t)sends);
-    sl_count(&e->stats.rumours_sent, (uint64_t)payload->count * sends);
-    __atomic_store_n(&e->stats.rumours_waiting, sl_rumours_count(&s->rumours), __ATOMIC_RELAXED);
+    sl_count(&e->stats.rumors_sent, (uint64_t)payload->count * sends);
+    __atomic_store_n(&e->stats.rumors_queued, sl_rumours_count(&s->rumours), __ATOMIC_RELAXED);
 }
 
 /* ---- rounds ---- */
@@ -368,7 +368,7 @@ static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_t
     round->pmtu_bytes = peers.pmtu_bytes;
     uint32_t count = peers.count;
     if (round->budget < SL_HEADER_BYTES + SL_RECORD_ACCUSATION_BYTES) {
-        sl_engine_drop(e, SL_DROP_BYTE_CAP);
+        sl_engine_drop(e, SL_DROP_BANDWIDTH_LIMIT);
         return false;
     }
     if (count == 0 || !sl_engine_begin(e, type, 0, &buffer, &length))

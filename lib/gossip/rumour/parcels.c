@@ -54,7 +54,7 @@ void sl_parcels_put(struct sl_engine *e, const uint8_t *record, uint32_t length_
     uint32_t place =
         id != 0 && length_bytes <= SL_PARCEL_BYTES_MAX ? find(p, record[0], id) : SL_PARCELS_MAX;
     if (place == SL_PARCELS_MAX) {
-        sl_engine_drop(e, SL_DROP_PARCEL_REFUSED);
+        sl_engine_drop(e, SL_DROP_TRANSITIVE_REJECTED);
         return;
     }
     struct sl_parcel *parcel = &p->all[place];

@@ -144,9 +144,9 @@ static uint32_t learned(const struct sl_engine *e, const struct sl_sync *sync)
 
 static void count_session(struct sl_engine *e, struct sl_sync *sync)
 {
-    SL_STAT(e, syncs_ended);
+    SL_STAT(e, syncs_finished);
     sl_count(&e->stats.syncs_failed, sync->failed);
-    sl_count(&e->stats.sync_learned, learned(e, sync));
+    sl_count(&e->stats.syncs_updates_received, learned(e, sync));
 }
 
 /* Two joiners may agree on a view that has nobody but them: for a joiner, only an agreement with

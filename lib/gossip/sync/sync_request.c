@@ -136,7 +136,7 @@ static bool may_ask(struct sl_engine *e, const struct sl_sync *sync, const struc
     if (has_room(e, sync, pull))
         return true;
     if (sl_sync_is_of_members(sync))
-        sl_engine_drop(e, SL_DROP_BYTE_CAP);
+        sl_engine_drop(e, SL_DROP_BANDWIDTH_LIMIT);
     return false;
 }
 

@@ -28,7 +28,7 @@ static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_own
                          __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.facts, o->store.totals.live_count, __ATOMIC_RELAXED);
     __atomic_store_n(&e->facts->digest, o->store.totals.hash, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.facts_revision, sl_facts_revision(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.policy_revision, sl_facts_revision(e), __ATOMIC_RELAXED);
     if (sl_fact_of_record(&record, &fact))
         sl_revocations_note(e, sl_store_find(&o->store, record.id, NULL), &fact);
 }
@@ -148,7 +148,7 @@ bool sl_facts_status(const struct sl_engine *e, uint64_t now_ns, struct sl_autho
         .digest = __atomic_load_n(&f->digest, __ATOMIC_RELAXED),
         .freshness = sl_freshness_of(e, age_ns),
         .facts = (uint32_t)__atomic_load_n(&e->stats.facts, __ATOMIC_RELAXED),
-        .revoked = (uint32_t)__atomic_load_n(&e->stats.facts_revoked, __ATOMIC_RELAXED),
+        .revoked = (uint32_t)__atomic_load_n(&e->stats.policy_revoked_members, __ATOMIC_RELAXED),
         .bytes_max = e->config.frame_bytes - SL_FRAME_OVERHEAD_BYTES,
         .is_relay = sl_facts_is_relay(e),
         .is_closed = sl_freshness_is_closed(e, now_ns),

@@ -61,7 +61,7 @@ void sl_freshness_heartbeat(struct sl_engine *e, uint64_t revision)
 static void report(struct sl_engine *e, bool is_stale)
 {
     const struct sl_event event = {
-        .type = is_stale ? SL_EVENT_AUTHORITY_STALE : SL_EVENT_AUTHORITY_FRESH,
+        .type = is_stale ? SL_EVENT_POLICY_STALE : SL_EVENT_POLICY_FRESH,
         .id = e->self_id,
         .word = e->self_word,
     };
@@ -110,8 +110,8 @@ void sl_freshness_look(struct sl_engine *e)
     struct sl_freshness_state *f = &e->facts->freshness;
     enum sl_freshness level = sl_freshness_of(e, sl_freshness_age_ns(e, e->now_ns));
     bool is_stale = missed_ns(e, e->now_ns) > e->config.stale_ns;
-    __atomic_store_n(&e->stats.facts_freshness, (uint64_t)level, __ATOMIC_RELAXED);
-    sl_count(&e->stats.facts_stale_s, is_stale);
+    __atomic_store_n(&e->stats.policy_freshness, (uint64_t)level, __ATOMIC_RELAXED);
+    sl_count(&e->stats.policy_stale_s, is_stale);
     if (is_stale != f->is_stale)
         report(e, is_stale);
     f->is_stale = is_stale;

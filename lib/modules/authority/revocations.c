@@ -41,7 +41,7 @@ static void report(struct sl_engine *e, uint64_t id, uint32_t fact_slot, bool is
     if (memcmp(fact->text, prefix, sizeof(prefix) - 1) == 0)
         memcpy(name, fact->text + sizeof(prefix) - 1, fact->key_bytes - (sizeof(prefix) - 1));
     const struct sl_event event = {
-        .type = is_revoked ? SL_EVENT_REVOKED : SL_EVENT_ALLOWED,
+        .type = is_revoked ? SL_EVENT_REVOKED : SL_EVENT_UNREVOKED,
         .id = id,
         .word = word,
         .previous_word = word,
@@ -59,7 +59,7 @@ static void enforce(struct sl_engine *e, uint64_t id, bool is_revoked)
     SL_ASSERT(has_room); /* there is a place for each fact */
     __atomic_store_n(&e->fast.denied, &e->facts->revocations.denied, __ATOMIC_RELEASE);
     uint64_t revoked = e->facts->revocations.denied.count;
-    __atomic_store_n(&e->stats.facts_revoked, revoked, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.policy_revoked_members, revoked, __ATOMIC_RELAXED);
     if (slot != SL_SLOT_NONE)
         sl_engine_note_member(e, slot);
     if (id == e->self_id)
@@ -172,5 +172,5 @@ void sl_revocations_tell(struct sl_engine *e, uint64_t member_id, const void *re
     if (!sl_endpoint_is_set(&to) || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     memcpy(buffer.bytes + length, record, bytes);
-    sl_engine_send(e, &buffer, length + bytes, SL_CLASS_HARD, &to, 1);
+    sl_engine_send(e, &buffer, length + bytes, SL_CLASS_POLICY, &to, 1);
 }

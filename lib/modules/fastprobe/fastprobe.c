@@ -337,7 +337,7 @@ static bool add(struct sl_engine *e, uint32_t slot)
 /* A place has become free, or may be taken. */
 static void seek_if_left_out(struct sl_engine *e)
 {
-    if (e->fastprobe->left_out != 0 || e->stats.fastprobe_left_out != 0)
+    if (e->fastprobe->left_out != 0 || e->stats.fastprobe_skipped != 0)
         seek_again(e);
 }
 
@@ -407,7 +407,7 @@ static void seek(struct sl_engine *e)
     if (end < e->config.max_members)
         return;
     sl_timer_cancel(&e->timers, &fastprobe->seek_timer);
-    __atomic_store_n(&e->stats.fastprobe_left_out, fastprobe->left_out, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.fastprobe_skipped, fastprobe->left_out, __ATOMIC_RELAXED);
     if (fastprobe->seeks_again)
         seek_again(e);
 }

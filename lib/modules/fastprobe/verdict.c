@@ -120,7 +120,7 @@ static void go_down(struct sl_engine *e, struct sl_fastprobe_peer *p)
     p->quality.is_lossy = p->quality.is_slow = false;
     publish(&figures->flaps, figures->flaps + 1);
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_DOWN);
-    SL_STAT(e, fastprobe_downs);
+    SL_STAT(e, fastprobe_failures);
     notify(e, p, SL_EVENT_NEIGHBOR_DOWN, NULL);
 }
 

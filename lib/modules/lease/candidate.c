@@ -114,7 +114,7 @@ void sl_asking_send(struct sl_engine *e)
         if (sl_voters_find(l, r->id) == NULL)
             ask_one(e, r, &ask);
     }
-    SL_STAT(e, owners_asks);
+    SL_STAT(e, vip_vote_requests);
 }
 
 void sl_asking_try_newcomer(struct sl_engine *e)
@@ -311,7 +311,7 @@ static void take_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint
         if (from != SL_LEASE_NOBODY || sl_voters_find(e->lease, id) != NULL)
             accept_invitation(e, g);
     } else if (from == SL_LEASE_NOBODY) {
-        sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
+        sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
     } else if (step == SL_HANDOVER_OFFER) {
         if (!sl_group_is_impaired(g))
             accept_invitation(e, g);

@@ -21,7 +21,7 @@ static void send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uin
     SL_ASSERT(length + bytes <= e->config.frame_bytes);
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
-    sl_count(&e->stats.owners_tx_bytes, length);
+    sl_count(&e->stats.vip_tx_bytes, length);
     sl_engine_send_unmetered(e, &buffer, length, SL_CLASS_MEMBERSHIP, to, id);
 }
 
@@ -51,7 +51,7 @@ static void answer_unvalidated(struct sl_engine *e, const struct sl_input *input
         return;
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
-    sl_count(&e->stats.owners_tx_bytes, length);
+    sl_count(&e->stats.vip_tx_bytes, length);
     sl_engine_answer(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
 }
 
@@ -106,7 +106,7 @@ static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *inpu
     } record;
     if (sl_ask_read(input->records, input->records_bytes, &record.ask)) {
         if (record.ask.witness_id != e->self_id)
-            return SL_DROP_TARGET_OTHER;
+            return SL_DROP_TARGET_MISMATCH;
         sl_cpu_charge(account, e->now_ns,
                       COST_COMPARISON_NS * sl_witness_max_comparisons(e->lease, id, &record.ask));
         sl_rivals_note_ask(e->lease, id, &record.ask);
@@ -115,7 +115,7 @@ static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *inpu
         sl_asking_take(e, id, &record.grant);
     } else if (sl_handover_read(input->records, input->records_bytes, &record.handover)) {
         if (record.handover.candidate_id != e->self_id)
-            return SL_DROP_TARGET_OTHER;
+            return SL_DROP_TARGET_MISMATCH;
         sl_handover_take(e, id, &record.handover);
     } else {
         return SL_DROP_RECORD_MALFORMED;
@@ -128,13 +128,13 @@ bool sl_lease_take(struct sl_engine *e, const struct sl_input *input)
     /* Any holder of the group key can seal a frame in another member's name. */
     if (e->lease == NULL || input->header.sender_id == e->self_id ||
         (input->is_by_group && e->evidence.is_signed)) {
-        sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
+        sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
     const struct sl_cpu_account account = account_of(e->lease, input->header.sender_id);
     if (!sl_work_admit(e, account, frame_cost_ns(e->lease)))
         return false;
-    sl_count(&e->stats.owners_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
+    sl_count(&e->stats.vip_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
     sl_lease_read_clock(e->lease);
     const enum sl_drop refused = take_record(e, input, account);
     if (refused != SL_DROP_COUNT) {

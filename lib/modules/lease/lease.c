@@ -212,8 +212,8 @@ void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
     g->was_elected |= why == SL_OWNER_MAJORITY;
     if (!is_new)
         return;
-    SL_STAT(e, owners_taken);
-    SL_STAT(e, owners_held);
+    SL_STAT(e, vip_acquisitions);
+    SL_STAT(e, vip_groups_owned);
     sl_report_owner(e, g, e->self_id, 0, until_ns);
     report_event(e, g, SL_EVENT_VIP_ACQUIRED, e->self_id, why);
 }
@@ -223,8 +223,8 @@ void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_reaso
     if (g->until_ns == 0)
         return;
     set_deadline(e->lease, g, 0);
-    __atomic_store_n(&e->stats.owners_held, e->stats.owners_held - 1, __ATOMIC_RELAXED);
-    sl_count(&e->stats.owners_expired, why == SL_OWNER_EXPIRED);
+    __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);
+    sl_count(&e->stats.vip_leases_expired, why == SL_OWNER_EXPIRED);
     sl_report_why(g, SL_OWNER_REQUESTING);
     sl_report_owner(e, g, 0, 0, 0);
     report_event(e, g, SL_EVENT_VIP_RELEASED, e->self_id, why);
@@ -278,7 +278,7 @@ static void start(struct sl_engine *e)
         l->is_candidate |= l->groups[i].self != SL_LEASE_NOBODY;
     }
     sl_witness_start(l);
-    e->stats.owners_groups = c->group_count;
+    e->stats.vip_groups = c->group_count;
     sl_timer_set(&e->timers, &l->timer, e->now_ns);
 }
 

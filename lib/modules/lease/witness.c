@@ -283,7 +283,7 @@ bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *as
         return true;
     }
     if (asker == NULL && (asker = admit(l, id, ask)) == NULL) {
-        sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
+        sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
     sl_rivals_write_roles(e, asker, grant);
@@ -299,7 +299,7 @@ bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *as
         withhold(asker, grant, ask->promise_ms * SL_LEASE_MS);
     else
         promise(l, asker, ask, grant);
-    SL_STAT(e, owners_grants);
+    SL_STAT(e, vip_vote_replies);
     return true;
 }
 
@@ -516,7 +516,7 @@ void sl_voters_review(struct sl_engine *e)
         l->short_ns = 0;
     else if (l->short_ns == 0)
         l->short_ns = l->now_ns;
-    __atomic_store_n(&e->stats.owners_witnesses, lately, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.vip_voters_reachable, lately, __ATOMIC_RELAXED);
 }
 
 /* A node that starts cannot know how its list differs from that of a witness. A witness that has

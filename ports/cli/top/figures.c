@@ -37,11 +37,11 @@ static void write_traffic(FILE *out, const struct sl_top_node *node, const struc
 {
     (void)node;
     fputs("received ", out);
-    write_rate(out, rate_of_all(v, "classes.rx_frames"), "frames");
+    write_rate(out, rate_of_all(v, "classes.rx_packets"), "frames");
     fputs(", ", out);
     write_rate(out, rate_of_all(v, "classes.rx_bytes"), "B");
     fputs("; sent ", out);
-    write_rate(out, rate_of_all(v, "classes.tx_frames"), "frames");
+    write_rate(out, rate_of_all(v, "classes.tx_packets"), "frames");
     fputs(", ", out);
     write_rate(out, rate_of_all(v, "classes.tx_bytes"), "B");
 }

@@ -31,13 +31,13 @@ static void watch_freshness(struct sl_alarms *t, const struct sl_node_authority 
                                  "authority status` shows more";
     const char *place = now->store.place[0] != '\0' ? now->store.place : "the authority's store";
     if (now->status.is_closed)
-        sl_alarms_raise(t, SL_ALARM_STALE, "", 0, advice,
+        sl_alarms_raise(t, SL_ALARM_POLICY_STALE, "", 0, advice,
                         "no member reaches %s, so this node does not serve", place);
     else if (now->status.freshness == SL_STALE && now->status.heartbeat_age_ns != UINT64_MAX)
-        sl_alarms_raise(t, SL_ALARM_STALE, "", 0, advice,
+        sl_alarms_raise(t, SL_ALARM_POLICY_STALE, "", 0, advice,
                         "no member reaches %s: revocations may be missing here", place);
     else
-        sl_alarms_clear(t, SL_ALARM_STALE, NULL);
+        sl_alarms_clear(t, SL_ALARM_POLICY_STALE, NULL);
 }
 
 /* Only the daemon has a store, whose location it adds to the engine's status. */

@@ -86,9 +86,9 @@ static void report_majority(const struct snapshot *s)
         group++;
     const bool has_stuck_group = group < s->group_count;
     if (track(s, &s->monitor->lease.is_stuck, has_stuck_group) < TIMEOUT_NS || !has_stuck_group)
-        sl_alarms_clear(s->alarms, SL_ALARM_NO_MAJORITY, "");
+        sl_alarms_clear(s->alarms, SL_ALARM_NO_QUORUM, "");
     else
-        sl_alarms_raise(s->alarms, SL_ALARM_NO_MAJORITY, "", 0,
+        sl_alarms_raise(s->alarms, SL_ALARM_NO_QUORUM, "", 0,
                         "see whether the witnesses run, and whether all have the same [failover]",
                         "this node cannot get group '%s' from a majority of the witnesses (%s)",
                         s->config->groups[group].name,
@@ -108,9 +108,9 @@ static void report_voters(const struct snapshot *s)
     }
     if (track(s, &watch->is_requesting, is_requesting) < TIMEOUT_NS || !is_requesting ||
         silent_id == 0)
-        sl_alarms_clear(s->alarms, SL_ALARM_WITNESS, "");
+        sl_alarms_clear(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "");
     else
-        sl_alarms_raise(s->alarms, SL_ALARM_WITNESS, "", 0,
+        sl_alarms_raise(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "", 0,
                         "see whether it runs, and has [failover] voters; without a majority of "
                         "the witnesses, groups have no owner",
                         "witness '%s' does not answer", voter_name(s, silent_id).text);
@@ -151,7 +151,7 @@ static void report_unknown_names(const struct snapshot *s)
     for (uint32_t i = 0; i < s->voter_count; i++) {
         if (find_member(s, s->voters[i].id, NULL))
             continue;
-        sl_alarms_raise(s->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
+        sl_alarms_raise(s->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
                         "[failover] voters has '%s', but no member has this name",
                         voter_name(s, s->voters[i].id).text);
         return;
@@ -161,13 +161,13 @@ static void report_unknown_names(const struct snapshot *s)
         for (uint32_t i = 0; i < g->candidate_count; i++) {
             if (find_member(s, id_of(s, g->candidates[i].name), NULL))
                 continue;
-            sl_alarms_raise(s->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
+            sl_alarms_raise(s->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
                             "[vip %s] candidates has '%s', but no member has this name", g->name,
                             g->candidates[i].name);
             return;
         }
     }
-    sl_alarms_clear(s->alarms, SL_ALARM_NO_MEMBER, "");
+    sl_alarms_clear(s->alarms, SL_ALARM_UNKNOWN_MEMBER, "");
 }
 
 void sl_lease_watch_poll(struct sl_monitor *m)

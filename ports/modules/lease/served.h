@@ -19,7 +19,7 @@ struct sl_served {
     struct sl_served_address all[2 * SL_OWNER_GROUPS_MAX];
 };
 
-/* Takes a packet that sl_net_classify() has dropped as IP_NOT_MINE. Returns true if it has turned
+/* Takes a packet that sl_net_classify() has dropped as IP_NOT_LOCAL. Returns true if it has turned
  * the packet into an answer. */
 bool sl_served_answer(const struct sl_served *served, const struct sl_net *net, struct rte_mbuf *m,
                       const struct sl_net_l3 *l3);

@@ -12,8 +12,8 @@ const sum = (items, key) => items.reduce((total, item) => total + item[key], 0);
 function pointOf(stats) {
   const unequal = stats.view.mismatch_ratio;
   return {
-    received: sum(stats.classes, "rx_frames_per_second"),
-    sent: sum(stats.classes, "tx_frames_per_second"),
+    received: sum(stats.classes, "rx_packets_per_second"),
+    sent: sum(stats.classes, "tx_packets_per_second"),
     received_bytes: sum(stats.classes, "rx_bytes_per_second"),
     sent_bytes: sum(stats.classes, "tx_bytes_per_second"),
     round_trip_half: percentileNow(stats.probe_rtt_buckets, 0.5),

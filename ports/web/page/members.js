@@ -5,10 +5,10 @@ import { drawnStatus } from "./status.js";
 
 const RANK = { alive: 0, suspect: 1, dead: 2, left: 3, removed: 4 };
 const CHANGES = new Set(["alive", "updated", "suspect", "dead", "left"]);
-const ENDS = new Set(["removed", "forgotten"]);
+const ENDS = new Set(["removed", "reaped"]);
 // A member's incarnation does not show what these events changed.
 const NEEDS_LIST = new Set([
-  ...["zone-unreachable", "zone-reachable", "revoked", "allowed", "service", "traffic"],
+  ...["zone-unreachable", "zone-reachable", "revoked", "unrevoked", "drain-changed", "up-set-changed"],
   ...["plane-down", "plane-up", "path-down", "path-up"],
 ]);
 

@@ -20,7 +20,7 @@ function row(one) {
 }
 
 /** Requests the neighbours only if there are any. stats: the answer to `starling stats`. */
-export async function showNeighbours({ section, body }, { neighbours: { up, degraded, down } }) {
+export async function showNeighbours({ section, body }, { neighbors: { up, degraded, down } }) {
   section.hidden = up + degraded + down === 0;
   if (section.hidden) return;
   const { neighbors } = await read("neighbors").catch(() => ({ neighbors: [] }));

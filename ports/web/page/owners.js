@@ -23,7 +23,7 @@ function cellsOf(one) {
 
 /** Requests the groups only if there are any. stats: the answer to `starling stats`. */
 export async function showOwners({ section, body }, stats) {
-  section.hidden = !stats.owners?.groups;
+  section.hidden = !stats.vip?.groups;
   if (section.hidden) return;
   const { groups } = await read("vip").catch(() => ({ groups: [] }));
   const rows = groups.map(cellsOf).map((cells) => [JSON.stringify(cells), () => row(cells)]);

@@ -5,7 +5,7 @@ const STORIES_MAX = 20_000;
 // Members of a zone that fall silent together are one line.
 const TOGETHER_MS = 3000;
 const FEW = 3;
-const NEAR = /^neighbour-(down|up)$/;
+const NEAR = /^neighbor-(down|up)$/;
 
 export class Suspicions {
   stories = []; // oldest first
@@ -20,10 +20,10 @@ export class Suspicions {
     if (event.type === "zone-unreachable") this.#begin(event, at, { isZone: true });
     else if (event.type === "zone-reachable") this.#end(event, story, at, "back");
     else if (event.type === "suspect") this.#begin(event, at, { accuser: event.accuser_name ?? event.accuser });
-    else if (event.type === "accused") this.#refute(event, at);
+    else if (event.type === "self-suspected") this.#refute(event, at);
     else if (event.type === "dead") this.#die(event, story, at);
     else if (event.type === "alive" && story !== undefined) this.#end(event, story, at, "back");
-    else if (event.type === "left" || event.type === "removed" || event.type === "forgotten") {
+    else if (event.type === "left" || event.type === "removed" || event.type === "reaped") {
       this.#end(event, story, at, event.type);
     }
   }

@@ -10,7 +10,7 @@ const SPANS_MS = [60_000, 300_000, 900_000, 3_600_000, 6 * 3_600_000, 86_400_000
 const ENDS = {
   left: "then it left",
   removed: "then it was removed by an operator",
-  forgotten: "then it was forgotten",
+  reaped: "then it was reaped",
 };
 
 /** Describes a story's accuser, cause and end, as children of an element. */

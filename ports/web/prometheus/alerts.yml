@@ -17,15 +17,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.kind }}"
           advice: "starling doctor, on that machine, says what is wrong and what to do"
-      - alert: StarlingAlone
-        expr: max without (kind) (starling_alarms{kind=~"alone|joining"}) > 0 or (max without (kind) (starling_alarms{kind="link"}) > 0 unless sum without (plane) (starling_plane_down) == 1) or starling_phase != 2
+      - alert: StarlingIsolated
+        expr: max without (kind) (starling_alarms{kind=~"isolated|not-joined"}) > 0 or (max without (kind) (starling_alarms{kind="link-down"}) > 0 unless sum without (plane) (starling_plane_down) == 1) or max without (phase) (starling_phase{phase!="member"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reaches no other member, or is not in its cluster"
           advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"
       - alert: StarlingCertificateExpiring
-        expr: starling_alarms{kind="certificate"} > 0
+        expr: starling_alarms{kind="cert-expiring"} > 0
         labels: {severity: warning}
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires within 30 days, or has expired"
@@ -42,9 +42,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows a group that nobody serves"
           advice: "starling vip names the group; starling doctor at its candidates says why"
-      - alert: StarlingDead
+      - alert: StarlingMemberFailed
         # Isolated nodes count only if no connected node is scraped, as when one of two servers dies.
-        expr: (max by (cluster) ((starling_members{status="dead"} unless on (job, instance) starling_alarms{kind="alone"} > 0) * on (job, instance) group_left (cluster) starling_node_info) or min by (cluster) (starling_members{status="dead"} * on (job, instance) group_left (cluster) starling_node_info)) > 0
+        expr: (max by (cluster) ((starling_members{status="dead"} unless on (job, instance) starling_alarms{kind="isolated"} > 0) * on (job, instance) group_left (cluster) starling_node_info) or min by (cluster) (starling_members{status="dead"} * on (job, instance) group_left (cluster) starling_node_info)) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -57,21 +57,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reaches nobody in {{ $value }} zones"
           advice: "starling events names the zones; look at the network between them"
-      - alert: StarlingFalseDeaths
-        expr: increase(starling_deaths_refuted_total[15m]) > 0
+      - alert: StarlingFalsePositives
+        expr: increase(starling_deaths_false_positives_total[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} saw members declared dead that were still alive"
           advice: "starling events names them; they pause for longer than protocol.max_pause, or their path loses frames"
-      - alert: StarlingUnwell
-        expr: starling_health > 3
+      - alert: StarlingLocalHealthDegraded
+        expr: starling_local_health_score > 3
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has poor local health, and is slow to accuse others"
           advice: "it gets too little CPU time or loses frames: starling stats"
-      - alert: StarlingViewsDiffer
-        expr: rate(starling_view_settled_unequal_total[5m]) / rate(starling_view_settled_frames_total[5m]) > 0.1
+      - alert: StarlingViewMismatch
+        expr: rate(starling_view_mismatches_total[5m]) / rate(starling_view_comparisons_total[5m]) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -84,21 +84,21 @@ groups:
         annotations:
           summary: "worker {{ $labels.worker }} of {{ $labels.instance }} is busy {{ $value | humanizePercentage }} of its time"
           advice: "give the node more workers ([workers] count), or find out where the traffic comes from: starling stats"
-      - alert: StarlingFactsStale
-        expr: starling_facts_freshness > 1
+      - alert: StarlingPolicyStale
+        expr: starling_policy_freshness{state="stale"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} may not know of new revocations"
           advice: "no member reaches the authority's store: starling authority status"
-      - alert: StarlingFull
+      - alert: StarlingMemberLimit
         expr: sum without (status) (starling_members) / starling_members_limit > 0.9
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has filled more than 90 % of its member table"
           advice: "raise protocol.max_members of all nodes, and restart them one by one"
       - alert: StarlingKubeCannotAct
-        expr: starling_kube_operational < 1 or sum without (outcome) (increase(starling_kube_cases_total{outcome=~"r3_no_control|r7_error"}[15m])) > 0
+        expr: starling_kube_operational < 1 or sum without (outcome) (increase(starling_kube_decisions_total{outcome=~"controller_isolated|error"}[15m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

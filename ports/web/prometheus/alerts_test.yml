@@ -30,15 +30,15 @@ tests:
     name: a healthy node raises no alert
     input_series:
       - {series: 'up{job="starling", instance="n1"}', values: '1x30'}
-      - {series: 'starling_alarms{instance="n1", kind="alone"}', values: '0x30'}
-      - {series: 'starling_phase{instance="n1"}', values: '2x30'}
+      - {series: 'starling_alarms{instance="n1", kind="isolated"}', values: '0x30'}
+      - {series: 'starling_phase{instance="n1", phase="member"}', values: '1x30'}
       - {series: 'starling_zones_unreachable{instance="n1"}', values: '0x30'}
-      - {series: 'starling_deaths_refuted_total{instance="n1"}', values: '4x30'}
-      - {series: 'starling_health{instance="n1"}', values: '1x30'}
-      - {series: 'starling_view_settled_unequal_total{instance="n1"}', values: '0+1x30'}
-      - {series: 'starling_view_settled_frames_total{instance="n1"}', values: '0+1000x30'}
+      - {series: 'starling_deaths_false_positives_total{instance="n1"}', values: '4x30'}
+      - {series: 'starling_local_health_score{instance="n1"}', values: '1x30'}
+      - {series: 'starling_view_mismatches_total{instance="n1"}', values: '0+1x30'}
+      - {series: 'starling_view_comparisons_total{instance="n1"}', values: '0+1000x30'}
       - {series: 'starling_worker_busy_seconds_total{instance="n1", worker="0"}', values: '0+20x30'}
-      - {series: 'starling_facts_freshness{instance="n1"}', values: '0x30'}
+      - {series: 'starling_policy_freshness{instance="n1", state="fresh"}', values: '1x30'}
       - {series: 'starling_members{instance="n1", status="alive"}', values: '90x30'}
       - {series: 'starling_members{instance="n1", status="dead"}', values: '0x30'}
       - {series: 'starling_node_info{instance="n1", cluster="c", name="n1"}', values: '1x30'}
@@ -48,7 +48,7 @@ tests:
   - interval: 1m
     name: an expiring certificate is a warning, and a mass expiry is critical
     input_series:
-      - {series: 'starling_alarms{instance="n1", kind="certificate"}', values: '0 1'}
+      - {series: 'starling_alarms{instance="n1", kind="cert-expiring"}', values: '0 1'}
       - {series: 'starling_alarms{instance="n1", kind="mass-expiry"}', values: '0 1'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing", severity="warning"})', eval_time: 1m, exp_samples: [{labels: '{}', value: 1}]}
@@ -63,15 +63,15 @@ tests:
     name: each alarm raises its alert
     input_series:
       - {series: 'up{job="starling", instance="n1"}', values: '0x30'}
-      - {series: 'starling_alarms{instance="n1", kind="byte-cap"}', values: '1x30'}
-      - {series: 'starling_phase{instance="n1"}', values: '0x30'}
+      - {series: 'starling_alarms{instance="n1", kind="bandwidth-limited"}', values: '1x30'}
+      - {series: 'starling_phase{instance="n1", phase="standalone"}', values: '1x30'}
       - {series: 'starling_zones_unreachable{instance="n1"}', values: '1x30'}
-      - {series: 'starling_deaths_refuted_total{instance="n1"}', values: '0+1x30'}
-      - {series: 'starling_health{instance="n1"}', values: '6x30'}
-      - {series: 'starling_view_settled_unequal_total{instance="n1"}', values: '0+500x30'}
-      - {series: 'starling_view_settled_frames_total{instance="n1"}', values: '0+1000x30'}
+      - {series: 'starling_deaths_false_positives_total{instance="n1"}', values: '0+1x30'}
+      - {series: 'starling_local_health_score{instance="n1"}', values: '6x30'}
+      - {series: 'starling_view_mismatches_total{instance="n1"}', values: '0+500x30'}
+      - {series: 'starling_view_comparisons_total{instance="n1"}', values: '0+1000x30'}
       - {series: 'starling_worker_busy_seconds_total{instance="n1", worker="0"}', values: '0+59x30'}
-      - {series: 'starling_facts_freshness{instance="n1"}', values: '2x30'}
+      - {series: 'starling_policy_freshness{instance="n1", state="stale"}', values: '1x30'}
       - {series: 'starling_members{instance="n1", status="alive"}', values: '15000x30'}
       - {series: 'starling_members{instance="n1", status="dead"}', values: '1x30'}
       - {series: 'starling_node_info{instance="n1", cluster="c", name="n1"}', values: '1x30'}
@@ -82,9 +82,9 @@ tests:
       - eval_time: 25m
         alertname: StarlingAlarm
         exp_alerts:
-          - exp_labels: {severity: warning, instance: n1, kind: byte-cap}
+          - exp_labels: {severity: warning, instance: n1, kind: bandwidth-limited}
             exp_annotations:
-              summary: "n1 has the alarm byte-cap"
+              summary: "n1 has the alarm bandwidth-limited"
               advice: "starling doctor, on that machine, says what is wrong and what to do"
   - interval: 1m
     name: a death is one alert for each cluster, however many nodes are scraped and whatever a cut-off node reports
@@ -93,27 +93,27 @@ tests:
       - {series: 'starling_members{instance="n2", status="dead"}', values: '2x30'}
       - {series: 'starling_members{instance="n3", status="dead"}', values: '9x30'}
       - {series: 'starling_members{instance="m1", status="dead"}', values: '0x30'}
-      - {series: 'starling_alarms{instance="n1", kind="alone"}', values: '0x30'}
-      - {series: 'starling_alarms{instance="n3", kind="alone"}', values: '1x30'}
-      - {series: 'starling_alarms{instance="n1", kind="link"}', values: '1x30'}
+      - {series: 'starling_alarms{instance="n1", kind="isolated"}', values: '0x30'}
+      - {series: 'starling_alarms{instance="n3", kind="isolated"}', values: '1x30'}
+      - {series: 'starling_alarms{instance="n1", kind="link-down"}', values: '1x30'}
       - {series: 'starling_plane_down{instance="n1", plane="a"}', values: '1x30'}
       - {series: 'starling_plane_down{instance="n1", plane="b"}', values: '0x30'}
-      - {series: 'starling_phase{instance="n1"}', values: '2x30'}
-      - {series: 'starling_phase{instance="n3"}', values: '2x30'}
+      - {series: 'starling_phase{instance="n1", phase="member"}', values: '1x30'}
+      - {series: 'starling_phase{instance="n3", phase="member"}', values: '1x30'}
       - {series: 'starling_node_info{instance="n1", cluster="n", name="n1"}', values: '1x30'}
       - {series: 'starling_node_info{instance="n2", cluster="n", name="n2"}', values: '1x30'}
       - {series: 'starling_node_info{instance="n3", cluster="n", name="n3"}', values: '1x30'}
       - {series: 'starling_node_info{instance="m1", cluster="m", name="m1"}', values: '1x30'}
     alert_rule_test:
       - eval_time: 5m
-        alertname: StarlingDead
+        alertname: StarlingMemberFailed
         exp_alerts:
           - exp_labels: {severity: warning, cluster: n}
             exp_annotations:
               summary: "members of cluster n are dead: 2"
               advice: "starling members --status dead names them; start them again, or starling remove those that will not come back"
       - eval_time: 5m
-        alertname: StarlingAlone
+        alertname: StarlingIsolated
         exp_alerts:
           - exp_labels: {severity: critical, instance: n3}
             exp_annotations:
@@ -123,15 +123,15 @@ tests:
     name: the survivor of two servers reports the death although it is isolated
     input_series:
       - {series: 'starling_members{instance="n1", status="dead"}', values: '1x30'}
-      - {series: 'starling_alarms{instance="n1", kind="alone"}', values: '1x30'}
+      - {series: 'starling_alarms{instance="n1", kind="isolated"}', values: '1x30'}
       - {series: 'starling_node_info{instance="n1", cluster="n", name="n1"}', values: '1x30'}
       # In cluster m, a connected node overrules the isolated one.
       - {series: 'starling_members{instance="m1", status="dead"}', values: '2x30'}
       - {series: 'starling_members{instance="m2", status="dead"}', values: '0x30'}
-      - {series: 'starling_alarms{instance="m1", kind="alone"}', values: '1x30'}
+      - {series: 'starling_alarms{instance="m1", kind="isolated"}', values: '1x30'}
       - {series: 'starling_node_info{instance="m1", cluster="m", name="m1"}', values: '1x30'}
       - {series: 'starling_node_info{instance="m2", cluster="m", name="m2"}', values: '1x30'}
     promql_expr_test:
-      - expr: 'count by (cluster) (ALERTS{alertname="StarlingDead", alertstate="firing"})'
+      - expr: 'count by (cluster) (ALERTS{alertname="StarlingMemberFailed", alertstate="firing"})'
         eval_time: 5m
         exp_samples: [{labels: '{cluster="n"}', value: 1}]

@@ -63,11 +63,11 @@ TEST_F(DaemonAgain, WhoCannotKeepItSaysSoToTheOperatorUntilItCan)
     EXPECT_EQ(ask("resume"), "State: serving\n");
     const std::string answer = ask("drain");
     EXPECT_NE(answer.find("will announce serving after a restart"), answer.npos) << answer;
-    EXPECT_NE(ask("info --json").find("health-unsaved"), std::string::npos);
+    EXPECT_NE(ask("info --json").find("drain-save-failed"), std::string::npos);
     std::filesystem::create_directory(folder + "/none");
     restart(SIGTERM);
     EXPECT_EQ(ask("drain"), "State: draining\n");
-    EXPECT_EQ(ask("info --json").find("health-unsaved"), std::string::npos);
+    EXPECT_EQ(ask("info --json").find("drain-save-failed"), std::string::npos);
     unsetenv("STATE_DIRECTORY");
 }
 
@@ -90,7 +90,7 @@ TEST_F(DaemonAgain, AFullDiskKeepsTheOldAnnouncementAndGetsTheNewOneOnceItHasRoo
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &full, nullptr), 0);
     (void)ask("resume");
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &room, nullptr), 0);
-    while (ask("info --json").find("health-unsaved") != std::string::npos)
+    while (ask("info --json").find("drain-save-failed") != std::string::npos)
         poll(nullptr, 0, 100);
     restart(SIGKILL);
     EXPECT_EQ(ask("health"), "State: serving\n");

@@ -69,7 +69,7 @@ TEST_F(Daemon, AHookThatIsDeletedLaterIsAnAlarmUntilItIsThereAgain)
 {
     std::string program = hook("echo \"$STARLING_EVENT for $PPID\"");
     start({"--hook.program", program, "--hook.events", "all"});
-    pid_t follower = says_pid("compare for ");
+    pid_t follower = says_pid("resync for ");
     ASSERT_GT(follower, 1) << said;
     std::filesystem::remove(program);
     kill(follower, SIGKILL);
@@ -77,7 +77,7 @@ TEST_F(Daemon, AHookThatIsDeletedLaterIsAnAlarmUntilItIsThereAgain)
     hook("echo \"got $STARLING_EVENT\"");
     ask("send-event deploy");
     EXPECT_TRUE(says("got user")) << said;
-    EXPECT_TRUE(says("over (hook)")) << said;
+    EXPECT_TRUE(says("over (hook-failed)")) << said;
     kill(child, SIGTERM);
     EXPECT_EQ(ends(), 0) << said;
 }

@@ -32,7 +32,7 @@ TEST_F(DaemonRemedy, FactsAreSavedOnceTheFileCanBeWritten)
     auto flags = authority;
     flags.push_back(folder + "/no/where/facts");
     start(flags);
-    EXPECT_TRUE(says("facts-unsaved: ")) << said;
+    EXPECT_TRUE(says("policy-save-failed: ")) << said;
     flags.back() = folder + "/facts";
     EXPECT_EQ(alarms_after_restart(flags), "");
 }
@@ -58,12 +58,12 @@ TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
                                       folder + "/node.cert"};
     sign("node.cert", "1");
     start(flags);
-    EXPECT_TRUE(says("certificate: this node's certificate expires within 1 day")) << said;
+    EXPECT_TRUE(says("cert-expiring: this node's certificate expires within 1 day")) << said;
     EXPECT_NE(sign("node.cert", "365").find("choose another name"), std::string::npos);
     sign("new.cert", "365");
     std::filesystem::rename(folder + "/new.cert", folder + "/node.cert");
     EXPECT_NE(ask("reload").find("security.cert_file"), std::string::npos);
-    EXPECT_TRUE(says("over (certificate)")) << said;
+    EXPECT_TRUE(says("over (cert-expiring)")) << said;
     EXPECT_EQ(ask("reload").find("security.cert_file"), std::string::npos);
 }
 
@@ -73,10 +73,10 @@ TEST_F(DaemonRemedy, TheLogGoesOnAndSaysWhatIsMissingOnceItsReaderReads)
     start();
     ASSERT_TRUE(says("begins cluster")) << said;
     ASSERT_GT(fcntl(out, F_SETPIPE_SZ, 4096), 0);
-    while (ask("info").find("alarm        log-lost") == std::string::npos)
+    while (ask("info").find("alarm        logs-dropped") == std::string::npos)
         ask("reload");
     EXPECT_TRUE(says("lines of log are missing here")) << said;
-    EXPECT_TRUE(says("over (log-lost)")) << said;
-    EXPECT_EQ(ask("info").find("log-lost"), std::string::npos);
+    EXPECT_TRUE(says("over (logs-dropped)")) << said;
+    EXPECT_EQ(ask("info").find("logs-dropped"), std::string::npos);
 }
 } // namespace

@@ -45,10 +45,10 @@ TEST_F(Node, StatsHaveEveryNumberOfAWorkersLoad)
 TEST_F(Node, StatsCountWhatTheNeighbourTableGaveUp)
 {
     auto stats = std::make_unique<sl_node_stats>();
-    node->runtime.workers[0]->counters.drops[SL_DROP_NEIGHBOUR_UNRESOLVED] = 2;
+    node->runtime.workers[0]->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] = 2;
     node->runtime.neighbours->unanswered = 5;
     ASSERT_EQ(asked.stats(asked.context, stats.get()), 0);
-    EXPECT_EQ(stats->counters.drops[SL_DROP_NEIGHBOUR_UNRESOLVED], 7u);
+    EXPECT_EQ(stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED], 7u);
 }
 
 TEST_F(Node, PagesOfMembersHaveEachMemberOnce)
@@ -95,7 +95,7 @@ class Traffic : public Node
         sl_feed_event event;
         sl_engine_loop_commands(&node->runtime.loop, sl_clock_now(&node->runtime.clock));
         while (asked.event(asked.context, &cursor_, &event) > 0)
-            found += event.type == SL_EVENT_TRAFFIC;
+            found += event.type == SL_EVENT_UP_SET_CHANGED;
         return found;
     }
     // Two turns of the control thread that wait for nothing; returns how many events they make.

@@ -106,7 +106,7 @@ TEST_F(Checker, WhatFindsNoRoomIsCounted)
 {
     for (uint32_t i = 0; i < ROOM + 3; i++)
         give(i, 1);
-    EXPECT_EQ(counters.drops[SL_DROP_CHECKS_FULL], 3u);
+    EXPECT_EQ(counters.drops[SL_DROP_VERIFY_QUEUE_FULL], 3u);
     ASSERT_EQ(sl_checker_start(&checker), 0);
     for (uint32_t i = 0; i < ROOM; i++)
         EXPECT_EQ(take().header.probe, i);

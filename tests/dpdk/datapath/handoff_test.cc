@@ -100,7 +100,7 @@ TEST_F(Handoff, AnEmptyPoolIsCountedAndTheSpareStays)
     sl_input *before = spare;
     give(true, 1);
     EXPECT_EQ(spare, before);
-    EXPECT_EQ(counters.drops[SL_DROP_ENGINE_INPUT_EMPTY], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_NO_HANDOFF_BUFFER], 1u);
     EXPECT_TRUE(take(1).empty());
     for (sl_input *input : all)
         sl_handoff_return(&handoff, input);
@@ -113,9 +113,9 @@ TEST_F(Handoff, OneSenderTakesAQuarterOfTheCheckersTimeAtMost)
     auto check = [this](uint64_t sender_id) {
         spare->header.sender_id = sender_id;
         spare->records_bytes = 0;
-        uint64_t refused = counters.drops[SL_DROP_CHECKS_FULL];
+        uint64_t refused = counters.drops[SL_DROP_VERIFY_QUEUE_FULL];
         sl_handoff_give_unchecked(&handoff, spare, &counters);
-        return counters.drops[SL_DROP_CHECKS_FULL] == refused;
+        return counters.drops[SL_DROP_VERIFY_QUEUE_FULL] == refused;
     };
     spare->urgent = false;
     EXPECT_TRUE(check(1));

@@ -26,8 +26,8 @@ class Stranger : public Worker
         uint64_t all = 0;
         for (uint64_t count : worker->counters.drops)
             all += count;
-        return all - dropped(SL_DROP_MEMBER_UNKNOWN) - dropped(SL_DROP_RECORDS_OVER) -
-               dropped(SL_DROP_WORD_AHEAD) - dropped(SL_DROP_NEIGHBOUR_UNRESOLVED);
+        return all - dropped(SL_DROP_MEMBER_UNKNOWN) - dropped(SL_DROP_TOO_MANY_RECORDS) -
+               dropped(SL_DROP_FUTURE_GENERATION) - dropped(SL_DROP_NEIGHBOR_UNRESOLVED);
     }
 
     uint64_t admitted() const
@@ -203,7 +203,7 @@ TEST_F(Stranger, TypesThatNobodyKnowsAreCountedAsThat)
     for (unsigned type = SL_FRAME_TYPE_END; type < 256; type++)
         expect_counted_once(wrapped(padded(header(type), 200)), 200,
                             "type " + std::to_string(type));
-    EXPECT_EQ(dropped(SL_DROP_FRAME_TYPE), 256u - SL_FRAME_TYPE_END);
+    EXPECT_EQ(dropped(SL_DROP_WIRE_TYPE), 256u - SL_FRAME_TYPE_END);
 }
 
 TEST_F(Stranger, AGoodFrameWithABitTurnedIsCountedOnceAndAnsweredNoLonger)

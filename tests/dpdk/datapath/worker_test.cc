@@ -106,7 +106,7 @@ TEST_F(Worker, NothingIsAllocatedOnThePacketPath)
         free_taken();
     }
     EXPECT_GT(worker->counters.pings_answered, 0u);
-    EXPECT_GT(worker->counters.records_novel, 0u);
+    EXPECT_GT(worker->counters.records_new, 0u);
 }
 #endif
 
@@ -117,7 +117,7 @@ TEST_F(Worker, WhatItDropsIsCountedAndFreed)
     send(m);
     EXPECT_EQ(poll(), 1u);
     EXPECT_EQ(take(), nullptr);
-    EXPECT_EQ(dropped(SL_DROP_FRAME_VERSION), 1u);
+    EXPECT_EQ(dropped(SL_DROP_WIRE_VERSION), 1u);
     EXPECT_EQ(rte_mempool_in_use_count(pool.get()), 0u);
 }
 
@@ -170,7 +170,7 @@ TEST_F(Worker, AnEmptyPoolIsCountedAndTheEngineGoesOn)
     ASSERT_EQ(sl_engine_join(node.runtime.loop.engine, now, &seed, 1), 0);
     for (int i = 0; i < 100; i++, now += 50 * MS)
         turn();
-    EXPECT_GT(dropped(SL_DROP_MBUF_EMPTY), 0u);
+    EXPECT_GT(dropped(SL_DROP_NO_MBUF), 0u);
     rte_pktmbuf_free_bulk(all.data(), (unsigned)all.size());
     for (int i = 0; i < 100; i++, now += 50 * MS)
         turn();
@@ -219,7 +219,7 @@ TEST_F(Worker, RecordsReachTheEngineThroughTheRings)
     EXPECT_EQ(sl_view_word(view, id), 0u) << "a worker decides nothing";
     turn();
     EXPECT_NE(sl_view_word(view, id), 0u);
-    EXPECT_EQ(worker->counters.records_novel, 1u);
+    EXPECT_EQ(worker->counters.records_new, 1u);
     free_taken();
 }
 

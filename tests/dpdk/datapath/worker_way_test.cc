@@ -259,7 +259,7 @@ TEST_F(WorkerWay, InOneBurstABadFrameAndAnArpRequestDisturbNoPing)
     put(arp_request);
     send(ping());
     EXPECT_EQ(poll(), 4u);
-    EXPECT_EQ(dropped(SL_DROP_FRAME_VERSION), 1u);
+    EXPECT_EQ(dropped(SL_DROP_WIRE_VERSION), 1u);
     EXPECT_EQ(worker->counters.pings_answered, 2u);
     EXPECT_EQ(free_taken(), 2u);
 
@@ -390,8 +390,8 @@ TEST_F(WorkerWay, AFloodNeitherHidesACrashNorMakesOneUp)
     EXPECT_EQ(status_of(target), SL_DEAD);
     EXPECT_EQ(status_of(asker), SL_ALIVE);
     EXPECT_EQ(sl_engine_stats(engine())->suspicions_raised, 1u);
-    EXPECT_GE(dropped(SL_DROP_CLUSTER_OTHER), 32u);
-    EXPECT_EQ(dropped(SL_DROP_CLUSTER_OTHER) % SL_BURST, 0u) << "each is counted";
+    EXPECT_GE(dropped(SL_DROP_CLUSTER_MISMATCH), 32u);
+    EXPECT_EQ(dropped(SL_DROP_CLUSTER_MISMATCH) % SL_BURST, 0u) << "each is counted";
     drain();
 }
 

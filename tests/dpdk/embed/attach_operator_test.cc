@@ -126,7 +126,7 @@ TEST_P(AttachOperator, GetsAnEventWhenOtherMembersMayGetTraffic)
         if (GetParam())
             sl_dpdk_control(dpdk[0], 0);
         return sl_feed_next(dpdk[0]->runtime.feed, &cursor, &event) &&
-               event.type == SL_EVENT_TRAFFIC && strcmp(event.detail, text) == 0;
+               event.type == SL_EVENT_UP_SET_CHANGED && strcmp(event.detail, text) == 0;
     };
     ASSERT_TRUE(until([&] { return has_come("2 members are up"); }));
     ASSERT_EQ(sl_node_leave(sl_dpdk_node(dpdk[1]), 0), 0);
@@ -144,7 +144,7 @@ TEST_P(AttachOperator, SettingsApplyAndAlarmsAreListed)
     ASSERT_TRUE(until([&] {
         if (GetParam())
             sl_dpdk_control(dpdk[0], 0);
-        return sees(1, "a") && !AlarmText(sl_dpdk_node(dpdk[0]), "settings-differ").empty();
+        return sees(1, "a") && !AlarmText(sl_dpdk_node(dpdk[0]), "config-mismatch").empty();
     }));
     EXPECT_EQ(sl_node_alarms(sl_dpdk_node(dpdk[1]), nullptr, 0), -ENOTSUP);
     EXPECT_EQ(dpdk[0]->runtime.net.dscp, 48);
@@ -162,7 +162,7 @@ TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
         while (ask_info() == 0 && info.alarm_count == 0)
             continue;
     });
-    EXPECT_STREQ(info.alarms[0].kind, "switched-off");
+    EXPECT_STREQ(info.alarms[0].kind, "node-failed");
     EXPECT_NE(strstr(info.alarms[0].text, "assertion failed"), nullptr);
 }
 

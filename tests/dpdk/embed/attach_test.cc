@@ -86,7 +86,7 @@ TEST_F(Attach, KeysChangeAndCountersAreReadAsInOtherNodes)
             ASSERT_TRUE(until(
                 [&] { return sl_node_set_keys(sl_dpdk_node(one), keys, nullptr) != -EAGAIN; }));
     }
-    EXPECT_EQ(counter("keys.held"), 1u);
+    EXPECT_EQ(counter("keys.installed"), 1u);
     const uint64_t answered = counter("records.pings_answered");
     EXPECT_TRUE(until([&] { return counter("records.pings_answered") > answered + 3; }));
 }
@@ -122,7 +122,7 @@ TEST_F(Attach, WithKeysRefusesFramesInTheClear)
     start(0);
     start(1);
     join();
-    const uint64_t *refused = &dpdk[0]->runtime.workers[0]->counters.drops[SL_DROP_NOT_SEALED];
+    const uint64_t *refused = &dpdk[0]->runtime.workers[0]->counters.drops[SL_DROP_UNENCRYPTED];
     EXPECT_TRUE(until([&] { return *refused > 0; }));
 }
 

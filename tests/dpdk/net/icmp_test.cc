@@ -75,7 +75,7 @@ TEST_F(Echo, OnlySoundRequestsAreAnswered)
     ip.to = "ff02::1";
     expect_drop(ethernet({0x33, 0x33, 0, 0, 0, 1}, PEER_MAC, 0x86dd,
                          ipv6(ip, summed(ip, icmp_echo(128, PAYLOAD), 2))),
-                SL_DROP_IP_NOT_MINE);
+                SL_DROP_IP_NOT_LOCAL);
 }
 
 } // namespace

@@ -99,10 +99,10 @@ TEST_F(Net, BfdMayComeToTheKernelsAddressBehindMyMac)
     net.takes_bfd = true;
     for (const Ip &ip : {ip4, ip6}) {
         EXPECT_EQ(classify(datagram(ip, PEER_PORT, 3784, PAYLOAD)), SL_NET_BFD);
-        expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_MINE);
+        expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
         Bytes to_another = datagram(ip, PEER_PORT, 3784, PAYLOAD);
         to_another[5] ^= 1;
-        expect_drop(to_another, SL_DROP_IP_NOT_MINE);
+        expect_drop(to_another, SL_DROP_IP_NOT_LOCAL);
     }
 }
 
@@ -140,7 +140,7 @@ TEST_F(Net, WhatExceedsTheMtuAndIsCutOffWasMerged)
     for (const Ip &ip : {v4(), v6()}) {
         Bytes merged = datagram(ip, PEER_PORT, PORT, Bytes(3000));
         merged.resize(2000);
-        expect_drop(merged, SL_DROP_IP_MERGED);
+        expect_drop(merged, SL_DROP_GRO_COALESCED);
     }
 }
 
@@ -208,33 +208,33 @@ TEST_F(Net, ForeignAddressesAreNotMine)
 {
     Ip ip = v4();
     ip.to = "10.0.0.3";
-    expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_MINE);
+    expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
     ip.to = "10.0.0.255";
-    expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_MINE);
+    expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
     ip = v6();
     ip.to = "fd00::3";
-    expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_MINE);
+    expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
     ip.to = "ff02::1";
-    expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_MINE);
+    expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
 }
 
 TEST_F(Net, AnotherMacIsNotMine)
 {
     for (const Ip &ip : {v4(), v6()}) {
         Bytes body = packet(ip, udp(ip, PEER_PORT, PORT, PAYLOAD));
-        expect_drop(ethernet(PEER_MAC, PEER_MAC, ether_type(ip), body), SL_DROP_IP_NOT_MINE);
-        expect_drop(ethernet(EVERYBODY_MAC, PEER_MAC, ether_type(ip), body), SL_DROP_IP_NOT_MINE);
+        expect_drop(ethernet(PEER_MAC, PEER_MAC, ether_type(ip), body), SL_DROP_IP_NOT_LOCAL);
+        expect_drop(ethernet(EVERYBODY_MAC, PEER_MAC, ether_type(ip), body), SL_DROP_IP_NOT_LOCAL);
     }
 }
 
 TEST_F(Net, AFamilyWithoutAnAddressIsNotMine)
 {
     net.v4.set = false;
-    expect_drop(datagram(v4(), PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_MINE);
+    expect_drop(datagram(v4(), PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
     expect_drop(ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, MY_MAC, MY_V4)),
-                SL_DROP_IP_NOT_MINE);
+                SL_DROP_IP_NOT_LOCAL);
     net.v6.set = false;
-    expect_drop(datagram(v6(), PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_MINE);
+    expect_drop(datagram(v6(), PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
 }
 
 TEST_F(Net, SourcesThatNobodyAnswersAreMalformed)
@@ -355,7 +355,7 @@ TEST_F(Net, ArpForMeAndAnnouncementsGoToTheOwner)
     EXPECT_EQ(classify(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4))), SL_NET_NEIGHBOUR);
     EXPECT_EQ(classify(frame(arp(2, PEER_MAC, PEER_V4, MY_MAC, MY_V4))), SL_NET_NEIGHBOUR);
     EXPECT_EQ(classify(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), PEER_V4))), SL_NET_NEIGHBOUR);
-    expect_drop(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), "10.0.0.3")), SL_DROP_IP_NOT_MINE);
+    expect_drop(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), "10.0.0.3")), SL_DROP_IP_NOT_LOCAL);
 
     Bytes good = frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4));
     for (size_t at = 14; at < 20; at++) { /* hardware, protocol and their lengths */
@@ -382,8 +382,8 @@ TEST_F(Net, NeighbourDiscoveryForMeGoesToTheOwner)
     EXPECT_EQ(classify(frame(MY_V6, MY_MAC, 135, MY_V6)), SL_NET_NEIGHBOUR);
     EXPECT_EQ(classify(frame(MY_LINK_LOCAL, MY_MAC, 136, PEER_V6)), SL_NET_NEIGHBOUR);
     EXPECT_EQ(classify(frame("ff02::1", {0x33, 0x33, 0, 0, 0, 1}, 136, PEER_V6)), SL_NET_NEIGHBOUR);
-    expect_drop(frame("ff02::1:ff00:1", group_mac, 135, "fd00::f:0:1"), SL_DROP_IP_NOT_MINE);
-    expect_drop(frame("ff02::1:ff00:9", group_mac, 135, MY_V6), SL_DROP_IP_NOT_MINE);
+    expect_drop(frame("ff02::1:ff00:1", group_mac, 135, "fd00::f:0:1"), SL_DROP_IP_NOT_LOCAL);
+    expect_drop(frame("ff02::1:ff00:9", group_mac, 135, MY_V6), SL_DROP_IP_NOT_LOCAL);
 
     ip.hop_limit = 254; /* passed on by a router: forged from outside the link */
     expect_drop(frame(MY_V6, MY_MAC, 135, MY_V6), SL_DROP_IP_MALFORMED);
@@ -403,7 +403,7 @@ TEST_F(Net, OtherMulticastIsNotMine)
     ip.to = "ff02::16";
     ip.proto = 0; /* the kernel's own multicast reports, with a hop-by-hop option */
     expect_drop(ethernet({0x33, 0x33, 0, 0, 0, 0x16}, PEER_MAC, 0x86dd, ipv6(ip, Bytes(28, 0))),
-                SL_DROP_IP_NOT_MINE);
+                SL_DROP_IP_NOT_LOCAL);
 }
 
 } // namespace

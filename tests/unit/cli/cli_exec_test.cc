@@ -106,7 +106,7 @@ TEST_F(CliExec, WaitsForANodeThatHasNotStarted)
     const std::string log = dir_.file("log"), hook = program("echo $STARLING_NAME >>" + log);
     start({"--socket", path_, "events", "--follow", "--exec", hook}); // before there is a node
     serve();
-    await_lines(log, "n2\n\n"); // and the event 'compare', which has no name
+    await_lines(log, "n2\n\n"); // and the event 'resync', which has no name
     kill(pid_, SIGTERM);
     EXPECT_EQ(finish(), -SIGTERM);
 }
@@ -119,15 +119,15 @@ TEST_F(CliExec, AFollowerIsToldToCompareAfterItBeganOrJoinedOrMissedEvents)
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     serve();
     start({"--socket", path_, "events", "--follow", "--exec", hook});
-    std::string lines = "alive 0\ncompare 0\n";
+    std::string lines = "alive 0\nresync 0\n";
     await_lines(log, lines);
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
     await_lines(log, lines += "dead 0\n");
     fake_.add_event(SL_EVENT_SELF_JOINED, "n1");
-    await_lines(log, lines += "joined 0\ncompare 0\n");
+    await_lines(log, lines += "joined 0\nresync 0\n");
     fake_.forget_event();
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
-    await_lines(log, lines += "alive 1\ncompare 0\n");
+    await_lines(log, lines += "alive 1\nresync 0\n");
     kill(pid_, SIGTERM);
     finish();
 }
@@ -135,7 +135,7 @@ TEST_F(CliExec, AFollowerIsToldToCompareAfterItBeganOrJoinedOrMissedEvents)
 TEST_F(CliExec, MembershipEventsRunBeforePendingMessages)
 {
     const std::string log = dir_.file("log");
-    std::string expected = "dead\ncompare\n";
+    std::string expected = "dead\nresync\n";
     fake_.add_member("n1", SL_ALIVE);
     for (int i = 0; i < 40; i++) { // the fake node reports 41 as its newest event
         fake_.add_event(SL_EVENT_MESSAGE, "n3");
@@ -158,9 +158,9 @@ TEST_F(CliExec, AFollowerCanBeginWithNewEvents)
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     serve();
     start({"--socket", path_, "events", "--new", "--exec", hook});
-    await_lines(log, "compare 0\n");
+    await_lines(log, "resync 0\n");
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
-    await_lines(log, "compare 0\ndead 0\n");
+    await_lines(log, "resync 0\ndead 0\n");
     kill(pid_, SIGTERM);
     finish();
 }
@@ -178,12 +178,12 @@ TEST_F(CliExec, ManyEventsAboutTrafficThatWaitAreOneRun)
 {
     for (int i = 0; i < 100; i++) {
         fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
-        fake_.add_event(SL_EVENT_TRAFFIC, "n1");
+        fake_.add_event(SL_EVENT_UP_SET_CHANGED, "n1");
     }
     serve();
     const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED");
     ASSERT_EQ(run({"events", "--up-set", "--exec", hook}), 0) << err_;
-    EXPECT_EQ(out_, "traffic 0\n");
+    EXPECT_EQ(out_, "up-set-changed 0\n");
     EXPECT_EQ(run({"events", "--up-set", "--members"}), 2);
 }
 
@@ -195,9 +195,9 @@ TEST_F(CliExec, AProgramForTrafficThatFailsRunsAgainUntilItSucceeds)
     fake_.add_member("n1", SL_ALIVE);
     serve();
     start({"--socket", path_, "events", "--follow", "--up-set", "--exec", hook});
-    await_lines(log, "compare\n");
-    fake_.add_event(SL_EVENT_TRAFFIC, "n1");
-    await_lines(log, "compare\ntraffic\ncompare\ncompare\n");
+    await_lines(log, "resync\n");
+    fake_.add_event(SL_EVENT_UP_SET_CHANGED, "n1");
+    await_lines(log, "resync\nup-set-changed\nresync\nresync\n");
     kill(pid_, SIGTERM);
     finish();
 }

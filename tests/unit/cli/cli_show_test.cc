@@ -30,8 +30,8 @@ TEST_F(Cli, InfoAsJsonAndText)
 
 TEST_F(Cli, InfoSaysWhatIsWrongAndWhatToDo)
 {
-    struct sl_alarm alarm = {1700000000000000000, "seed", "a.example", "a.example is \x1b[1mmute",
-                             "start it"};
+    struct sl_alarm alarm = {1700000000000000000, "seed-unreachable", "a.example",
+                             "a.example is \x1b[1mmute", "start it"};
     fake_.add_member("me", SL_ALIVE);
     fake_.alarms.push_back(alarm);
     fake_.alarms.push_back({1700000000000000000, "\x1b[2Jlink", "", "", ""});
@@ -39,7 +39,7 @@ TEST_F(Cli, InfoSaysWhatIsWrongAndWhatToDo)
     ASSERT_EQ(run({"info", "--json"}), 0) << err_;
     Json info = parse(out_);
     json_t *one = json_array_get(json_object_get(info.get(), "alarms"), 0);
-    EXPECT_EQ(text_of(one, "kind"), "seed");
+    EXPECT_EQ(text_of(one, "kind"), "seed-unreachable");
     EXPECT_EQ(text_of(one, "subject"), "a.example");
     EXPECT_EQ(text_of(one, "advice"), "start it");
     EXPECT_EQ(json_integer_value(json_object_get(one, "since_ns")), 1700000000000000000);
@@ -58,8 +58,8 @@ TEST_F(Cli, StatsAreRatesBetweenTwoReads)
     EXPECT_EQ(json_real_value(json_object_get(stats.get(), "interval_s")), 1.0); // the node's clock
     json_t *probe = json_array_get(json_object_get(stats.get(), "classes"), SL_CLASS_PROBE);
     EXPECT_EQ(text_of(probe, "class"), "probe");
-    EXPECT_EQ(json_real_value(json_object_get(probe, "rx_frames_per_second")), 100.0);
-    EXPECT_EQ(json_integer_value(json_object_get(probe, "rx_frames")), 200);
+    EXPECT_EQ(json_real_value(json_object_get(probe, "rx_packets_per_second")), 100.0);
+    EXPECT_EQ(json_integer_value(json_object_get(probe, "rx_packets")), 200);
     json_t *drops = json_object_get(stats.get(), "drops");
     EXPECT_EQ(json_array_size(drops), (size_t)SL_DROP_COUNT);
     json_t *checksum = json_array_get(drops, SL_DROP_CHECKSUM);
@@ -180,7 +180,8 @@ TEST_F(Cli, ShowYangIsAnInstanceOfItsModule)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("a \"b\"", SL_DEAD);
-    fake_.alarms.push_back({1700000000000000000, "seed", "a.example", "mute", "start it"});
+    fake_.alarms.push_back(
+        {1700000000000000000, "seed-unreachable", "a.example", "mute", "start it"});
     const uint8_t neighbour[4] = {192, 0, 2, 9};
     fake_.bfd.resize(1);
     fake_.bfd[0].remote = sl_endpoint_v4(neighbour, 3784);
@@ -191,7 +192,7 @@ TEST_F(Cli, ShowYangIsAnInstanceOfItsModule)
     Json shown = parse(out_);
     json_t *node = json_object_get(shown.get(), "starling:node");
     ASSERT_EQ(json_array_size(json_object_get(node, "member")), 2u);
-    ASSERT_EQ(json_array_size(json_object_get(node, "session")), 1u);
+    ASSERT_EQ(json_array_size(json_object_get(node, "bfd-session")), 1u);
     json_int_t alive = 0;
     for (size_t i = 0; i < json_array_size(json_object_get(node, "zone")); i++)
         alive += json_integer_value(

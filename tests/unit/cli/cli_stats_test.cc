@@ -56,44 +56,44 @@ TEST_F(Cli, StatsKeepEveryKeyInItsPlace)
     const std::vector<std::pair<uint64_t *, const char *>> places = {
         {&e.probes, "probes.started"},
         {&e.probes_failed, "probes.failed"},
-        {&e.probes_saved, "probes.saved_by_helpers"},
+        {&e.probes_indirect, "probes.indirect_successes"},
         {&e.suspicions_raised, "suspicions.raised"},
-        {&e.suspicions_heard, "suspicions.heard"},
+        {&e.suspicions_received, "suspicions.received"},
         {&e.suspicions_refuted, "suspicions.refuted"},
         {&e.confirmations, "suspicions.confirmations"},
         {&e.deaths_declared, "deaths.declared"},
-        {&e.deaths_heard, "deaths.heard"},
-        {&e.deaths_refuted, "deaths.refuted"},
+        {&e.deaths_received, "deaths.received"},
+        {&e.false_positives, "deaths.false_positives"},
         {&e.refutations, "refutations"},
         {&e.gossip_rounds, "gossip_rounds"},
-        {&e.rumours_sent, "rumours_sent"},
-        {&e.rumours_waiting, "rumours_waiting"},
+        {&e.rumors_sent, "rumors_sent"},
+        {&e.rumors_queued, "rumors_queued"},
         {&e.syncs_started, "syncs_started"},
-        {&e.syncs_ended, "syncs_ended"},
+        {&e.syncs_finished, "syncs_finished"},
         {&e.syncs_failed, "syncs_failed"},
-        {&e.sync_learned, "sync_learned"},
+        {&e.syncs_updates_received, "syncs_updates_received"},
         {&e.join_members, "join_members"},
         {&e.stalls, "stalls"},
-        {&e.health, "health"},
-        {&e.path_round_trip_ns, "path.round_trip_ns"},
-        {&e.path_lost_permille, "path.lost_permille"},
-        {&e.zone_doubts, "zones.doubts"},
+        {&e.health, "local_health_score"},
+        {&e.path_rtt_ns, "path.rtt_ns"},
+        {&e.path_loss_permille, "path.loss_permille"},
+        {&e.zone_suspicions, "zones.suspicions"},
         {&e.zones_unreachable, "zones.unreachable"},
         {&e.pmtu_bytes, "pmtu_bytes"},
         {&e.pmtu_black_holes, "pmtu_black_holes"},
-        {&e.removals_made, "removals_made"},
-        {&e.removals_heard, "removals_heard"},
+        {&e.removals_issued, "removals_issued"},
+        {&e.removals_received, "removals_received"},
         {&c.records_stale, "records.stale"},
-        {&c.records_novel, "records.novel"},
+        {&c.records_new, "records.new"},
         {&c.pings_answered, "records.pings_answered"},
         {&c.relays, "records.relays"},
         {&c.syncs_answered, "records.syncs_answered"},
         {&c.gossip_stale, "records.gossip_stale"},
-        {&c.settled_frames, "view.settled_frames"},
-        {&c.settled_unequal, "view.settled_unequal"},
-        {&c.charged_bytes, "budget.charged_bytes"},
-        {&c.unvalidated_bytes, "budget.unvalidated_bytes"},
-        {&c.served_bytes, "budget.served_bytes"},
+        {&c.view_comparisons, "view.comparisons"},
+        {&c.view_mismatches, "view.mismatches"},
+        {&c.charged_bytes, "bandwidth.charged_bytes"},
+        {&c.unvalidated_bytes, "bandwidth.unvalidated_bytes"},
+        {&c.served_bytes, "bandwidth.served_bytes"},
     };
     for (size_t i = 0; i < places.size(); i++)
         *places[i].first = 1001 + i;
@@ -114,8 +114,8 @@ TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
     Json shown = parse(out_);
     json_t *classes = json_object_get(shown.get(), "classes");
     ASSERT_EQ(json_array_size(classes), (size_t)SL_CLASS_COUNT);
-    json_t *soft = json_array_get(classes, SL_CLASS_SOFT);
-    EXPECT_EQ(text_of(soft, "class"), "soft");
+    json_t *soft = json_array_get(classes, SL_CLASS_STATE);
+    EXPECT_EQ(text_of(soft, "class"), "state");
     EXPECT_EQ(number_at(soft, "tx_bytes"), 10000);
     EXPECT_EQ(json_real_value(json_object_get(soft, "tx_bytes_per_second")), 5000);
     json_t *twin = json_array_get(json_object_get(shown.get(), "drops"), SL_DROP_DUPLICATE_NODE);
@@ -139,12 +139,12 @@ TEST_F(Cli, StatsAsTextShowFiguresThatAreNotZeroWithTheirMeaning)
     ASSERT_EQ(run({"stats", "--interval", "1ms"}), 0) << err_;
     for (const char *row : {
              " 7         0.0  suspicions.raised ",
-             "1.50 ms              path.round_trip_ns ",
-             " 2.0 %              path.lost_permille ",
+             "1.50 ms              path.rtt_ns ",
+             " 2.0 %              path.loss_permille ",
              " 2              health                this node's health: 0 best, 7 worst\n",
          })
         EXPECT_NE(out_.find(row), std::string::npos) << row << "\n" << out_;
-    EXPECT_EQ(out_.find("suspicions.heard"), std::string::npos) << out_;
+    EXPECT_EQ(out_.find("suspicions.received"), std::string::npos) << out_;
 }
 
 // A daemon that sends arbitrary answers, all prepared in advance.
@@ -293,7 +293,7 @@ TEST_F(Cli, StateIsSummedUpByInfoAndStats)
     server_.reset();
     fake_.next_stats.engine.state_keys = 12;
     fake_.next_stats.engine.state_bytes = 340;
-    fake_.next_stats.engine.state_ahead = 2;
+    fake_.next_stats.engine.state_future_timestamps = 2;
     fake_.next_stats.counters.drops[SL_DROP_STATE_FULL] = 5;
     fake_.next_stats.times[SL_HISTOGRAM_STATE_AGE] = {9, 3000000, 0, 40000000, 0, 0, 0, {}};
     const std::string age = "by wall clocks, half came within 3.00 ms and 99 % within 40.00 ms; 2 "
@@ -316,8 +316,8 @@ TEST_F(Cli, StateIsSummedUpByInfoAndStats)
 TEST_F(Cli, InfoAndStatsSayHowLongAChangeTakesAndWhy)
 {
     fake_.add_member("me", SL_ALIVE);
-    fake_.next_stats.engine.state_spread_ns = 9000000000;
-    fake_.next_stats.engine.state_gap_ns = 8000000000;
+    fake_.next_stats.engine.state_propagation_ns = 9000000000;
+    fake_.next_stats.engine.state_throttle_delay_ns = 8000000000;
     const std::string text = "a change now reaches 99 % of the members within about 9.00 s; the "
                              "byte cap makes members wait for up to 8.00 s";
     serve();

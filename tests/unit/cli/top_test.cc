@@ -228,14 +228,14 @@ TEST_F(Figures, TrafficIsTheSumOfAllClassesASecond)
 {
     node_->before.time_ns = SECOND;
     node_->after.time_ns = 3 * SECOND;
-    for (const char *traffic : {"probe", "soft"}) {
-        for (const char *name : {"classes.rx_frames", "classes.rx_bytes", "classes.tx_frames"})
+    for (const char *traffic : {"probe", "state"}) {
+        for (const char *name : {"classes.rx_packets", "classes.rx_bytes", "classes.tx_packets"})
             add(node_->before, name, traffic, 50);
     }
-    add(node_->after, "classes.rx_frames", "probe", 9050);
-    add(node_->after, "classes.rx_frames", "soft", 1050);
+    add(node_->after, "classes.rx_packets", "probe", 9050);
+    add(node_->after, "classes.rx_packets", "state", 1050);
     add(node_->after, "classes.rx_bytes", "probe", 3000050);
-    add(node_->after, "classes.tx_frames", "soft", 19950 + 50);
+    add(node_->after, "classes.tx_packets", "state", 19950 + 50);
     EXPECT_EQ(line("traffic"), "received 5000 frames/s, 1500.0 kB/s; sent 9975 frames/s, 0 B/s");
 }
 

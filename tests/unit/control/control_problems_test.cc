@@ -82,11 +82,11 @@ TEST_F(Problems, TheWorstComesFirstInTheTitleAndInTheList)
     EXPECT_EQ(judge(), "warn: <c> does not answer.");
     add("a", SL_STATUS_UNREACHABLE, "far");
     add("b", SL_STATUS_DEAD);
-    add_alarm("seed");
+    add_alarm("seed-unreachable");
     add_alarm("zone-unreachable", "far");
     EXPECT_EQ(judge(), "bad: Zone <far> cannot be reached. <b> is dead.");
     EXPECT_EQ(texts_, (Texts{"zone-unreachable", "<b> is dead, in zone <east>, at 10.0.0.4:7947",
-                             "seed", "<c> does not answer"}));
+                             "seed-unreachable", "<c> does not answer"}));
     add_alarm("no-owner", "vip");
     EXPECT_EQ(judge(), "bad: Group <vip> has no owner. Zone <far> cannot be reached. <b> is dead.");
     EXPECT_EQ(texts_.front(), "no-owner");
@@ -95,25 +95,25 @@ TEST_F(Problems, TheWorstComesFirstInTheTitleAndInTheList)
 
 TEST_F(Problems, ANodeThatIsCutOffSaysSoBeforeAllElse)
 {
-    add_alarm("byte-cap");
+    add_alarm("bandwidth-limited");
     EXPECT_EQ(judge(), "warn: <me> has 1 alarm.");
     add("b", SL_STATUS_DEAD);
     add("c", SL_STATUS_ALIVE);
     add("d", SL_STATUS_ALIVE);
-    add_alarm("alone");
-    add_alarm("seed");
+    add_alarm("isolated");
+    add_alarm("seed-unreachable");
     EXPECT_EQ(judge(), "bad: <me> is cut off: no other member answers it.");
     ASSERT_EQ(texts_.size(), 4u);
-    EXPECT_EQ(texts_, (Texts{"alone", texts_[1], "seed", "byte-cap"}));
+    EXPECT_EQ(texts_, (Texts{"isolated", texts_[1], "seed-unreachable", "bandwidth-limited"}));
 }
 
 TEST_F(Problems, TheSurvivorNamesTheDeadAndIsNotCutOff)
 {
     add("b", SL_STATUS_DEAD);
-    add_alarm("alone");
+    add_alarm("isolated");
     EXPECT_EQ(judge(), "bad: <b> is dead.");
     ASSERT_EQ(texts_.size(), 2u);
-    EXPECT_EQ(texts_[1], "alone");
+    EXPECT_EQ(texts_[1], "isolated");
     add("c", SL_STATUS_SUSPECT);
     EXPECT_EQ(judge(), "bad: <b> is dead.") << "one silent member proves nothing";
     add("d", SL_STATUS_MAINTENANCE);

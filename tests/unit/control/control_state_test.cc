@@ -165,7 +165,7 @@ TEST_F(ControlState, AWatchShowsWhatIsPresentAndThenEachChange)
     fake_.soft.change(FakeSoft::item("me", "load", 1), SL_NODE_CHANGE_EXPIRED);
     fake_.soft.change(FakeSoft::item("other", "lost", 2), SL_NODE_CHANGE_FORGOTTEN);
     EXPECT_EQ(next_change(fd), "expired load");
-    EXPECT_EQ(next_change(fd), "forgotten lost");
+    EXPECT_EQ(next_change(fd), "reaped lost");
     int of_other = watching(key_of("other", ""));
     wait_for_watches(2);
     fake_.soft.change(FakeSoft::item("me", "load", 3));
@@ -228,7 +228,7 @@ TEST_F(ControlState, WatchSkipsChangesOlderThanItsListing)
     change(3, SL_NODE_CHANGE_FORGOTTEN);
     change(1, SL_NODE_CHANGE_SET);
     ASSERT_EQ(answer(fd).number("value"), 3u);
-    EXPECT_EQ(next_change(fd), "forgotten load");
+    EXPECT_EQ(next_change(fd), "reaped load");
     EXPECT_EQ(answer(fd).number("value"), 1u);
 }
 

@@ -53,15 +53,15 @@ struct CounterAhead : ::testing::Test {
 
 TEST_F(CounterAhead, OfTheMembersLifeIsRefused)
 {
-    EXPECT_EQ(claim(member.salt, SL_COUNTER_MAX - 1), SL_DROP_WORD_AHEAD);
-    EXPECT_EQ(claim(member.salt, last_of(LATEST)), SL_DROP_WORD_AHEAD);
+    EXPECT_EQ(claim(member.salt, SL_COUNTER_MAX - 1), SL_DROP_FUTURE_GENERATION);
+    EXPECT_EQ(claim(member.salt, last_of(LATEST)), SL_DROP_FUTURE_GENERATION);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
 }
 
 TEST_F(CounterAhead, OfALaterLifeIsRefusedIfNoneCanHaveBegunThen)
 {
-    EXPECT_EQ(claim(2, SL_COUNTER_MAX - 1), SL_DROP_WORD_AHEAD);
-    EXPECT_EQ(claim(2, last_of(LATEST + 1)), SL_DROP_WORD_AHEAD);
+    EXPECT_EQ(claim(2, SL_COUNTER_MAX - 1), SL_DROP_FUTURE_GENERATION);
+    EXPECT_EQ(claim(2, last_of(LATEST + 1)), SL_DROP_FUTURE_GENERATION);
     EXPECT_EQ(claim(2, last_of(LATEST)), SL_DROP_COUNT) << "a clock may be wrong by decades";
 }
 
@@ -94,7 +94,7 @@ TEST_F(CounterAhead, OfTheNearFutureMutesTheMemberUntilItHearsOfIt)
         const uint64_t number = NOW + SL_LIFE_AHEAD_S + (salt - 3) * 2;
         ASSERT_EQ(claim(salt, last_of(number)), SL_DROP_COUNT);
         uint64_t newest = 0;
-        ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_BOOT);
+        ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
         ASSERT_EQ(sl_key_number(newest), number);
         sl_life_note_heard(&member.shared, newest, sl_key_number(newest) + 1, salt);
         EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
@@ -109,7 +109,7 @@ TEST_F(CounterAhead, MutesNoMemberThatWasToldToCountFromTheFarFuture)
     ASSERT_EQ(sl_key_number(member.seal.counter), LATEST - 100);
     ASSERT_EQ(claim(2, last_of(LATEST)), SL_DROP_COUNT);
     uint64_t newest = 0;
-    ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_BOOT);
+    ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
     sl_life_note_too_late(&member.shared, newest, NOW + 1, 2);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     EXPECT_EQ(sl_key_number(member.seal.counter), NOW + 1);
@@ -130,7 +130,7 @@ TEST_F(CounterAhead, InSmallStepsMutesTheMemberForSecondsOnly)
         (void)claim(2, last_of(LATEST + i * STEP));
         (void)claim(4, last_of(NOW + SL_LIFE_AHEAD_S + 1 + i * STEP));
     }
-    sl_drop refused = SL_DROP_OLD_BOOT;
+    sl_drop refused = SL_DROP_OLD_KEY_EPOCH;
     for (uint64_t second = 1; second < 5 && refused != SL_DROP_COUNT; second++) {
         b.seal.heard.now_s = NOW + second;
         for (uint32_t i = 0; i < 5 && refused != SL_DROP_COUNT; i++)

@@ -53,8 +53,8 @@ TEST_F(PairTest, OnlyTheOtherMemberOpensAFrame)
 {
     const Bytes frame = to(a, B);
     Bytes opened;
-    EXPECT_EQ(c.receive(frame), SL_DROP_FORGED);
-    EXPECT_EQ(Node(13).receive(frame), SL_DROP_PAIR_UNKNOWN) << "members that do not sign";
+    EXPECT_EQ(c.receive(frame), SL_DROP_AUTH_FAILED);
+    EXPECT_EQ(Node(13).receive(frame), SL_DROP_PAIR_KEY_UNKNOWN) << "members that do not sign";
     ASSERT_EQ(b.receive(frame, &opened), SL_DROP_COUNT);
     EXPECT_EQ(Bytes(opened.begin() + SL_HEADER_BYTES, opened.end()), Bytes(24, 0xab));
     EXPECT_EQ(b.receive(frame), SL_DROP_REPLAYED);
@@ -81,7 +81,7 @@ TEST_F(PairTest, EachSenderAndLifeHasAKeyOfItsOwn)
         ASSERT_EQ(part(other, SL_NONCE_AT, 12), part(first, SL_NONCE_AT, 12));
         EXPECT_NE(part(other, SL_HEADER_BYTES, 24), part(first, SL_HEADER_BYTES, 24));
     }
-    EXPECT_EQ(a.receive(first), SL_DROP_PAIR_UNKNOWN) << "its own frame";
+    EXPECT_EQ(a.receive(first), SL_DROP_PAIR_KEY_UNKNOWN) << "its own frame";
 }
 
 TEST_F(PairTest, TheKeyChangesWithItsNumberAndLateFramesStillOpen)
@@ -144,7 +144,7 @@ TEST_F(PairTest, TheGroupKeyAloneForgesNothingAndMutesNobody)
 {
     const uint64_t later = (BORN + 100) << SL_KEY_FRAMES_BITS;
     ASSERT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(forged(SL_LANE_PAIR, later)), SL_DROP_FORGED);
+    EXPECT_EQ(b.receive(forged(SL_LANE_PAIR, later)), SL_DROP_AUTH_FAILED);
     ASSERT_EQ(b.receive(forged(0, later)), SL_DROP_COUNT) << "a frame for all";
     EXPECT_EQ(b.receive(a.send()), SL_DROP_REPLAYED);
     EXPECT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
@@ -155,7 +155,7 @@ TEST_F(PairTest, ALaneSaysWhoseSecretItLacks)
     PairNode d(13);
     d.share(A, 4);
     const Bytes frame = to(d, A);
-    EXPECT_EQ(a.receive(frame), SL_DROP_PAIR_UNKNOWN);
+    EXPECT_EQ(a.receive(frame), SL_DROP_PAIR_KEY_UNKNOWN);
     EXPECT_EQ(sl_pairs_next_wanted(&a.all), 13u);
     EXPECT_EQ(sl_pairs_next_wanted(&a.all), 0u);
     a.share(13, 4);
@@ -182,7 +182,7 @@ TEST_F(PairTest, ALaterLifeNeedsNoNewSecretAndAnEarlierOneIsOver)
     PairNode other(B);
     other.share(A, 1);
     ASSERT_EQ(other.receive(to(reborn, B)), SL_DROP_COUNT);
-    EXPECT_EQ(other.receive(unheard), SL_DROP_OLD_BOOT);
+    EXPECT_EQ(other.receive(unheard), SL_DROP_OLD_KEY_EPOCH);
 }
 
 TEST_F(PairTest, ANewGroupKeyChangesTheKeysOfPairs)
@@ -210,7 +210,7 @@ TEST_F(PairTest, ANewNodeKeyTakesThePlaceOfTheOldOne)
     EXPECT_TRUE(sl_pairs_lack(&b.all, A, 2, false));
     b.share(A, 9, 2);
     EXPECT_FALSE(sl_pairs_lack(&b.all, A, 2, false));
-    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_FORGED);
+    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_AUTH_FAILED);
     a.share(B, 9, 2);
     EXPECT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
 }

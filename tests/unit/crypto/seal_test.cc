@@ -65,7 +65,7 @@ TEST(Seal, ForgetsAKeyWhoseIdAnotherKeyHasTaken)
     ASSERT_EQ(b.receive(thief.send()), SL_DROP_COUNT);
     b.ring.keys[0].secret[0]++;
     b.ring.number++;
-    EXPECT_EQ(b.receive(thief.send()), SL_DROP_FORGED);
+    EXPECT_EQ(b.receive(thief.send()), SL_DROP_AUTH_FAILED);
 }
 
 TEST(Seal, RefusesAFrameOfWhichAnyBitWasChanged)
@@ -87,8 +87,8 @@ TEST(Seal, RefusesAFrameThatWasCutOrContinued)
     const Bytes frame = a.send();
     Bytes cut(frame.begin(), frame.end() - 1), longer = frame;
     longer.push_back(0);
-    EXPECT_EQ(b.receive(cut), SL_DROP_FORGED);
-    EXPECT_EQ(b.receive(longer), SL_DROP_FORGED);
+    EXPECT_EQ(b.receive(cut), SL_DROP_AUTH_FAILED);
+    EXPECT_EQ(b.receive(longer), SL_DROP_AUTH_FAILED);
 }
 
 TEST(Seal, RefusesFramesInTheClear)
@@ -98,7 +98,7 @@ TEST(Seal, RefusesFramesInTheClear)
     sl_header h = a.header();
     h.counter = 1;
     sl_header_write(plain.data(), &h);
-    EXPECT_EQ(b.receive(plain), SL_DROP_NOT_SEALED);
+    EXPECT_EQ(b.receive(plain), SL_DROP_UNENCRYPTED);
 }
 
 TEST(Seal, RefusesFramesOfAnotherGroup)
@@ -120,7 +120,7 @@ TEST(Seal, RefusesStrangersFramesWithoutDecryptingThem)
         sl_be64_store(forged.data() + SL_HEADER_SENDER_AT, i * 0x9e3779b97f4a7c15ull | 1);
         sl_be32_store(forged.data() + SL_HEADER_LANE_AT + 4, i);
         Bytes after;
-        ASSERT_EQ(b.receive(forged, &after), SL_DROP_FORGED);
+        ASSERT_EQ(b.receive(forged, &after), SL_DROP_AUTH_FAILED);
         decrypted += after != forged;
     }
     EXPECT_LT(decrypted, 20u);
@@ -264,8 +264,8 @@ TEST(Seal, KeepsNothingOfAnEarlierLifeUseful)
     ASSERT_EQ(b.receive(after.send()), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(heard), SL_DROP_REPLAYED);
     ASSERT_EQ(b.receive(next.send()), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(heard), SL_DROP_OLD_BOOT);
-    EXPECT_EQ(b.receive(unheard), SL_DROP_OLD_BOOT);
+    EXPECT_EQ(b.receive(heard), SL_DROP_OLD_KEY_EPOCH);
+    EXPECT_EQ(b.receive(unheard), SL_DROP_OLD_KEY_EPOCH);
 }
 
 /* Two nodes may share a name by mistake. Their engines resolve that, so each must receive the
@@ -284,7 +284,7 @@ TEST(Seal, SaysFromWhenASenderMustCountWhoseClockWentBack)
     Node before(10), after(10, BORN - 1000000, 2), b(11);
     ASSERT_EQ(b.receive(before.send()), SL_DROP_COUNT);
     uint64_t newest = 0;
-    ASSERT_EQ(b.receive(after.send(), nullptr, &newest), SL_DROP_OLD_BOOT);
+    ASSERT_EQ(b.receive(after.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
     EXPECT_EQ(newest, before.seal.counter);
     after.shared.life.count_from = sl_key_number(newest) + 1;
     EXPECT_EQ(b.receive(after.send()), SL_DROP_COUNT);
@@ -330,7 +330,7 @@ TEST(Seal, AKeyWithTheIdOfAnEarlierOneTakesItsPlace)
     give(a, key);
     give(b, key);
     EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(thief.send()), SL_DROP_FORGED);
+    EXPECT_EQ(b.receive(thief.send()), SL_DROP_AUTH_FAILED);
 }
 
 TEST(Seal, AKeyThatComesBackOpensNoFrameTwiceAndRepeatsNoCounter)
@@ -516,16 +516,16 @@ TEST(Seal, DerivedKeysOutliveTheirSlotsButNotTheKeyRing)
         const Bytes frame = frame_of(i, 5000);
         Bytes forged = frame;
         forged.back() ^= 1;
-        ASSERT_EQ(b.receive(forged), SL_DROP_FORGED) << i;
+        ASSERT_EQ(b.receive(forged), SL_DROP_AUTH_FAILED) << i;
         ASSERT_EQ(b.receive(frame), SL_DROP_COUNT) << i;
         ASSERT_EQ(b.receive(frame), SL_DROP_REPLAYED) << i;
     }
     EXPECT_EQ(b.seal.heard.next_slot, next_slot) << "rare senders evict nobody";
     EXPECT_EQ(b.receive(frame_of(0, 4999)), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(frame_of(0, 4999)), SL_DROP_REPLAYED);
-    EXPECT_EQ(b.receive(frame_of(1, 1 << SL_KEY_FRAMES_BITS)), SL_DROP_FORGED);
+    EXPECT_EQ(b.receive(frame_of(1, 1 << SL_KEY_FRAMES_BITS)), SL_DROP_AUTH_FAILED);
     b.ring.number++;
-    EXPECT_EQ(b.receive(frame_of(2, 10000)), SL_DROP_FORGED);
+    EXPECT_EQ(b.receive(frame_of(2, 10000)), SL_DROP_AUTH_FAILED);
 }
 
 } // namespace

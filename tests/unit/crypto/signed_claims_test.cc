@@ -67,8 +67,8 @@ TEST_F(SignedClaims, AClaimWithAnotherKeyIsRefusedAndReportedOnce)
     for (int i = 0; i < 3; i++)
         liar.gossip(cluster.node(1), {claim("n2", sl_word_refute(held), 9, 9)});
     EXPECT_EQ(cluster.node(1).word_of("n2"), held);
-    EXPECT_EQ(drops(1, SL_DROP_KEY_OTHER), 3u);
-    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_KEY_REFUSED, "n2"), 1u);
+    EXPECT_EQ(drops(1, SL_DROP_SIGNING_KEY_MISMATCH), 3u);
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_KEY_REJECTED, "n2"), 1u);
 }
 
 TEST_F(SignedClaims, AClaimThatWasChangedOnTheWayIsRefused)

@@ -33,14 +33,14 @@ TEST_F(Doctor, WhatTheNodeReportsComesWorstFirst)
 {
     d_->has = SL_HAS_NODE | SL_HAS_OPTIONS;
     d_->info.alarm_count = 2;
-    for (const char *kind : {"seed", "link"}) {
-        struct sl_alarm *t = &d_->info.alarms[kind == std::string("link")];
+    for (const char *kind : {"seed-unreachable", "link-down"}) {
+        struct sl_alarm *t = &d_->info.alarms[kind == std::string("link-down")];
         snprintf(t->kind, sizeof(t->kind), "%s", kind);
         snprintf(t->text, sizeof(t->text), "it is bad");
         snprintf(t->advice, sizeof(t->advice), "do it");
     }
     EXPECT_EQ(findings("alarms"),
-              "error: link: it is bad; do it\nwarning: seed: it is bad; do it\n");
+              "error: link-down: it is bad; do it\nwarning: seed-unreachable: it is bad; do it\n");
     d_->indirect = 2;
     snprintf(d_->indirect_names, sizeof(d_->indirect_names), "a (10.0.0.3)");
     expect("paths", "does not reach 2 live members, although others do: a (10.0.0.3); compare");
@@ -121,7 +121,7 @@ TEST_F(DoctorCommand, AWrongConfigurationIsTheFirstFinding)
 
 TEST_F(DoctorCommand, AsksTheNodeAndSaysWhatWasFoundAsJson)
 {
-    fake_.alarms = {{0, "link", "", "the link is down", "see the cable"}};
+    fake_.alarms = {{0, "link-down", "", "the link is down", "see the cable"}};
     serve();
     EXPECT_EQ(run({"doctor", "--json", "--config", configuration()}), 1) << err_;
     cli_test::Json whole = cli_test::parse(out_);
@@ -129,7 +129,7 @@ TEST_F(DoctorCommand, AsksTheNodeAndSaysWhatWasFoundAsJson)
     const json_t *first = json_array_get(json_object_get(whole.get(), "findings"), 0);
     EXPECT_EQ(cli_test::text_of(first, "level"), "error");
     EXPECT_EQ(cli_test::text_of(first, "check"), "alarms");
-    EXPECT_EQ(cli_test::text_of(first, "text"), "link: the link is down; see the cable");
+    EXPECT_EQ(cli_test::text_of(first, "text"), "link-down: the link is down; see the cable");
 }
 
 TEST_F(DoctorCommand, AsksTheNodeAtTheSocketOfTheConfiguration)
@@ -146,7 +146,7 @@ TEST_F(DoctorCommand, MembersThatOnlyOthersReachAreNamed)
         fake_.add_member(name, SL_ALIVE);
     fake_.members[2].indirect = true;
     fake_.members[2].status = SL_STATUS_UNREACHABLE;
-    fake_.next_stats.engine.detours = 1;
+    fake_.next_stats.engine.indirect_members = 1;
     serve();
     EXPECT_EQ(run({"doctor", "--config", configuration()}), 1) << err_;
     EXPECT_NE(out_.find("1 live member, although others do: n3 (10.0.0.3); compare"),

@@ -38,7 +38,7 @@ TEST_F(FastTest, PingIsAnsweredInPlace)
 
 TEST_F(FastTest, PingForAnotherTargetIsDropped)
 {
-    expect_drop(probe(SL_FRAME_PING, A, B, A), SL_DROP_TARGET_OTHER);
+    expect_drop(probe(SL_FRAME_PING, A, B, A), SL_DROP_TARGET_MISMATCH);
 }
 
 TEST_F(FastTest, PingThatAccusesReachesTheEngineAtOnce)

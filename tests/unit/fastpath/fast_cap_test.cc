@@ -21,7 +21,7 @@ TEST_F(FastTest, SyncRequestsAreRefusedPastHalfTheCapAndServedASecondLater)
     }
     EXPECT_GT(answered, 5u);
     EXPECT_LE(bytes, 10000u);
-    EXPECT_EQ(counters.drops[SL_DROP_BYTE_CAP], 100 - answered);
+    EXPECT_EQ(counters.drops[SL_DROP_BANDWIDTH_LIMIT], 100 - answered);
     now += SECOND + SL_METER_PART_NS;
     EXPECT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)), SL_VERDICT_ANSWER);
 }
@@ -55,7 +55,7 @@ TEST_F(FastTest, WhoIsNearItsCapHelpsNobodyButAnswers)
     sl_meter_add(&lane.meter, now, 11500);
     EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, B, A)), SL_VERDICT_RELAY);
     sl_meter_add(&lane.meter, now, 700);
-    expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_BYTE_CAP);
+    expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_BANDWIDTH_LIMIT);
     EXPECT_EQ(run(ping()), SL_VERDICT_ANSWER);
     EXPECT_EQ(run(probe(SL_FRAME_ACK, B, B, A)), SL_VERDICT_RELAY) << "it said that it would help";
 }
@@ -67,7 +67,7 @@ TEST_F(FastTest, AMemberThatSendsFarMoreThanItsShareIsRefusedUntilTheNextSecond)
     uint32_t taken = 0;
     for (int i = 0; i < 100; i++)
         taken += run(gossip() + pad(500)) == SL_VERDICT_DONE;
-    EXPECT_EQ(counters.drops[SL_DROP_SENDER_OVER], 100 - taken);
+    EXPECT_EQ(counters.drops[SL_DROP_SENDER_RATE_LIMIT], 100 - taken);
     EXPECT_GT(taken, 25u);
     EXPECT_LT(taken, 40u);
     EXPECT_EQ(run(ping()), SL_VERDICT_ANSWER) << "its probes are answered";
@@ -87,7 +87,7 @@ TEST_F(FastTest, StrangersUseUpNoMembersShare)
         run(gossip() + pad(500));
     from = v4(1);
     EXPECT_EQ(run(gossip() + pad(500)), SL_VERDICT_DONE);
-    EXPECT_EQ(counters.drops[SL_DROP_SENDER_OVER], 0u);
+    EXPECT_EQ(counters.drops[SL_DROP_SENDER_RATE_LIMIT], 0u);
 }
 
 TEST_F(FastTest, LanesShareTheCapEvenly)
@@ -134,8 +134,8 @@ TEST_F(FastTest, EachMemberGetsTwoAnswersToThePingsThatWaitedDuringALongPause)
     now += 2 * SECOND;
     EXPECT_EQ(answers(A, 1), 2u);
     EXPECT_EQ(answers(B, 2), 2u);
-    EXPECT_EQ(counters.drops[SL_DROP_BYTE_CAP], 0u) << "that would be an alarm";
-    EXPECT_EQ(counters.drops[SL_DROP_PING_SURPLUS], 8u);
+    EXPECT_EQ(counters.drops[SL_DROP_BANDWIDTH_LIMIT], 0u) << "that would be an alarm";
+    EXPECT_EQ(counters.drops[SL_DROP_PING_REDUNDANT], 8u);
     now += SECOND / 50;
     EXPECT_EQ(answers(A, 1), 6u) << "the queue is empty by now";
     for (int pause = 0; pause < 1000; pause++) {
@@ -198,8 +198,8 @@ TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarte
     EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
     EXPECT_EQ(run(relayed + left(B, word(3, SL_LEFT))), SL_VERDICT_DONE);
     EXPECT_EQ(engine_records().size(), 1u) << "what it carries is news all the same";
-    EXPECT_EQ(counters.drops[SL_DROP_BYTE_CAP], 0u);
-    EXPECT_EQ(counters.drops[SL_DROP_PING_SURPLUS], 2u);
+    EXPECT_EQ(counters.drops[SL_DROP_BANDWIDTH_LIMIT], 0u);
+    EXPECT_EQ(counters.drops[SL_DROP_PING_REDUNDANT], 2u);
     from = v4(1);
     direct[SL_HEADER_PROBE_AT + 3] ^= 1;
     EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "another probe";

@@ -192,7 +192,7 @@ TEST_F(PairFast, MembersThatDoNotSignKnowNoDifference)
     ASSERT_EQ(run(sealed(a, probe(SL_FRAME_ACK, A, A, SELF), 0)), SL_VERDICT_DONE);
     EXPECT_FALSE(input->is_by_group);
     EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_DROP);
-    EXPECT_EQ(counters.drops[SL_DROP_PAIR_UNKNOWN], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_PAIR_KEY_UNKNOWN], 1u);
 }
 
 } // namespace

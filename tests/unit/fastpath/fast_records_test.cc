@@ -41,7 +41,7 @@ TEST_F(FastTest, NothingIsReadBehindTheLastRecord)
         io.from = from;
         std::copy(frame.begin(), frame.end(), io.bytes);
         (void)sl_fast_frame(&fast, &lane, now, &io, input);
-        EXPECT_EQ(counters.records_novel, 0u);
+        EXPECT_EQ(counters.records_new, 0u);
     }
     munmap(memory, 2 * page);
 }
@@ -80,7 +80,7 @@ TEST_F(FastTest, AConfirmationInADroppedFrameIsNotRemembered)
     raise(A, word(1, SL_SUSPECT));
     Bytes confirmation = accuse(A, word(1, SL_SUSPECT), B);
     expect_drop(gossip() + confirmation + Bytes{1, 0, 0, 9}, SL_DROP_RECORD_MALFORMED);
-    expect_drop(probe(SL_FRAME_PING, A, B, A) + confirmation, SL_DROP_TARGET_OTHER);
+    expect_drop(probe(SL_FRAME_PING, A, B, A) + confirmation, SL_DROP_TARGET_MISMATCH);
     EXPECT_TRUE(is_novel(confirmation));
 }
 
@@ -112,7 +112,7 @@ TEST_F(FastTest, AStrangersParcelIsRefusedAndTheRestOfItsFrameTaken)
     run(gossip() + parcel(40, 1) + alive(A, word(2, SL_ALIVE), 1));
     EXPECT_TRUE(io.to_engine && !input->has_parcels);
     EXPECT_EQ(input->record_count, 1);
-    EXPECT_EQ(counters.drops[SL_DROP_PARCEL_REFUSED], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_TRANSITIVE_REJECTED], 1u);
 }
 
 TEST_F(FastTest, AccusationsOfMyselfAreNovelAndUrgent)
@@ -147,7 +147,7 @@ TEST_F(FastTest, NovelRecordsAreCopiedBeforeTheAnswerOverwritesThem)
     EXPECT_EQ(input->records_bytes, fresh.size() + dead.size());
     EXPECT_EQ(memcmp(input->records, fresh.data(), fresh.size()), 0);
     EXPECT_EQ(engine_records()[1].accuser_id, A);
-    EXPECT_EQ(counters.records_novel, 2u);
+    EXPECT_EQ(counters.records_new, 2u);
     EXPECT_EQ(counters.records_stale, 1u);
 }
 
@@ -161,7 +161,7 @@ TEST_F(FastTest, RecordsPastOneHandOffAreCounted)
     input = (sl_input *)input_bytes.get();
     run(f);
     EXPECT_EQ(engine_records().size(), (size_t)SL_STEP_RECORDS_MAX);
-    EXPECT_EQ(counters.drops[SL_DROP_RECORDS_OVER], 3u);
+    EXPECT_EQ(counters.drops[SL_DROP_TOO_MANY_RECORDS], 3u);
 }
 
 TEST_F(FastTest, AFrameLongerThanTheLimitDoesNotOverrunTheHandOff)
@@ -175,7 +175,7 @@ TEST_F(FastTest, AFrameLongerThanTheLimitDoesNotOverrunTheHandOff)
         f = f + claim;
     run(f);
     EXPECT_EQ(engine_records().size(), FRAME_LIMIT / claim.size());
-    EXPECT_EQ(counters.drops[SL_DROP_RECORDS_OVER], 20 - FRAME_LIMIT / claim.size());
+    EXPECT_EQ(counters.drops[SL_DROP_TOO_MANY_RECORDS], 20 - FRAME_LIMIT / claim.size());
 }
 
 TEST_F(FastTest, SamplesLongerThanTheHandOffAreNotTaken)
@@ -202,7 +202,7 @@ TEST_F(FastTest, OneMalformedRecordDropsTheFrameBeforeAnyEffect)
         expect_drop(ping() + accuse(B, word(9, SL_DEAD), A) + bad, SL_DROP_RECORD_MALFORMED);
         EXPECT_EQ(counters.records_stale, stale);
     }
-    EXPECT_EQ(counters.records_novel, 0u);
+    EXPECT_EQ(counters.records_new, 0u);
     EXPECT_EQ(counters.pings_answered, 0u);
     EXPECT_EQ(lane.counter, 0u);
 }

@@ -54,7 +54,7 @@ TEST_F(FastTest, PingReqIsRelayedToTheDeadButNotToTheGoneOrUnknown)
 TEST_F(FastTest, PingReqIsRelayedOnlyForItsValidatedSender)
 {
     expect_drop(probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER), SL_DROP_SENDER_UNVALIDATED);
-    expect_drop(probe(SL_FRAME_PING_REQ, A, B, STRANGER), SL_DROP_FRAME_FIELD);
+    expect_drop(probe(SL_FRAME_PING_REQ, A, B, STRANGER), SL_DROP_WIRE_FIELD);
     from = v4(50);
     expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_SENDER_UNVALIDATED);
 }
@@ -93,7 +93,7 @@ TEST_F(FastTest, AckForAnotherIsRelayedToItsProber)
 
 TEST_F(FastTest, AckIsRelayedOnceAndOnlyFromKnownMembers)
 {
-    expect_drop(probe(SL_FRAME_ACK, A, B, B), SL_DROP_TARGET_OTHER);
+    expect_drop(probe(SL_FRAME_ACK, A, B, B), SL_DROP_TARGET_MISMATCH);
     expect_drop(probe(SL_FRAME_ACK, STRANGER, STRANGER, B), SL_DROP_SENDER_UNVALIDATED);
     expect_drop(probe(SL_FRAME_ACK, A, A, STRANGER), SL_DROP_TARGET_UNKNOWN);
 }
@@ -102,7 +102,7 @@ TEST_F(FastTest, NackIsForItsProberOnly)
 {
     EXPECT_EQ(run(probe(SL_FRAME_NACK, A, B, SELF)), SL_VERDICT_DONE);
     EXPECT_TRUE(io.to_engine && input->urgent);
-    expect_drop(probe(SL_FRAME_NACK, A, B, A), SL_DROP_TARGET_OTHER);
+    expect_drop(probe(SL_FRAME_NACK, A, B, A), SL_DROP_TARGET_MISMATCH);
 }
 
 } // namespace

@@ -68,7 +68,7 @@ TEST_F(SealedFast, AnswersASealedPingByASealedAck)
 TEST_F(SealedFast, RefusesFramesInTheClearWithoutAnAnswer)
 {
     EXPECT_EQ(run(ping()), SL_VERDICT_DROP);
-    EXPECT_EQ(counters.drops[SL_DROP_NOT_SEALED], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_UNENCRYPTED], 1u);
 }
 
 TEST_F(SealedFast, AnswersNoFrameThatDoesNotOpen)
@@ -82,7 +82,7 @@ TEST_F(SealedFast, AnswersNoFrameThatDoesNotOpen)
         damaged.back() ^= 1;
         now += SECOND;
         expect_drop(sealed_by(stranger, frame), SL_DROP_KEY_UNKNOWN);
-        expect_drop(damaged, SL_DROP_FORGED);
+        expect_drop(damaged, SL_DROP_AUTH_FAILED);
     }
     EXPECT_EQ(lane.refused[SL_DROP_KEY_UNKNOWN].key_id, stranger.ring.keys[0].id);
 }
@@ -162,7 +162,7 @@ TEST_F(SealedFast, SaysFromWhenToCountToAPeerWhoseClockWentBack)
     const Bytes refused = ping_of_back();
     ASSERT_EQ(run(refused), SL_VERDICT_ANSWER);
     EXPECT_LE(io.length_bytes, refused.size());
-    EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_OLD_KEY_EPOCH], 1u);
     EXPECT_FALSE(io.to_engine);
 
     /* At the peer the answer has the same effect as in this node. */
@@ -221,13 +221,13 @@ TEST_F(SealedFast, OpensFewFramesOfOldLivesAtOnce)
     for (uint32_t i = 0; i < 100; i++)
         EXPECT_EQ(run(frame), SL_VERDICT_DROP);
     EXPECT_EQ(self.seal.old_lives_left, 7u) << "a repeated frame is opened once";
-    EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 100u);
+    EXPECT_EQ(counters.drops[SL_DROP_OLD_KEY_EPOCH], 100u);
     frame.back() ^= 1;
     EXPECT_EQ(run(frame), SL_VERDICT_DROP);
-    EXPECT_EQ(counters.drops[SL_DROP_FORGED], 0u) << "it was opened";
+    EXPECT_EQ(counters.drops[SL_DROP_AUTH_FAILED], 0u) << "it was opened";
     now += SECOND;
     EXPECT_EQ(run(frame), SL_VERDICT_DROP);
-    EXPECT_EQ(counters.drops[SL_DROP_FORGED], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_AUTH_FAILED], 1u);
 }
 
 TEST_F(SealedFast, RefusesWhatAMemberSendsBeyondItsShareWithoutOpeningIt)
@@ -235,11 +235,11 @@ TEST_F(SealedFast, RefusesWhatAMemberSendsBeyondItsShareWithoutOpeningIt)
     fast.byte_cap = 20000;
     for (int i = 0; i < 100; i++)
         run(sealed_by(peer, gossip() + pad(500)));
-    ASSERT_GT(counters.drops[SL_DROP_SENDER_OVER], 50u);
+    ASSERT_GT(counters.drops[SL_DROP_SENDER_RATE_LIMIT], 50u);
     Bytes forged = sealed_by(peer, gossip() + pad(500));
     forged.back() ^= 1;
     EXPECT_EQ(run(forged), SL_VERDICT_DROP);
-    EXPECT_EQ(counters.drops[SL_DROP_FORGED], 0u);
+    EXPECT_EQ(counters.drops[SL_DROP_AUTH_FAILED], 0u);
     EXPECT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER) << "its probes are answered";
 }
 
@@ -251,7 +251,7 @@ TEST_F(SealedFast, SaysNothingToAnOldLifesGossip)
     Bytes frame = gossip();
     sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
     EXPECT_EQ(run(sealed_by(back, frame)), SL_VERDICT_DROP);
-    EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_OLD_KEY_EPOCH], 1u);
 }
 
 TEST_F(SealedFast, CountsOnBehindTheCounterThatAMemberHasAccepted)
@@ -329,7 +329,7 @@ TEST_F(SealedFast, ANodeWithoutKeysRefusesAnOldCounter)
 {
     lane.seal = nullptr;
     EXPECT_EQ(run(old_counter(GENERATION)), SL_VERDICT_DROP);
-    EXPECT_EQ(counters.drops[SL_DROP_FRAME_FIELD], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_WIRE_FIELD], 1u);
 }
 
 /* The summary is read once the frame is open. */
@@ -383,7 +383,7 @@ TEST_F(SealedFast, AnswersABurstInWhichSomeFramesAreRefused)
                       SL_DROP_COUNT);
         }
     }
-    EXPECT_EQ(counters.drops[SL_DROP_NOT_SEALED], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_UNENCRYPTED], 1u);
 }
 
 } // namespace

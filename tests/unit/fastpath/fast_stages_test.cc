@@ -66,8 +66,8 @@ TEST_F(Burst, ARefusedFrameDisturbsNoOther)
         EXPECT_EQ(frames[i].verdict, expected[i]) << i;
         EXPECT_FALSE(ios[i].to_engine) << i;
     }
-    for (sl_drop reason : {SL_DROP_FRAME_VERSION, SL_DROP_FRAME_FLAGS, SL_DROP_CLUSTER_OTHER,
-                           SL_DROP_FRAME_SHORT, SL_DROP_FRAME_FIELD})
+    for (sl_drop reason : {SL_DROP_WIRE_VERSION, SL_DROP_WIRE_FLAGS, SL_DROP_CLUSTER_MISMATCH,
+                           SL_DROP_WIRE_TRUNCATED, SL_DROP_WIRE_FIELD})
         EXPECT_EQ(counters.drops[reason], 1u) << sl_drop_name(reason);
     EXPECT_EQ(counters.rx_frames[SL_CLASS_PROBE], 3u);
     EXPECT_EQ(counters.charged_bytes, 3 * 2 * PROBE_BYTES) << "garbage is charged to nobody";

@@ -49,9 +49,9 @@ TEST_F(Strangers, WhatIsRefusedCostsNobodyAnything)
     Bytes other = ping();
     other[4] ^= 1;
     for (int i = 0; i < 1000; i++) {
-        expect_drop(other, SL_DROP_CLUSTER_OTHER);
-        expect_drop(Bytes(60, 0xff), SL_DROP_FRAME_SHORT);
-        expect_drop(probe(SL_FRAME_PING, A, B, A), SL_DROP_TARGET_OTHER);
+        expect_drop(other, SL_DROP_CLUSTER_MISMATCH);
+        expect_drop(Bytes(60, 0xff), SL_DROP_WIRE_TRUNCATED);
+        expect_drop(probe(SL_FRAME_PING, A, B, A), SL_DROP_TARGET_MISMATCH);
         expect_drop(gossip() + Bytes(25, 0xff), SL_DROP_RECORD_MALFORMED);
     }
     EXPECT_EQ(charged(), 0u);
@@ -64,8 +64,8 @@ TEST_F(Strangers, AFloodOfTheirPingsUsesUpAQuarterOfTheCapAndMutesNoMember)
     EXPECT_LE(charged(), CAP / 4 + 2 * PROBE_BYTES);
     EXPECT_GT(counters.unvalidated_bytes, 90u * CAP / 4);
     EXPECT_LE(answered_bytes, CAP / 4);
-    EXPECT_GT(counters.drops[SL_DROP_UNVALIDATED_CAP], 10000u);
-    EXPECT_EQ(counters.drops[SL_DROP_UNVALIDATED_CAP] + counters.pings_answered, 12500u);
+    EXPECT_GT(counters.drops[SL_DROP_UNVALIDATED_LIMIT], 10000u);
+    EXPECT_EQ(counters.drops[SL_DROP_UNVALIDATED_LIMIT] + counters.pings_answered, 12500u);
     for (int i = 0; i < 20; i++) {
         Bytes of_member = ping();
         of_member[SL_HEADER_PROBE_AT + 3] = (uint8_t)i;

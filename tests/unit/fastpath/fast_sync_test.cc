@@ -172,7 +172,8 @@ TEST_F(FastTest, DigestsPastTheFrameLimitAreLeftOut)
 TEST_F(FastTest, SyncAnswersToStrangersAreNoLongerThanTheRequest)
 {
     from = v4(50);
-    expect_drop(sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 0), SL_DROP_ANSWER_NO_ROOM);
+    expect_drop(sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 0),
+                SL_DROP_AMPLIFICATION_LIMIT);
     Bytes f = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 0) + pad(50);
     ASSERT_EQ(run(f), SL_VERDICT_ANSWER);
     EXPECT_LE(io.length_bytes, f.size());
@@ -242,10 +243,10 @@ TEST_F(FastTest, OtherStateIsComparedWithValidatedMembersOnly)
     EXPECT_EQ(out_header().type, SL_FRAME_STATE);
     EXPECT_EQ(out_sync().kind, SL_STORE_SOFT);
     EXPECT_EQ(out_sync().live_count, 3u);
-    expect_drop(request(A, SL_STORE_EVENTS), SL_DROP_STATE_REFUSED);
-    expect_drop(request(A, 255), SL_DROP_STATE_REFUSED);
+    expect_drop(request(A, SL_STORE_EVENTS), SL_DROP_STATE_REQUEST_REJECTED);
+    expect_drop(request(A, 255), SL_DROP_STATE_REQUEST_REJECTED);
     from = v4(50);
-    expect_drop(request(STRANGER, SL_STORE_SOFT), SL_DROP_STATE_REFUSED);
+    expect_drop(request(STRANGER, SL_STORE_SOFT), SL_DROP_STATE_REQUEST_REJECTED);
     adds_validated = false;
     add(0xd000, word(0, SL_ALIVE), 4);
     from = v4(4);

@@ -11,17 +11,17 @@ using namespace fast_test;
 TEST_F(FastTest, EveryReasonToRefuseAHeaderHasItsCounter)
 {
     Bytes f = ping();
-    expect_drop(Bytes(f.begin(), f.end() - 1), SL_DROP_FRAME_SHORT);
+    expect_drop(Bytes(f.begin(), f.end() - 1), SL_DROP_WIRE_TRUNCATED);
     Bytes g = f;
     g[0] = 2;
-    expect_drop(g, SL_DROP_FRAME_VERSION);
+    expect_drop(g, SL_DROP_WIRE_VERSION);
     g = f;
     g[1] = SL_FRAME_TYPE_END;
-    expect_drop(g, SL_DROP_FRAME_TYPE);
+    expect_drop(g, SL_DROP_WIRE_TYPE);
     g = f;
     g[2] = 0x80;
-    expect_drop(g, SL_DROP_FRAME_FLAGS);
-    expect_drop(probe(SL_FRAME_PING, 0, SELF, A), SL_DROP_FRAME_FIELD);
+    expect_drop(g, SL_DROP_WIRE_FLAGS);
+    expect_drop(probe(SL_FRAME_PING, 0, SELF, A), SL_DROP_WIRE_FIELD);
 }
 
 TEST_F(FastTest, AnotherClustersFrameIsDropped)
@@ -30,7 +30,7 @@ TEST_F(FastTest, AnotherClustersFrameIsDropped)
     sl_header h = header(SL_FRAME_GOSSIP, A);
     h.cluster_id++;
     sl_header_write(f.data(), &h);
-    expect_drop(f, SL_DROP_CLUSTER_OTHER);
+    expect_drop(f, SL_DROP_CLUSTER_MISMATCH);
     EXPECT_EQ(counters.rx_frames[SL_CLASS_MEMBERSHIP], 0u);
 }
 
@@ -117,13 +117,13 @@ TEST_F(FastTest, DifferingSettledViewsAreToldTenTimesASecondAtMost)
         return f;
     };
     run(frame(1, own->view_hash + 1));
-    EXPECT_EQ(counters.settled_frames, 0u);
+    EXPECT_EQ(counters.view_comparisons, 0u);
     run(frame(0, own->view_hash));
-    EXPECT_EQ(counters.settled_frames, 1u);
-    EXPECT_EQ(counters.settled_unequal, 0u);
+    EXPECT_EQ(counters.view_comparisons, 1u);
+    EXPECT_EQ(counters.view_mismatches, 0u);
     EXPECT_FALSE(io.to_engine);
     run(frame(0, own->view_hash + 1));
-    EXPECT_EQ(counters.settled_unequal, 1u);
+    EXPECT_EQ(counters.view_mismatches, 1u);
     EXPECT_TRUE(io.to_engine);
     EXPECT_FALSE(input->urgent);
     EXPECT_EQ(input->record_count, 0u);
@@ -133,8 +133,8 @@ TEST_F(FastTest, DifferingSettledViewsAreToldTenTimesASecondAtMost)
     now += 1;
     run(frame(0, own->view_hash + 1));
     EXPECT_TRUE(io.to_engine);
-    EXPECT_EQ(counters.settled_frames, 4u);
-    EXPECT_EQ(counters.settled_unequal, 3u);
+    EXPECT_EQ(counters.view_comparisons, 4u);
+    EXPECT_EQ(counters.view_mismatches, 3u);
 }
 
 /* ---- hostile frames ---- */

@@ -35,8 +35,8 @@ class KeyWatch : public CapturedLog
 
 TEST_F(KeyWatch, FramesInTheClearAndUnderUnknownKeysAreAlarmsAtOnce)
 {
-    drop(SL_DROP_NOT_SEALED);
-    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_NOT_SEALED));
+    drop(SL_DROP_UNENCRYPTED);
+    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_ENCRYPTION_MISMATCH));
     drop(SL_DROP_KEY_UNKNOWN);
     EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_KEY_UNKNOWN));
 }
@@ -64,10 +64,10 @@ TEST_F(KeyWatch, FramesUnderManyUnknownKeysNameOneKeyAndSender)
 TEST_F(KeyWatch, UnsignedClaimsAreAnAlarmOnlyOfANodeThatKnowsNobody)
 {
     drop(SL_DROP_CLAIM_UNSIGNED);
-    EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_NOT_SIGNED));
+    EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_SIGNING_INCOMPLETE));
     d_.is_alone = true;
     drop(SL_DROP_CLAIM_UNSIGNED);
-    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_NOT_SIGNED));
+    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_SIGNING_INCOMPLETE));
 }
 
 TEST_F(KeyWatch, ANodeInTheClearIsToldToSealItsFrames)
@@ -79,10 +79,10 @@ TEST_F(KeyWatch, ANodeInTheClearIsToldToSealItsFrames)
 
 TEST_F(KeyWatch, OneDamagedFrameIsNoAlarmButManyAre)
 {
-    drop(SL_DROP_FORGED);
+    drop(SL_DROP_AUTH_FAILED);
     EXPECT_EQ(t_.count, 0u);
-    drop(SL_DROP_FORGED);
-    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_FORGED));
+    drop(SL_DROP_AUTH_FAILED);
+    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_AUTH_FAILED));
 }
 
 } // namespace

@@ -96,7 +96,7 @@ TEST_F(KubeRules, ASuspicionIsNotEnough)
 TEST_F(KubeRules, AMachineThatAnswersIsProbedEachSecondUntilItFails)
 {
     world_.probe = SL_KUBE_ANSWERED;
-    expect_objection(SL_KUBE_ANSWERS);
+    expect_objection(SL_KUBE_KUBELET_REACHABLE);
     EXPECT_EQ(probes_, 100);
     world_.probe = SL_KUBE_UNANSWERED;
     EXPECT_EQ(run(2 * SECOND), Outcomes{SL_KUBE_CONFIRMED});
@@ -117,7 +117,7 @@ TEST_F(KubeRules, AProbeThatCouldNotBeSentIsNoSilence)
 TEST_F(KubeRules, AThirdMachineMustAnswer)
 {
     world_.control_answers = false;
-    expect_objection(SL_KUBE_NO_CONTROL);
+    expect_objection(SL_KUBE_CONTROLLER_ISOLATED);
 }
 
 // When the copy's own network returns, some machines answer sooner than others.
@@ -136,7 +136,7 @@ TEST_F(KubeRules, AThirdOfTheMachinesMayFailButNoMore)
     world_.live = 4;
     confirm();
     world_.live = 3;
-    expect_objection(SL_KUBE_MANY);
+    expect_objection(SL_KUBE_MASS_FAILURE);
 }
 
 TEST_F(KubeRules, ASilentMemberCountsAsRecentForAMinute)
@@ -152,14 +152,14 @@ TEST_F(KubeRules, WritesStopWhenTheMemberLivesAgain)
 {
     confirm();
     world_.is_silent = world_.is_dead = false;
-    expect_objection(SL_KUBE_BACK);
+    expect_objection(SL_KUBE_RECOVERED);
 }
 
 TEST_F(KubeRules, WritesStopForThisDeathWhenTheMachineAnswers)
 {
     confirm();
     world_.probe = SL_KUBE_ANSWERED;
-    expect_objection(SL_KUBE_ANSWERS);
+    expect_objection(SL_KUBE_KUBELET_REACHABLE);
     world_.probe = SL_KUBE_UNANSWERED;
     EXPECT_EQ(run(100 * SECOND), Outcomes{});
 }
@@ -168,7 +168,7 @@ TEST_F(KubeRules, AMachineRestsBetweenTwoVerdicts)
 {
     confirm();
     live_for_a_round();
-    expect_objection(SL_KUBE_RESTING);
+    expect_objection(SL_KUBE_COOLDOWN);
     live_for_a_round();
     confirm();
 }
@@ -216,7 +216,7 @@ TEST_F(KubeRules, MassShutdownIsLeftToKubernetes)
     run(SECOND);
     world_.probe = SL_KUBE_UNANSWERED;
     world_.recent = 2;
-    expect_objection(SL_KUBE_MANY);
+    expect_objection(SL_KUBE_MASS_FAILURE);
 }
 
 int requests_at(sl_kube_limit *limit, uint64_t now_ns)

@@ -17,7 +17,8 @@ class Alarms : public CapturedLog
     }
     void raise(const char *subject, const char *what, uint64_t lasts_ns = 0)
     {
-        sl_alarms_raise(&t_, SL_ALARM_SEED, subject, lasts_ns, "do it", "%s %s", subject, what);
+        sl_alarms_raise(&t_, SL_ALARM_SEED_UNREACHABLE, subject, lasts_ns, "do it", "%s %s",
+                        subject, what);
     }
     struct sl_alarms t_ = {};
 };
@@ -26,7 +27,8 @@ TEST_F(Alarms, BeginAndEndAreALineEach)
 {
     at(S);
     raise("a", "is mute");
-    EXPECT_EQ(lines(), std::vector<std::string>{"warning starlingd: seed: a is mute; do it"});
+    EXPECT_EQ(lines(),
+              std::vector<std::string>{"warning starlingd: seed-unreachable: a is mute; do it"});
     at(2 * S);
     raise("a", "is mute");
     ASSERT_EQ(t_.count, 1u);
@@ -34,10 +36,11 @@ TEST_F(Alarms, BeginAndEndAreALineEach)
     EXPECT_STREQ(t_.list[0].shown.advice, "do it");
     EXPECT_EQ(t_.list[0].shown.since_ns, TODAY + S);
     EXPECT_TRUE(lines().empty());
-    sl_alarms_clear(&t_, SL_ALARM_SEED, "a");
-    EXPECT_EQ(lines(), std::vector<std::string>{"notice starlingd: over (seed): a is mute"});
-    EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_SEED));
-    sl_alarms_clear(&t_, SL_ALARM_SEED, "a");
+    sl_alarms_clear(&t_, SL_ALARM_SEED_UNREACHABLE, "a");
+    EXPECT_EQ(lines(),
+              std::vector<std::string>{"notice starlingd: over (seed-unreachable): a is mute"});
+    EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_SEED_UNREACHABLE));
+    sl_alarms_clear(&t_, SL_ALARM_SEED_UNREACHABLE, "a");
     EXPECT_TRUE(lines().empty());
 }
 
@@ -47,9 +50,9 @@ TEST_F(Alarms, NewTextIsANewLineOfTheSameAlarm)
     raise("a", "is mute");
     at(3 * S);
     raise("a", "has no address");
-    EXPECT_EQ(lines(),
-              (std::vector<std::string>{"warning starlingd: seed: a is mute; do it",
-                                        "warning starlingd: seed: a has no address; do it"}));
+    EXPECT_EQ(lines(), (std::vector<std::string>{
+                           "warning starlingd: seed-unreachable: a is mute; do it",
+                           "warning starlingd: seed-unreachable: a has no address; do it"}));
     EXPECT_EQ(t_.count, 1u);
     EXPECT_EQ(t_.list[0].shown.since_ns, TODAY + S);
 }
@@ -62,10 +65,11 @@ TEST_F(Alarms, ManyAtOnceAreOneLineASecond)
     EXPECT_EQ(t_.count, 10u);
     EXPECT_EQ(lines().size(), 1u);
     at(2 * S);
-    EXPECT_EQ(lines(), std::vector<std::string>{
-                           "warning starlingd: seed: j is mute; do it (and 8 more like it)"});
+    EXPECT_EQ(lines(),
+              std::vector<std::string>{
+                  "warning starlingd: seed-unreachable: j is mute; do it (and 8 more like it)"});
     at(4 * S);
-    sl_alarms_clear(&t_, SL_ALARM_SEED, nullptr);
+    sl_alarms_clear(&t_, SL_ALARM_SEED_UNREACHABLE, nullptr);
     EXPECT_EQ(t_.count, 0u);
     EXPECT_EQ(lines().size(), 1u);
 }
@@ -75,11 +79,13 @@ TEST_F(Alarms, LastLineIsTheTruthAlsoOfOneThatEndsWithinItsSecond)
     at(S);
     raise("a", "is mute");
     raise("a", "is gone");
-    sl_alarms_clear(&t_, SL_ALARM_SEED, "a");
-    EXPECT_EQ(lines(), std::vector<std::string>{"warning starlingd: seed: a is mute; do it"});
+    sl_alarms_clear(&t_, SL_ALARM_SEED_UNREACHABLE, "a");
+    EXPECT_EQ(lines(),
+              std::vector<std::string>{"warning starlingd: seed-unreachable: a is mute; do it"});
     at(2 * S);
-    EXPECT_EQ(lines(), std::vector<std::string>{
-                           "notice starlingd: over (seed): a is gone (and 1 more like it)"});
+    EXPECT_EQ(lines(),
+              std::vector<std::string>{
+                  "notice starlingd: over (seed-unreachable): a is gone (and 1 more like it)"});
 }
 
 TEST_F(Alarms, OneThatIsNotRaisedAgainEndsByItself)
@@ -109,9 +115,9 @@ TEST_F(Alarms, OneTooManyIsLoggedAndTheOthersStay)
 
 TEST_F(Alarms, ANodeWithTwoPlanesHasALinkUntilBothAreDown)
 {
-    sl_alarms_raise(&t_, SL_ALARM_LINK, "b", 0, "plug it", "no link");
+    sl_alarms_raise(&t_, SL_ALARM_LINK_DOWN, "b", 0, "plug it", "no link");
     EXPECT_FALSE(sl_alarms_has_no_link(&t_));
-    sl_alarms_raise(&t_, SL_ALARM_LINK, "a", 0, "plug it", "no link");
+    sl_alarms_raise(&t_, SL_ALARM_LINK_DOWN, "a", 0, "plug it", "no link");
     EXPECT_TRUE(sl_alarms_has_no_link(&t_));
 }
 

@@ -162,7 +162,7 @@ TEST_F(Reporter, NameConflictIsAnAlarmUntilItHasNotBeenMetForAMinute)
 {
     const uint8_t address[4] = {10, 0, 0, 9};
     endpoint_ = sl_endpoint_v4(address, 7947);
-    event(SL_EVENT_CONFLICT, "me");
+    event(SL_EVENT_NAME_CONFLICT, "me");
     EXPECT_EQ(turn(11 * S), Lines{"error starlingd: name-conflict: another node uses this node's "
                                   "name at 10.0.0.9:7947; give one of the two a name of its own "
                                   "(node.name)"});
@@ -175,7 +175,7 @@ TEST_F(Reporter, ZoneOutOfReachIsAnAlarmUntilItAnswers)
 {
     event(SL_EVENT_ZONE_UNREACHABLE, "west");
     turn(11 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_ZONE));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_ZONE_UNREACHABLE));
     event(SL_EVENT_ZONE_REACHABLE, "west");
     EXPECT_EQ(turn(13 * S),
               Lines{"notice starlingd: over (zone-unreachable): nobody in zone 'west' answers"});
@@ -196,13 +196,13 @@ TEST_F(Reporter, FirstFrameDroppedOfAReasonIsALineAndTheRestACountAMinute)
 
 TEST_F(Reporter, FramesOfAnotherClusterAreAnAlarm)
 {
-    fake_.next_stats.counters.drops[SL_DROP_CLUSTER_OTHER] = 1;
+    fake_.next_stats.counters.drops[SL_DROP_CLUSTER_MISMATCH] = 1;
     turn(11 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_OTHER_CLUSTER));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
     turn(70 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_OTHER_CLUSTER));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
     turn(72 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_OTHER_CLUSTER));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
 }
 
 /* Somebody must find that node, and many may be set up wrongly. */
@@ -267,14 +267,14 @@ TEST_F(Reporter, RivalOfAnotherHostsAddressIsALineThatOfTheOwnIsThePortsToTell)
 
 TEST_F(Reporter, PathThatSwallowsLongFramesIsAnAlarmOfItsZoneUntilTheyPass)
 {
-    event(SL_EVENT_PMTU_SHORT, "west");
-    event(SL_EVENT_PMTU_SHORT, "");
+    event(SL_EVENT_PMTU_REDUCED, "west");
+    event(SL_EVENT_PMTU_REDUCED, "");
     turn(11 * S);
     ASSERT_EQ(r_.alarms.count, 2u);
     EXPECT_STREQ(r_.alarms.list[0].shown.text, "long frames to zone 'west' are lost on the way, "
                                                "so only short ones are sent there");
     EXPECT_STREQ(r_.alarms.list[1].shown.subject, "default");
-    event(SL_EVENT_PMTU_LONG, "west");
+    event(SL_EVENT_PMTU_RESTORED, "west");
     turn(13 * S);
     ASSERT_EQ(r_.alarms.count, 1u);
     EXPECT_STREQ(r_.alarms.list[0].shown.subject, "default");
@@ -282,13 +282,13 @@ TEST_F(Reporter, PathThatSwallowsLongFramesIsAnAlarmOfItsZoneUntilTheyPass)
 
 TEST_F(Reporter, FullTableIsAnAlarmWithWhatToDo)
 {
-    fake_.next_stats.counters.drops[SL_DROP_MEMBERS_FULL] = 1;
-    event(SL_EVENT_MEMBERS_FULL, "me");
+    fake_.next_stats.counters.drops[SL_DROP_MEMBER_LIMIT] = 1;
+    event(SL_EVENT_MEMBER_LIMIT, "me");
     EXPECT_EQ(turn(11 * S)[0],
-              "error starlingd: table-full: the member table is full, new members are refused; "
+              "error starlingd: member-limit: the member table is full, new members are refused; "
               "raise protocol.max_members on all nodes, and restart them one by one");
     turn(72 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_TABLE_FULL));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
 }
 
 TEST_F(Reporter, AFewRecordsOfJoinersWhoseClaimIsOnTheWayAreNoNotice)
@@ -341,10 +341,10 @@ TEST_F(Reporter, RecordThatIsFreeAMomentLaterIsNoAlarm)
     uint64_t *drops = fake_.next_stats.counters.drops;
     drops[SL_DROP_MEMBER_RECORDS_FULL] = 2;
     turn(11 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_TABLE_FULL));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
     drops[SL_DROP_MEMBER_RECORDS_FULL] = 3;
     turn(12 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_TABLE_FULL));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
 }
 
 TEST_F(Reporter, ClockThatIsDecadesOffIsAnAlarmUntilItIsSet)
@@ -352,28 +352,28 @@ TEST_F(Reporter, ClockThatIsDecadesOffIsAnAlarmUntilItIsSet)
     for (uint64_t now_s : {(uint64_t)0, (uint64_t)SL_GENERATION_EPOCH_S - 1,
                            (uint64_t)SL_GENERATION_START_MAX + 1}) {
         sl_reporter_poll(&r_, 11 * S, now_s * S);
-        EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_CLOCK)) << now_s;
+        EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_CLOCK_INVALID)) << now_s;
         sl_reporter_poll(&r_, 11 * S, TODAY);
-        EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_CLOCK)) << now_s;
+        EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_CLOCK_INVALID)) << now_s;
     }
 }
 
 TEST_F(Reporter, ALongGapBetweenChangesIsAnAlarmUntilItHasBeenShortForAWhile)
 {
-    fake_.next_stats.engine.state_gap_ns = S / 2;
+    fake_.next_stats.engine.state_throttle_delay_ns = S / 2;
     EXPECT_TRUE(turn(11 * S).empty());
-    fake_.next_stats.engine.state_gap_ns = 8 * S;
+    fake_.next_stats.engine.state_throttle_delay_ns = 8 * S;
     EXPECT_TRUE(turn(12 * S).empty()) << "it may be one burst";
     turn(13 * S);
     const Lines said = turn(14 * S);
     ASSERT_EQ(said.size(), 1u);
-    EXPECT_NE(said[0].find("state-rate: the members write more than the byte cap carries"),
+    EXPECT_NE(said[0].find("state-throttled: the members write more than the byte cap carries"),
               std::string::npos);
-    fake_.next_stats.engine.state_gap_ns = 0;
+    fake_.next_stats.engine.state_throttle_delay_ns = 0;
     turn(15 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_STATE_RATE));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_STATE_THROTTLED));
     turn(25 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_STATE_RATE));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_STATE_THROTTLED));
 }
 
 TEST_F(Reporter, NodeThatLosesAllOthersSaysSoUntilOneAnswers)
@@ -381,7 +381,7 @@ TEST_F(Reporter, NodeThatLosesAllOthersSaysSoUntilOneAnswers)
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("other", SL_DEAD);
     EXPECT_EQ(turn(11 * S),
-              Lines{"error starlingd: alone: no other member answers this node; see this node's "
+              Lines{"error starlingd: isolated: no other member answers this node; see this node's "
                     "switch, VLAN and firewall, and whether the others run"});
     EXPECT_TRUE(r_.alone);
     fake_.members.pop_back(); // the dead are forgotten
@@ -389,7 +389,7 @@ TEST_F(Reporter, NodeThatLosesAllOthersSaysSoUntilOneAnswers)
     EXPECT_TRUE(r_.alone);
     fake_.add_member("other", SL_SUSPECT);
     EXPECT_EQ(turn(18 * S),
-              Lines{"notice starlingd: over (alone): no other member answers this node"});
+              Lines{"notice starlingd: over (isolated): no other member answers this node"});
     EXPECT_FALSE(r_.alone);
 }
 
@@ -397,12 +397,12 @@ TEST_F(Reporter, NodeThatNobodyAnswersIsAloneBeforeAnyIsDeclaredDead)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("other", SL_ALIVE);
-    fake_.next_stats.engine.cut_off = 1;
+    fake_.next_stats.engine.isolated = 1;
     turn(11 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_ALONE));
-    fake_.next_stats.engine.cut_off = 0;
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_ISOLATED));
+    fake_.next_stats.engine.isolated = 0;
     turn(12 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ALONE));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ISOLATED));
 }
 
 TEST_F(Reporter, NodeThatNobodyAnswersNeedsNoHigherByteCap)
@@ -411,22 +411,22 @@ TEST_F(Reporter, NodeThatNobodyAnswersNeedsNoHigherByteCap)
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("other", SL_ALIVE);
     for (uint64_t second = 11; second <= 13; second++) {
-        drops[SL_DROP_BYTE_CAP]++;
+        drops[SL_DROP_BANDWIDTH_LIMIT]++;
         turn(second * S);
     }
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP));
-    fake_.next_stats.engine.cut_off = 1;
-    drops[SL_DROP_BYTE_CAP]++;
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED));
+    fake_.next_stats.engine.isolated = 1;
+    drops[SL_DROP_BANDWIDTH_LIMIT]++;
     turn(14 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED));
 }
 
 TEST_F(Reporter, NodeThatWakesFromAPauseNeedsNoHigherByteCapUnlessTheDropsGoOn)
 {
     const auto is_alarm_after_drop = [&](uint64_t now_ns) {
-        fake_.next_stats.counters.drops[SL_DROP_BYTE_CAP]++;
+        fake_.next_stats.counters.drops[SL_DROP_BANDWIDTH_LIMIT]++;
         turn(now_ns);
-        return sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP);
+        return sl_alarms_has(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED);
     };
     turn(11 * S);
     for (uint64_t second = 21; second <= 25; second++)
@@ -437,9 +437,9 @@ TEST_F(Reporter, NodeThatWakesFromAPauseNeedsNoHigherByteCapUnlessTheDropsGoOn)
 TEST_F(Reporter, OccasionalBurstsRaiseNoByteCapAlarm)
 {
     for (uint64_t second = 20; second < 60; second++) {
-        fake_.next_stats.counters.drops[SL_DROP_BYTE_CAP] += second % 10 < 2;
+        fake_.next_stats.counters.drops[SL_DROP_BANDWIDTH_LIMIT] += second % 10 < 2;
         turn(second * S);
-        ASSERT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP)) << second;
+        ASSERT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED)) << second;
     }
 }
 
@@ -449,7 +449,7 @@ TEST_F(Reporter, RevokedNodeIsNotSentToItsFirewall)
     fake_.add_member("other", SL_DEAD);
     fake_.members[0].revoked = true;
     turn(11 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ALONE));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ISOLATED));
 }
 
 TEST_F(Reporter, NodeKnowsNobodyBeforeItHasJoined)
@@ -477,11 +477,11 @@ TEST_F(Reporter, LeavingSaysHowManyWereTold)
     fake_.add_member("a", SL_ALIVE);
     fake_.add_member("b", SL_SUSPECT);
     fake_.add_member("c", SL_DEAD);
-    fake_.next_stats.engine.leave_told = 2;
+    fake_.next_stats.engine.leave_notified_members = 2;
     event(SL_EVENT_SELF_LEFT, "me");
     EXPECT_EQ(turn(11 * S),
               Lines{"notice starlingd: has left the cluster: 2 of 2 other members were informed"});
-    fake_.next_stats.engine.leave_told = 0;
+    fake_.next_stats.engine.leave_notified_members = 0;
     event(SL_EVENT_SELF_LEFT, "me");
     Lines said = turn(13 * S);
     ASSERT_EQ(said.size(), 1u);

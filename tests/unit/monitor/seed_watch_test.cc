@@ -45,7 +45,7 @@ class SeedWatch : public CapturedLog
         look(SL_PHASE_JOINING, S);
         EXPECT_EQ(alarms_.count, 0u);
         look(SL_PHASE_JOINING, S + SL_SEED_WATCH_PATIENCE_NS);
-        EXPECT_TRUE(sl_alarms_has(&alarms_, SL_ALARM_JOINING));
+        EXPECT_TRUE(sl_alarms_has(&alarms_, SL_ALARM_NOT_JOINED));
         return alarms_.count == 2 ? alarms_.list[1].shown.text : "";
     }
     void found(struct sl_endpoint endpoint)
@@ -83,7 +83,7 @@ TEST_F(SeedWatch, SeedsAreNotBlamedForALinkThatIsDownOrANameThatIsTaken)
 {
     found(v4(10, 0, 0, 9));
     uint64_t ns = S;
-    for (auto kind : {SL_ALARM_LINK, SL_ALARM_NAME_CONFLICT, SL_ALARM_REVOKED}) {
+    for (auto kind : {SL_ALARM_LINK_DOWN, SL_ALARM_NAME_CONFLICT, SL_ALARM_REVOKED}) {
         sl_alarms_raise(&alarms_, kind, "", 0, "do", "it is so");
         for (int i = 0; i < 9; i++, ns += S)
             look(SL_PHASE_JOINING, ns);
@@ -93,7 +93,7 @@ TEST_F(SeedWatch, SeedsAreNotBlamedForALinkThatIsDownOrANameThatIsTaken)
         EXPECT_EQ(alarms_.count, 0u) << "patience begins anew";
     }
     look(SL_PHASE_JOINING, ns + SL_SEED_WATCH_PATIENCE_NS);
-    EXPECT_TRUE(sl_alarms_has(&alarms_, SL_ALARM_JOINING));
+    EXPECT_TRUE(sl_alarms_has(&alarms_, SL_ALARM_NOT_JOINED));
 }
 
 TEST_F(SeedWatch, NameThatFailsIsSaidAtOnceAndOncePerChangeByMembersToo)
@@ -104,12 +104,13 @@ TEST_F(SeedWatch, NameThatFailsIsSaidAtOnceAndOncePerChangeByMembersToo)
         look(SL_PHASE_MEMBER, ns);
     ASSERT_EQ(alarms_.count, 1u);
     EXPECT_EQ(lines(), std::vector<std::string>{
-                           "warning starlingd: seed: " + text +
+                           "warning starlingd: seed-unreachable: " + text +
                            "; correct [join] seeds or the DNS; this node keeps trying"});
     seed_.error = 0;
     found(v4(10, 0, 0, 9));
     look(SL_PHASE_MEMBER, 9 * S);
-    EXPECT_EQ(lines(), std::vector<std::string>{"notice starlingd: over (seed): " + text});
+    EXPECT_EQ(lines(),
+              std::vector<std::string>{"notice starlingd: over (seed-unreachable): " + text});
     EXPECT_EQ(alarms_.count, 0u);
 }
 
@@ -237,9 +238,9 @@ TEST_F(SeedWatch, WhoIsAloneMissesItsSeedsIfItHasAny)
 {
     found(v4(10, 0, 0, 9));
     for (uint32_t seeds : {0u, 1u}) {
-        look(SL_PHASE_ALONE, S, seeds);
-        look(SL_PHASE_ALONE, S + SL_SEED_WATCH_PATIENCE_NS, seeds);
-        EXPECT_EQ(sl_alarms_has(&alarms_, SL_ALARM_JOINING), seeds > 0) << seeds;
+        look(SL_PHASE_STANDALONE, S, seeds);
+        look(SL_PHASE_STANDALONE, S + SL_SEED_WATCH_PATIENCE_NS, seeds);
+        EXPECT_EQ(sl_alarms_has(&alarms_, SL_ALARM_NOT_JOINED), seeds > 0) << seeds;
     }
 }
 

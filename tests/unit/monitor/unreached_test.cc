@@ -17,24 +17,25 @@ class UnreachedReporter : public Reporter
     }
     bool unreached()
     {
-        return sl_alarms_has(&r_.alarms, SL_ALARM_UNREACHED);
+        return sl_alarms_has(&r_.alarms, SL_ALARM_INBOUND_BLOCKED);
     }
     struct sl_node_stats &stats_ = fake_.next_stats;
 };
 
 TEST_F(UnreachedReporter, IsToldOnceWithItsAddressUntilAProbeArrives)
 {
-    event(SL_EVENT_SELF_ACCUSED, "me");
+    event(SL_EVENT_SELF_SUSPECTED, "me");
     lines();
     Lines said = turn(12 * S);
     ASSERT_EQ(said.size(), 2u);
-    EXPECT_NE(said[1].find("unreached: members answer this node, but none of their probes reaches "
-                           "it at 10.0.0.1:7947"),
-              std::string::npos)
+    EXPECT_NE(
+        said[1].find("inbound-blocked: members answer this node, but none of their probes reaches "
+                     "it at 10.0.0.1:7947"),
+        std::string::npos)
         << said[1];
     EXPECT_NE(said[1].find("allow inbound UDP port 7947"), std::string::npos);
     EXPECT_NE(said[1].find("port.advertise"), std::string::npos);
-    event(SL_EVENT_SELF_ACCUSED, "me");
+    event(SL_EVENT_SELF_SUSPECTED, "me");
     EXPECT_TRUE(turn(15 * S).empty());
     stats_.engine.unreachable = 0;
     EXPECT_EQ(turn(18 * S).size(), 1u);

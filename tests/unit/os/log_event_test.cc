@@ -67,9 +67,9 @@ TEST_F(LogEvent, EachHasANumberAndANameOfItsOwn)
         EXPECT_LE(strlen(name), 32u) << "RFC 5424 allows no longer MSGID than this: " << name;
         EXPECT_EQ(sl_log_event_name((enum sl_log_id)number), std::string(name));
     }
-    const std::map<int, std::string> kept = {{1, "other"},           {6, "reload-failed"},
-                                             {103, "dead"},          {132, "neighbour-ok"},
-                                             {201, "alarm-joining"}, {231, "alarm-revoked"}};
+    const std::map<int, std::string> kept = {
+        {1, "other"},         {6, "reload-failed"},      {103, "dead"},
+        {132, "neighbor-ok"}, {201, "alarm-not-joined"}, {231, "alarm-revoked"}};
     for (const auto &[number, name] : kept)
         EXPECT_EQ(sl_log_event_name((enum sl_log_id)number), name) << "a number has moved";
 }

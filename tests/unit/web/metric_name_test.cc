@@ -34,11 +34,11 @@ std::string family(const char *name, const char *unit, const char *label = "")
 TEST(MetricName, EndsWithTheBaseUnit)
 {
     EXPECT_EQ(family("probes.started", ""), "starling_probes_started");
-    EXPECT_EQ(family("path.round_trip_ns", "ns"), "starling_path_round_trip_seconds");
-    EXPECT_EQ(family("path.lost_permille", "permille"), "starling_path_lost_ratio");
-    EXPECT_EQ(family("budget.charged_bytes", "bytes"), "starling_budget_charged_bytes");
+    EXPECT_EQ(family("path.rtt_ns", "ns"), "starling_path_rtt_seconds");
+    EXPECT_EQ(family("path.loss_permille", "permille"), "starling_path_loss_ratio");
+    EXPECT_EQ(family("bandwidth.charged_bytes", "bytes"), "starling_bandwidth_charged_bytes");
     EXPECT_EQ(family("pmtu_bytes", "bytes"), "starling_pmtu_bytes");
-    struct sl_control_metric m = figure("path.round_trip_ns", "ns");
+    struct sl_control_metric m = figure("path.rtt_ns", "ns");
     EXPECT_DOUBLE_EQ(sl_metric_name(&m).factor, 1e-9);
 }
 

@@ -395,7 +395,7 @@ TEST_F(Web, MetricsAreInTheFormatThatIsAskedFor)
     EXPECT_NE(client.body.find("# TYPE starling_suspicions_raised counter\n"), std::string::npos);
     EXPECT_NE(client.body.find("starling_suspicions_raised_total 7\n"), std::string::npos);
     EXPECT_NE(client.body.find("starling_members{status=\"alive\"} 1\n"), std::string::npos);
-    EXPECT_NE(client.body.find("starling_path_round_trip_seconds 0.0015\n"), std::string::npos);
+    EXPECT_NE(client.body.find("starling_path_rtt_seconds 0.0015\n"), std::string::npos);
     EXPECT_NE(client.body.find("starling_probe_rtt_seconds_bucket{le=\"+Inf\"} 9\n"),
               std::string::npos);
     EXPECT_EQ(client.body.substr(client.body.size() - 6), "# EOF\n");
@@ -409,7 +409,7 @@ TEST_F(Web, MetricsAreInBaseUnits)
     Client client(at_);
     EXPECT_EQ(client.get("/metrics"), 200);
     for (const char *line :
-         {"starling_uptime_seconds 5\n", "starling_path_lost_ratio 0.02\n",
+         {"starling_uptime_seconds 5\n", "starling_path_loss_ratio 0.02\n",
           "starling_probe_rtt_seconds_bucket{le=\"0.001\"} 4\n",
           "starling_probe_rtt_seconds_bucket{le=\"60\"} 0\n", "starling_probe_rtt_seconds_sum "})
         EXPECT_NE(client.body.find(line), std::string::npos) << line;
@@ -428,17 +428,39 @@ TEST_F(Web, MetricsStayReadableWithAnyName)
 TEST_F(Web, MetricsHaveAlarmsByKindAlsoThoseThatAreNot)
 {
     struct sl_alarm alarm = {};
-    for (const char *kind : {"alone", "seed", "seed", "of-a-newer-node"}) {
+    for (const char *kind :
+         {"isolated", "seed-unreachable", "seed-unreachable", "of-a-newer-node"}) {
         snprintf(alarm.kind, sizeof(alarm.kind), "%s", kind);
         fake_.alarms.push_back(alarm);
     }
     serve();
     Client client(at_);
     EXPECT_EQ(client.get("/metrics"), 200);
-    for (const char *line : {"alone\"} 1\n", "seed\"} 2\n", "link\"} 0\n", "other\"} 1\n"})
+    for (const char *line :
+         {"isolated\"} 1\n", "seed-unreachable\"} 2\n", "link-down\"} 0\n", "other\"} 1\n"})
         EXPECT_NE(client.body.find(std::string("\nstarling_alarms{kind=\"") + line),
                   std::string::npos)
             << line;
+}
+
+TEST_F(Web, MetricsExposeStatesAndKeyIdAsLabels)
+{
+    fake_.plain_stats = true;
+    fake_.next_stats.engine.phase = SL_PHASE_JOINING;
+    fake_.next_stats.engine.policy_freshness = 2;
+    fake_.next_stats.keys.used = 0xabc;
+    serve();
+    Client client(at_);
+    ASSERT_EQ(client.get("/metrics"), 200);
+    for (uint32_t phase = 0; phase <= SL_PHASE_LEFT; phase++) {
+        const std::string line = std::string("\nstarling_phase{phase=\"") + sl_phase_name(phase) +
+                                 (phase == SL_PHASE_JOINING ? "\"} 1\n" : "\"} 0\n");
+        EXPECT_NE(client.body.find(line), std::string::npos) << line;
+    }
+    for (const char *line : {"\nstarling_policy_freshness{state=\"fresh\"} 0\n",
+                             "\nstarling_policy_freshness{state=\"stale\"} 1\n",
+                             "\nstarling_primary_key_info{id=\"0abc\"} 1\n"})
+        EXPECT_NE(client.body.find(line), std::string::npos) << line;
 }
 
 } // namespace

@@ -247,7 +247,8 @@ void sim_leases_absorb(struct sim_node *node)
         sim_world_count(w, SIM_METRIC_bystander_bytes, most);
     else if (rate > *owner_bytes && sim_fences_is_owner(node))
         *owner_bytes = rate;
-    sim_world_count(w, SIM_METRIC_leases_expired, sl_engine_stats(node->engine)->owners_expired);
+    sim_world_count(w, SIM_METRIC_leases_expired,
+                    sl_engine_stats(node->engine)->vip_leases_expired);
     bytes[0] = bytes[1] = 0;
 }
 

@@ -263,7 +263,7 @@ TEST_F(BfdSpeaker, ANextHopThatIsUnknownIsAskedFor)
 {
     a.want(7, 1, 3);
     run(400);
-    EXPECT_EQ(a.dropped(SL_DROP_NEIGHBOUR_UNRESOLVED), 1u);
+    EXPECT_EQ(a.dropped(SL_DROP_NEIGHBOR_UNRESOLVED), 1u);
     come_up();
 }
 

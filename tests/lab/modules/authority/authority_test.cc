@@ -164,10 +164,10 @@ TEST_F(Facts, InAnEtcdWithANameAreFoundAndAgainOnceItIsBack)
     node.start(all);
     EXPECT_TRUE(node.says({"authority"}, "fresh: "));
     etcd.reset();
-    EXPECT_TRUE(node.suffers("stale-facts"));
+    EXPECT_TRUE(node.suffers("policy-stale"));
     etcd = start_etcd("1", "http://127.0.0.1:2379", {});
-    EXPECT_TRUE(node.recovers("stale-facts"));
-    EXPECT_TRUE(node.recovers("authority"));
+    EXPECT_TRUE(node.recovers("policy-stale"));
+    EXPECT_TRUE(node.recovers("store-unreachable"));
 }
 
 TEST_F(Facts, InAFileOfOneMemberReachAll)
@@ -266,9 +266,9 @@ TEST_F(Facts, AreInForceWhileTheDiskHangsAndSavedAfterwards)
     disk.hangs(true);
     EXPECT_EQ(relay.ask({"revoke", "n3", "--authority", key, "--store", store})->ends(), 0);
     EXPECT_TRUE(node.says({"policy"}, "member/n3"));
-    EXPECT_TRUE(node.suffers("facts-unsaved"));
+    EXPECT_TRUE(node.suffers("policy-save-failed"));
     disk.hangs(false);
-    EXPECT_TRUE(node.recovers("facts-unsaved"));
+    EXPECT_TRUE(node.recovers("policy-save-failed"));
     EXPECT_TRUE(await("it is saved", [&] {
         return net().bash("cat \"$RUN/n1.facts\"").find("member/n3") != std::string::npos;
     }));

@@ -27,7 +27,7 @@ TEST_F(Neighbours, ACrashIsReportedAndSoIsTheReturn)
     EXPECT_TRUE(await("n2 is up", [&] { return is_shown(viewer, "up"); }));
     victim.crash();
     EXPECT_TRUE(await("n2 is down", [&] { return is_shown(viewer, "down"); }));
-    EXPECT_TRUE(viewer.reported("neighbour-down", "n2"));
+    EXPECT_TRUE(viewer.reported("neighbor-down", "n2"));
     EXPECT_TRUE(await("n2 is dead", [&] { return viewer.status_of("n2") == "dead"; }));
     victim.start(WATCHFUL);
     EXPECT_TRUE(await("n2 is up again", [&] { return is_shown(viewer, "up"); }));

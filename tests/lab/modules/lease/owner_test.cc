@@ -192,15 +192,15 @@ TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
     net().bash("mkdir \"$RUN/n1.state\"");
     add_node("udp", "interface = eth0\nstate_file = @.state/owner\n");
     const Node &node = *cluster[0];
-    EXPECT_TRUE(node.suffers("witness"));
-    EXPECT_TRUE(node.suffers("no-majority"));
-    EXPECT_TRUE(node.suffers("no-such-member"));
+    EXPECT_TRUE(node.suffers("voter-unreachable"));
+    EXPECT_TRUE(node.suffers("no-quorum"));
+    EXPECT_TRUE(node.suffers("unknown-member"));
     net().bash("rm -r \"$RUN/n1.state\"");
     add_node("udp", "interface = eth0\ncheck = false\n");
     add_node("udp", "interface = eth0\n");
-    EXPECT_TRUE(node.suffers("fence"));
+    EXPECT_TRUE(node.suffers("fence-failed"));
     net().bash("mkdir \"$RUN/n1.state\"");
-    for (const char *alarm : {"fence", "witness", "no-majority", "no-such-member"})
+    for (const char *alarm : {"fence-failed", "voter-unreachable", "no-quorum", "unknown-member"})
         EXPECT_TRUE(node.recovers(alarm));
     EXPECT_TRUE(serves(1));
     cluster[0]->process().signal(SIGTERM);
@@ -215,9 +215,9 @@ TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
 
     EXPECT_EQ(on(1, "sh -c 'ip -6 address flush dev eth0 scope global 2>&1; :'"), "");
     EXPECT_TRUE(cluster[0]->logs("its address was removed from eth0, and is put back"));
-    EXPECT_TRUE(await("the event owner-taken comes again", [&] {
+    EXPECT_TRUE(await("the event vip-acquired comes again", [&] {
         return std::regex_search(cluster[0]->ask({"events"})->out(),
-                                 std::regex("owner-taken((?!owner-given)[^])*owner-taken"));
+                                 std::regex("vip-acquired((?!vip-released)[^])*vip-acquired"));
     }));
     EXPECT_TRUE(serves(1));
 
@@ -249,7 +249,7 @@ TEST_F(Owners, ANodeThatHasAnotherNameForAnAddressStandsBy)
     add_node("udp", "interface = eth0\n");
     add_node("udp", "interface = eth0\n");
     Node &node = *cluster[1];
-    ASSERT_TRUE(node.suffers("no-such-member"));
+    ASSERT_TRUE(node.suffers("unknown-member"));
     EXPECT_EQ(node.ask({"vip", "move", "web", "n1"})->ends(), 0);
     ASSERT_TRUE(serves(1));
     EXPECT_TRUE(node.says({"vip"}, "standby"));
@@ -414,13 +414,13 @@ TEST_F(Owners, AnOwnerNamesAnotherHostThatHasItsAddress)
             "10.77.0.100/24\naddress6 = fd77::100/64\n";
     on(CLIENT, "ip address add 10.77.0.100/24 dev eth0");
     add_node("udp", "interface = eth0\n");
-    ASSERT_TRUE(cluster[0]->suffers("address-shared"));
+    ASSERT_TRUE(cluster[0]->suffers("duplicate-vip"));
     EXPECT_TRUE(cluster[0]->says({"info"}, "02:53:4c:00:00:04"));
     on(CLIENT, "ip address del 10.77.0.100/24 dev eth0");
     on(2, "ip address add fd77::100/64 dev eth0 nodad");
     EXPECT_TRUE(cluster[0]->says({"info"}, "02:53:4c:00:00:02"));
     on(2, "ip address del fd77::100/64 dev eth0");
-    EXPECT_TRUE(cluster[0]->recovers("address-shared"));
+    EXPECT_TRUE(cluster[0]->recovers("duplicate-vip"));
 }
 
 TEST_F(Owners, AnOwnerHandsOverWhenAnotherProgramLetsTheAddressGo)
@@ -499,7 +499,7 @@ TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
 TEST_F(Owners, ANodeThatStopsWaitsForItsHook)
 {
     const std::string hook = folder() + "/hook";
-    std::ofstream(hook) << "#!/bin/sh\n[ $STARLING_EVENT = owner-given ] || exit 0\n"
+    std::ofstream(hook) << "#!/bin/sh\n[ $STARLING_EVENT = vip-released ] || exit 0\n"
                            "until [ -e $0.go ]; do sleep 0.05; done; mv $0.go $0.done\n";
     chmod(hook.c_str(), 0755);
     group = "[failover]\nvoters = n1\nlease_duration = 4s\n[vip g]\nrequire_quorum = "
@@ -548,7 +548,7 @@ TEST_F(Owners, NodesNameTheKeysInWhichTheyDiffer)
     add_node("udp", "[vip a]\ncandidates = n2, n1\nrequire_quorum = no\n");
     group = "[failover]\nvoters = n3, n1\n";
     add_node("udp", "");
-    EXPECT_TRUE(cluster[0]->suffers("owners-differ"));
+    EXPECT_TRUE(cluster[0]->suffers("failover-mismatch"));
     EXPECT_TRUE(cluster[0]->says({"--json", "info"},
                                  "'n2' differs from this node in [vip a] candidates, "
                                  "[vip a] require_quorum, [vip b] (missing there)\""));
@@ -559,7 +559,7 @@ TEST_F(Owners, NodesNameTheKeysInWhichTheyDiffer)
     net().bash("sed -i 's/n3, n1/&, n2/' " + cluster[2]->config);
     cluster[2]->start();
     ASSERT_TRUE(cluster[2]->logs("is up on"));
-    EXPECT_TRUE(cluster[0]->recovers("owners-differ"));
+    EXPECT_TRUE(cluster[0]->recovers("failover-mismatch"));
 }
 
 TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)

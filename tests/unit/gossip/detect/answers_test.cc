@@ -57,7 +57,7 @@ TEST_F(Answers, UnderTheGroupKeyCountNoMoreAfterOneByThePairsKey)
     EXPECT_EQ(sl_answers_way(engine(), slot_of("n2")), 0u);
     EXPECT_FALSE(count("n2", true));
     EXPECT_TRUE(count("n3", true)) << "another member";
-    EXPECT_EQ(drops(1, SL_DROP_UNPAIRED_ANSWER), 1u);
+    EXPECT_EQ(drops(1, SL_DROP_PAIR_KEY_REQUIRED), 1u);
 }
 
 TEST_F(Answers, ByThePairsKeyThatOthersMayHaveCollectedCountForAMinuteOnly)

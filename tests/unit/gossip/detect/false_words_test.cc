@@ -105,7 +105,7 @@ TEST_F(FalseWords, OfItsEarlierAddressTakeNoMembersName)
     liar.gossip(cluster.node(2), {claim("n2", sl_word(generation() - 1, 0, SL_ALIVE), 9, 2)});
     cluster.run(10 * kS);
     ASSERT_FALSE(impostor.received.empty());
-    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
 }
 
 // The later one was copied with its key, and the two have run apart.
@@ -121,8 +121,8 @@ TEST_F(FalseWords, AreNotThoseOfATrueHolderOfTheName)
     ASSERT_EQ(cluster.node(9).stats().phase, (uint64_t)SL_PHASE_MEMBER);
     is_cut = false;
     EXPECT_TRUE(cluster.run_until(
-        [&] { return cluster.node(9).count_events(SL_EVENT_CONFLICT_YIELD) == 1; }, 90 * kS));
-    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+        [&] { return cluster.node(9).count_events(SL_EVENT_NAME_IN_USE) == 1; }, 90 * kS));
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
 }
 
 } // namespace

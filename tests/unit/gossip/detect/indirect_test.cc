@@ -23,7 +23,7 @@ TEST(Detours, AMemberWhosePathIsCutOneWayIsKnownHereAndAccusedNowhere)
     EXPECT_TRUE(NeedsDetour(cluster, 1, "n2"));
     EXPECT_FALSE(NeedsDetour(cluster, 1, "n3"));
     EXPECT_FALSE(NeedsDetour(cluster, 3, "n2"));
-    EXPECT_EQ(cluster.node(1).stats().detours, 1u);
+    EXPECT_EQ(cluster.node(1).stats().indirect_members, 1u);
     const sl_engine *engine = cluster.node(1).engine;
     EXPECT_FALSE(sl_engine_member_is_up(engine, cluster.node(1).id_of("n2"))) << "for traffic";
     EXPECT_TRUE(sl_engine_member_is_up(engine, cluster.node(1).id_of("n3")));
@@ -32,7 +32,7 @@ TEST(Detours, AMemberWhosePathIsCutOneWayIsKnownHereAndAccusedNowhere)
     cluster.reachable = [](int, int) { return true; };
     EXPECT_TRUE(cluster.run_until(
         [&] { return !NeedsDetour(cluster, 1, "n2") && !NeedsDetour(cluster, 2, "n1"); }, 2 * kS));
-    EXPECT_EQ(cluster.node(1).stats().detours, 0u);
+    EXPECT_EQ(cluster.node(1).stats().indirect_members, 0u);
 }
 
 class DetourProbes : public ProbeFixture
@@ -69,7 +69,7 @@ TEST_F(DetourProbes, OneProbeThatAHelperSavedMayBeChance)
     EXPECT_FALSE(NeedsDetour(cluster, 1, "m"));
     ProbeByHelper();
     EXPECT_TRUE(NeedsDetour(cluster, 1, "m"));
-    EXPECT_EQ(node().stats().detours, 1u);
+    EXPECT_EQ(node().stats().indirect_members, 1u);
     m.answers = true;
     Probe();
     EXPECT_TRUE(cluster.run_until([&] { return !NeedsDetour(cluster, 1, "m"); }, kS));
@@ -141,7 +141,7 @@ TEST_F(DetourProbes, LostTriesCountAsLossOnceTheMemberHasAnsweredDirectly)
     ProbeByHelper();
     EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 0u) << "the path may be cut";
     ProbeDirectly();
-    EXPECT_EQ(node().stats().path_lost_permille, 90u) << "each of three tries weighs 1/32";
+    EXPECT_EQ(node().stats().path_loss_permille, 90u) << "each of three tries weighs 1/32";
 }
 
 TEST_F(DetourProbes, TheTriesOnAPathThatWasCutDoNotCountAsLoss)
@@ -161,7 +161,7 @@ TEST(Detours, AMemberThatDiedLeavesNoDetour)
     edge.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
     ASSERT_TRUE(edge.run_until([&] { return NeedsDetour(edge, 1, "n2"); }, 2 * kS));
     edge.kill(2);
-    EXPECT_TRUE(edge.run_until([&] { return edge.node(1).stats().detours == 0; }, 5 * kS));
+    EXPECT_TRUE(edge.run_until([&] { return edge.node(1).stats().indirect_members == 0; }, 5 * kS));
     EXPECT_FALSE(NeedsDetour(edge, 1, "n2"));
 }
 

@@ -164,8 +164,8 @@ TEST_F(MassDeath, ASuspicionIsPushedForOneRound)
     silence(4);
     hear_suspicions(7, 1);
     run(kS);
-    EXPECT_GE(sl_engine_stats(e)->rumours_sent, config.gossip_fanout);
-    EXPECT_LE(sl_engine_stats(e)->rumours_sent, config.gossip_fanout + 1u);
+    EXPECT_GE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout);
+    EXPECT_LE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout + 1u);
 }
 
 TEST_F(MassDeath, WhatASessionTellsIsASuspicionThatBecomesTheDeath)

@@ -11,8 +11,8 @@ constexpr int kNextPort = 1 << 16; // added to a number: the same address behind
 // How many of the two have given the name up.
 size_t yielded(Cluster &cluster, int a, int b)
 {
-    return cluster.node(a).count_events(SL_EVENT_CONFLICT_YIELD) +
-           cluster.node(b).count_events(SL_EVENT_CONFLICT_YIELD);
+    return cluster.node(a).count_events(SL_EVENT_NAME_IN_USE) +
+           cluster.node(b).count_events(SL_EVENT_NAME_IN_USE);
 }
 
 // Each has a seed of its own, and the members are far away.
@@ -28,11 +28,11 @@ void start_both(Cluster &cluster, int a, int b, uint64_t apart_ns)
 void expect_one_goes_on(Cluster &cluster, int stays, int yields)
 {
     ASSERT_TRUE(cluster.run_until([&] { return yielded(cluster, stays, yields) == 1; }, 15 * kS));
-    EXPECT_EQ(cluster.node(yields).count_events(SL_EVENT_CONFLICT_YIELD), 1u);
-    EXPECT_GE(cluster.node(stays).count_events(SL_EVENT_CONFLICT), 1u);
+    EXPECT_EQ(cluster.node(yields).count_events(SL_EVENT_NAME_IN_USE), 1u);
+    EXPECT_GE(cluster.node(stays).count_events(SL_EVENT_NAME_CONFLICT), 1u);
     cluster.kill(yields);
     cluster.run(20 * kS);
-    EXPECT_EQ(cluster.node(stays).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+    EXPECT_EQ(cluster.node(stays).count_events(SL_EVENT_NAME_IN_USE), 0u);
     EXPECT_TRUE(cluster.converged());
     const sl_view *view = sl_engine_view(cluster.node(1).engine);
     const uint32_t slot = sl_view_find(view, cluster.node(1).id_of("x"), nullptr);
@@ -99,7 +99,7 @@ TEST(NamesakeRace, ARestartInTheSameSecondIsNoConflict)
         cluster.start(4, {1});
         cluster.run(3 * kS);
         for (auto &[number, n] : cluster.nodes)
-            EXPECT_EQ(n->count_events(SL_EVENT_CONFLICT), 0u) << number << ", restart " << i;
+            EXPECT_EQ(n->count_events(SL_EVENT_NAME_CONFLICT), 0u) << number << ", restart " << i;
     }
 }
 
@@ -114,8 +114,8 @@ TEST(NamesakeRace, TwoWithoutAPathBetweenThemAreReported)
     start_both(cluster, kFirst, kSecond, 0);
     cluster.run(60 * kS);
     EXPECT_EQ(yielded(cluster, kFirst, kSecond), 0u);
-    EXPECT_GE(cluster.node(kFirst).count_events(SL_EVENT_CONFLICT) +
-                  cluster.node(kSecond).count_events(SL_EVENT_CONFLICT),
+    EXPECT_GE(cluster.node(kFirst).count_events(SL_EVENT_NAME_CONFLICT) +
+                  cluster.node(kSecond).count_events(SL_EVENT_NAME_CONFLICT),
               1u);
     EXPECT_LE(cluster.node(1).count_events(SL_EVENT_MEMBER_UPDATED, "x"), 8u);
 }

@@ -45,7 +45,7 @@ TEST(Namesake, ANameIsNotGivenUpForOneAnswer)
     cluster.run(1 * kS);
     impostor.answer(false);
     cluster.run(30 * kS);
-    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
     EXPECT_EQ(cluster.node(2).stats().phase, (uint64_t)SL_PHASE_MEMBER);
 }
 
@@ -57,7 +57,7 @@ TEST(Namesake, ANameIsGivenUpForAHolderThatAnswersFiveTimes)
     impostor.answer(true);
     impostor.claim(cluster.node(2));
     EXPECT_TRUE(cluster.run_until(
-        [&] { return cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD) == 1; }, 10 * kS));
+        [&] { return cluster.node(2).count_events(SL_EVENT_NAME_IN_USE) == 1; }, 10 * kS));
     EXPECT_EQ(impostor.times_asked(), 5u);
 }
 
@@ -90,10 +90,10 @@ TEST(Namesake, AJoinerHearsAtOnceThatItsNameIsTaken)
     form(cluster, 3);
     cluster.start(9, {1}, "n2");
     EXPECT_TRUE(cluster.run_until(
-        [&] { return cluster.node(9).count_events(SL_EVENT_CONFLICT) == 1; }, 500 * kMs));
+        [&] { return cluster.node(9).count_events(SL_EVENT_NAME_CONFLICT) == 1; }, 500 * kMs));
     ASSERT_TRUE(cluster.run_until(
-        [&] { return cluster.node(9).count_events(SL_EVENT_CONFLICT_YIELD) == 1; }, 10 * kS));
-    EXPECT_EQ(cluster.node(9).count_events(SL_EVENT_CONFLICT), 1u);
+        [&] { return cluster.node(9).count_events(SL_EVENT_NAME_IN_USE) == 1; }, 10 * kS));
+    EXPECT_EQ(cluster.node(9).count_events(SL_EVENT_NAME_CONFLICT), 1u);
 }
 
 // The old holder is isolated until all hold it dead. When it returns, its replacement runs
@@ -123,10 +123,10 @@ TEST(Namesake, WhoWasDeadForAllYieldsToItsReplacement)
         if (paused)
             cluster.resume(2);
         EXPECT_TRUE(cluster.run_until(
-            [&] { return cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD) == 1; }, 60 * kS));
+            [&] { return cluster.node(2).count_events(SL_EVENT_NAME_IN_USE) == 1; }, 60 * kS));
         cluster.kill(2);
         cluster.run(10 * kS);
-        EXPECT_EQ(cluster.node(9).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+        EXPECT_EQ(cluster.node(9).count_events(SL_EVENT_NAME_IN_USE), 0u);
         EXPECT_TRUE(cluster.converged());
     }
 }
@@ -152,7 +152,7 @@ TEST(Namesake, ATwinAtTheSameAddressIsNotOvertakenWithoutEnd)
     }
     EXPECT_EQ(raised, 2u);
     EXPECT_GT(node.word(), first);
-    EXPECT_EQ(node.count_events(SL_EVENT_CONFLICT), 1u);
+    EXPECT_EQ(node.count_events(SL_EVENT_NAME_CONFLICT), 1u);
     uint64_t accused = later(SL_DEAD);
     twin.gossip(node, {twin.accusation("n2", accused, "n1")});
     EXPECT_GT(node.word(), accused) << "an accusation is answered all the same";
@@ -174,7 +174,7 @@ TEST(Namesake, EarlierLivesAreOvertakenAgainWhenTheLastWasLongAgo)
         cluster.run(61 * kS);
     }
     EXPECT_EQ(raised, 6u);
-    EXPECT_EQ(node.count_events(SL_EVENT_CONFLICT), 0u);
+    EXPECT_EQ(node.count_events(SL_EVENT_NAME_CONFLICT), 0u);
 }
 
 // A replacement starts while the old holder still serves.
@@ -187,7 +187,7 @@ TEST(Namesake, AJoinerWaitsSilentlyAndTakesTheNameOnceItsHolderIsGone)
         cluster.wall_s += 50;
         ClusterNode &next = cluster.start(9, {1}, "n2");
         cluster.run(60 * kS);
-        EXPECT_EQ(next.count_events(SL_EVENT_CONFLICT_YIELD), 1u);
+        EXPECT_EQ(next.count_events(SL_EVENT_NAME_IN_USE), 1u);
         EXPECT_EQ(next.count_events(SL_EVENT_SELF_JOINED), 0u);
         EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_UPDATED, "n2"), 0u);
         if (!crashes) {
@@ -212,8 +212,8 @@ TEST(Namesake, AMemberThatGaveItsNameUpTakesItBackFromOneThatFallsSilent)
         Impostor impostor(cluster, 9, "n" + std::to_string(member));
         impostor.answer(true);
         impostor.claim(node);
-        ASSERT_TRUE(cluster.run_until(
-            [&] { return node.count_events(SL_EVENT_CONFLICT_YIELD) == 1; }, 10 * kS));
+        ASSERT_TRUE(cluster.run_until([&] { return node.count_events(SL_EVENT_NAME_IN_USE) == 1; },
+                                      10 * kS));
         EXPECT_EQ(node.stats().phase, (uint64_t)SL_PHASE_JOINING);
         cluster.run(20 * kS);
         EXPECT_EQ(node.stats().phase, (uint64_t)SL_PHASE_JOINING) << "it still answers";
@@ -236,7 +236,7 @@ TEST(Namesake, AClaimToItsIdByAnotherNameIsRefused)
     stranger.gossip(node, {claim});
     cluster.run(5 * kS);
     EXPECT_EQ(node.word(), word);
-    EXPECT_EQ(sl_engine_counters(node.engine)->drops[SL_DROP_FRAME_FIELD], 1u);
+    EXPECT_EQ(sl_engine_counters(node.engine)->drops[SL_DROP_WIRE_FIELD], 1u);
 }
 
 // Both lives have one generation, because it counts seconds. The view hashes of all are equal, so

@@ -193,8 +193,8 @@ TEST_F(Planes, MembersWithoutACommonPlaneAreReachedThroughHelpers)
     cluster.run(30 * kS);
     EXPECT_TRUE(cluster.converged());
     EXPECT_EQ(Events(SL_EVENT_MEMBER_DEAD), 0u);
-    EXPECT_GT(cluster.node(1).stats().probes_saved, 0u);
-    EXPECT_GT(cluster.node(2).stats().probes_saved, 0u);
+    EXPECT_GT(cluster.node(1).stats().probes_indirect, 0u);
+    EXPECT_GT(cluster.node(2).stats().probes_indirect, 0u);
 }
 
 // The helpers have not yet found out which plane each of the two lacks.
@@ -212,7 +212,7 @@ TEST_F(Planes, MembersThatHaveJustLostDifferentPlanesDoNotSuspectEachOther)
         (void)sl_probe_start(engine(), Slot(2), SL_PROBE_ROUND, word);
         cluster.run(kS);
     }
-    EXPECT_GE(cluster.node(1).stats().probes_saved, 3u);
+    EXPECT_GE(cluster.node(1).stats().probes_indirect, 3u);
     EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
@@ -268,8 +268,8 @@ TEST_F(Planes, ASecondNodeOfOneNameIsFoundByThePlaneThatWorks)
     cluster.run(5 * kS);
     cluster.wall_s += 100;
     ClusterNode &later = cluster.start(7, {1}, "n2");
-    EXPECT_TRUE(cluster.run_until([&] { return later.count_events(SL_EVENT_CONFLICT_YIELD) > 0; },
-                                  60 * kS));
-    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+    EXPECT_TRUE(
+        cluster.run_until([&] { return later.count_events(SL_EVENT_NAME_IN_USE) > 0; }, 60 * kS));
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
 }
 } // namespace

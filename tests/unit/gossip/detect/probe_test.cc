@@ -36,7 +36,7 @@ TEST_F(Al8nProbe, RelayedAckOnlyFromAChosenHelper)
             h.probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
     }
     EXPECT_EQ(engine().detect->probes_used, 0u);
-    EXPECT_EQ(node().stats().probes_saved, 1u);
+    EXPECT_EQ(node().stats().probes_indirect, 1u);
 }
 
 TEST_F(Al8nProbe, NackFloodFromOnePeerDoesNotSuppressTheHealthPenalty)
@@ -140,7 +140,7 @@ TEST_F(Al8nProbe, LateDirectAckInsideTheCumulativeWindowCounts)
     cluster.run(5 * kS);
     EXPECT_FALSE(Suspected());
     EXPECT_EQ(node().stats().probes_failed, 0u);
-    EXPECT_GT(node().stats().path_round_trip_ns, 400 * kMs) << "of the try that was answered";
+    EXPECT_GT(node().stats().path_rtt_ns, 400 * kMs) << "of the try that was answered";
 }
 
 TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatRefuted)
@@ -267,7 +267,7 @@ TEST_F(Probes, WayBackThatOnlyHelpersKnowAsksForNoMoreTriesOrHelpers)
         Probe();
         ASSERT_TRUE(cluster.run_until([&] { return Asked(helpers[0]) == 1; }, 2 * kS));
         helpers[0].probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
-        ASSERT_EQ(node().stats().probes_saved, saved);
+        ASSERT_EQ(node().stats().probes_indirect, saved);
     }
     EXPECT_EQ(m.received.size(), node().config.probe_tries);
     sl_probe_plan plan = sl_probe_plan_make(
@@ -286,8 +286,8 @@ TEST_F(Probes, PathSlowerThanTheProfileAssumesBringsNoSuspicion)
     slow.run(300 * kS);
     for (auto &[number, n] : slow.nodes) {
         EXPECT_EQ(n->stats().suspicions_raised, 0u) << number;
-        EXPECT_GT(n->stats().path_round_trip_ns, 400 * kMs);
-        EXPECT_LT(n->stats().path_lost_permille, 50u) << "overlapping tries are not lost ones";
+        EXPECT_GT(n->stats().path_rtt_ns, 400 * kMs);
+        EXPECT_LT(n->stats().path_loss_permille, 50u) << "overlapping tries are not lost ones";
     }
 }
 

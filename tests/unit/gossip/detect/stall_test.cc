@@ -189,10 +189,10 @@ TEST_F(Stall, OwnPauseIsNotTakenForASlowPath)
     cluster.run(300 * kMs);
     cluster.resume(1);
     EXPECT_EQ(engine().detect->probes_used, 0u) << "answered";
-    EXPECT_EQ(node().stats().path_round_trip_ns, 0u);
+    EXPECT_EQ(node().stats().path_rtt_ns, 0u);
     Probe();
     cluster.run(100 * kMs);
-    EXPECT_NE(node().stats().path_round_trip_ns, 0u);
+    EXPECT_NE(node().stats().path_rtt_ns, 0u);
 }
 
 TEST(CutOff, NodeWhoseLinkIsDownAccusesNobodyHoweverLong)
@@ -222,13 +222,13 @@ TEST(CutOff, NodeThatHearsNobodyAtAllSaysSoAsSoonAsOthersFindADeath)
         ClusterNode &alone = cluster.node(1);
         EXPECT_EQ(alone.count_events(SL_EVENT_ISOLATED), 0u) << "before, " << size;
         cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
-        EXPECT_TRUE(cluster.run_until([&] { return alone.stats().cut_off == 1; }, 3 * kS)) << size;
+        EXPECT_TRUE(cluster.run_until([&] { return alone.stats().isolated == 1; }, 3 * kS)) << size;
         EXPECT_EQ(alone.live_count(), (size_t)size) << "no member's word has changed";
         cluster.run(5 * kS);
         EXPECT_EQ(alone.count_events(SL_EVENT_ISOLATED), 1u);
         EXPECT_EQ(alone.count_events(SL_EVENT_RECONNECTED), 0u);
         cluster.reachable = [](int, int) { return true; };
-        EXPECT_TRUE(cluster.run_until([&] { return alone.stats().cut_off == 0; }, 30 * kS));
+        EXPECT_TRUE(cluster.run_until([&] { return alone.stats().isolated == 0; }, 30 * kS));
         EXPECT_EQ(alone.count_events(SL_EVENT_RECONNECTED), 1u);
     }
 }
@@ -350,6 +350,6 @@ TEST(CutOff, DeathOfAMemberThatWasAwayForLongIsNotFalse)
         ASSERT_EQ(cluster.node(2).status_of("n1"), SL_DEAD);
         cluster.reachable = [](int, int) { return true; };
         ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 60 * kS));
-        EXPECT_EQ(cluster.node(2).stats().deaths_refuted, is_false ? 1u : 0u) << away_ns;
+        EXPECT_EQ(cluster.node(2).stats().false_positives, is_false ? 1u : 0u) << away_ns;
     }
 }

@@ -71,7 +71,7 @@ TEST_F(ZoneRule, OneNodeThatIsCutOffDeclaresNoZoneUnreachable)
     cluster.run(60 * kS);
     for (auto &[number, node] : cluster.nodes)
         EXPECT_EQ(node->count_events(SL_EVENT_ZONE_UNREACHABLE), 0u) << number;
-    EXPECT_EQ(cluster.node(101).stats().zone_doubts, 2u);
+    EXPECT_EQ(cluster.node(101).stats().zone_suspicions, 2u);
     EXPECT_EQ(cluster.node(101).count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
@@ -104,7 +104,7 @@ TEST_F(ZoneRule, AReportMakesANodeLookForItself)
     sender.gossip(cluster.node(101), {zone_report_of("a")});
     EXPECT_EQ(cluster.node(101).stats().probes, before + 3) << "one look is enough";
     cluster.run(kS);
-    EXPECT_EQ(cluster.node(101).stats().zone_doubts, 1u);
+    EXPECT_EQ(cluster.node(101).stats().zone_suspicions, 1u);
 }
 
 // A report names nobody but the frame's sender, and any holder of the group key can choose that.
@@ -181,7 +181,7 @@ TEST_F(ZoneRule, ReportsAloneConvinceNobodyWhoGetsAnswers)
             Puppet(cluster, 99, name).gossip(cluster.node(101), {zone_report_of("a")});
         cluster.run(200 * kMs);
     }
-    EXPECT_EQ(cluster.node(101).stats().zone_doubts, 0u);
+    EXPECT_EQ(cluster.node(101).stats().zone_suspicions, 0u);
     EXPECT_FALSE(finds_unreachable(101, 'a'));
 }
 

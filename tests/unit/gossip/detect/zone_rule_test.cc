@@ -218,7 +218,7 @@ TEST_F(ZoneRule, MembersWithoutANamedZoneAreJudgedOneByOne)
     ASSERT_TRUE(cluster.run_until(
         [this] { return all_hold("bc", "n1", SL_DEAD) && all_hold("bc", "n10", SL_DEAD); },
         30 * kS));
-    EXPECT_EQ(cluster.node(101).stats().zone_doubts, 0u);
+    EXPECT_EQ(cluster.node(101).stats().zone_suspicions, 0u);
 }
 
 TEST_F(ZoneRule, AZoneThatReallyDiedIsDeadAfterThePatienceAndNotBefore)
@@ -233,12 +233,12 @@ TEST_F(ZoneRule, AZoneThatReallyDiedIsDeadAfterThePatienceAndNotBefore)
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
     uint64_t sent = 0;
     for (auto &[number, node] : cluster.nodes)
-        sent += node->stats().rumours_sent;
+        sent += node->stats().rumors_sent;
     ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 15 * kS));
     cluster.run(5 * kS);
     uint64_t sent_after_deaths = 0;
     for (auto &[number, node] : cluster.nodes)
-        sent_after_deaths += node->stats().rumours_sent;
+        sent_after_deaths += node->stats().rumors_sent;
     EXPECT_EQ(sent_after_deaths, sent);
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 200u);
     EXPECT_EQ(events(SL_EVENT_ZONE_REACHABLE), 0u);

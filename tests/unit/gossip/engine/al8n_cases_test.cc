@@ -15,7 +15,7 @@ TEST(Al8nEndpoint, OneWayCutIsRoutedAroundByIndirectProbes)
     cluster.run(30 * kS);
     for (auto &[number, n] : cluster.nodes)
         EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_DEAD), 0u);
-    EXPECT_GT(cluster.node(1).stats().probes_saved, 0u);
+    EXPECT_GT(cluster.node(1).stats().probes_indirect, 0u);
 }
 
 TEST(Al8nEndpoint, TruncationMidFrameDoesNotMerge)
@@ -47,7 +47,7 @@ TEST(Al8nEndpoint, MemberCapRefusesAndCounts)
     for (int i = 0; i < 5; i++)
         m.gossip(cluster.node(1), {m.alive("m" + std::to_string(i), m.word, 60 + i)});
     EXPECT_EQ(cluster.node(1).live_count(), 3u);
-    EXPECT_EQ(sl_engine_counters(cluster.node(1).engine)->drops[SL_DROP_MEMBERS_FULL], 3u);
+    EXPECT_EQ(sl_engine_counters(cluster.node(1).engine)->drops[SL_DROP_MEMBER_LIMIT], 3u);
 }
 
 TEST(Al8nEndpoint, RemoteLeftBlocksItsReclaimAtTheSameIncarnation)

@@ -214,7 +214,7 @@ TEST(Engine, LastNodeLeavesWithoutWaiting)
     ASSERT_EQ(sl_engine_leave(cluster.node(1).engine, cluster.now()), 0);
     cluster.node(1).step(nullptr);
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_SELF_LEFT), 1u);
-    EXPECT_EQ(cluster.node(1).stats().leave_told, 0u);
+    EXPECT_EQ(cluster.node(1).stats().leave_notified_members, 0u);
 }
 
 TEST(Engine, LeaveCountsTheMembersThatWereTold)
@@ -227,7 +227,7 @@ TEST(Engine, LeaveCountsTheMembersThatWereTold)
         cluster.node(3).step(nullptr);
         ASSERT_TRUE(cluster.run_until(
             [&] { return cluster.node(3).count_events(SL_EVENT_SELF_LEFT) == 1; }, 3 * kS));
-        EXPECT_EQ(cluster.node(3).stats().leave_told, 3u) << profile;
+        EXPECT_EQ(cluster.node(3).stats().leave_notified_members, 3u) << profile;
     }
 }
 
@@ -245,7 +245,7 @@ TEST(Engine, LeaveOfANodeThatNobodyHearsToldNobody)
         cluster.node(3).step(nullptr);
         ASSERT_TRUE(cluster.run_until(
             [&] { return cluster.node(3).count_events(SL_EVENT_SELF_LEFT) == 1; }, 3 * kS));
-        EXPECT_EQ(cluster.node(3).stats().leave_told, 0u) << profile;
+        EXPECT_EQ(cluster.node(3).stats().leave_notified_members, 0u) << profile;
     }
 }
 
@@ -283,7 +283,7 @@ TEST(Engine, LinkCutBetweenTwoNodesIsBridgedByHelpers)
     cluster.reachable = [](int a, int b) { return !((a == 1 && b == 2) || (a == 2 && b == 1)); };
     cluster.run(30 * kS);
     EXPECT_TRUE(cluster.converged());
-    EXPECT_GT(cluster.node(1).stats().probes_saved, 0u);
+    EXPECT_GT(cluster.node(1).stats().probes_indirect, 0u);
     for (auto &[number, n] : cluster.nodes)
         EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
@@ -315,8 +315,8 @@ TEST(Engine, LaterStarterOfATakenNameYields)
     cluster.wall_s += 50;
     cluster.start(9, {1}, "n2");
     ASSERT_TRUE(cluster.run_until(
-        [&] { return cluster.node(9).count_events(SL_EVENT_CONFLICT_YIELD) == 1; }, 10 * kS));
-    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_CONFLICT), 1u);
+        [&] { return cluster.node(9).count_events(SL_EVENT_NAME_IN_USE) == 1; }, 10 * kS));
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_CONFLICT), 1u);
     cluster.kill(9);
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 0u);
@@ -333,11 +333,10 @@ TEST(Engine, LaterStarterOfTheNameOfItsOnlySeedYieldsWhateverTheClocksSay)
             cluster.wall_s += (uint64_t)ahead_s;
             cluster.start(9, {1}, "n1");
             EXPECT_TRUE(cluster.run_until(
-                [&] { return cluster.node(9).count_events(SL_EVENT_CONFLICT_YIELD) == 1; },
-                10 * kS));
+                [&] { return cluster.node(9).count_events(SL_EVENT_NAME_IN_USE) == 1; }, 10 * kS));
             cluster.kill(9);
             cluster.run(5 * kS);
-            EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+            EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_NAME_IN_USE), 0u);
             EXPECT_EQ(cluster.node(members).count_events(SL_EVENT_MEMBER_DEAD), 0u);
             EXPECT_TRUE(cluster.converged());
         }
@@ -368,8 +367,8 @@ TEST(Engine, TwoHoldersOfANameFromTwoSidesOfASplitComeDownToTheFirst)
     cluster.run(3 * kS);
     cluster.reachable = [](int, int) { return true; };
     ASSERT_TRUE(cluster.run_until(
-        [&] { return cluster.node(4).count_events(SL_EVENT_CONFLICT_YIELD) == 1; }, 30 * kS));
-    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+        [&] { return cluster.node(4).count_events(SL_EVENT_NAME_IN_USE) == 1; }, 30 * kS));
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
     cluster.kill(4);
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
 }
@@ -401,8 +400,8 @@ TEST(Engine, MembersPastTheCapacityAreRefusedAndCounted)
         cluster.start(i, {1});
     cluster.run(5 * kS);
     EXPECT_EQ(cluster.node(1).live_count(), 4u);
-    EXPECT_GT(sl_engine_counters(cluster.node(1).engine)->drops[SL_DROP_MEMBERS_FULL], 0u);
-    EXPECT_GE(cluster.node(1).count_events(SL_EVENT_MEMBERS_FULL), 1u);
+    EXPECT_GT(sl_engine_counters(cluster.node(1).engine)->drops[SL_DROP_MEMBER_LIMIT], 0u);
+    EXPECT_GE(cluster.node(1).count_events(SL_EVENT_MEMBER_LIMIT), 1u);
 }
 
 /* This includes 68 bytes for the overflow area, which is touched only if IDs collide. */

@@ -181,7 +181,7 @@ uint64_t put_parcel(sl_engine *e, uint64_t id, size_t bytes)
     sl_be64_store(&record[4], id);
     sl_be64_store(&record[12], 1);
     sl_parcels_put(e, record.data(), (uint32_t)bytes);
-    return sl_engine_counters(e)->drops[SL_DROP_PARCEL_REFUSED];
+    return sl_engine_counters(e)->drops[SL_DROP_TRANSITIVE_REJECTED];
 }
 
 Outcome offer_parcels(uint64_t count)
@@ -295,8 +295,8 @@ Outcome offer_records(uint64_t count)
         frame = fast_test::operator+(frame, fast_test::left(1000 + i, fast_test::word(1, SL_LEFT)));
     }
     EXPECT_EQ(f.run(frame), SL_VERDICT_DONE);
-    EXPECT_EQ(f.input->record_count + f.counters.drops[SL_DROP_RECORDS_OVER], count);
-    return {f.input->record_count, f.counters.drops[SL_DROP_RECORDS_OVER] > 0};
+    EXPECT_EQ(f.input->record_count + f.counters.drops[SL_DROP_TOO_MANY_RECORDS], count);
+    return {f.input->record_count, f.counters.drops[SL_DROP_TOO_MANY_RECORDS] > 0};
 }
 
 Outcome offer_timers(uint64_t count)

@@ -121,7 +121,7 @@ TEST_F(MemberlistState, SuspectNodeNoNodeIsIgnored)
 {
     other.gossip(node(), {m.accusation("m", Word(0, SL_SUSPECT), "other")});
     EXPECT_EQ(node().word_of("m"), 0u);
-    EXPECT_EQ(node().stats().suspicions_heard, 0u);
+    EXPECT_EQ(node().stats().suspicions_received, 0u);
 }
 
 TEST_F(MemberlistState, SuspectNodeDoubleSuspectIsOneEventAndOneRumour)
@@ -130,7 +130,7 @@ TEST_F(MemberlistState, SuspectNodeDoubleSuspectIsOneEventAndOneRumour)
     for (int i = 0; i < 5; i++)
         other.gossip(node(), {m.accusation("m", Word(0, SL_SUSPECT), "other")});
     EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 1u);
-    EXPECT_EQ(node().stats().suspicions_heard, 1u);
+    EXPECT_EQ(node().stats().suspicions_received, 1u);
     EXPECT_EQ(node().stats().confirmations, 0u) << "the same accuser confirms nothing";
 }
 
@@ -140,7 +140,7 @@ TEST_F(MemberlistState, SuspectNodeRefuteRaisesTheOwnIncarnation)
     other.gossip(node(), {m.accusation("n1", sl_word_with_status(before, SL_SUSPECT), "other")});
     EXPECT_EQ(sl_word_incarnation(node().word()), sl_word_incarnation(before) + 1);
     EXPECT_EQ(sl_word_status(node().word()), SL_ALIVE);
-    EXPECT_EQ(node().count_events(SL_EVENT_SELF_ACCUSED), 1u);
+    EXPECT_EQ(node().count_events(SL_EVENT_SELF_SUSPECTED), 1u);
 }
 
 TEST_F(MemberlistState, DeadNodeNoNodeIsIgnored)
@@ -286,7 +286,7 @@ TEST(SerfIntents, LeavesOutOfOrderDieDown)
     m.gossip(cluster.node(2), {m.left("m", sl_word(1000, 2, SL_LEFT))});
     cluster.run(20 * kS);
     for (auto &[number, n] : cluster.nodes)
-        EXPECT_EQ(n->stats().rumours_waiting, 0u) << "n" << number;
+        EXPECT_EQ(n->stats().rumors_queued, 0u) << "n" << number;
 }
 
 } // namespace

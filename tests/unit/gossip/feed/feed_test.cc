@@ -168,8 +168,9 @@ TEST_F(Feed, AnEventAboutAZoneHasTheZonesName)
     Cold member("n1", "east");
     sl_event event = {};
     event.cold = member.record();
-    for (sl_event_type type : {SL_EVENT_MEMBER_ALIVE, SL_EVENT_ZONE_UNREACHABLE,
-                               SL_EVENT_ZONE_REACHABLE, SL_EVENT_PMTU_SHORT, SL_EVENT_PMTU_LONG}) {
+    for (sl_event_type type :
+         {SL_EVENT_MEMBER_ALIVE, SL_EVENT_ZONE_UNREACHABLE, SL_EVENT_ZONE_REACHABLE,
+          SL_EVENT_PMTU_REDUCED, SL_EVENT_PMTU_RESTORED}) {
         event.type = type;
         sl_feed_add(memory_.feed, &event, 1);
     }

@@ -84,7 +84,7 @@ TEST_F(SoftRate, ALastChangeThatOneSurvivorGotReachesAllOfThem)
     cluster.kill(1);
     ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n1", SL_SUSPECT); }, 10 * kS));
     sl_owned_merge(cluster.node(2).engine, record, bytes, {false, false});
-    sl_rumours_remove_class(&owned(2)->rumours, SL_CLASS_SOFT);
+    sl_rumours_remove_class(&owned(2)->rumours, SL_CLASS_STATE);
     sl_timer_set(&cluster.node(2).engine->timers, &owned(2)->round_timer, cluster.now() + 5 * kS);
     cluster.run(15 * kS);
     for (auto &[number, node] : cluster.nodes) {
@@ -127,7 +127,7 @@ TEST_F(SoftRate, AnOwnerThatWritesLittleDoesNotWaitForTheBacklogOfOthers)
         cluster.run(300 * kMs);
         EXPECT_TRUE(all_read(1, "load", value));
     }
-    EXPECT_GT(cluster.node(1).stats().state_gap_ns, kS);
+    EXPECT_GT(cluster.node(1).stats().state_throttle_delay_ns, kS);
 }
 
 TEST_F(SoftRate, NoGapIsMuchLongerThanTheWholeStoreTakes)
@@ -139,9 +139,9 @@ TEST_F(SoftRate, NoGapIsMuchLongerThanTheWholeStoreTakes)
     set(1, "load", "1");
     cluster.run(100 * kMs);
     const double takes_ns = 1.25 * 100 * 1350 * 1e9 / sl_budget_soft_carried(e);
-    EXPECT_NEAR((double)cluster.node(1).stats().state_gap_ns, takes_ns, takes_ns / 8);
+    EXPECT_NEAR((double)cluster.node(1).stats().state_throttle_delay_ns, takes_ns, takes_ns / 8);
     cluster.run(3 * kS);
-    EXPECT_EQ(cluster.node(1).stats().state_gap_ns, 0u);
+    EXPECT_EQ(cluster.node(1).stats().state_throttle_delay_ns, 0u);
 }
 
 TEST_F(SoftRate, TheEstimateCountsHalfOfTheGap)
@@ -154,7 +154,7 @@ TEST_F(SoftRate, TheEstimateCountsHalfOfTheGap)
         owned(1)->pace.backlog_bytes = 100 * cluster.node(1).config.byte_cap;
         set(1, "load", "1");
         cluster.run(100 * kMs);
-        return cluster.node(1).stats().state_spread_ns;
+        return cluster.node(1).stats().state_propagation_ns;
     };
     const uint64_t of_quick_ns = estimate_beside(1000);
     EXPECT_EQ(of_quick_ns, owned(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.spread_ns);
@@ -199,7 +199,7 @@ TEST_F(SoftRate, AFloodOfOthersChangesDisplacesNoOwnOneThatWaits)
         ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_WHOLE));
     EXPECT_TRUE(add(own, SL_CLASS_BULK, SL_SENDS_HELD));
     EXPECT_TRUE(add(room, SL_CLASS_BULK, 0));
-    EXPECT_TRUE(add(room + 1, SL_CLASS_SOFT, 0));
+    EXPECT_TRUE(add(room + 1, SL_CLASS_STATE, 0));
     EXPECT_NE(sl_slot_map_find(&rumours->map, own), SL_ENTRY_NONE);
 }
 

@@ -127,7 +127,7 @@ TEST_F(Soft, AMemberInMaintenanceIsNotAccusedUntilItEnds)
               0);
     cluster.run(kS);
     EXPECT_EQ(sl_service_of(cluster.node(1).engine, id_of(3)), SL_SERVICE_MAINTENANCE);
-    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_SERVICE), 1u);
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_DRAIN_CHANGED), 1u);
     cluster.pause(3);
     cluster.run(25 * kS);
     EXPECT_EQ(cluster.node(1).live_count(), 5u);
@@ -150,7 +150,7 @@ TEST_F(Soft, WhatARepairBringsIsSpreadWholeOnlyIfItIsFresh)
         uint32_t bytes = sl_owned_write_slot(from, held, slot, record, sizeof(record));
         EXPECT_GT(bytes, 0u);
         sl_owned_merge(to, record, bytes, {false, true});
-        uint32_t entry = sl_rumours_walk(&lacks->rumours, SL_CLASS_SOFT, SL_ENTRY_NONE);
+        uint32_t entry = sl_rumours_walk(&lacks->rumours, SL_CLASS_STATE, SL_ENTRY_NONE);
         EXPECT_NE(entry, SL_ENTRY_NONE);
         uint32_t sends = lacks->rumours.all[entry].sends;
         sl_rumours_remove(&lacks->rumours, sl_rumour_item(&lacks->rumours, entry));

@@ -63,7 +63,7 @@ TEST_F(UserEvents, ANodeThatLeavesSendsItsEventsFirst)
     cluster.node(4).step(nullptr);
     ASSERT_TRUE(
         cluster.run_until([&] { return cluster.node(4).stats().phase == SL_PHASE_LEFT; }, 2 * kS));
-    EXPECT_EQ(cluster.node(4).stats().leave_lost, 0u);
+    EXPECT_EQ(cluster.node(4).stats().leave_incomplete, 0u);
     cluster.kill(4);
     EXPECT_TRUE(cluster.run_until([&] { return all_have(100); }, 10 * kS)) << reported().first;
 }
@@ -78,7 +78,7 @@ TEST_F(UserEvents, ANodeThatLeavesWithMoreThanItCanSendSaysSo)
     cluster.node(4).step(nullptr);
     ASSERT_TRUE(
         cluster.run_until([&] { return cluster.node(4).stats().phase == SL_PHASE_LEFT; }, 2 * kS));
-    EXPECT_EQ(cluster.node(4).stats().leave_lost, 1u);
+    EXPECT_EQ(cluster.node(4).stats().leave_incomplete, 1u);
 }
 
 TEST_F(UserEvents, OneThatIsSentLaterHasALaterLamportTime)

@@ -55,7 +55,7 @@ class Admission : public ::testing::Test
 
     uint64_t refused()
     {
-        return sl_engine_counters(node->engine)->drops[SL_DROP_UNVERIFIED_FULL];
+        return sl_engine_counters(node->engine)->drops[SL_DROP_PROVISIONAL_LIMIT];
     }
 
     uint32_t max_members = kMembers, member_record_bytes = 0;
@@ -71,7 +71,7 @@ TEST_F(Admission, AStrangerFillsAShareOfTheTableAtMost)
     report(stranger, 0, 200);
     EXPECT_EQ(node->live_count(), 1 + kShare);
     EXPECT_EQ(refused(), 200 - kShare);
-    EXPECT_EQ(node->count_events(SL_EVENT_MEMBERS_FULL), 0u);
+    EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_LIMIT), 0u);
     joiner.introduce(*node);
     EXPECT_NE(node->word_of("joiner"), 0u);
 }
@@ -82,7 +82,7 @@ TEST_F(Admission, ASecondBringsAQuarterOfTheTableAtMost)
     start();
     report(stranger, 0, 3000);
     EXPECT_EQ(node->live_count(), 1 + max_members / SL_NEWCOMERS_SHARE);
-    EXPECT_EQ(sl_engine_counters(node->engine)->drops[SL_DROP_NEWCOMERS],
+    EXPECT_EQ(sl_engine_counters(node->engine)->drops[SL_DROP_JOIN_RATE_LIMIT],
               3000 - max_members / SL_NEWCOMERS_SHARE);
     joiner.introduce(*node);
     EXPECT_NE(node->word_of("joiner"), 0u);
@@ -230,7 +230,7 @@ TEST_F(Admission, InATableFullOfMembersThatAnswerNobodyGivesWay)
     }
     EXPECT_FALSE(comes_in(joiner, 20 * kS));
     EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_REAPED), 0u);
-    EXPECT_GE(node->count_events(SL_EVENT_MEMBERS_FULL), 1u);
+    EXPECT_GE(node->count_events(SL_EVENT_MEMBER_LIMIT), 1u);
 }
 
 TEST(AdmissionBySync, WhatWasAskedForMayFillTheTable)
@@ -243,7 +243,7 @@ TEST(AdmissionBySync, WhatWasAskedForMayFillTheTable)
     sl_sync_start(e, &pair.cluster.node(2).endpoint, SL_SLOT_NONE, false);
     ASSERT_TRUE(pair.cluster.run_until(
         [&] { return pair.cluster.node(1).live_count() == kAll + 2; }, 20 * kS));
-    EXPECT_EQ(sl_engine_counters(e)->drops[SL_DROP_UNVERIFIED_FULL], 0u);
+    EXPECT_EQ(sl_engine_counters(e)->drops[SL_DROP_PROVISIONAL_LIMIT], 0u);
 }
 
 TEST(AdmissionOfMany, AmongThousandsOfMadeUpMembersAJoinerIsKnownToAllInSeconds)

@@ -214,7 +214,7 @@ TEST(Merge, NoWordLocksItsMemberOut)
                                  : type == SL_RECORD_LEFT ? stranger.left("n2", word)
                                                           : stranger.accusation("n2", word, "n1")});
             uint64_t refused =
-                sl_engine_counters(cluster.node(2).engine)->drops[SL_DROP_WORD_AHEAD];
+                sl_engine_counters(cluster.node(2).engine)->drops[SL_DROP_FUTURE_GENERATION];
             EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
             if (!too_far) {
                 EXPECT_GT(cluster.node(2).word(), word);

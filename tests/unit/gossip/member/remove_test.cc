@@ -41,8 +41,8 @@ TEST(Remove, OfADeadMemberIsHeardByAllAndSaysWho)
         ASSERT_EQ(node.count_events(SL_EVENT_MEMBER_REMOVED, "n4"), 1u);
         EXPECT_EQ(node.count_events(SL_EVENT_MEMBER_LEFT), 0u);
         EXPECT_EQ(sl_view_summary(sl_engine_view(node.engine))->removed_count, 1u);
-        EXPECT_EQ(node.stats().removals_made, number == 1 ? 1u : 0u);
-        EXPECT_EQ(node.stats().removals_heard, number == 1 ? 0u : 1u);
+        EXPECT_EQ(node.stats().removals_issued, number == 1 ? 1u : 0u);
+        EXPECT_EQ(node.stats().removals_received, number == 1 ? 0u : 1u);
         for (const SeenEvent &event : node.events)
             if (event.type == SL_EVENT_MEMBER_REMOVED) {
                 EXPECT_EQ(event.accuser, "n1");
@@ -79,7 +79,7 @@ TEST(Remove, SaysWhyItCannot)
     cluster.kill(2);
     ASSERT_TRUE(cluster.run_until([&] { return node.status_of("n2") == SL_SUSPECT; }, 20 * kS));
     EXPECT_EQ(remove(node, "n2"), -EBUSY);
-    EXPECT_EQ(node.stats().removals_made, 0u);
+    EXPECT_EQ(node.stats().removals_issued, 0u);
     ASSERT_TRUE(cluster.run_until([&] { return node.status_of("n2") == SL_DEAD; }, 20 * kS));
     ASSERT_EQ(sl_engine_leave(node.engine, cluster.now()), 0);
     EXPECT_EQ(remove(node, "n2"), -ESHUTDOWN);

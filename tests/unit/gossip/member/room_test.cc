@@ -110,7 +110,7 @@ TEST_F(Room, TheLivingDoNotAndItIsTold)
     fill();
     claim(8);
     EXPECT_FALSE(holds(8));
-    EXPECT_EQ(node->count_events(SL_EVENT_MEMBERS_FULL), 1u);
+    EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_LIMIT), 1u);
     for (int i = 1; i <= 7; i++)
         EXPECT_TRUE(holds(i));
 }

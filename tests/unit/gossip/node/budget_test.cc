@@ -63,7 +63,7 @@ TEST_F(Speaker, WhoIsSentHalfItsCapTellsNoRumours)
         probes += s.type == SL_FRAME_PING;
     }
     EXPECT_GE(probes, 2u) << "probes ask nobody";
-    EXPECT_GT(sl_engine_counters(e)->drops[SL_DROP_BYTE_CAP], 0u);
+    EXPECT_GT(sl_engine_counters(e)->drops[SL_DROP_BANDWIDTH_LIMIT], 0u);
     sent.clear();
     run(kS);
     size_t told = 0;
@@ -98,7 +98,7 @@ TEST_F(Speaker, WhatStrangersAreServedDelaysRepairButNoFloodOfThemStopsIt)
     EXPECT_TRUE(sl_engine_has_room(e, cap / 4));
     hear_updates(1, 10);
     run(900 * kMs);
-    EXPECT_GT(sl_engine_stats(e)->rumours_sent, 0u);
+    EXPECT_GT(sl_engine_stats(e)->rumors_sent, 0u);
 }
 
 TEST_F(Speaker, AnswersThatWereAskedForCountAlsoFromStrangers)
@@ -117,8 +117,8 @@ TEST_F(Speaker, RumoursThatWereNotSentAreNotCharged)
     sl_engine_note_traffic(e, now, config.byte_cap, 0);
     hear_updates(1, 10);
     run(900 * kMs);
-    EXPECT_EQ(sl_engine_stats(e)->rumours_sent, 0u);
-    EXPECT_EQ(sl_engine_stats(e)->rumours_waiting, 10u);
+    EXPECT_EQ(sl_engine_stats(e)->rumors_sent, 0u);
+    EXPECT_EQ(sl_engine_stats(e)->rumors_queued, 10u);
 }
 
 TEST_F(Speaker, ManyLastQuestionsTakeAQuarterOfTheCapAndAreAllAsked)

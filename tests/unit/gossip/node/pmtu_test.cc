@@ -52,7 +52,7 @@ TEST_F(Pmtu, ConfirmedBlackHoleLimitsFramesAndIsReportedOnce)
     EXPECT_EQ(engine().fast.pmtu_bytes[0], LEAST);
     EXPECT_EQ(engine().fast.pmtu_bytes_least, LEAST);
     Swallow(10);
-    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_SHORT), 1u);
+    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_REDUCED), 1u);
     EXPECT_EQ(node().stats().pmtu_black_holes, 1u);
 }
 
@@ -98,7 +98,7 @@ TEST_F(Pmtu, EachZoneHasALimitOfItsOwn)
     EXPECT_EQ(node().stats().pmtu_bytes, LEAST);
     sl_pmtu_tested(&engine(), 2, MOST, true);
     EXPECT_EQ(sl_pmtu_least_bytes(&engine()), MOST);
-    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_LONG), 1u);
+    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_RESTORED), 1u);
 }
 
 TEST_F(Pmtu, WhatPassesIsFoundByHalves)
@@ -115,7 +115,7 @@ TEST_F(Pmtu, WhatPassesIsFoundByHalves)
         Search(1000);
     EXPECT_LE(Bytes(), 1000u);
     EXPECT_GT(Bytes(), 1000u - 65);
-    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_LONG), 0u);
+    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_RESTORED), 0u);
 }
 
 TEST_F(Pmtu, TheSearchBeginsAnewAndFindsThatAllPassAgain)
@@ -126,7 +126,7 @@ TEST_F(Pmtu, TheSearchBeginsAnewAndFindsThatAllPassAgain)
     for (int i = 0; i < 10 && Bytes() != MOST; i++)
         Search(UINT32_MAX);
     EXPECT_EQ(Bytes(), MOST);
-    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_LONG), 1u);
+    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_RESTORED), 1u);
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u);
 }
 
@@ -202,8 +202,8 @@ TEST(PathCluster, RandomLossIsNotReportedAsABlackHole)
     uint64_t fallbacks = 0;
     for (auto &[number, node] : cluster.nodes) {
         fallbacks += node->stats().pmtu_black_holes;
-        EXPECT_EQ(node->count_events(SL_EVENT_PMTU_SHORT), 0u) << "node " << number;
-        EXPECT_EQ(node->count_events(SL_EVENT_PMTU_LONG), 0u) << "node " << number;
+        EXPECT_EQ(node->count_events(SL_EVENT_PMTU_REDUCED), 0u) << "node " << number;
+        EXPECT_EQ(node->count_events(SL_EVENT_PMTU_RESTORED), 0u) << "node " << number;
     }
     EXPECT_GT(fallbacks, 0u);
 }
@@ -255,7 +255,7 @@ TEST(PathCluster, OnlyTheZoneBehindAShortPathGetsShortFrames)
     size_t told = 0, mistaken = 0;
     for (auto &[number, node] : cluster.nodes) {
         for (const SeenEvent &e : node->events) {
-            if (e.type != SL_EVENT_PMTU_SHORT)
+            if (e.type != SL_EVENT_PMTU_REDUCED)
                 continue;
             bool is_other = e.zone.substr(0, 4) == (number <= 10 ? "west" : "east");
             (is_other ? told : mistaken)++;

@@ -16,8 +16,8 @@ TEST_F(Speaker, ASuspicionIsPushedForOneRound)
     start();
     hear({suspect(id_of(7), kWord)});
     run(kS);
-    EXPECT_GE(sl_engine_stats(e)->rumours_sent, config.gossip_fanout);
-    EXPECT_LE(sl_engine_stats(e)->rumours_sent, config.gossip_fanout + 1u);
+    EXPECT_GE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout);
+    EXPECT_LE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout + 1u);
 }
 
 /* The claim is from a later version, and has more fields. */
@@ -45,9 +45,9 @@ TEST_F(Speaker, ARumourIsPushedItsLimitOfSendsAndIsThenPullOnlyUntilRepairTakesO
     start();
     hear_updates(1, 1);
     run(2 * kS);
-    EXPECT_EQ(sl_engine_stats(e)->rumours_waiting, 0u);
-    EXPECT_GE(sl_engine_stats(e)->rumours_sent, 2u * 4);
-    EXPECT_LE(sl_engine_stats(e)->rumours_sent, 2u * 4 + config.gossip_fanout);
+    EXPECT_EQ(sl_engine_stats(e)->rumors_queued, 0u);
+    EXPECT_GE(sl_engine_stats(e)->rumors_sent, 2u * 4);
+    EXPECT_LE(sl_engine_stats(e)->rumors_sent, 2u * 4 + config.gossip_fanout);
     ASSERT_NE(block(), nullptr);
     EXPECT_EQ(block()->record_count, 1u);
     run(config.repair_patience_ns + 2 * config.gossip_idle_interval_ns);
@@ -61,7 +61,7 @@ TEST_F(Speaker, InASmallClusterARumourIsPushedForTwoRounds)
         sl_engine_member_gone(e, sl_view_find(sl_engine_view(e), id_of(i), nullptr));
     hear_updates(1, 1);
     run(2 * kS);
-    EXPECT_GE(sl_engine_stats(e)->rumours_sent, 2u * config.gossip_fanout);
+    EXPECT_GE(sl_engine_stats(e)->rumors_sent, 2u * config.gossip_fanout);
 }
 
 TEST_F(Speaker, PushModeNeverPulls)
@@ -73,7 +73,7 @@ TEST_F(Speaker, PushModeNeverPulls)
     run(3 * kS);
     for (const Sent &s : sent)
         EXPECT_NE(s.type, SL_FRAME_PULL);
-    EXPECT_GE(sl_engine_stats(e)->rumours_sent, 8u);
+    EXPECT_GE(sl_engine_stats(e)->rumors_sent, 8u);
 }
 
 TEST_F(Speaker, PushPullModePushesWhileThereAreRumoursAndElsePullsFromOnePeer)
@@ -151,7 +151,7 @@ TEST_F(Speaker, OnlyWhoWasSentTheLeaveCountsAsTold)
     uint64_t told = 0;
     for (const Sent &s : sent)
         told += names(s, sl_engine_self_id(e), SL_RECORD_LEFT) ? s.copies : 0;
-    EXPECT_EQ(sl_engine_stats(e)->leave_told, told);
+    EXPECT_EQ(sl_engine_stats(e)->leave_notified_members, told);
 }
 
 // A worker may be copying out of any block that was published since its last quiescent state.
@@ -191,7 +191,7 @@ TEST_F(Speaker, ABlockHoldsWhatFitsOfManyRumours)
     uint32_t bytes = (uint32_t)alive(1, kWord).size();
     EXPECT_LE(block()->bytes, (uint32_t)SL_RUMOUR_BLOCK_BYTES);
     EXPECT_GT(block()->bytes, SL_RUMOUR_BLOCK_BYTES - 2 * bytes);
-    EXPECT_GT(sl_engine_stats(e)->rumours_waiting, block()->record_count);
+    EXPECT_GT(sl_engine_stats(e)->rumors_queued, block()->record_count);
 }
 
 TEST_F(Speaker, ARoundHasSeveralFramesWhileRumoursWaitAndTheCapAllows)
@@ -200,7 +200,7 @@ TEST_F(Speaker, ARoundHasSeveralFramesWhileRumoursWaitAndTheCapAllows)
     start();
     hear_updates(1, 300);
     run(2 * config.gossip_interval_ns);
-    EXPECT_GE(sl_engine_stats(e)->rumours_sent, 300 * config.gossip_fanout);
+    EXPECT_GE(sl_engine_stats(e)->rumors_sent, 300 * config.gossip_fanout);
 }
 
 } // namespace

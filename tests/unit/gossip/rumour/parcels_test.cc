@@ -51,7 +51,7 @@ class Parcels : public speaker::Speaker
     }
     uint64_t refused() const
     {
-        return sl_engine_counters(e)->drops[SL_DROP_PARCEL_REFUSED];
+        return sl_engine_counters(e)->drops[SL_DROP_TRANSITIVE_REJECTED];
     }
 };
 
@@ -162,7 +162,7 @@ TEST_F(Parcels, AFullQueueOfRumoursKeepsThoseOfMembers)
     sent.clear();
     hear_flood(kHard, 400);
     run(speaker::kS);
-    EXPECT_GT(sl_engine_counters(e)->drops[SL_DROP_RUMOURS_FULL], 0u);
+    EXPECT_GT(sl_engine_counters(e)->drops[SL_DROP_RUMOR_QUEUE_FULL], 0u);
     for (const Sent &s : sent)
         EXPECT_TRUE(parcels_of(s.bytes).empty());
 }

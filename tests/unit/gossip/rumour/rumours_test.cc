@@ -153,9 +153,9 @@ TEST_F(Rumours, AFullQueueGivesUpAPullOnlyRumourThenTheMostSentOfALesserClass)
 TEST_F(Rumours, OfStateAFullQueueGivesUpOneThatWasSentMoreOften)
 {
     for (uint32_t slot = 0; slot < 8; slot++)
-        add(slot, SL_CLASS_SOFT);
-    EXPECT_FALSE(add(99, SL_CLASS_SOFT)) << "none was sent yet";
+        add(slot, SL_CLASS_STATE);
+    EXPECT_FALSE(add(99, SL_CLASS_STATE)) << "none was sent yet";
     charge(2, 1, 4);
-    EXPECT_TRUE(add(99, SL_CLASS_SOFT));
+    EXPECT_TRUE(add(99, SL_CLASS_STATE));
     EXPECT_EQ(sl_slot_map_find(&rumours.map, 2), SL_ENTRY_NONE);
 }

@@ -103,7 +103,8 @@ TEST_F(StateSync, AMemberThatIsNotValidatedIsProbedAndThenAnswered)
     sl_sync_state_start(engine(1), SL_STORE_SOFT);
     cluster.node(1).step(nullptr);
     cluster.run(5 * kS);
-    EXPECT_EQ(cluster.node(2).counters().drops[SL_DROP_STATE_REFUSED], 0u) << "it may ask again";
+    EXPECT_EQ(cluster.node(2).counters().drops[SL_DROP_STATE_REQUEST_REJECTED], 0u)
+        << "it may ask again";
     EXPECT_EQ(hash(1), hash(2));
 }
 

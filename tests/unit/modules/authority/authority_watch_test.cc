@@ -39,17 +39,17 @@ class AuthorityWatch : public CapturedLog
 TEST_F(AuthorityWatch, StaleFactsAreAnAlarmUntilSomebodyReachesTheStore)
 {
     struct sl_authority_status &status = node_.authority.status;
-    EXPECT_FALSE(has(SL_ALARM_STALE));
+    EXPECT_FALSE(has(SL_ALARM_POLICY_STALE));
     status.freshness = SL_STALE;
     status.heartbeat_age_ns = UINT64_MAX;
-    EXPECT_FALSE(has(SL_ALARM_STALE)) << "it has just started";
+    EXPECT_FALSE(has(SL_ALARM_POLICY_STALE)) << "it has just started";
     status.heartbeat_age_ns = 61 * S;
-    EXPECT_TRUE(has(SL_ALARM_STALE));
+    EXPECT_TRUE(has(SL_ALARM_POLICY_STALE));
     status.is_closed = true;
-    EXPECT_TRUE(has(SL_ALARM_STALE));
+    EXPECT_TRUE(has(SL_ALARM_POLICY_STALE));
     EXPECT_NE(std::string(t_.list[0].shown.text).find("does not serve"), std::string::npos);
     status = {};
-    EXPECT_FALSE(has(SL_ALARM_STALE));
+    EXPECT_FALSE(has(SL_ALARM_POLICY_STALE));
 }
 
 TEST_F(AuthorityWatch, ARevokedNodeKnowsIt)
@@ -64,7 +64,7 @@ TEST_F(AuthorityWatch, ANodeWithoutAnAuthorityHasNoSuchAlarms)
 {
     node_.authority.status.freshness = SL_STALE;
     node_.authority_status = -EOPNOTSUPP;
-    EXPECT_FALSE(has(SL_ALARM_STALE));
+    EXPECT_FALSE(has(SL_ALARM_POLICY_STALE));
 }
 
 } // namespace

@@ -166,7 +166,7 @@ TEST_F(Facts, OneThatAComparisonBringsIsNews)
     cluster.run(e->config.join_grace_ns + kS);
     sl_owned_merge(e, record.data(), (uint32_t)record.size(), {true, true});
     const sl_rumours *rumours = &sl_owned_of(e, SL_STORE_FACTS)->rumours;
-    uint32_t entry = sl_rumours_walk(rumours, SL_CLASS_HARD, SL_ENTRY_NONE);
+    uint32_t entry = sl_rumours_walk(rumours, SL_CLASS_POLICY, SL_ENTRY_NONE);
     ASSERT_NE(entry, SL_ENTRY_NONE);
     EXPECT_EQ(rumours->all[entry].sends, 0u);
 }

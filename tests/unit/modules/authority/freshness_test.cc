@@ -55,10 +55,10 @@ TEST_F(Freshness, FollowsTheLastHeartbeatOfAnyMember)
     EXPECT_TRUE(all_are(SL_DEGRADED));
     cluster.run(60 * kS);
     EXPECT_TRUE(all_are(SL_STALE));
-    EXPECT_EQ(cluster.node(8).count_events(SL_EVENT_AUTHORITY_STALE), 1u);
+    EXPECT_EQ(cluster.node(8).count_events(SL_EVENT_POLICY_STALE), 1u);
     run_with({3}, 3);
     EXPECT_TRUE(all_are(SL_FRESH));
-    EXPECT_EQ(cluster.node(8).count_events(SL_EVENT_AUTHORITY_FRESH), 1u);
+    EXPECT_EQ(cluster.node(8).count_events(SL_EVENT_POLICY_FRESH), 1u);
 }
 
 // The store has answered, but this node lacks some of its facts.
@@ -235,7 +235,7 @@ TEST_F(Freshness, AClosedMemberStopsAtOnceAndAnOpenOneNever)
     cluster.start(3, {1});
     cluster.run(400 * kS);
     EXPECT_FALSE(status(3).is_closed);
-    EXPECT_GT(cluster.node(3).stats().facts_stale_s, 300u);
+    EXPECT_GT(cluster.node(3).stats().policy_stale_s, 300u);
 }
 
 // A member's heartbeats from before its revocation stay known for a while.

@@ -83,7 +83,7 @@ TEST_F(Revocations, AGreaterRevisionAllowsTheMemberAgain)
     EXPECT_TRUE(all_deny("n4"));
     EXPECT_EQ(allow(2, "n4", 8), 0);
     EXPECT_TRUE(cluster.run_until([&] { return all_deny("n4", false); }, 10 * kS));
-    EXPECT_EQ(events(4, SL_EVENT_ALLOWED), 1u);
+    EXPECT_EQ(events(4, SL_EVENT_UNREVOKED), 1u);
     EXPECT_EQ(set(4, "load", "5"), 0); // it takes part again
     EXPECT_TRUE(cluster.run_until([&] { return all_read(4, "load", "5"); }, 5 * kS));
 }
@@ -118,14 +118,14 @@ TEST_F(Revocations, ThatEndTogetherAreLiftedAFewAtATime)
     uint32_t left = status(1).revoked;
     EXPECT_EQ(left, 100u);
     e->wall_us += 5000000000ull;
-    uint64_t seconds = cluster.node(1).stats().facts_stale_s;
+    uint64_t seconds = cluster.node(1).stats().policy_stale_s;
     for (int i = 0; i < 100 && left > 0; i++) {
         sl_authority_module.fire(e, 0);
         EXPECT_LE(left - status(1).revoked, 10u);
         left = status(1).revoked;
     }
     EXPECT_EQ(left, 0u);
-    EXPECT_LE(cluster.node(1).stats().facts_stale_s, seconds + 1);
+    EXPECT_LE(cluster.node(1).stats().policy_stale_s, seconds + 1);
 }
 
 // The clock may be set far ahead by mistake, and then back.

@@ -59,7 +59,7 @@ TEST_F(CliNeighbours, TheEventOfABadPathSaysWhatIsWrong)
     serve();
     ASSERT_EQ(run({"events", "--json"}), 0) << err_;
     Json line = parse(out_);
-    EXPECT_EQ(text_of(line.get(), "type"), "neighbour-degraded");
+    EXPECT_EQ(text_of(line.get(), "type"), "neighbor-degraded");
     EXPECT_EQ(text_of(line.get(), "cause"), "loss");
 }
 

@@ -393,13 +393,13 @@ TEST_F(Fastprobe, NeighboursBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
     };
     Form();
     EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 2u);
-    EXPECT_EQ(cluster.node(1).stats().fastprobe_left_out, 1u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_skipped, 1u);
     int first = State("n2") == SL_FASTPROBE_UP ? 2 : 3;
     ASSERT_EQ(sl_engine_leave(cluster.node(first).engine, cluster.now()), 0);
     cluster.node(first).step(nullptr);
     cluster.run(3 * kS);
     EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 2u);
-    EXPECT_EQ(cluster.node(1).stats().fastprobe_left_out, 0u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_skipped, 0u);
 }
 
 // Its replacement may be there before it is forgotten.
@@ -411,7 +411,7 @@ TEST_F(Fastprobe, ADeadNeighbourLeavesItsPlaceToALiveMember)
         c.byte_cap = c.byte_cap_joining = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
     };
     Form();
-    ASSERT_EQ(cluster.node(1).stats().fastprobe_left_out, 1u);
+    ASSERT_EQ(cluster.node(1).stats().fastprobe_skipped, 1u);
     int first = State("n2") == SL_FASTPROBE_UP ? 2 : 3;
     cluster.kill(first);
     ASSERT_TRUE(cluster.run_until(
@@ -419,7 +419,7 @@ TEST_F(Fastprobe, ADeadNeighbourLeavesItsPlaceToALiveMember)
     cluster.run(1 * kS);
     EXPECT_EQ(State("n" + std::to_string(first)), SL_FASTPROBE_NONE);
     EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 2u);
-    EXPECT_EQ(cluster.node(1).stats().fastprobe_left_out, 0u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_skipped, 0u);
 }
 
 // The search has passed those who wait when the second place is freed.
@@ -431,7 +431,7 @@ TEST_F(Fastprobe, PlacesThatAreFreedDuringASearchAreGivenOut)
         c.byte_cap = c.byte_cap_joining = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 1) + 1;
     };
     Form();
-    ASSERT_EQ(cluster.node(1).stats().fastprobe_left_out, 2u);
+    ASSERT_EQ(cluster.node(1).stats().fastprobe_skipped, 2u);
     auto leave = [&] {
         int chosen = 2;
         while (State("n" + std::to_string(chosen)) == SL_FASTPROBE_NONE)
@@ -447,7 +447,7 @@ TEST_F(Fastprobe, PlacesThatAreFreedDuringASearchAreGivenOut)
     leave();
     cluster.run(3 * kS);
     EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 1u);
-    EXPECT_EQ(cluster.node(1).stats().fastprobe_left_out, 0u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_skipped, 0u);
 }
 
 TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
