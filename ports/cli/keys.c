@@ -263,7 +263,7 @@ static int edit(const struct sl_cli *cli, const char *path, const struct action 
 /* ---- keyring: the command ---- */
 
 static const struct option keyring_options[] = {{"expect", required_argument, NULL, 'e'},
-                                                {"key-file-invalid", required_argument, NULL, 'k'},
+                                                {"key-file", required_argument, NULL, 'k'},
                                                 SL_CLI_OPTIONS};
 
 static int run_keyring(struct sl_cli *cli, int argc, char **argv)
