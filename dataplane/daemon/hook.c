@@ -178,22 +178,23 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
     bool is_over = !has_keeper(hook);
     int error = is_over ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
     if (is_over)
-        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0, "start the node again",
-                        "events no longer reach the program %s (hook.program)", hook->program);
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0, "restart the node",
+                        "events are no longer delivered to %s (hook.program)", hook->program);
     else if (error != 0)
-        sl_alarms_raise(
-            alarms, SL_ALARM_HOOK_FAILED, "", 0, "correct the file; the next event tries it again",
-            "the program %s (hook.program) cannot be started: %s", hook->program, strerror(error));
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
+                        "check the file and its permissions; the node retries on the next event",
+                        "the program %s (hook.program) cannot be started: %s", hook->program,
+                        strerror(error));
     else if (__atomic_load_n(&hook->follower->is_gone, __ATOMIC_RELAXED))
         sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
-                        "`starling events --follow`, which runs it, has ended and is started "
-                        "again; if this lasts, see whether `starling` is installed",
-                        "events do not reach the program %s (hook.program)", hook->program);
+                        "the hook runner, `starling events --follow`, exited and is being "
+                        "restarted; if this persists, check that `starling` is installed",
+                        "events are not being delivered to %s (hook.program)", hook->program);
     else if (__atomic_load_n(&hook->follower->failures, __ATOMIC_RELAXED) >= FAILURES_REPORTED)
         sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
-                        "see its messages in this node's log; it is run again until it succeeds",
-                        "the program %s (hook.program) fails, so traffic may go to members that "
-                        "are not up",
+                        "check its output in this node's log; the node retries until it succeeds",
+                        "the program %s (hook.program) is failing, so traffic may be sent to "
+                        "members that are down",
                         hook->program);
     else
         sl_alarms_clear(alarms, SL_ALARM_HOOK_FAILED, "");

@@ -150,10 +150,10 @@ static void look_at_error(const struct sl_self_saver *s)
         sl_alarms_clear(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "", 0,
-                        "announce it again after a restart, or give the node a folder that it "
-                        "can write (STATE_DIRECTORY in starlingd(8))",
-                        "this node will announce %s after a restart, because it cannot save that "
-                        "it announces %s now: %s: %s",
+                        "repeat the command after a restart, or give the node a writable directory "
+                        "(STATE_DIRECTORY in starlingd(8))",
+                        "this node will revert to %s after a restart because it cannot save its "
+                        "current state, %s: %s: %s",
                         sl_service_name((enum sl_service)next.service),
                         sl_service_name((enum sl_service)now.service), s->path,
                         sl_saved_file_reason(s->error));

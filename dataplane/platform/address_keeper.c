@@ -62,8 +62,8 @@ void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_alarms *alarm
         if (!is_known)
             node->submit(node->context, &command);
         sl_alarms_raise(alarms, SL_ALARM_ADDRESS_CONFLICT, "local", REFUSED_NS,
-                        "nothing needs to be done if it was started by mistake",
-                        "%s on this host wanted this node's address %s, or its whole "
+                        "no action is needed if it was started by mistake",
+                        "%s on this host tried to use this node's address %s or its whole "
                         "interface, and was refused",
                         refusal.rival, sl_endpoint_text(&k->addresses[i]).text);
     }

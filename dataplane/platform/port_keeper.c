@@ -34,16 +34,16 @@ struct cause {
 
 static struct cause of_machine(const struct sl_options *o, const struct sl_port *port)
 {
-    struct cause cause = {"the link is down", "see `ip link`, the cable and the switch"};
+    struct cause cause = {"the link is down", "check `ip link`, the cable, and the switch"};
     int refusal = sl_port_refusal(port);
     if (o->lacks_address) {
-        snprintf(cause.what, sizeof(cause.what), "this machine has no address any more");
-        cause.advice = "see `ip address`; the node goes on as soon as there is one";
+        snprintf(cause.what, sizeof(cause.what), "this host no longer has an IP address");
+        cause.advice = "check `ip address`; the node resumes as soon as an address is available";
     } else if (refusal != 0) {
-        snprintf(cause.what, sizeof(cause.what), "this machine sends none of the node's frames: %s",
+        snprintf(cause.what, sizeof(cause.what), "this host cannot send the node's packets: %s",
                  strerror(refusal));
-        cause.advice = "see its firewall's rules for outgoing packets (`nft list ruleset`), and "
-                       "`ip route get` with a member's address";
+        cause.advice = "check the outbound firewall rules (`nft list ruleset`) and the route to a "
+                       "member (`ip route get ADDRESS`)";
     }
     return cause;
 }
@@ -56,8 +56,8 @@ static struct cause find_cause(const struct sl_options *o, const struct sl_port 
         return (struct cause){"the link is down",
                               "start the program at the other end of its socket"};
     return (struct cause){"the link is down", o->port.kind == SL_PORT_PCI
-                                                  ? "see the cable and the switch"
-                                                  : "see `ip link`, the cable and the switch"};
+                                                  ? "check the cable and the switch"
+                                                  : "check `ip link`, the cable, and the switch"};
 }
 
 /* The subject of a port's alarms: its plane, if there are two. */
@@ -70,7 +70,7 @@ static const char *link_subject(const struct sl_options *o)
 static const char *link_consequence(const struct sl_options *o)
 {
     return sl_options_has_planes(o) ? "this node depends on its other plane"
-                                    : "this node is cut off";
+                                    : "this node is isolated";
 }
 
 /* Call it when the link's state has changed to `link`. */
@@ -86,23 +86,23 @@ static void link_report(struct sl_alarms *alarms, const struct sl_options *optio
         char lack[128];
         sl_machine_address_say_lack(options, lack, sizeof(lack));
         sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0,
-                        "the node opens the port as soon as the machine has it",
-                        "port %s: this machine does not yet have %s; %s", spec, lack,
+                        "the node opens the port as soon as that becomes available",
+                        "port %s: this host does not yet have %s; %s", spec, lack,
                         link_consequence(options));
         return;
     }
     if (link == SL_LINK_GONE) {
         sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0,
-                        "the port is opened again as soon as there is an interface of that name",
-                        "port %s: interface %s %s, %s", spec, options->port.device,
+                        "the port reopens as soon as an interface with that name exists",
+                        "port %s: interface %s %s; %s", spec, options->port.device,
                         port->is_lost ? "cannot be used yet" : "was deleted",
                         link_consequence(options));
         return;
     }
     const struct cause cause = find_cause(options, port);
     sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0, cause.advice,
-                    "port %s: %s, %s%s", spec, cause.what, link_consequence(options),
-                    sl_options_has_planes(options) ? "" : " and accuses nobody meanwhile");
+                    "port %s: %s; %s%s", spec, cause.what, link_consequence(options),
+                    sl_options_has_planes(options) ? "" : " and has suspended failure detection");
 }
 
 /* ---- when and how a port is opened anew ---- */
@@ -275,9 +275,9 @@ static void keeper_try_later(struct sl_port_keeper *k, int error)
         k->reopen_wait_ns == 0 ? REOPEN_NS_MIN : RTE_MIN(2 * k->reopen_wait_ns, REOPEN_NS_MAX);
     k->reopen_ns = sl_loop_now_ns() + k->reopen_wait_ns;
     sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
-                    "the log's line before this one says what to do; the node tries again",
-                    "port %s: cannot be opened again: %s; %s", k->options->port.text,
-                    strerror(-error), link_consequence(k->options));
+                    "see the previous log message for the remedy; the node keeps retrying",
+                    "port %s: cannot be reopened: %s; %s", k->options->port.text, strerror(-error),
+                    link_consequence(k->options));
 }
 
 /* A command of the engine: takes the addresses of one plane from its options. */
@@ -497,17 +497,17 @@ static void keeper_report_rival(struct sl_port_keeper *k)
     k->reported_taken = waits;
     sl_mac_text(text, &mac);
     bool is_clone = rte_is_same_ether_addr(&mac, &k->platform->net.mac);
-    const char *advice = is_clone ? "a cloned machine? give one of the two an address, a MAC "
-                                    "address and a node.name of its own"
-                                  : "give one of the two another (port.address)";
+    const char *advice = is_clone ? "if one host is a clone of the other, give it a unique IP "
+                                    "address, MAC address, and node.name"
+                                  : "assign a different address to one of the hosts (port.address)";
     if (rival == 0)
         sl_alarms_clear(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_subject(k->options));
     else
         sl_alarms_raise(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_subject(k->options), 0, advice,
                         "port %s: address conflict: the host with MAC address %s %s",
                         k->options->port.text, text,
-                        waits ? "uses this node's address already: this node waits until it is free"
-                              : "claims or wants this node's address too");
+                        waits ? "is already using this node's address; waiting until it is free"
+                              : "is also claiming or probing for this node's address");
 }
 
 int sl_port_keeper_fd(const struct sl_port_keeper *k)
@@ -530,11 +530,11 @@ static void keeper_report_addresses(struct sl_port_keeper *k)
     k->watch.addresses_changed = false;
     if (sl_kernel_has_address(k->watch.name, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
-        sl_alarms_raise(k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_subject(k->options), 0,
-                        SL_OWN_ADDRESS,
-                        "port %s: the kernel has this node's address %s, and answers "
-                        "beside it",
-                        o->port.text, address);
+        sl_alarms_raise(
+            k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_subject(k->options), 0,
+            SL_OWN_ADDRESS,
+            "port %s: the kernel also has this node's address %s and responds to its packets",
+            o->port.text, address);
     else
         sl_alarms_clear(k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_subject(k->options));
 }
@@ -558,9 +558,10 @@ static void keeper_stop_merging(struct sl_port_keeper *k)
                "off now (rx-udp-gro-forwarding, rx-gro-list), because the node needs each frame",
                spec->text, k->watch.name);
     else if (result == -EPERM)
-        sl_alarms_raise(k->alarms, SL_ALARM_GRO_ENABLED, link_subject(k->options), 0, advice,
-                        "port %s: the kernel merges UDP frames on %s, and merged ones are lost",
-                        spec->text, k->watch.name);
+        sl_alarms_raise(
+            k->alarms, SL_ALARM_GRO_ENABLED, link_subject(k->options), 0, advice,
+            "port %s: GRO is coalescing UDP packets on %s, and the node drops coalesced packets",
+            spec->text, k->watch.name);
     else
         sl_alarms_clear(k->alarms, SL_ALARM_GRO_ENABLED, link_subject(k->options));
 }
@@ -573,14 +574,15 @@ static void keeper_report_xdp(struct sl_port_keeper *k)
         return;
     k->xdp_ns = sl_loop_now_ns() + XDP_LOOK_NS;
     if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
-        sl_alarms_raise(
-            k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0,
-            "have its owner (see `ip link`) leave this interface alone, or use af_packet",
-            "port %s: another XDP program has replaced the node's", o->port.text);
+        sl_alarms_raise(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0,
+                        "configure the program that attached it (see `ip link`) to skip this "
+                        "interface, or use af_packet",
+                        "port %s: another XDP program has replaced the node's", o->port.text);
     else if (sl_interface_has_unread_queues(k->watch.name, o->workers + 1))
-        sl_alarms_raise(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0, SL_UNREAD_QUEUES,
-                        "port %s: the node reads only %u of the receive queues, so frames are lost",
-                        o->port.text, o->workers + 1);
+        sl_alarms_raise(
+            k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0, SL_UNREAD_QUEUES,
+            "port %s: the node reads only %u of the receive queues, so packets are lost",
+            o->port.text, o->workers + 1);
     else
         sl_alarms_clear(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o));
 }

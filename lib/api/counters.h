@@ -10,80 +10,80 @@
 #include "lib/api/metrics.h"
 
 /* name, text in `starling stats` */
-#define SL_DROP_REASONS(X)                                                             \
-    X(NOT_GOSSIP, "not for the gossip port")                                           \
-    X(L2_MALFORMED, "malformed Ethernet or VLAN header")                               \
-    X(IP_MALFORMED, "malformed IP or UDP header")                                      \
-    X(IP_FRAGMENT, "IP fragment or options")                                           \
-    X(GRO_COALESCED, "several frames that a kernel on the way has merged")             \
-    X(IP_NOT_LOCAL, "not for this node's address")                                     \
-    X(CHECKSUM, "bad IP or UDP checksum")                                              \
-    X(WIRE_TRUNCATED, "frame shorter than its type needs")                             \
-    X(WIRE_VERSION, "unknown wire version")                                            \
-    X(WIRE_TYPE, "unknown frame type")                                                 \
-    X(WIRE_FLAGS, "unknown or unsupported flags")                                      \
-    X(WIRE_FIELD, "field out of range")                                                \
-    X(RECORD_MALFORMED, "malformed record")                                            \
-    X(TOO_MANY_RECORDS, "more new records than one hand-off holds")                    \
-    X(CLUSTER_MISMATCH, "another cluster's frame")                                     \
-    X(FROM_SELF, "own frame came back")                                                \
-    X(TARGET_MISMATCH, "probe meant for another member")                               \
-    X(TARGET_UNKNOWN, "relay to a member that is not known")                           \
-    X(SENDER_UNVALIDATED, "relayed probe or answer from an unvalidated sender")        \
-    X(RELAY_UNREACHABLE, "relay target has no endpoint or neighbour")                  \
-    X(AMPLIFICATION_LIMIT, "answer would exceed the request of an unvalidated sender") \
-    X(NEIGHBOR_UNRESOLVED, "next hop's MAC address not resolved")                      \
-    X(PLANE_DOWN, "not sent, because one of two planes has no link or takes nothing")  \
-    X(ENGINE_RING_FULL, "hand-off ring to the engine full")                            \
-    X(NO_HANDOFF_BUFFER, "no hand-off buffer free")                                    \
-    X(MEMBER_LIMIT, "member refused: max_members reached")                             \
-    X(MEMBER_RECORDS_FULL, "member refused: no cold record free")                      \
-    X(RUMOR_QUEUE_FULL, "rumour refused: queue full")                                  \
-    X(SUSPICIONS_FULL, "suspicion refused: too many at once")                          \
-    X(BANDWIDTH_LIMIT, "not sent: byte cap of this second reached")                    \
-    X(NO_MBUF, "no packet buffer free")                                                \
-    X(TX_FULL, "TX queue full")                                                        \
-    X(RX_MISSED, "missed by the port (ring overflow)")                                 \
-    X(UNVALIDATED_LIMIT, "not sent: unvalidated senders' share is used up")            \
-    X(UNSOLICITED, "answer without an open request")                                   \
-    X(MEMBER_UNKNOWN, "record of a member that is not known")                          \
-    X(FUTURE_GENERATION, "record or frame of a life far in the future")                \
-    X(PROVISIONAL_LIMIT, "member refused: too many are known only second-hand")        \
-    X(DUPLICATE_NODE, "frame of another process with this name and address")           \
-    X(TRANSITIVE_REJECTED, "record to pass on refused: no room, or unvalidated")       \
-    X(STATE_FULL, "state refused: its member's limit or the table is full")            \
-    X(STATE_REQUEST_REJECTED, "request for state refused: unvalidated, or no room")    \
-    X(UNENCRYPTED, "frame in the clear, while this node seals its own")                \
-    X(KEY_UNKNOWN, "sealed with a key that this node does not have")                   \
-    X(PAIR_KEY_UNKNOWN, "sealed for a pair whose key this node does not have")         \
-    X(PAIR_KEY_REQUIRED, "answer sealed by the group key, not by the pair's key")      \
-    X(AUTH_FAILED, "sealed frame forged or damaged")                                   \
-    X(REPLAYED, "sealed frame replayed, or far too late")                              \
-    X(OLD_KEY_EPOCH, "sealed frame of an earlier life of its sender")                  \
-    X(CLAIM_UNSIGNED, "claim not signed by the member that it is about")               \
-    X(SIGNING_KEY_MISMATCH, "claim signed with another key than its name has here")    \
-    X(CERT_EXPIRED, "record of a member whose certificate has expired")                \
-    X(VERIFY_QUEUE_FULL, "claims not checked: the queue of checks is full")            \
-    X(DENIED, "frame of a member that is denied")                                      \
-    X(SENDER_RATE_LIMIT, "frame of a member that sends far more than its share")       \
-    X(CPU_BUDGET, "expensive work refused: the sender's CPU budget is used up")        \
-    X(JOIN_RATE_LIMIT, "member refused: too many new ones in this second")             \
-    X(POSSIBLE_REPLAY, "member refused: its frame may be a replay")                    \
-    X(BFD_VERSION, "BFD: unknown version")                                             \
-    X(BFD_LENGTH, "BFD: wrong length")                                                 \
-    X(BFD_FIELD, "BFD: field with a forbidden value")                                  \
-    X(BFD_TTL, "BFD: from further away than its session allows")                       \
-    X(BFD_NO_SESSION, "BFD: no session with that neighbour")                           \
-    X(BFD_AUTH, "BFD: authentication missing or wrong")                                \
-    X(BFD_ADMIN_DOWN, "BFD: its session is switched off here")                         \
-    X(BFD_ECHO_DISABLED, "BFD: echo packet, though this node allows none")             \
-    X(BFD_ECHO_RATE_LIMIT, "BFD: more echo packets than this node allows")             \
-    X(BFD_ECHO_STALE, "BFD: own echo packet that came back late, or twice")            \
-    X(BFD_RING_FULL, "BFD: hand-off ring to the engine full")                          \
-    X(LEASE_REJECTED, "lease: sender not known or not validated, or no room here")     \
-    X(MESSAGE_REJECTED, "message: sender not known, or not for this node")             \
-    X(MESSAGE_RATE, "message: over the bandwidth limit")                               \
-    X(PING_REDUNDANT, "PING not answered: its prober has had answers, as after a pause")
+#define SL_DROP_REASONS(X)                                                                    \
+    X(NOT_GOSSIP, "not for the gossip port")                                                  \
+    X(L2_MALFORMED, "malformed Ethernet or VLAN header")                                      \
+    X(IP_MALFORMED, "malformed IP or UDP header")                                             \
+    X(IP_FRAGMENT, "IP fragment or options")                                                  \
+    X(GRO_COALESCED, "packets coalesced by generic receive offload")                          \
+    X(IP_NOT_LOCAL, "not for this node's address")                                            \
+    X(CHECKSUM, "bad IP or UDP checksum")                                                     \
+    X(WIRE_TRUNCATED, "packet too short for its type")                                        \
+    X(WIRE_VERSION, "unknown wire version")                                                   \
+    X(WIRE_TYPE, "unknown packet type")                                                       \
+    X(WIRE_FLAGS, "unknown or unsupported flags")                                             \
+    X(WIRE_FIELD, "field out of range")                                                       \
+    X(RECORD_MALFORMED, "malformed record")                                                   \
+    X(TOO_MANY_RECORDS, "too many new records for one handoff to the engine")                 \
+    X(CLUSTER_MISMATCH, "packet from a different cluster")                                    \
+    X(FROM_SELF, "this node's own packet looped back")                                        \
+    X(TARGET_MISMATCH, "probe addressed to a different member")                               \
+    X(TARGET_UNKNOWN, "indirect probe for an unknown member")                                 \
+    X(SENDER_UNVALIDATED, "relayed probe or reply from an unvalidated sender")                \
+    X(RELAY_UNREACHABLE, "no address or next hop for the target of an indirect probe")        \
+    X(AMPLIFICATION_LIMIT, "reply to an unvalidated sender would be larger than the request") \
+    X(NEIGHBOR_UNRESOLVED, "next hop's MAC address not resolved")                             \
+    X(PLANE_DOWN, "not sent: the plane has no link or cannot transmit")                       \
+    X(ENGINE_RING_FULL, "handoff ring to the engine is full")                                 \
+    X(NO_HANDOFF_BUFFER, "out of handoff buffers")                                            \
+    X(MEMBER_LIMIT, "member rejected: max_members reached")                                   \
+    X(MEMBER_RECORDS_FULL, "member rejected: out of member records")                          \
+    X(RUMOR_QUEUE_FULL, "update not gossiped: the rumor queue is full")                       \
+    X(SUSPICIONS_FULL, "too many concurrent suspicions")                                      \
+    X(BANDWIDTH_LIMIT, "not sent: bandwidth limit reached")                                   \
+    X(NO_MBUF, "out of packet buffers")                                                       \
+    X(TX_FULL, "TX queue full")                                                               \
+    X(RX_MISSED, "missed by the port (ring overflow)")                                        \
+    X(UNVALIDATED_LIMIT, "not sent: bandwidth limit for unvalidated senders reached")         \
+    X(UNSOLICITED, "reply without a pending request")                                         \
+    X(MEMBER_UNKNOWN, "record about an unknown member")                                       \
+    X(FUTURE_GENERATION, "generation is too far in the future")                               \
+    X(PROVISIONAL_LIMIT, "member rejected: too many provisional members")                     \
+    X(DUPLICATE_NODE, "packet from another process with this node's name and address")        \
+    X(TRANSITIVE_REJECTED, "transitive record rejected: no capacity or unvalidated sender")   \
+    X(STATE_FULL, "state rejected: per-member or total limit reached")                        \
+    X(STATE_REQUEST_REJECTED, "state request rejected: no capacity or unvalidated sender")    \
+    X(UNENCRYPTED, "unencrypted packet, but this node requires encryption")                   \
+    X(KEY_UNKNOWN, "encrypted with an unknown key")                                           \
+    X(PAIR_KEY_UNKNOWN, "encrypted with an unknown pairwise key")                             \
+    X(PAIR_KEY_REQUIRED, "reply encrypted with the cluster key instead of the pairwise key")  \
+    X(AUTH_FAILED, "authentication failed: packet is forged or corrupted")                    \
+    X(REPLAYED, "packet is a replay or is older than the replay window")                      \
+    X(OLD_KEY_EPOCH, "packet from an earlier key epoch of its sender")                        \
+    X(CLAIM_UNSIGNED, "claim not signed by the member that it describes")                     \
+    X(SIGNING_KEY_MISMATCH, "claim not signed with the member's known key")                   \
+    X(CERT_EXPIRED, "record from a member whose certificate has expired")                     \
+    X(VERIFY_QUEUE_FULL, "signature verification queue is full")                              \
+    X(DENIED, "packet from a member on the deny list")                                        \
+    X(SENDER_RATE_LIMIT, "sender exceeded its rate limit")                                    \
+    X(CPU_BUDGET, "sender exceeded its CPU budget")                                           \
+    X(JOIN_RATE_LIMIT, "member rejected: too many new members per second")                    \
+    X(POSSIBLE_REPLAY, "member rejected: its packet may be a replay")                         \
+    X(BFD_VERSION, "BFD: unknown version")                                                    \
+    X(BFD_LENGTH, "BFD: invalid length")                                                      \
+    X(BFD_FIELD, "BFD: invalid field value")                                                  \
+    X(BFD_TTL, "BFD: TTL below the session's minimum")                                        \
+    X(BFD_NO_SESSION, "BFD: no session with this peer")                                       \
+    X(BFD_AUTH, "BFD: authentication missing or invalid")                                     \
+    X(BFD_ADMIN_DOWN, "BFD: session is administratively down")                                \
+    X(BFD_ECHO_DISABLED, "BFD: echo packet received while echo is disabled")                  \
+    X(BFD_ECHO_RATE_LIMIT, "BFD: echo rate limit exceeded")                                   \
+    X(BFD_ECHO_STALE, "BFD: late or duplicate echo packet")                                   \
+    X(BFD_RING_FULL, "BFD: handoff ring to the engine is full")                               \
+    X(LEASE_REJECTED, "lease: unknown or unvalidated sender, or no capacity")                 \
+    X(MESSAGE_REJECTED, "message: unknown sender or wrong recipient")                         \
+    X(MESSAGE_RATE, "message: bandwidth limit exceeded")                                      \
+    X(PING_REDUNDANT, "redundant PING from a backlog: its sender already has replies")
 
 enum sl_drop {
 #define SL_DROP_ENUM(name, text) SL_DROP_##name,

@@ -14,156 +14,168 @@
 
 /* The engine's metrics: struct sl_engine_stats. */
 #define SL_ENGINE_METRICS(X)                                                                       \
-    X(phase, "phase", GAUGE, "", "node's phase: 0 alone, 1 joining, 2 member, 3 leaving, 4 left")  \
-    X(health, "local_health_score", GAUGE, "", "this node's health: 0 best, 7 worst")              \
-    X(isolated, "isolated", GAUGE, "", "1 if no other member answers this node")                   \
+    X(phase, "phase", GAUGE, "", "phase: 0 standalone, 1 joining, 2 member, 3 leaving, 4 left")    \
+    X(health, "local_health_score", GAUGE, "",                                                     \
+      "Lifeguard local health score, from 0 (healthy) to 7")                                       \
+    X(isolated, "isolated", GAUGE, "", "1 if no other member responds to this node")               \
     X(unreachable, "inbound_blocked", GAUGE, "",                                                   \
       "1 if other members' probes do not reach this node")                                         \
     X(key_mismatch, "key_mismatch", GAUGE, "",                                                     \
-      "1 if this node cannot join because its seeds use another key")                              \
-    X(stalls, "stalls", COUNTER, "", "times that this node stood still or lost frames")            \
-    X(probes, "probes.started", COUNTER, "", "probes that this node started")                      \
+      "1 if this node cannot join because its seeds use a different key")                          \
+    X(stalls, "stalls", COUNTER, "", "times this node stalled or missed incoming packets")         \
+    X(probes, "probes.started", COUNTER, "", "probes started by this node")                        \
     X(probes_failed, "probes.failed", COUNTER, "",                                                 \
-      "probes unanswered after all tries and helpers")                                             \
+      "probes that received no direct or indirect reply")                                          \
     X(probes_indirect, "probes.indirect_successes", COUNTER, "",                                   \
-      "probes answered only through a helper")                                                     \
+      "probes that succeeded only through another member")                                         \
     X(suspicions_raised, "suspicions.raised", COUNTER, "",                                         \
       "suspicions raised by this node's own probes")                                               \
     X(suspicions_received, "suspicions.received", COUNTER, "",                                     \
       "suspicions raised by other members")                                                        \
-    X(confirmations, "suspicions.confirmations", COUNTER, "", "further accusers of a suspect")     \
+    X(confirmations, "suspicions.confirmations", COUNTER, "",                                      \
+      "confirmations of a suspicion by additional members")                                        \
     X(suspicions_refuted, "suspicions.refuted", COUNTER, "",                                       \
-      "suspicions that the suspect refuted")                                                       \
-    X(deaths_declared, "deaths.declared", COUNTER, "", "deaths declared by this node")             \
-    X(deaths_received, "deaths.received", COUNTER, "", "deaths declared by other members")         \
+      "suspicions refuted by the suspected member")                                                \
+    X(deaths_declared, "deaths.declared", COUNTER, "", "members declared dead by this node")       \
+    X(deaths_received, "deaths.received", COUNTER, "", "members declared dead by other nodes")     \
     X(false_positives, "deaths.false_positives", COUNTER, "",                                      \
-      "false deaths: the member refuted within 10 s")                                              \
-    X(refutations, "refutations", COUNTER, "", "accusations of this node that it refuted")         \
-    X(removals_issued, "removals_issued", COUNTER, "", "members removed here by an operator")      \
+      "members declared dead that refuted it within 10 seconds")                                   \
+    X(refutations, "refutations", COUNTER, "",                                                     \
+      "times this node refuted a report that it was suspect or dead")                              \
+    X(removals_issued, "removals_issued", COUNTER, "",                                             \
+      "members removed by an operator on this node")                                               \
     X(removals_received, "removals_received", COUNTER, "",                                         \
-      "members removed elsewhere by an operator")                                                  \
-    X(zones_unreachable, "zones.unreachable", GAUGE, "", "zones that are unreachable")             \
-    X(zone_suspicions, "zones.suspicions", COUNTER, "", "times that no member of a zone answered") \
-    X(path_rtt_ns, "path.rtt_ns", GAUGE, "ns", "smoothed round trip to the slowest zone")          \
+      "members removed by an operator on another node")                                            \
+    X(zones_unreachable, "zones.unreachable", GAUGE, "", "zones that are currently unreachable")   \
+    X(zone_suspicions, "zones.suspicions", COUNTER, "",                                            \
+      "times an entire zone was suspected of being unreachable")                                   \
+    X(path_rtt_ns, "path.rtt_ns", GAUGE, "ns", "smoothed round-trip time to the slowest zone")     \
     X(path_loss_permille, "path.loss_permille", GAUGE, "permille",                                 \
-      "share of PINGs lost on the worst path")                                                     \
+      "probe loss rate on the worst path")                                                         \
     X(indirect_members, "path.indirect_members", GAUGE, "",                                        \
-      "live members that only helpers reach")                                                      \
-    X(pmtu_bytes, "pmtu_bytes", GAUGE, "bytes", "longest frame that reaches all zones")            \
-    X(pmtu_black_holes, "pmtu_black_holes", COUNTER, "", "times that a path lost long frames")     \
+      "live members that are reachable only through other members")                                \
+    X(pmtu_bytes, "pmtu_bytes", GAUGE, "bytes", "largest UDP payload that reaches every zone")     \
+    X(pmtu_black_holes, "pmtu_black_holes", COUNTER, "", "path MTU black holes detected")          \
     X(plane_a_down, "planes.a_down", GAUGE, "", "1 if plane a is down")                            \
     X(plane_b_down, "planes.b_down", GAUGE, "", "1 if plane b is down")                            \
-    X(paths_a_down, "planes.a_paths_down", GAUGE, "", "members found silent in plane a")           \
-    X(paths_b_down, "planes.b_paths_down", GAUGE, "", "members found silent in plane b")           \
-    X(path_tests, "path.tests", COUNTER, "", "PINGs that tested one of a member's two paths")      \
-    X(gossip_rounds, "gossip_rounds", COUNTER, "", "gossip rounds that this node sent")            \
-    X(rumors_sent, "rumors_sent", COUNTER, "", "rumours sent in gossip rounds and PINGs")          \
-    X(rumors_queued, "rumors_queued", GAUGE, "", "rumours still being spread")                     \
-    X(syncs_started, "syncs_started", COUNTER, "", "syncs started with another member")            \
-    X(syncs_finished, "syncs_finished", COUNTER, "", "syncs that have ended")                      \
-    X(syncs_failed, "syncs_failed", COUNTER, "", "syncs that ended incomplete")                    \
-    X(syncs_updates_received, "syncs_updates_received", COUNTER, "", "changes that syncs brought") \
-    X(join_members, "join_members", GAUGE, "", "members in the view that this node is fetching")   \
-    X(state_keys, "state.keys", GAUGE, "", "keys of soft state that this node holds")              \
-    X(state_bytes, "state.bytes", GAUGE, "bytes", "bytes of keys and values in soft state")        \
+    X(paths_a_down, "planes.a_paths_down", GAUGE, "", "members that do not respond on plane a")    \
+    X(paths_b_down, "planes.b_paths_down", GAUGE, "", "members that do not respond on plane b")    \
+    X(path_tests, "path.tests", COUNTER, "", "PINGs sent to test one of a member's two paths")     \
+    X(gossip_rounds, "gossip_rounds", COUNTER, "", "gossip rounds sent")                           \
+    X(rumors_sent, "rumors_sent", COUNTER, "",                                                     \
+      "updates sent in gossip rounds or piggybacked on PINGs")                                     \
+    X(rumors_queued, "rumors_queued", GAUGE, "", "updates that are still being gossiped")          \
+    X(syncs_started, "syncs_started", COUNTER, "", "anti-entropy sessions started")                \
+    X(syncs_finished, "syncs_finished", COUNTER, "", "anti-entropy sessions finished")             \
+    X(syncs_failed, "syncs_failed", COUNTER, "", "anti-entropy sessions that did not complete")    \
+    X(syncs_updates_received, "syncs_updates_received", COUNTER, "",                               \
+      "updates received through anti-entropy")                                                     \
+    X(join_members, "join_members", GAUGE, "",                                                     \
+      "size of the member list that this node fetches while joining")                              \
+    X(state_keys, "state.keys", GAUGE, "", "key-value entries stored on this node")                \
+    X(state_bytes, "state.bytes", GAUGE, "bytes", "total size of the stored keys and values")      \
     X(state_updates_received, "state.updates_received", COUNTER, "",                               \
-      "values of soft state that rumours brought")                                                 \
-    X(state_hops, "state.hops", COUNTER, "", "hops of all values that rumours brought")            \
+      "key-value updates received through gossip")                                                 \
+    X(state_hops, "state.hops", COUNTER, "",                                                       \
+      "sum of the hop counts of key-value updates received through gossip")                        \
     X(state_future_timestamps, "state.future_timestamps", COUNTER, "",                             \
-      "values received with a time in this node's future")                                         \
+      "values received with a timestamp ahead of this node's clock")                               \
     X(state_propagation_ns, "state.propagation_ns", GAUGE, "ns",                                   \
-      "estimated time until 99 % of the members have a change")                                    \
+      "estimated time for an update to reach 99% of the members")                                  \
     X(state_throttle_delay_ns, "state.throttle_delay_ns", GAUGE, "ns",                             \
-      "longest wait of changes at their member; 0: bandwidth_limit carries all")                   \
-    X(facts, "policy.records", GAUGE, "", "hard facts of the authority that this node holds")      \
-    X(policy_revision, "policy.revision", GAUGE, "", "greatest revision of the hard facts held")   \
-    X(policy_revoked_members, "policy.revoked_members", GAUGE, "", "members that are revoked now") \
+      "longest delay that the bandwidth limit imposes on an update")                               \
+    X(facts, "policy.records", GAUGE, "", "policy records stored on this node")                    \
+    X(policy_revision, "policy.revision", GAUGE, "",                                               \
+      "highest revision among the stored policy records")                                          \
+    X(policy_revoked_members, "policy.revoked_members", GAUGE, "",                                 \
+      "members that are currently revoked")                                                        \
     X(policy_freshness, "policy.freshness", GAUGE, "",                                             \
-      "age of hard facts: 0 fresh, 1 degraded, 2 stale")                                           \
+      "policy freshness: 0 fresh, 1 degraded, 2 stale")                                            \
     X(policy_stale_s, "policy.stale_seconds", COUNTER, "",                                         \
-      "seconds in which hard facts were stale")                                                    \
-    X(fastprobe_up, "neighbors.up", GAUGE, "", "fast neighbours that answer, on a good path")      \
+      "time during which the policy was stale, in seconds")                                        \
+    X(fastprobe_up, "neighbors.up", GAUGE, "", "fast-probe neighbors with a healthy path")         \
     X(fastprobe_degraded, "neighbors.degraded", GAUGE, "",                                         \
-      "fast neighbours that answer, on a lossy or slow path")                                      \
-    X(fastprobe_down, "neighbors.down", GAUGE, "", "fast neighbours that do not answer")           \
+      "fast-probe neighbors with a lossy or slow path")                                            \
+    X(fastprobe_down, "neighbors.down", GAUGE, "", "fast-probe neighbors that do not respond")     \
     X(fastprobe_skipped, "neighbors.skipped", GAUGE, "",                                           \
-      "fast neighbours not probed, because bandwidth_limit is too low")                            \
-    X(fastprobe_pings, "neighbors.probes_sent", COUNTER, "", "PINGs sent to fast neighbours")      \
-    X(fastprobe_lost, "neighbors.probes_lost", COUNTER, "",                                        \
-      "single PINGs to fast neighbours that were lost")                                            \
+      "neighbors not probed because the bandwidth limit is too low")                               \
+    X(fastprobe_pings, "neighbors.probes_sent", COUNTER, "", "fast probes sent")                   \
+    X(fastprobe_lost, "neighbors.probes_lost", COUNTER, "", "individual fast probes lost")         \
     X(fastprobe_failures, "neighbors.failures", COUNTER, "",                                       \
-      "times that a fast neighbour went down")                                                     \
-    X(vip_groups, "vip.groups", GAUGE, "", "groups in this node's configuration")                  \
-    X(vip_groups_owned, "vip.groups_owned", GAUGE, "", "groups that this node serves")             \
-    X(vip_acquisitions, "vip.acquisitions", COUNTER, "",                                           \
-      "times that this node began to serve a group")                                               \
+      "times a fast-probe neighbor went down")                                                     \
+    X(vip_groups, "vip.groups", GAUGE, "", "VIP groups configured on this node")                   \
+    X(vip_groups_owned, "vip.groups_owned", GAUGE, "", "VIP groups that this node currently owns") \
+    X(vip_acquisitions, "vip.acquisitions", COUNTER, "", "times this node acquired a VIP group")   \
     X(vip_leases_expired, "vip.leases_expired", COUNTER, "",                                       \
-      "leases that were not renewed in time")                                                      \
+      "leases that expired before they could be renewed")                                          \
     X(vip_voters_reachable, "vip.voters_reachable", GAUGE, "",                                     \
-      "witnesses that answer this candidate")                                                      \
+      "voters that respond to this candidate")                                                     \
     X(vip_vote_requests, "vip.vote_requests", COUNTER, "",                                         \
-      "times that this node asked all witnesses")                                                  \
-    X(vip_vote_replies, "vip.vote_replies", COUNTER, "", "answers of this node as a witness")      \
-    X(vip_rx_bytes, "vip.rx_bytes", COUNTER, "bytes", "bytes received for leases")                 \
-    X(vip_tx_bytes, "vip.tx_bytes", COUNTER, "bytes", "bytes sent for leases")                     \
+      "rounds of vote requests sent by this node")                                                 \
+    X(vip_vote_replies, "vip.vote_replies", COUNTER, "", "replies sent by this node as a voter")   \
+    X(vip_rx_bytes, "vip.rx_bytes", COUNTER, "bytes", "lease protocol bytes received")             \
+    X(vip_tx_bytes, "vip.tx_bytes", COUNTER, "bytes", "lease protocol bytes sent")                 \
     X(leave_incomplete, "leave_incomplete", GAUGE, "",                                             \
-      "1: this node has left before all its events were sent")                                     \
+      "1 if this node left before all of its events were sent")                                    \
     X(leave_notified_members, "leave_notified_members", GAUGE, "",                                 \
-      "members that this node's leave was sent to")
+      "members notified that this node is leaving")
 
 /* The key ring's metrics: struct sl_key_stats. */
-#define SL_KEY_METRICS(X)                                                                     \
-    X(used, "keys.primary_id", GAUGE, "", "id of the key in use; 0: frames are in the clear") \
-    X(held, "keys.installed", GAUGE, "", "keys under which frames are accepted")
+#define SL_KEY_METRICS(X)                                                    \
+    X(used, "keys.primary_id", GAUGE, "",                                    \
+      "ID of the key that encrypts outgoing packets, or 0 if there is none") \
+    X(held, "keys.installed", GAUGE, "", "keys accepted for incoming packets")
 
 /* Metrics that both workers and the engine count: struct sl_counters. */
 #define SL_TRAFFIC_METRICS(X)                                                                  \
-    X(records_stale, "records.stale", COUNTER, "", "records received that were known already") \
-    X(records_new, "records.new", COUNTER, "", "records received that were news")              \
+    X(records_stale, "records.stale", COUNTER, "", "received records that were already known") \
+    X(records_new, "records.new", COUNTER, "",                                                 \
+      "received records that were newer than the local state")                                 \
     X(pings_answered, "records.pings_answered", COUNTER, "",                                   \
-      "PINGs of other nodes that were answered")                                               \
+      "PINGs from other nodes that this node answered")                                        \
     X(pings_fastpath, "records.pings_fastpath", COUNTER, "",                                   \
-      "PINGs without news, answered from a template")                                          \
+      "PINGs without updates that were answered from a template")                              \
     X(seed_key_unknown, "keys.unknown_from_seeds", COUNTER, "",                                \
-      "packets from seeds under an unknown key, until a peer is seen")                         \
-    X(relays, "records.relays", COUNTER, "", "probes relayed for other members")               \
-    X(syncs_answered, "records.syncs_answered", COUNTER, "", "sync requests answered")         \
+      "packets from seeds with an unknown key, before any peer was seen")                      \
+    X(relays, "records.relays", COUNTER, "", "indirect probes relayed for other members")      \
+    X(syncs_answered, "records.syncs_answered", COUNTER, "", "anti-entropy requests answered") \
     X(view_comparisons, "view.comparisons", COUNTER, "",                                       \
-      "frames received while neither side had news")                                           \
+      "membership view comparisons while neither node had pending updates")                    \
     X(view_mismatches, "view.mismatches", COUNTER, "",                                         \
-      "frames with another view while neither side had news")                                  \
+      "membership view comparisons that found a difference")                                   \
     X(charged_bytes, "bandwidth.charged_bytes", COUNTER, "bytes",                              \
-      "bytes that count towards the byte cap")                                                 \
+      "bytes counted against the bandwidth limit")                                             \
     X(unvalidated_bytes, "bandwidth.unvalidated_bytes", COUNTER, "bytes",                      \
-      "bytes from and to unvalidated senders, outside the byte cap")                           \
+      "bytes exchanged with unvalidated senders, outside the bandwidth limit")                 \
     X(served_bytes, "bandwidth.served_bytes", COUNTER, "bytes",                                \
-      "bytes of unvalidated senders: answers to them, and their gossip")                       \
-    X(gossip_stale, "records.gossip_stale", COUNTER, "", "gossip frames without any news")
+      "bytes of replies to unvalidated senders and of gossip from them")                       \
+    X(gossip_stale, "records.gossip_stale", COUNTER, "",                                       \
+      "gossip packets that contained no new records")
 
 /* Metrics per class of frames: arrays in struct sl_counters. Bytes of UDP payload. */
 #define SL_CLASS_METRICS(X)                                                            \
-    X(rx_frames, "classes.rx_packets", COUNTER, "", "frames received")                 \
+    X(rx_frames, "classes.rx_packets", COUNTER, "", "packets received")                \
     X(rx_bytes, "classes.rx_bytes", COUNTER, "bytes", "bytes of UDP payload received") \
-    X(tx_frames, "classes.tx_packets", COUNTER, "", "frames sent")                     \
+    X(tx_frames, "classes.tx_packets", COUNTER, "", "packets sent")                    \
     X(tx_bytes, "classes.tx_bytes", COUNTER, "bytes", "bytes of UDP payload sent")
 
 /* Metrics per worker: struct sl_worker_load. Empty polls / polls near 1 is idle, near 0
  * saturated. */
 #define SL_WORKER_METRICS(X)                                                                      \
-    X(polls, "workers.polls", COUNTER, "", "loops of the worker")                                 \
-    X(empty_polls, "workers.empty_polls", COUNTER, "", "loops in which the worker found no work") \
-    X(busy_ns, "workers.busy_ns", COUNTER, "ns", "time in loops in which the worker found work")  \
-    X(asleep_ns, "workers.asleep_ns", COUNTER, "ns", "time that the worker slept")                \
+    X(polls, "workers.polls", COUNTER, "", "poll loop iterations")                                \
+    X(empty_polls, "workers.empty_polls", COUNTER, "", "poll loop iterations that found no work") \
+    X(busy_ns, "workers.busy_ns", COUNTER, "ns",                                                  \
+      "time spent in poll loop iterations that found work")                                       \
+    X(asleep_ns, "workers.asleep_ns", COUNTER, "ns", "time spent sleeping")                       \
     X(cpu, "workers.cpu", GAUGE, "", "CPU on which the worker runs")                              \
-    X(lcore, "workers.lcore", GAUGE, "", "DPDK's number of the worker's core")
+    X(lcore, "workers.lcore", GAUGE, "", "DPDK lcore ID of the worker")
 
 /* A node's histograms of times: X(constant, name, help). */
 #define SL_HISTOGRAMS(X)                                                                           \
-    X(PACKET_LATENCY, "packet_latency",                                                            \
-      "time from a frame's receive burst to its answer's transmit burst")                          \
-    X(PROBE_RTT, "probe_rtt", "time from a PING to its answer")                                    \
+    X(PACKET_LATENCY, "packet_latency", "time from receiving a packet to transmitting its reply")  \
+    X(PROBE_RTT, "probe_rtt", "round-trip time of direct probes")                                  \
     X(CONVERGENCE, "convergence_lag", "time from a change until another member has the same view") \
-    X(STATE_AGE, "state_age", "age of a value of soft state when it arrived")
+    X(STATE_AGE, "state_age", "age of key-value updates on arrival")
 
 #define SL_HISTOGRAM_CONSTANT(constant, name, help) SL_HISTOGRAM_##constant,
 enum sl_node_histogram {
@@ -174,14 +186,14 @@ enum sl_node_histogram {
 
 /* Metrics of such a histogram, whose name and "_ns" are the prefix: struct sl_times. */
 #define SL_PERCENTILE_COUNT 7
-#define SL_PERCENTILE_METRICS(X, prefix)                                                \
-    X(count, prefix ".count", COUNTER, "", "number of times measured")                  \
-    X(p50_ns, prefix ".p50", GAUGE, "ns", "median of the times measured")               \
-    X(p90_ns, prefix ".p90", GAUGE, "ns", "90th percentile of the times measured")      \
-    X(p99_ns, prefix ".p99", GAUGE, "ns", "99th percentile of the times measured")      \
-    X(p999_ns, prefix ".p99.9", GAUGE, "ns", "99.9th percentile of the times measured") \
-    X(max_ns, prefix ".max", GAUGE, "ns", "longest time measured")                      \
-    X(sum_ns, prefix ".sum", COUNTER, "ns", "sum of the times measured")
+#define SL_PERCENTILE_METRICS(X, prefix)                                         \
+    X(count, prefix ".count", COUNTER, "", "number of samples")                  \
+    X(p50_ns, prefix ".p50", GAUGE, "ns", "median of all samples")               \
+    X(p90_ns, prefix ".p90", GAUGE, "ns", "90th percentile of all samples")      \
+    X(p99_ns, prefix ".p99", GAUGE, "ns", "99th percentile of all samples")      \
+    X(p999_ns, prefix ".p99.9", GAUGE, "ns", "99.9th percentile of all samples") \
+    X(max_ns, prefix ".max", GAUGE, "ns", "largest sample")                      \
+    X(sum_ns, prefix ".sum", COUNTER, "ns", "sum of all samples")
 
 /* Upper bounds of a histogram's buckets, in ns. */
 #define SL_BUCKETS 23

@@ -60,7 +60,7 @@ static void follow_keys(struct sl_agent *a)
             SL_LOG(SL_LOG_NOTICE, "key file %s has changed: this node seals with %04x", a->key_path,
                    a->file_keys.keys[0].id);
     }
-    const char *error = hangs ? "key file: its file system does not answer" : a->file_why;
+    const char *error = hangs ? "key file: its file system is not responding" : a->file_why;
     if (rc != -EINPROGRESS && rc != -EAGAIN)
         sl_monitor_report_key_file(&a->node->monitor->reporter.alarms, rc != 0 ? error : NULL);
     if (a->disk.began_ns == 0)

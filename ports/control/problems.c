@@ -121,9 +121,10 @@ struct words {
 };
 
 static const struct words ARE_DEAD = {"is dead", "are dead"},
-                          ARE_SILENT = {"does not answer", "do not answer"},
-                          ARE_LOST = {"cannot be reached from here", "cannot be reached from here"},
-                          ARE_IDLE = {"gets no traffic", "get no traffic"};
+                          ARE_SILENT = {"is not responding", "are not responding"},
+                          ARE_LOST = {"is unreachable from this node",
+                                      "are unreachable from this node"},
+                          ARE_IDLE = {"receives no traffic", "receive no traffic"};
 
 /* Writes "n4 and n5 are dead", or "412 members are dead". Returns `text`. */
 static json_t *say_members(json_t *text, const struct group *g, struct words words)
@@ -167,16 +168,16 @@ static void advise_on_deaths(json_t *advice, const struct group *g)
     char command[32 + NAMED_MAX * sizeof(g->first[0].name)] = "starling remove";
     bool are_plain = true;
     if (g->count > NAMED_MAX) {
-        say(advice, "many failures at once usually have one cause. Look at what they share: power, "
-                    "a switch, a link");
+        say(advice, "simultaneous failures usually have a common cause. Check shared power, "
+                    "switches, and links");
         return;
     }
     for (uint32_t i = 0; i < g->count; i++) {
         are_plain &= is_plain(g->first[i].name);
         strcat(strcat(command, " "), g->first[i].name);
     }
-    say(advice, g->count == 1 ? "look at the machine. If it will not come back: "
-                              : "look at the machines. If they will not come back: ");
+    say(advice, g->count == 1 ? "check the host. If it will not come back: "
+                              : "check the hosts. If they will not come back: ");
     say_marked(advice, "code", are_plain ? command : "starling remove NAME");
 }
 
@@ -186,7 +187,7 @@ static void add_deaths(json_t *list, const struct group *g, bool has_one_zone)
            *text = json_object_get(problem, "text");
     if (problem == NULL)
         return;
-    say(text, has_one_zone ? ", in zone " : ", in further zones");
+    say(text, has_one_zone ? ", in zone " : ", in other zones");
     if (has_one_zone)
         say_marked(text, "name", g->first[0].zone);
     if (g->count == 1)
@@ -198,14 +199,14 @@ static void add_paths(json_t *list, const struct survey *s)
 {
     json_t *problem = add_problem(list, "unreachable", &s->lost, ARE_LOST);
     say(json_object_get(problem, "advice"),
-        "compare routes and firewalls between them and this machine: ");
+        "check the routes and firewalls between them and this host: ");
     say_marked(json_object_get(problem, "advice"), "code", "starling doctor");
     /* An alarm of a whole plane says it all. */
     for (uint32_t plane = 0; plane < SL_PLANES && !has_alarm(&s->info, PLANE, NULL); plane++) {
         problem = add_problem(list, "alarm", &s->silent[plane], ARE_SILENT);
         say(json_object_get(problem, "text"), " in plane %s", sl_plane_name(plane));
         say(json_object_get(problem, "advice"),
-            "look at cables, switch ports and addresses in that plane: ");
+            "check the cables, switch ports, and addresses in that plane: ");
         say_marked(json_object_get(problem, "advice"), "code", "starling members --paths");
     }
 }
@@ -263,7 +264,7 @@ static void say_subjects(json_t *title, const struct sl_node_info *info, const c
 static void say_failures(json_t *title, const struct survey *s)
 {
     say_subjects(title, &s->info, OWNER, "Group", "has no owner");
-    say_subjects(title, &s->info, ZONE, "Zone", "cannot be reached");
+    say_subjects(title, &s->info, ZONE, "Zone", "is unreachable");
     if (s->of_status[SL_STATUS_DEAD].count > 0) {
         begin_sentence(title);
         say_members(title, &s->of_status[SL_STATUS_DEAD], ARE_DEAD);
@@ -302,7 +303,7 @@ static json_t *title_of(const struct survey *s)
     json_t *title = json_array();
     if (is_cut_off(&s->info)) {
         say_marked(title, "name", s->info.self.name);
-        say(title, " is cut off: no other member answers it");
+        say(title, " is isolated: no other member responds to it");
     } else {
         say_failures(title, s);
     }

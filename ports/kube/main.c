@@ -95,13 +95,12 @@ static bool is_ready(void)
 
 static void print_metrics(FILE *out)
 {
-    fputs(COUNTER("decisions_total", "Verdicts on silent machines, by the rule that decided."),
-          out);
+    fputs(COUNTER("decisions_total", "Decisions about unresponsive nodes, by outcome."), out);
 #define PRINT(name, label, text)                               \
     print_value(out, "decisions_total{outcome=\"" label "\"}", \
                 &controller.outcomes[SL_KUBE_##name]);
     SL_KUBE_OUTCOMES(PRINT)
-    fputs(COUNTER("pods_marked_total", "Pods that this copy has marked as not ready."), out);
+    fputs(COUNTER("pods_marked_total", "Pods that this replica has marked as not ready."), out);
     print_value(out, "pods_marked_total", &controller.pods_marked);
     fputs(COUNTER("failed_requests_total", "Requests that timed out or were refused."), out);
     print_value(out, "failed_requests_total{to=\"kubernetes\"}", &controller.api.failures);

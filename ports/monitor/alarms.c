@@ -38,7 +38,7 @@ static struct sl_log_event log_event(enum sl_alarm_kind kind, const char *subjec
 #undef SL_ALARM_ID
     };
     struct sl_log_event event = {.id = ids[kind]};
-    sl_log_field(&event, "state", "%s", is_over ? "over" : "begun");
+    sl_log_field(&event, "state", "%s", is_over ? "cleared" : "raised");
     sl_log_field(&event, "subject", "%s", subject);
     return event;
 }
@@ -63,7 +63,7 @@ static void end_one(struct sl_alarms *t, uint32_t i)
     memmove(&t->list[i], &t->list[i + 1], (t->count - i - 1) * sizeof(t->list[0]));
     t->count--;
     const struct sl_log_event event = log_event(over.kind, over.shown.subject, true);
-    sl_log_rate_line(&t->lines[over.kind], t->now_ns, SL_LOG_NOTICE, &event, "over (%s): %s",
+    sl_log_rate_line(&t->lines[over.kind], t->now_ns, SL_LOG_NOTICE, &event, "cleared (%s): %s",
                      over.shown.kind, over.shown.text);
 }
 

@@ -6,9 +6,9 @@
 void sl_certificate_watch_poll(struct sl_alarms *t, struct sl_certificate_status status)
 {
     static const char advice[] =
-        "sign another with `starling cert sign`, put it in this one's place, and run `starling "
-        "reload` (library: sl_node_set_certificate(), SetCertificate); an expired member gets no "
-        "traffic";
+        "issue a new certificate with `starling cert sign`, replace the file, and run `starling "
+        "reload` (library: sl_node_set_certificate(), SetCertificate); a member with an expired "
+        "certificate receives no traffic";
     char warning[SL_CERTIFICATE_WARNING_BYTES];
     if (sl_certificate_format_warning(status.until_s, t->time_ns / SL_SECOND_NS, warning))
         sl_alarms_raise(t, SL_ALARM_CERT_EXPIRING, "", 0, advice, "%s", warning);
@@ -16,7 +16,7 @@ void sl_certificate_watch_poll(struct sl_alarms *t, struct sl_certificate_status
         sl_alarms_clear(t, SL_ALARM_CERT_EXPIRING, NULL);
     if (status.is_mass_expiry)
         sl_alarms_raise(t, SL_ALARM_MASS_EXPIRY, "", 0,
-                        "correct this machine's clock, or renew the certificates of all members",
+                        "correct this host's clock, or renew the certificates of all members",
                         "most members' certificates appear expired, so expiry is not enforced");
     else
         sl_alarms_clear(t, SL_ALARM_MASS_EXPIRY, NULL);

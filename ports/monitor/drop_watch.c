@@ -64,71 +64,66 @@ struct rule {
     const char *text, *advice; /* NULL: the drop raises no alarm */
 };
 
-#define TABLE_FULL_TEXT   "the member table is full, new members are refused"
-#define TABLE_FULL_ADVICE "raise protocol.max_members on all nodes, and restart them one by one"
+#define TABLE_FULL_TEXT   "the member table is full, so new members are rejected"
+#define TABLE_FULL_ADVICE "raise protocol.max_members on every node with a rolling restart"
 
 static const struct rule rules[SL_DROP_COUNT] = {
-    [SL_DROP_CLUSTER_MISMATCH] =
-        {SL_ALARM_CLUSTER_MISMATCH, false, "",
-         "frames of a cluster with another name come in and are refused",
-         "compare cluster.name there and here; if that node belongs to "
-         "another cluster, correct its seeds (join.seeds); then restart it"},
+    [SL_DROP_CLUSTER_MISMATCH] = {SL_ALARM_CLUSTER_MISMATCH, false, "",
+                                  "dropping packets from a cluster with a different name",
+                                  "compare cluster.name on both nodes; if the sender belongs to "
+                                  "another cluster, correct its join.seeds; then restart it"},
     [SL_DROP_UNENCRYPTED] = {SL_ALARM_ENCRYPTION_MISMATCH, false, "",
-                             "frames in the clear come in and are refused",
-                             "the node there has security.encryption = off: set it to on, copy a "
+                             "dropping unencrypted packets",
+                             "the sender has security.encryption = off; turn encryption on, copy a "
                              "member's key file to it, and restart it"},
-    [SL_DROP_KEY_UNKNOWN] =
-        {SL_ALARM_KEY_UNKNOWN, false, "", "frames come in under a key that this node does not have",
-         "if that is a member that missed a change of keys, give it a member's key file; if it is "
-         "this node, do that here. Anybody can send such frames"},
+    [SL_DROP_KEY_UNKNOWN] = {SL_ALARM_KEY_UNKNOWN, false, "",
+                             "dropping packets encrypted with an unknown key",
+                             "if the sender or this node missed a key rotation, copy a current key "
+                             "file to it; note that any host can send such packets"},
     /* A bit may change on any link. */
     [SL_DROP_AUTH_FAILED] =
         {SL_ALARM_AUTH_FAILED, true, "",
-         "frames come in that no member sealed, or that were damaged on the way",
-         "see which program sends them there (`ss -uapn`), and end it; if none "
-         "does, a device on the way damages packets, or another host uses that "
-         "address"},
-    [SL_DROP_CLAIM_UNSIGNED] =
-        {SL_ALARM_SIGNING_INCOMPLETE, false, "others",
-         "the members that answer do not sign what they say, so this node "
-         "refuses it, and stays alone",
-         "set security.signing = permissive on this node and restart it, and "
-         "then on each of the others"},
-    [SL_DROP_GRO_COALESCED] = {SL_ALARM_GRO_ENABLED, false, "way",
-                               "a kernel on the way merges UDP frames, and merged ones are lost",
-                               "on the host whose card receives the frames for this machine, run "
-                               "`ethtool -K CARD rx-udp-gro-forwarding off rx-gro-list off`"},
+         "dropping forged or corrupted packets that fail authentication",
+         "find the sending program on that host (`ss -uapn`) and stop it; if there is none, a "
+         "device on the path is corrupting packets or another host is using that address"},
+    [SL_DROP_CLAIM_UNSIGNED] = {SL_ALARM_SIGNING_INCOMPLETE, false, "others",
+                                "this node cannot join because it requires signatures and the "
+                                "responding members do not sign",
+                                "set security.signing = permissive on this node and restart it, "
+                                "then do the same on each of the others"},
+    [SL_DROP_GRO_COALESCED] =
+        {SL_ALARM_GRO_ENABLED, false, "way",
+         "GRO on the path is coalescing UDP packets, and the node drops coalesced packets",
+         "on the host whose NIC receives this node's packets, run `ethtool -K INTERFACE "
+         "rx-udp-gro-forwarding off rx-gro-list off`"},
     /* A frame that this node sent before its restart may arrive late. */
-    [SL_DROP_DUPLICATE_NODE] =
-        {SL_ALARM_ADDRESS_CONFLICT, true, "twin",
-         "another node with this node's name sends from this node's own address",
-         "a cloned machine? give one of the two an address, a MAC address and a "
-         "node.name of its own"},
+    [SL_DROP_DUPLICATE_NODE] = {SL_ALARM_ADDRESS_CONFLICT, true, "twin",
+                                "another node is using both this node's name and its address",
+                                "if one host is a clone of the other, give it a unique IP address, "
+                                "MAC address, and node.name"},
     [SL_DROP_MEMBER_LIMIT] = {SL_ALARM_MEMBER_LIMIT, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
     /* A cold record may be free a moment later. */
     [SL_DROP_MEMBER_RECORDS_FULL] = {SL_ALARM_MEMBER_LIMIT, true, "", TABLE_FULL_TEXT,
                                      TABLE_FULL_ADVICE},
     [SL_DROP_STATE_FULL] =
         {SL_ALARM_STATE_FULL, false, "",
-         "keys, events or facts find no room at this node, so it may miss them",
-         "`starling members` shows whose (REFUSED); write less, or raise max_events, kv_max_keys, "
-         "kv_max_bytes, kv_max_member_keys, kv_max_member_bytes or max_policy_records in "
-         "[protocol] on all "
-         "nodes, and restart them one by one"},
+         "this node reached a storage limit and is rejecting keys, events, or policy records",
+         "`starling members` shows the affected members; write less, or raise max_events, "
+         "kv_max_keys, kv_max_bytes, kv_max_member_keys, kv_max_member_bytes or max_policy_records "
+         "in [protocol] on every node with a rolling restart"},
     [SL_DROP_MESSAGE_RATE] = {SL_ALARM_MESSAGES_DROPPED, false, "",
                               "received messages exceed the bandwidth limit and are dropped",
                               "send fewer messages to this node, or raise its "
                               "protocol.message_bandwidth_limit and restart it"},
     [SL_DROP_BANDWIDTH_LIMIT] =
-        {SL_ALARM_BANDWIDTH_LIMITED, false, "",
-         "frames are held back, because the byte cap is reached",
-         "see which class fills it (`starling stats`); if this lasts, raise "
-         "protocol.bandwidth_limit on all nodes, and restart them one by one"},
+        {SL_ALARM_BANDWIDTH_LIMITED, false, "", "packets are being delayed by the bandwidth limit",
+         "find the busiest traffic class with `starling stats`; if this persists, raise "
+         "protocol.bandwidth_limit on every node with a rolling restart"},
 };
 
 static const struct rule rule_in_clear = {
     SL_ALARM_KEY_UNKNOWN, false, "",
-    "sealed frames come in and are refused, because security.encryption is off",
+    "dropping encrypted packets because security.encryption is off",
     "copy a member's key file to this node, set security.encryption = on, and restart it"};
 
 static bool is_loss(enum sl_drop reason)
@@ -199,9 +194,10 @@ static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_dr
     }
     if (is_loss(reason))
         sl_alarms_raise(t, SL_ALARM_OVERLOAD, sl_drop_name(reason), LOSS_NS,
-                        "run `starling doctor`; give the node CPUs of its own (workers.cpus), or "
+                        "run `starling doctor`; give the node dedicated CPUs (workers.cpus) or "
                         "more workers (workers.count)",
-                        "frames are lost in this node: %s", sl_drop_text(reason));
+                        "this node cannot keep up and is dropping packets: %s",
+                        sl_drop_text(reason));
     else if (rule->text != NULL && (lasts || !rule->must_last))
         sl_alarms_raise(t, rule->kind, rule->subject,
                         reason == SL_DROP_BANDWIDTH_LIMIT ? LOSS_NS : w->refused_ns, rule->advice,
@@ -220,11 +216,12 @@ static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t cou
     write_sender(sender, &w->senders[reason]);
     if (w->logged[reason] == 0)
         sl_log_event_line(level, &event,
-                          "frames dropped: %s (%s), %" PRIu64 " so far%s; further ones are "
-                          "counted",
+                          "packets dropped: %s (%s), %" PRIu64
+                          " so far%s; further drops are summarized",
                           sl_drop_name(reason), sl_drop_text(reason), count, sender);
     else
-        sl_log_event_line(level, &event, "frames dropped: %s, %" PRIu64 " more, %" PRIu64 " in all",
+        sl_log_event_line(level, &event,
+                          "packets dropped: %s, %" PRIu64 " more, %" PRIu64 " in total",
                           sl_drop_name(reason), more, count);
     w->logged[reason] = count;
     w->due_ns[reason] = now_ns + SL_DROP_WATCH_AGAIN_NS;

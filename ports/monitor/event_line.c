@@ -50,7 +50,7 @@ static void put_alive(struct sl_event_line *line, const struct sl_feed_event *e)
     else if (same_life)
         put(line, SL_LOG_INFO, "member '%s' is alive: it refuted the suspicion", e->name);
     else
-        put(line, SL_LOG_NOTICE, "member '%s' is alive: it has started again", e->name);
+        put(line, SL_LOG_NOTICE, "member '%s' is alive: it restarted", e->name);
 }
 
 static void put_accused(struct sl_event_line *line, enum sl_log_level level,
@@ -70,47 +70,48 @@ static void put_rival(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     if (e->id == 0)
         put(line, SL_LOG_NOTICE,
-            "the host with MAC address %s claims the address of another host, %s; the one known "
-            "before is kept while it answers",
+            "the host with MAC address %s claims another host's address, %s; keeping the existing "
+            "entry while that host responds",
             e->name, sl_endpoint_text(&e->endpoint).text);
 }
 
 static void put_refuted(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     put(line, SL_LOG_WARNING,
-        "other members declared this node %s, and it has refuted that; if this happens again, look "
-        "at its load, its link and `starling stats`",
+        "this node refuted a report that it was %s; if this recurs, check its load, its link, and "
+        "`starling stats`",
         sl_word_status(e->previous_word) == SL_SUSPECT ? "suspect" : "gone");
 }
 
 static void put_key_refused(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     put(line, SL_LOG_WARNING,
-        "a node at %s claims to be member '%s', but has another key: its claims are refused; "
-        "a member that has a new key needs certificates, or must wait until it is forgotten",
+        "rejecting a node at %s that claims to be member '%s' with a different signing key; to "
+        "change a member's key, use certificates or wait until its old entry is reaped",
         sl_endpoint_text(&e->endpoint).text, e->name);
 }
 
 static void put_degraded(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     bool is_lossy = strcmp(e->detail, "loss") == 0;
-    put(line, SL_LOG_WARNING, "the path to neighbour '%s' %s; `starling neighbors` shows figures",
-        e->name, is_lossy ? "loses frames" : "has become slow");
+    put(line, SL_LOG_WARNING, "the path to neighbor '%s' %s; run `starling neighbors` for details",
+        e->name, is_lossy ? "is losing packets" : "has high latency");
 }
 
 /* The event has a name only if gossip decides the session. */
 static const char *explain_bfd(const struct sl_feed_event *e)
 {
     if (strcmp(e->detail, "admin-down") == 0)
-        return "it is switched off here";
+        return "the session is administratively down on this node";
     if (strcmp(e->detail, "neighbor-admin-down") == 0)
-        return "it has switched its session off";
+        return "the session is administratively down on the peer";
     if (e->name[0] != '\0')
-        return "it is no live member that this node reaches";
+        return "the peer is not a live, reachable member";
     if (strcmp(e->detail, "echo-failed") == 0)
-        return "it no longer returns this node's echo packets";
-    return strcmp(e->detail, "control-expiry") == 0 ? "nothing came from it for the detection time"
-                                                    : "it does not receive this node's packets";
+        return "the peer stopped returning echo packets";
+    return strcmp(e->detail, "control-expiry") == 0
+               ? "the detection time expired"
+               : "the peer is not receiving this node's packets";
 }
 
 static void put_bfd(struct sl_event_line *line, const struct sl_feed_event *e)
@@ -126,22 +127,22 @@ static void put_owner(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     const char *why = (const char *)e->payload;
     if (e->type == SL_EVENT_VIP_ACQUIRED)
-        put(line, SL_LOG_NOTICE, "this node serves group '%s' now (%.20s)", e->detail, why);
+        put(line, SL_LOG_NOTICE, "this node acquired group '%s' (%.20s)", e->detail, why);
     else if (e->type == SL_EVENT_VIP_RELEASED)
-        put(line, SL_LOG_NOTICE, "this node no longer serves group '%s' (%.20s)", e->detail, why);
+        put(line, SL_LOG_NOTICE, "this node released group '%s' (%.20s)", e->detail, why);
     else
-        put(line, SL_LOG_NOTICE, "member '%s' has group '%s' now", e->name, e->detail);
+        put(line, SL_LOG_NOTICE, "member '%s' now owns group '%s'", e->name, e->detail);
 }
 
 static void put_path(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
     if (e->type == SL_EVENT_PATH_UP)
-        put(line, SL_LOG_NOTICE, "member '%s' answers in plane %s again", e->name, e->detail);
+        put(line, SL_LOG_NOTICE, "member '%s' is responding in plane %s again", e->name, e->detail);
     else
         put(line, SL_LOG_WARNING,
-            "member '%s' does not answer in plane %s, at %s, but in the other one; see its cable "
-            "and switch port there",
+            "member '%s' is not responding in plane %s at %s, but is reachable in the other plane; "
+            "check its cable and switch port",
             e->name, e->detail, at.text);
 }
 
@@ -203,7 +204,7 @@ static bool put_member(struct sl_event_line *line, const struct sl_feed_event *e
         put(line, SL_LOG_INFO, "member '%s' has a new incarnation", e->name);
         return true;
     case SL_EVENT_MEMBER_REAPED:
-        put(line, SL_LOG_INFO, "member '%s' is forgotten", e->name);
+        put(line, SL_LOG_INFO, "member '%s' was reaped", e->name);
         return true;
     default:
         return false;
@@ -220,16 +221,16 @@ static bool put_identity(struct sl_event_line *line, const struct sl_feed_event 
         put_key_refused(line, e);
         return true;
     case SL_EVENT_REVOKED:
-        put(line, SL_LOG_WARNING, "the authority has revoked member '%s': all members refuse it",
+        put(line, SL_LOG_WARNING, "the authority has revoked member '%s': all members reject it",
             e->name);
         return true;
     case SL_EVENT_UNREVOKED:
-        put(line, SL_LOG_NOTICE, "the authority allows member '%s' again", e->name);
+        put(line, SL_LOG_NOTICE, "the authority lifted the revocation of member '%s'", e->name);
         return true;
     case SL_EVENT_NAME_IN_USE:
         put(line, SL_LOG_ERROR,
-            "another node was first to use the name '%s', at %s: this one waits until that one is "
-            "gone, and then joins; or give it a name of its own (node.name)",
+            "the name '%s' is already in use at %s; this node will join once that node is gone, or "
+            "you can give it a unique node.name",
             e->name, sl_endpoint_text(&e->endpoint).text);
         return true;
     case SL_EVENT_ADDRESS_CONFLICT:
@@ -244,16 +245,16 @@ static bool put_neighbour(struct sl_event_line *line, const struct sl_feed_event
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_NEIGHBOR_DOWN:
-        put(line, SL_LOG_WARNING, "neighbour '%s' does not answer", e->name);
+        put(line, SL_LOG_WARNING, "neighbor '%s' is down", e->name);
         return true;
     case SL_EVENT_NEIGHBOR_UP:
-        put(line, SL_LOG_NOTICE, "neighbour '%s' answers", e->name);
+        put(line, SL_LOG_NOTICE, "neighbor '%s' is up", e->name);
         return true;
     case SL_EVENT_NEIGHBOR_DEGRADED:
         put_degraded(line, e);
         return true;
     case SL_EVENT_NEIGHBOR_OK:
-        put(line, SL_LOG_NOTICE, "the path to neighbour '%s' is good again", e->name);
+        put(line, SL_LOG_NOTICE, "the path to neighbor '%s' has recovered", e->name);
         return true;
     case SL_EVENT_PATH_DOWN:
     case SL_EVENT_PATH_UP:
@@ -277,22 +278,22 @@ static bool put_service(struct sl_event_line *line, const struct sl_feed_event *
         put_owner(line, e);
         return true;
     case SL_EVENT_DRAIN_CHANGED:
-        put(line, SL_LOG_NOTICE, "member '%s' announces: %s", e->name, e->detail);
+        put(line, SL_LOG_NOTICE, "member '%s' changed its state to %s", e->name, e->detail);
         return true;
     case SL_EVENT_MEMBER_UP:
-        put(line, SL_LOG_INFO, "member '%s' may get traffic", e->name);
+        put(line, SL_LOG_INFO, "member '%s' is up and can receive traffic", e->name);
         return true;
     case SL_EVENT_MEMBER_DOWN:
-        put(line, SL_LOG_INFO, "member '%s' may get no traffic", e->name);
+        put(line, SL_LOG_INFO, "member '%s' is down and should not receive traffic", e->name);
         return true;
     case SL_EVENT_UP_SET_CHANGED:
-        put(line, SL_LOG_INFO, "traffic may go to other members than before: %s", e->detail);
+        put(line, SL_LOG_INFO, "the set of members that are up has changed: %s", e->detail);
         return true;
     case SL_EVENT_MESSAGE:
         put(line, SL_LOG_INFO, "message from '%s'", e->name);
         return true;
     case SL_EVENT_USER:
-        put(line, SL_LOG_INFO, "event '%s' by '%s'", e->detail, e->name);
+        put(line, SL_LOG_INFO, "event '%s' from '%s'", e->detail, e->name);
         return true;
     default:
         return false;
@@ -319,26 +320,25 @@ void sl_event_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_NAME_CONFLICT:
     case SL_EVENT_NAME_IN_USE:
-        sl_alarms_raise(t, SL_ALARM_NAME_CONFLICT, "", CONFLICT_NS,
-                        "give one of the two a name of its own (node.name)",
-                        "another node uses this node's name at %s",
-                        sl_endpoint_text(&e->endpoint).text);
+        sl_alarms_raise(
+            t, SL_ALARM_NAME_CONFLICT, "", CONFLICT_NS, "give one of the nodes a unique node.name",
+            "another node is using this node's name at %s", sl_endpoint_text(&e->endpoint).text);
         break;
     case SL_EVENT_SELF_JOINED:
         sl_alarms_clear(t, SL_ALARM_NAME_CONFLICT, "");
         break;
     case SL_EVENT_ZONE_UNREACHABLE:
         sl_alarms_raise(t, SL_ALARM_ZONE_UNREACHABLE, e->name, 0,
-                        "see whether the zone has power and a route to this node",
-                        "nobody in zone '%s' answers", e->name);
+                        "check that the zone has power and a route to this node",
+                        "no member of zone '%s' is responding", e->name);
         break;
     case SL_EVENT_ZONE_REACHABLE:
         sl_alarms_clear(t, SL_ALARM_ZONE_UNREACHABLE, e->name);
         break;
     case SL_EVENT_PLANE_DOWN:
         sl_alarms_raise(t, SL_ALARM_PLANE_DOWN, e->detail, 0,
-                        "see this node's cable in that plane, and the plane's switches; "
-                        "`starling members --paths` shows each path",
+                        "check this node's cable and the switches in that plane; `starling members "
+                        "--paths` shows each path",
                         "plane %s is down, so this node depends on its other plane", e->detail);
         break;
     case SL_EVENT_PLANE_UP:
@@ -347,9 +347,9 @@ void sl_event_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
     case SL_EVENT_PMTU_REDUCED:
         sl_alarms_raise(
             t, SL_ALARM_PMTU_REDUCED, zone_name(e), 0,
-            "repair the path; or lower protocol.max_udp_payload on all nodes to the pmtu_bytes of "
-            "`starling stats`, and restart them one by one",
-            "long frames to zone '%s' are lost on the way, so only short ones are sent there",
+            "fix the path MTU, or lower protocol.max_udp_payload to the pmtu_bytes value in "
+            "`starling stats` on every node with a rolling restart",
+            "large packets to zone '%s' are being lost, so this node is sending smaller ones",
             zone_name(e));
         break;
     case SL_EVENT_PMTU_RESTORED:

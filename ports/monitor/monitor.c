@@ -79,8 +79,8 @@ void sl_monitor_report_key_file(struct sl_alarms *alarms, const char *error)
         sl_alarms_clear(alarms, SL_ALARM_KEY_FILE_INVALID, NULL);
     else
         sl_alarms_raise(alarms, SL_ALARM_KEY_FILE_INVALID, "", 0,
-                        "repair the file, or copy a member's over it; until then this node keeps "
-                        "its keys, but could not start again",
+                        "fix the file or replace it with a member's copy; until then, this node "
+                        "keeps its current keys but cannot restart",
                         "%s", error);
 }
 
@@ -99,6 +99,6 @@ void sl_monitor_report_pools(struct sl_alarms *alarms, uint32_t outgrown_count)
 void sl_monitor_report_failure(struct sl_alarms *alarms, const char *reason)
 {
     sl_alarms_raise(alarms, SL_ALARM_NODE_FAILED, "", 0,
-                    "the program goes on with the members that it knew; restart it soon",
-                    "this node is switched off: %.200s", reason);
+                    "restart the application soon; it is running with an outdated member list",
+                    "this node has stopped after a fatal error: %.200s", reason);
 }

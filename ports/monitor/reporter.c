@@ -171,10 +171,12 @@ void sl_reporter_poll_events(struct sl_reporter *r, uint64_t now_ns)
 static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info,
                         const struct sl_node_stats *stats)
 {
-    char advice[200] = "see this node's switch, VLAN and firewall, and whether the others run";
+    char advice[200] =
+        "check this node's switch, VLAN, and firewall, and that the other members are running";
     if (stats->keys.used != 0) /* members do not answer frames under a key that they lack */
         snprintf(advice + strlen(advice), sizeof(advice) - strlen(advice),
-                 " and still have key %04x (`starling keyring` there); if not, copy their key file",
+                 " and still have key %04x (run `starling keyring` on them); if not, copy their "
+                 "key file",
                  (unsigned)stats->keys.used);
     bool lost = info->members_by_status[SL_DEAD] > 0 || r->alone;
     uint32_t live = sl_node_live_count(info);
@@ -184,7 +186,7 @@ static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info,
         sl_alarms_clear(&r->alarms, SL_ALARM_ISOLATED, NULL);
     else if (!sl_alarms_has_no_link(&r->alarms))
         sl_alarms_raise(&r->alarms, SL_ALARM_ISOLATED, "", 0, advice,
-                        "no other member answers this node");
+                        "no other member responds to this node");
     if (sl_alarms_has(&r->alarms, SL_ALARM_ISOLATED))
         sl_alarms_clear(&r->alarms, SL_ALARM_BANDWIDTH_LIMITED, NULL); /* only a consequence */
 }
@@ -204,8 +206,8 @@ static void report_reachability(struct sl_reporter *r, const struct sl_node_stat
              "this node",
              at->port);
     sl_alarms_raise(&r->alarms, SL_ALARM_INBOUND_BLOCKED, "", 0, advice,
-                    "members answer this node, but none of their probes reaches it at %s: they "
-                    "see another address, or a firewall blocks incoming UDP",
+                    "members reply to this node, but their probes do not reach it at %s: either it "
+                    "is behind NAT or a firewall blocks inbound UDP",
                     sl_endpoint_text(at).text);
 }
 
@@ -215,10 +217,9 @@ static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)
     if (r->long_gaps >= GAP_LOOKS)
         sl_alarms_raise(
             &r->alarms, SL_ALARM_STATE_THROTTLED, "", GAP_LASTS_NS,
-            "write less often or shorter values; or raise protocol.bandwidth_limit on all "
-            "nodes, and restart them one by one",
-            "the members write more than the byte cap carries, so changes of their "
-            "keys arrive late");
+            "write less often, use smaller values, or raise protocol.bandwidth_limit on every node "
+            "with a rolling restart",
+            "key updates are delayed because members write faster than the bandwidth limit allows");
 }
 
 void sl_reporter_note_overdue(struct sl_reporter *r, const char *names)
@@ -228,9 +229,9 @@ void sl_reporter_note_overdue(struct sl_reporter *r, const char *names)
     else
         sl_alarms_raise(
             &r->alarms, SL_ALARM_TAGS_MISSING, "", 0,
-            "see `starling health` there, and whether this node has the alarm state-full; a "
-            "restart of such a member sends its tags anew",
-            "members get no traffic from this node, because their tags have not arrived: %s",
+            "run `starling health` on those members, and check this node for the state-full alarm; "
+            "restarting a member resends its tags",
+            "members receive no traffic from this node because their tags have not arrived: %s",
             names);
 }
 
@@ -256,8 +257,8 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
     }
     if (!sl_log_recover() || lost != r->log_lost)
         sl_alarms_raise(&r->alarms, SL_ALARM_LOGS_DROPPED, "", LOG_LOST_NS,
-                        "see whether the program that reads stderr still runs",
-                        "lines of log are lost, because stderr does not take them");
+                        "check that the program that reads stderr is still running",
+                        "log messages are being dropped because stderr is blocked");
     r->log_lost = lost;
 }
 
@@ -268,9 +269,9 @@ static void watch_clock(struct sl_reporter *r, uint64_t time_ns)
     if (now_s >= SL_GENERATION_EPOCH_S && now_s <= SL_GENERATION_START_MAX)
         sl_alarms_clear(&r->alarms, SL_ALARM_CLOCK_INVALID, NULL);
     else
-        sl_alarms_raise(&r->alarms, SL_ALARM_CLOCK_INVALID, "", 0, "set it (NTP, timedatectl)",
-                        "the clock of this host is decades off, and with it the times of log and "
-                        "events");
+        sl_alarms_raise(
+            &r->alarms, SL_ALARM_CLOCK_INVALID, "", 0, "set the clock with NTP or timedatectl",
+            "the system clock is wrong by decades, so log and event timestamps are wrong too");
 }
 
 void sl_reporter_poll(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)

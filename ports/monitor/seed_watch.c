@@ -60,8 +60,9 @@ __attribute__((format(printf, 3, 4))) static void say(struct sl_seed_verdict *v,
 
 static void say_unresolved(struct sl_seed_verdict *v, const struct sl_seed_state *s)
 {
-    say(v, "correct [join] seeds or the DNS; this node keeps trying", "cannot be resolved%s: %s",
-        s->count > 0 ? " again, its former addresses are kept" : "", gai_strerror(s->error));
+    say(v, "correct join.seeds or the DNS record; this node keeps retrying",
+        "cannot be resolved%s: %s", s->count > 0 ? " again (keeping its previous addresses)" : "",
+        gai_strerror(s->error));
 }
 
 static void say_useless(struct sl_seed_verdict *v, const struct sl_seed_state *s,
@@ -71,12 +72,14 @@ static void say_useless(struct sl_seed_verdict *v, const struct sl_seed_state *s
     if (v->is_self)
         say(v, "add another member to [join] seeds", "is this node itself");
     else if (uses->loopback > 0)
-        say(v, "correct /etc/hosts or the DNS: no other node is reached there",
+        say(v, "correct /etc/hosts or the DNS record so that it points to the seed",
             "is the loopback address %s", sl_endpoint_text(&uses->at_loopback).text);
     else if (s->v4 > 0)
-        say(v, "set port.address, or take another seed", "has only IPv4, and this node has none");
+        say(v, "set port.address, or use a different seed",
+            "has only an IPv4 address, and this node has none");
     else
-        say(v, "set port.address6, or take another seed", "has only IPv6, and this node has none");
+        say(v, "set port.address6, or use a different seed",
+            "has only an IPv6 address, and this node has none");
 }
 
 struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
@@ -97,12 +100,13 @@ struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
     if (s->error != 0)
         say_unresolved(&v, s);
     else if (v.state == SL_NODE_SEED_LOOKING_UP)
-        say(&v, "see whether the DNS answers", "is being looked up");
+        say(&v, "check that the DNS server is responding", "is being resolved");
     else if (v.state == SL_NODE_SEED_LEFT_OUT)
         say_useless(&v, s, &uses);
     else if (!sl_endpoint_is_set(&uses.asked) && sl_endpoint_is_set(&uses.beyond))
-        say(&v, "set port.gateway (port.gateway6) to the router of this node's link",
-            "is in another network (%s); no gateway is set", sl_endpoint_text(&uses.beyond).text);
+        say(&v, "set port.gateway (port.gateway6) to this subnet's router",
+            "is on a different subnet (%s); no gateway is set",
+            sl_endpoint_text(&uses.beyond).text);
     return v;
 }
 
@@ -120,20 +124,21 @@ static void raise_silent(const struct sl_seed_watch *w, struct sl_alarms *t,
     if (w->key_id != 0)
         snprintf(key, sizeof(key), "the same key file (key %04x)", w->key_id);
     snprintf(advice, sizeof(advice),
-             "see whether a member runs there, with cluster.name = %.63s and %.30s, and whether "
-             "VLAN, route and firewall let UDP port %u through",
+             "check that the seed is running with cluster.name = %.63s and %.30s, and that the "
+             "VLAN, routes, and firewall allow UDP port %u",
              w->network.config->cluster_name, key, at->port);
     sl_alarms_raise(t, SL_ALARM_SEED_UNREACHABLE, s->text, 0, advice,
-                    "'%.100s' does not answer at %s%s", s->text, sl_endpoint_text(at).text,
-                    w->gets_own_frames ? ", or leads to this node itself" : "");
+                    "'%.100s' is not responding at %s%s", s->text, sl_endpoint_text(at).text,
+                    w->gets_own_frames ? ", or points back to this node" : "");
 }
 
 static void raise_loop(struct sl_alarms *t, const struct sl_seed_state *s)
 {
     sl_alarms_raise(t, SL_ALARM_SEED_UNREACHABLE, s->text, 0,
-                    "put members' own addresses into [join] seeds, not a balanced one; in "
+                    "list member addresses in join.seeds instead of a load balancer; in "
                     "Kubernetes, use a headless Service",
-                    "'%.100s' leads to this node itself: its own frames come back", s->text);
+                    "'%.100s' points back to this node, which is receiving its own packets",
+                    s->text);
 }
 
 /* A name that does not resolve is always an alarm, other reasons only while this node waits for a
@@ -204,14 +209,14 @@ void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_alarms *t, enum sl_ph
 {
     bool waits = has_waited(w, t, phase, count, now_ns);
     if (w->has_key_mismatch)
-        sl_alarms_raise(t, SL_ALARM_NOT_JOINED, "", 0, "copy the key file from a running member",
-                        "key mismatch: a seed sends packets under a key that this node lacks");
+        sl_alarms_raise(
+            t, SL_ALARM_NOT_JOINED, "", 0, "copy the key file from a running member",
+            "key mismatch: a seed encrypts its packets with a key that this node does not have");
     else if (waits && phase != SL_PHASE_MEMBER)
         sl_alarms_raise(t, SL_ALARM_NOT_JOINED, "", 0,
-                        w->is_manual
-                            ? MANUAL_JOIN_ADVICE
-                            : "see each seed's reason in the alarms named seed-unreachable",
-                        "this node has not joined: no seed answers");
+                        w->is_manual ? MANUAL_JOIN_ADVICE
+                                     : "the seed-unreachable alarms give the reason for each seed",
+                        "this node has not joined: no seed is responding");
     else
         sl_alarms_clear(t, SL_ALARM_NOT_JOINED, NULL);
     forget_others(t, states, count);

@@ -8,7 +8,7 @@ static const struct {
 } settings[SL_SETUP_KEYS] = {
     [SL_SETUP_PROFILE] = {"cluster.profile", "healthy members may be declared dead"},
     [SL_SETUP_MAX_PAUSE] = {"protocol.max_pause", "only the shorter pause is tolerated"},
-    [SL_SETUP_FRAME_BYTES] = {"protocol.max_udp_payload", "long values may not reach all members"},
+    [SL_SETUP_FRAME_BYTES] = {"protocol.max_udp_payload", "large values may not reach all members"},
 };
 
 bool sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_note *own,
@@ -35,8 +35,8 @@ void sl_setup_watch_report(const struct sl_setup_watch *w, struct sl_alarms *ala
             sl_alarms_clear(alarms, SL_ALARM_CONFIG_MISMATCH, settings[key].key);
         else
             sl_alarms_raise(alarms, SL_ALARM_CONFIG_MISMATCH, settings[key].key, 0,
-                            "give this key the same value at all nodes, and restart those that "
-                            "you changed, one by one",
+                            "set this option to the same value on every node, and restart the "
+                            "changed nodes one at a time",
                             "member '%s' and this node differ in %s, so %s", w->names[key],
                             settings[key].key, settings[key].harm);
     }

@@ -31,15 +31,15 @@ static void advise(char *out, size_t bytes, const struct sl_signing_survey *s, b
     if (s->unsigned_count > 0)
         snprintf(out, bytes,
                  "set security.signing = permissive on %s%s, and restart it; in %" PRIu64
-                 " min this node refuses what is not signed",
+                 " min this node will reject unsigned claims",
                  s->unsigned_name, s->unsigned_count > 1 ? " and others" : "", left_min);
     else if (is_settled_now)
         snprintf(out, bytes,
-                 "all members sign: set security.signing = on, one node at a time, and "
-                 "restart it; this ends by itself in %" PRIu64 " min",
+                 "all members sign: set security.signing = on everywhere with a rolling restart; "
+                 "permissive mode ends automatically in %" PRIu64 " min",
                  left_min);
     else
-        snprintf(out, bytes, "wait: members are passing on what they signed");
+        snprintf(out, bytes, "wait for the members' signed claims to propagate");
 }
 
 bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_alarms *t,
@@ -54,8 +54,8 @@ bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_alarms *t,
         return false;
     }
     advise(advice, sizeof(advice), s, is_settled(w, t->now_ns, s), lasts_ns - lasted_ns);
-    sl_alarms_raise(t, SL_ALARM_SIGNING_INCOMPLETE, "", 0, advice,
-                    "unsigned claims are accepted, so whoever has the cluster's key can speak "
-                    "for every member");
+    sl_alarms_raise(
+        t, SL_ALARM_SIGNING_INCOMPLETE, "", 0, advice,
+        "unsigned claims are accepted, so anyone with the cluster key can impersonate any member");
     return true;
 }

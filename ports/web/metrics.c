@@ -225,14 +225,12 @@ static void put_gauge(struct output *out, const char *family, const char *unit, 
 static void put_members(struct output *out, const struct sl_node_info *info)
 {
     for (uint32_t i = 0; i < SL_STATUS_COUNT; i++) {
-        put_head(
-            out, "starling_members", "gauge", "",
-            "members that this node knows, by status; traffic may go to alive and suspect ones");
+        put_head(out, "starling_members", "gauge", "",
+                 "known members by status; alive and suspect members receive traffic");
         put_label("starling_members{", "status", sl_member_status_name(i));
         printf("} %" PRIu32 "\n", info->members_by_status[i]);
     }
-    put_gauge(out, "starling_members_limit", "", "members that this node has room for",
-              info->max_members);
+    put_gauge(out, "starling_members_limit", "", "capacity of the member table", info->max_members);
 }
 
 static uint32_t count_alarms(const struct sl_node_info *info, const char *kind)
@@ -246,7 +244,7 @@ static uint32_t count_alarms(const struct sl_node_info *info, const char *kind)
 static void put_alarm(struct output *out, const char *kind, uint32_t count)
 {
     put_head(out, "starling_alarms", "gauge", "",
-             "problems that `starling info` explains, by kind");
+             "active alarms by kind; run `starling info` for details");
     put_label("starling_alarms{", "kind", kind);
     printf("} %" PRIu32 "\n", count);
 }
@@ -275,9 +273,9 @@ static void put_alarms(struct output *out, const struct sl_node_info *info)
 static void put_node(struct output *out, const struct sl_node_info *info)
 {
     if (out->is_openmetrics)
-        put_head(out, "starling_node", "info", "", "this node");
+        put_head(out, "starling_node", "info", "", "identity and version of this node");
     else
-        put_head(out, "starling_node_info", "gauge", "", "this node");
+        put_head(out, "starling_node_info", "gauge", "", "identity and version of this node");
     put_label("starling_node_info{", "cluster", info->cluster);
     put_label(",", "name", info->self.name);
     put_label(",", "zone", info->self.zone);
@@ -295,7 +293,7 @@ static void put_owners(struct output *out, const json_t *owners)
     for (size_t i = 0; i < json_array_size(owners); i++) {
         const json_t *group = json_array_get(owners, i);
         put_head(out, "starling_vip_owned", "gauge", "",
-                 "1 if this node serves the group; the sum over all nodes should be 1");
+                 "1 if this node owns the VIP group; the sum over all nodes should be 1");
         put_label("starling_vip_owned{", "group", sl_json_text(group, "group"));
         printf("} %d\n", sl_json_flag(group, "active"));
     }

@@ -114,7 +114,7 @@ TEST_F(EtcdOutage, AStoreFromAnOldCopyTakesNothingBack)
     EXPECT_TRUE(reader.hears(owner.revision(3)));
     reader.knows(owner.revision(3), 3); /* as the other members do */
     list_again(etcd);
-    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_LOST, "has 2 signed facts, and there were 3"));
+    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_LOST, "has 2 signed records, but previously had 3"));
     owner.revoke("n2");
     list_again(etcd);
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_LOST));
@@ -133,7 +133,7 @@ TEST_F(EtcdOutage, AStoreThatLacksFactsIsNoticedByNewReadersAndStillAnswers)
     owner.revoke("n2");
     etcd.remove("/starling/murmuration/facts/member/n2");
     Follower later(owner.store);
-    EXPECT_TRUE(later.suffers(SL_AUTHORITY_LOST, "says that there is a revision"));
+    EXPECT_TRUE(later.suffers(SL_AUTHORITY_LOST, "store reports revision"));
     EXPECT_TRUE(later.is_complete(owner.revision(2)));
     owner.revoke("n2");
     EXPECT_TRUE(later.hears(owner.revision(3)));
@@ -155,7 +155,7 @@ TEST_F(EtcdOutage, ServersOfDifferentClustersAreAnAlarmUntilThoseOfOneAreNamed)
     size_t first =
         etcds[1].place().find(reader.facts[0].key + sizeof("member/n") - 1) != std::string::npos;
     etcds[first].server().kill();
-    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_APART, "different clusters"));
+    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_APART, "different etcd clusters"));
     EXPECT_EQ(reader.facts.size(), 2u);
     list_again(etcds[!first]);
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_APART)); /* the other one does not answer */

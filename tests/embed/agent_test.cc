@@ -261,8 +261,8 @@ TEST(Agent, SaysWhyItDoesNotJoinAndIsInNoPool)
     ASSERT_EQ(asker.Start(asked.At()), 0);
     ASSERT_EQ(lost.Start("no..name"), 0) << "the C library refuses it without asking DNS";
     EXPECT_EQ(wrong.Wait(), -EHOSTUNREACH);
-    EXPECT_TRUE(strstr(wrong.why, ("does not answer at " + a.At()).c_str())) << wrong.why;
-    EXPECT_TRUE(a.Sees(SL_EVENT_LOG, "a key that this node does not have"));
+    EXPECT_TRUE(strstr(wrong.why, ("is not responding at " + a.At()).c_str())) << wrong.why;
+    EXPECT_TRUE(a.Sees(SL_EVENT_LOG, "encrypted with an unknown key"));
     EXPECT_TRUE(asked.Sees(SL_EVENT_LOG, "not-joined: "));
     EXPECT_EQ(asked.Wait(), -ENOKEY);
     EXPECT_TRUE(lost.Sees(SL_EVENT_LOG, "cannot be resolved"));
@@ -368,7 +368,7 @@ TEST(Agent, FollowsItsKeyFileFromAnyFolderAndSurvivesABadOne)
     dir.write("keys", kOld);
     ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "has changed"));
     dir.write("keys", "nonsense");
-    ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "keeps its keys"));
+    ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "keeps its current keys"));
     EXPECT_NE(AlarmText(a.Node(), "key-file-invalid"), "");
     ASSERT_EQ(b.Start(a.At()), 0);
     EXPECT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));

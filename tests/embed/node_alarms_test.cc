@@ -63,7 +63,7 @@ TEST_F(NodeAlarms, JoiningIsListedAndLoggedUntilASeedReplies)
     EXPECT_NEAR(alarm.since_ns / 1e9, kNowS + 3, 1);
     a.Start();
     ASSERT_TRUE(Becomes(b, "not-joined", false));
-    EXPECT_TRUE(Logs(b, "over (not-joined)"));
+    EXPECT_TRUE(Logs(b, "cleared (not-joined)"));
 }
 
 TEST_F(NodeAlarms, ExpiringCertificateIsReportedUntilRenewed)
@@ -234,7 +234,7 @@ TEST_F(NodeAlarms, MissingVotersRaiseLeaseAlarmsUntilTheyStart)
     ASSERT_NO_FATAL_FAILURE(a.Start());
     for (const char *name : names)
         EXPECT_TRUE(Becomes(a, name, true)) << name;
-    EXPECT_EQ(AlarmText(a.node, "voter-unreachable"), "witness 'b' does not answer");
+    EXPECT_EQ(AlarmText(a.node, "voter-unreachable"), "voter 'b' is not responding");
     b.Start({&a});
     c.Start({&a});
     for (const char *name : names)

@@ -46,7 +46,7 @@ TEST_F(Address, ANodeWhoseAddressIsInUseWaitsAndBothNameTheOther)
         cluster[1]->process().signal(SIGTERM);
         EXPECT_TRUE(await("n3 has the address, and joins",
                           [&] { return cluster[0]->status_of("n3") == "alive"; }));
-        EXPECT_TRUE(said(thief, "over (address-conflict)"));
+        EXPECT_TRUE(said(thief, "cleared (address-conflict)"));
     }
 }
 /* A daemon started by hand beside the running service: both get all frames, under one MAC. */
@@ -62,7 +62,7 @@ TEST_F(Address, ASecondProcessForAnAddressOfTheSameHostEndsAndTheFirstTellsOfIt)
     EXPECT_TRUE(said(twin, "on this host serves 10.77.0.2:7947 already")) << twin.process().err();
     twin.expect_nothing_left();
     EXPECT_TRUE(
-        await("n2 logs it", [&] { return said(*cluster[1], "wanted this node's address"); }));
+        await("n2 logs it", [&] { return said(*cluster[1], "tried to use this node's address"); }));
     EXPECT_NE(cluster[1]->ask({"events", "--json"})->out().find("address-conflict"),
               std::string::npos);
     EXPECT_TRUE(formed(cluster));
@@ -80,8 +80,8 @@ TEST_F(Address, OfTwoHostsWithOneMacAddressTheFirstGoesOnAndBothSayWhy)
     auto changes = cluster[0]->events_about("n2");
     Node clone(net(), 3);
     clone.start({"--node.name=n2", "--port.address=10.77.0.2/24"});
-    EXPECT_TRUE(await("the clone logs it", [&] { return said(clone, "a cloned machine?"); }));
-    EXPECT_TRUE(await("n2 logs it", [&] { return said(*cluster[1], "a cloned machine?"); }));
+    EXPECT_TRUE(await("the clone logs it", [&] { return said(clone, "a clone of the other"); }));
+    EXPECT_TRUE(await("n2 logs it", [&] { return said(*cluster[1], "a clone of the other"); }));
     auto told = cluster[1]->events_about("02:53:4c:00:00:02");
     EXPECT_EQ(told, std::vector<std::string>{"address-conflict"});
     EXPECT_TRUE(formed(cluster));

@@ -76,7 +76,7 @@ TEST_F(Link, DownAndUpIsToldAndNobodyIsAccusedMeanwhile)
     EXPECT_TRUE(cluster[1]->reported("link-up", "n2"));
     expect_clean_ends(cluster);
     EXPECT_NE(cluster[1]->process().err().find("the link is down"), std::string::npos);
-    EXPECT_NE(cluster[1]->process().err().find("over (link-down)"), std::string::npos);
+    EXPECT_NE(cluster[1]->process().err().find("cleared (link-down)"), std::string::npos);
 }
 
 TEST_F(Link, ANodeStartsWhileItIsDownSaysSoAndJoinsWhenItIsUp)
@@ -92,7 +92,7 @@ TEST_F(Link, ANodeStartsWhileItIsDownSaysSoAndJoinsWhenItIsUp)
         EXPECT_TRUE(await("both are one cluster", [&] {
             return first.alive({"n1", "n2"}) && late.alive({"n1", "n2"});
         }));
-        EXPECT_EQ(late.process().err().find("does not answer"), std::string::npos);
+        EXPECT_EQ(late.process().err().find("is not responding"), std::string::npos);
         for (Node *node : {&late, &first}) {
             node->process().signal(SIGTERM);
             node->expect_clean_end();
@@ -125,10 +125,10 @@ TEST_F(Link, TheNodesOwnAddressAtTheKernelIsAnAlarmWhileItIsThere)
     ASSERT_TRUE(await("n2 is up", [&] { return node.phase() != ""; }));
     ip("address add 10.99.0.1/24 dev eth0"); /* does no harm */
     ip("address add 10.77.0.2/24 dev eth0");
-    EXPECT_TRUE(said("the kernel has this node's address 10.77.0.2 on eth0"));
+    EXPECT_TRUE(said("the kernel also has this node's address 10.77.0.2 on eth0"));
     EXPECT_EQ(node.process().err().find("10.99.0.1"), std::string::npos);
     ip("address flush dev eth0");
-    EXPECT_TRUE(said("over (kernel-address-conflict)"));
+    EXPECT_TRUE(said("cleared (kernel-address-conflict)"));
 }
 
 /* The node works on, and would find out only at its next start, perhaps months later. */
@@ -148,7 +148,7 @@ TEST_F(Link, ARenamedInterfaceIsToldAndWatchedUnderItsNewName)
     rename("eth0", "lan0");
     EXPECT_TRUE(said("interface eth0 is called lan0 now"));
     ip("address add 10.77.0.2/24 dev lan0");
-    EXPECT_TRUE(said("the kernel has this node's address 10.77.0.2 on lan0"));
+    EXPECT_TRUE(said("the kernel also has this node's address 10.77.0.2 on lan0"));
     rename("lan0", "eth0");
     EXPECT_TRUE(said("interface eth0 has its name back"));
 }
@@ -247,7 +247,7 @@ TEST_F(Link, AnInterfaceMadeAgainThatDoesNotServeIsTriedAgain)
     EXPECT_TRUE(await("n2 says why it is cut off", [&] {
         std::string log = cluster[1]->process().err();
         return log.find("MTU 1300 is too small") != std::string::npos &&
-               log.find("cannot be opened again") != std::string::npos;
+               log.find("cannot be reopened") != std::string::npos;
     }));
     EXPECT_EQ(cluster[1]->info("link"), "gone");
     ip("link set eth0 mtu 1500");

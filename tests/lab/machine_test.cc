@@ -189,7 +189,7 @@ TEST_F(Machine, LacksTheFamilyOfANamedSeedAndItsNodeKeepsItsAddress)
 {
     Node node(net(), 1, "udp");
     node.start({"--port.address=", "--join.seeds=seed"}, with_seed_at("fd77::9"));
-    EXPECT_TRUE(node.logs("has only IPv6, and this node has none"));
+    EXPECT_TRUE(node.logs("has only an IPv6 address, and this node has none"));
     EXPECT_EQ(node.alarm("link-down"), "");
 }
 

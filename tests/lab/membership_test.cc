@@ -221,7 +221,7 @@ TEST_F(Membership, TheLaterOfTwoNodesWithOneNameWaitsUntilTheFirstIsGone)
     Node later(net(), 3);
     later.start({"--node.name=n1", "--join.seeds=10.77.0.2"});
     EXPECT_TRUE(await("it gives way", [&] {
-        return later.process().err().find("was first to use the name 'n1'") != std::string::npos;
+        return later.process().err().find("the name 'n1' is already in use") != std::string::npos;
     }));
     EXPECT_TRUE(formed(cluster));
     EXPECT_EQ(cluster[0]->incarnation_of("n1").first, started);

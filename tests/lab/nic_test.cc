@@ -229,12 +229,12 @@ TEST_F(EmulatedNic, ResetMovesVipOfPortToOnlyPeer)
             << "[failover]\nvoters = n1, n2\n[vip vip]\nrequire_quorum = no\ncandidates = n1, n2\n"
                "address = 10.77.0.100/24\n";
     node.start({"--protocol.max_pause=3s"}, emulation);
-    ASSERT_TRUE(node.logs("this node serves group"));
+    ASSERT_TRUE(node.logs("this node acquired group"));
     peer.start({"--protocol.max_pause=3s"});
     ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
     add_trait("reset");
     EXPECT_TRUE(node.says({"vip"}, "no-carrier"));
-    EXPECT_TRUE(peer.logs("this node serves group"));
+    EXPECT_TRUE(peer.logs("this node acquired group"));
 }
 
 TEST_F(EmulatedNic, NodeAnswersWhileStatisticsCallBlocks)

@@ -146,8 +146,8 @@ TEST_F(Operator, ANodeThatCannotJoinSaysWhomItAskedAndWhyNot)
     alone.start({"--join.seeds=10.77.0.1"});
     EXPECT_TRUE(silent.logs("'10.77.0.9'"));
     EXPECT_TRUE(silent.says({"info"}, "'10.77.0.9'"));
-    EXPECT_TRUE(alone.logs("'10.77.0.1' does not answer"));
-    EXPECT_TRUE(alone.says({"info"}, "'10.77.0.1' does not answer"));
+    EXPECT_TRUE(alone.logs("'10.77.0.1' is not responding"));
+    EXPECT_TRUE(alone.says({"info"}, "'10.77.0.1' is not responding"));
     EXPECT_TRUE(other.logs("cluster-mismatch: "));
     EXPECT_EQ(silent.phase(), "joining");
 }

@@ -96,7 +96,7 @@ TEST_F(Page, NamesAMemberThatOnlyOthersReach)
 
     net().block("10.77.0.1", "10.77.0.2");
     EXPECT_TRUE(await("the member on the page",
-                      [&] { return shown_ms("n2 cannot be reached from here.") != 0; }));
+                      [&] { return shown_ms("n2 is unreachable from this node.") != 0; }));
 }
 } // namespace
 } // namespace lab

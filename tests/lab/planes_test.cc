@@ -71,7 +71,7 @@ TEST_F(Planes, ANodeThatIsCutOffInOnePlaneStaysUpAndSaysSoUntilItIsRepaired)
     net().bash("lab_plane a 2 disabled");
     EXPECT_TRUE(cluster[1]->suffers("plane-down"));
     EXPECT_TRUE(shows(*cluster[0], "10.77.0.2:7947 down"));
-    EXPECT_TRUE(cluster[0]->logs("member 'n2' does not answer in plane a"));
+    EXPECT_TRUE(cluster[0]->logs("member 'n2' is not responding in plane a"));
     EXPECT_TRUE(cluster[0]->says({"events", "--json"}, "\"plane\":\"a\""));
     net().bash("lab_plane a 2 forwarding");
     EXPECT_TRUE(cluster[1]->recovers("plane-down"));

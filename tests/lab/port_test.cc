@@ -212,7 +212,8 @@ TEST_F(Port, EveryFrameThatAStandingNodeHasNoRoomForIsCounted)
         EXPECT_GT(node.dropped("RX_MISSED"), 0) << port;
         EXPECT_LE(counted(), before + MORE_THAN_ANY_RING_HOLDS + 100) << "the kernel's own chatter";
         EXPECT_TRUE(await("it says so", [&] {
-            return node.process().err().find("frames are lost in this node: missed") !=
+            return node.process().err().find(
+                       "this node cannot keep up and is dropping packets: missed") !=
                    std::string::npos;
         })) << port;
         node.process().signal(SIGTERM);

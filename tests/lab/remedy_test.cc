@@ -70,10 +70,10 @@ TEST_F(Remedy, ANodeJoinsOnceItsSeedRuns)
 {
     first->crash();
     node->start();
-    EXPECT_TRUE(node->logs("no seed answers"));
+    EXPECT_TRUE(node->logs("no seed is responding"));
     first->start();
     EXPECT_TRUE(joins());
-    EXPECT_TRUE(node->logs("over (not-joined)"));
+    EXPECT_TRUE(node->logs("cleared (not-joined)"));
 }
 
 TEST_F(Remedy, ASeedInAnotherNetworkIsReachedByAGateway)
@@ -85,7 +85,7 @@ TEST_F(Remedy, ASeedInAnotherNetworkIsReachedByAGateway)
     first->crash();
     first->start({"--port.gateway=10.77.0.254"});
     node->start({"--port.address=10.78.0.2/24"});
-    EXPECT_TRUE(node->logs("is in another network (10.77.0.1:7947); no gateway is set"));
+    EXPECT_TRUE(node->logs("is on a different subnet (10.77.0.1:7947); no gateway is set"));
     node->crash();
     node->start({"--port.address=10.78.0.2/24", "--port.gateway=10.78.0.254"});
     EXPECT_TRUE(joins());
@@ -309,7 +309,7 @@ TEST_F(Remedy, TagsThatFindNoRoomAreNamedAndRoomIsMade)
     EXPECT_NE(node->alarm("tags-missing").find("not arrived: n1;"), std::string::npos);
     EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
     EXPECT_EQ(node->status_of("n1"), "pending");
-    EXPECT_EQ(node->process().err().find("no seed answers"), std::string::npos);
+    EXPECT_EQ(node->process().err().find("no seed is responding"), std::string::npos);
     restart({node.get()}, {});
     EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
     EXPECT_EQ(node->status_of("n1"), "alive");

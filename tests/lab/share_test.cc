@@ -103,7 +103,7 @@ TEST_F(Share, AHostThatHasTheNodesAddressIsHeardOf)
         first.start(flags);
         ASSERT_TRUE(await("it is up", [&] { return first.phase() != ""; }));
         second.start(flags);
-        EXPECT_TRUE(second.logs("02:53:4c:00:00:01 uses this node's address already"));
+        EXPECT_TRUE(second.logs("02:53:4c:00:00:01 is already using this node's address"));
         EXPECT_TRUE(first.logs("02:53:4c:00:00:02"));
     }
 }

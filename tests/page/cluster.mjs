@@ -150,7 +150,7 @@ export class Cluster {
       ...{ status: "alarm", kind, text: [text], advice: [advice], since_ns, member: null },
     }));
     if (dead.length === 0) return { level: "good", title: [`All ${this.members.length} members are alive.`], problems };
-    const advice = ["look at the machine. If it will not come back: ", { code: "starling remove NAME" }];
+    const advice = ["check the host. If it will not come back: ", { code: "starling remove NAME" }];
     problems.push({ status: "dead", kind: null, text: [...who, " dead"], advice, since_ns: null, member: dead[0].id });
     return { level: "bad", title: [...who, " dead."], problems };
   }
@@ -172,13 +172,13 @@ export class Cluster {
     }));
     const drops = [
       { reason: "IP_NOT_LOCAL", count: 35, text: "not for this node's address", per_second: 0 },
-      { reason: "AUTH_FAILED", count: 4100, text: "sealed frame forged or damaged", per_second: rate(12) },
+      { reason: "AUTH_FAILED", count: 4100, text: "authentication failed: packet is forged or corrupted", per_second: rate(12) },
       { reason: "CHECKSUM", count: 0, text: "bad IP or UDP checksum", per_second: 0 },
     ];
-    const neighbours = { up: 1, degraded: 0, down: 1 };
+    const neighbors = { up: 1, degraded: 0, down: 1 };
     const workers = [0, 1].map((worker) => ({ worker, load: 0.05 + 0.03 * worker + 0.02 * wave }));
     return {
-      ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbors: neighbours, view: { mismatch_ratio: 0.004 * (1 + wave) } },
+      ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbors, view: { mismatch_ratio: 0.004 * (1 + wave) } },
       vip: { groups: 1 },
       ...{
         packet_latency_ns: percentiles(1_503),

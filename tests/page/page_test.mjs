@@ -41,7 +41,7 @@ test("shows a death when its event comes, and who accused whom", () =>
     await shows(page, "#legend", /1 suspect/);
     cluster.change(4, "dead", 2);
     await shows(page, "#title", /^node-5 is dead\.$/);
-    await shows(page, "#stories", /node-5did not answer node-2; declared dead after .* by node-3/);
+    await shows(page, "#stories", /node-5suspected by node-2; declared dead after .* by node-3/);
     assert.match(await page.title(), /node-5 is dead/);
     cluster.change(4, "alive");
     await shows(page, "#title", /All 10/);
@@ -57,7 +57,7 @@ test("keeps a death that overtook the list of members", () =>
     cluster.change(4, "dead", 2);
     await shows(page, "#legend", /1 dead/);
     sendOldList();
-    await shows(page, "#legend", /1 without traffic/);
+    await shows(page, "#legend", /1 out of service/);
     assert.match(await page.$eval("#legend", (legend) => legend.textContent), /1 dead/);
   }));
 
@@ -77,7 +77,7 @@ test("follows changes for which no event arrives", () =>
     cluster.members[4].status = "dead";
     await shows(page, "#title", /^node-5 is dead\.$/);
     cluster.members[4].status = "pending";
-    await shows(page, "#legend", /1 without traffic/);
+    await shows(page, "#legend", /1 out of service/);
   }));
 
 test("shows the node's own alarms, with what to do", () => {
@@ -154,7 +154,7 @@ test("keeps what it has when nobody answers, and comes back", () =>
   visit(new Cluster(10), async (page, cluster, address) => {
     await shows(page, "#found", /^10 of 10/);
     await cluster.stop();
-    await shows(page, "#lost", /^No news: starling-web does not answer\. What you see is from .*Trying again\.$/);
+    await shows(page, "#lost", /^Disconnected: starling-web is not responding\. Showing data from .*Retrying\.$/);
     await shows(page, "#found", /^10 of 10/);
     cluster.change(3, "left");
     await cluster.start(file, new URL(address).port);

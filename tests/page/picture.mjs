@@ -16,13 +16,13 @@ for (const member of cluster.members) if (member.zone === FAR) member.status = "
 const dead = cluster.members[1503];
 const zone = {
   ...{ status: "unreachable", since_ns: (since_ms + 15_000) * 1e6, text: [`nobody in zone '${FAR}' answers`] },
-  advice: ["see whether the zone has power and a route to this node"],
+  advice: ["check that the zone has power and a route to this node"],
 };
 const death = {
   ...{ status: "dead", member: dead.id, text: [dead, " is dead, in zone ", { name: dead.zone }, ", at ", dead.address] },
-  advice: ["look at the machine. If it will not come back: ", { code: `starling remove ${dead.name}` }],
+  advice: ["check the host. If it will not come back: ", { code: `starling remove ${dead.name}` }],
 };
-const title = ["Zone ", { name: FAR }, " cannot be reached. ", dead, " is dead."];
+const title = ["Zone ", { name: FAR }, " is unreachable. ", dead, " is dead."];
 cluster.verdict = { level: "bad", title, problems: [zone, death] };
 
 const browser = await launch();

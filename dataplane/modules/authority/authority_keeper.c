@@ -45,15 +45,15 @@ static void refuse(struct sl_authority_keeper *k, int error)
 {
     const char *why = strerror(error), *advice = "check the node's memory limits";
     if (error == ENOSPC) {
-        why = "there is no room for more";
-        advice = "raise protocol.max_policy_records of all members";
+        why = "the record limit was reached";
+        advice = "raise protocol.max_policy_records on every node";
     } else if (error == EMSGSIZE) {
-        why = "one is longer than a frame";
-        advice = "raise protocol.max_udp_payload of all members, or write a shorter one";
+        why = "a record does not fit in one packet";
+        advice = "raise protocol.max_udp_payload on every node, or shorten the record";
     }
     k->is_refused = true;
     sl_alarms_raise(k->alarms, SL_ALARM_POLICY_REJECTED, "", 0, advice,
-                    "facts of the authority are missing here: %s", why);
+                    "this node is missing policy records: %s", why);
 }
 
 static void pump(struct sl_authority_keeper *k);
@@ -173,8 +173,8 @@ static void begin(struct sl_authority_keeper *k)
     if (error != 0)
         sl_alarms_raise(k->alarms, SL_ALARM_STORE_UNREACHABLE, "", 0,
                         error == -ELIBACC ? "install libcurl4"
-                                          : "see the limits of memory and open files",
-                        "cannot read the authority's facts: %s", strerror(-error));
+                                          : "check the limits on memory and open files",
+                        "cannot read the policy store: %s", strerror(-error));
     else
         SL_LOG(SL_LOG_INFO, "reads the authority's facts from %s", k->store->place);
 }
@@ -247,9 +247,8 @@ static void look_at_error(const struct sl_fact_saver *s, int error)
         sl_alarms_clear(alarms, SL_ALARM_POLICY_SAVE_FAILED, NULL);
     else
         sl_alarms_raise(alarms, SL_ALARM_POLICY_SAVE_FAILED, "", 0,
-                        "name a file that this node can write, and no other node uses "
-                        "(authority.cache_file)",
-                        "a restart may forget revocations, because they are not saved: %s: %s",
+                        "set authority.cache_file to a writable file that no other node uses",
+                        "cannot save the policy, so a restart may lose revocations: %s: %s",
                         s->path, sl_saved_file_reason(error));
 }
 

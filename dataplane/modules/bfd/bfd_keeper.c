@@ -100,22 +100,22 @@ static void report_place(const struct sl_options *options, uint32_t interface, c
 {
     char above[IF_NAMESIZE], advice[128];
     if (!find_above(options->port.device, interface, above)) {
-        sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
-                        "keep it out of BFD, or start bfdd without --dplaneaddr",
-                        "bfdd's neighbour %s has no BFD, because it is not on the interface of "
-                        "%s %s",
-                        who, sl_options_has_planes(options) ? "a polled port, such as" : "port",
-                        options->port.kind == SL_PORT_UDP && sl_options_has_planes(options)
-                            ? options->second.port.text
-                            : options->port.text);
+        sl_alarms_raise(
+            alarms, SL_ALARM_BFD_REJECTED, "", 0,
+            "disable BFD for this peer, or start bfdd without --dplaneaddr",
+            "bfdd peer %s has no BFD session because it is not on the interface of %s %s", who,
+            sl_options_has_planes(options) ? "a polled port, such as" : "port",
+            options->port.kind == SL_PORT_UDP && sl_options_has_planes(options)
+                ? options->second.port.text
+                : options->port.text);
         return;
     }
     snprintf(advice, sizeof(advice), "set port.device = af_packet:%s%s, and restart starlingd",
              above, options->vlan != 0 ? " and port.vlan = 0" : "");
-    sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0, advice,
-                    "bfdd's neighbour %s has no BFD, because it is on %s, an interface above that "
-                    "of port %s",
-                    who, above, options->port.text);
+    sl_alarms_raise(
+        alarms, SL_ALARM_BFD_REJECTED, "", 0, advice,
+        "bfdd peer %s has no BFD session because it is on %s, an upper interface of port %s", who,
+        above, options->port.text);
 }
 
 void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_options *options,
@@ -143,8 +143,8 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_opt
     else
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "set port.address or port.address6, and restart starlingd",
-                        "bfdd's neighbour %s has no BFD, because this node has no address of "
-                        "its family",
+                        "bfdd peer %s has no BFD session because this node has no address in its "
+                        "address family",
                         who);
 }
 

@@ -145,12 +145,12 @@ static void compare_with(struct comparison *c, const char *name)
         if (at < other.count)
             compare_rows(&t, g->name, c->own.rows[i], other.rows[at]);
         else if (sl_mover_names_candidate(g, name))
-            name_key(&t, g->name, "(missing there)");
+            name_key(&t, g->name, "(missing on that member)");
     }
     if (t.text[0] != '\0' && c->differing++ < NODES_MAX)
         sl_alarms_raise(c->keeper->alarms, SL_ALARM_FAILOVER_MISMATCH, name, LASTS_NS,
-                        "make the files equal; witnesses need `starling reload` (see OWNERS in "
-                        "starlingd(8)), and a group needs a restart",
+                        "use the same settings on every node, then run `starling reload` for voter "
+                        "changes or restart for group changes; see starlingd(8)",
                         "member '%s' differs from this node in %s", name, t.text);
 }
 

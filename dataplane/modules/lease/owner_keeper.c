@@ -375,7 +375,7 @@ void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info
     if (info->phase == SL_PHASE_JOINING) /* the join's progress says more */
         return;
     if (is_witness(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_LEASE_NS_MAX)
-        strcpy(info->waits_for, "a witness promises nothing in its first 4 s");
+        strcpy(info->waits_for, "a voter does not vote during its first 4 s");
     for (uint32_t i = 0; i < count; i++) {
         if ((obstacles_of(k, i, false) & 1u << SL_OWNER_CHECK_FAILED) != 0 &&
             k->mover.board->failures[i][0] == '\0')
@@ -406,18 +406,18 @@ int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_m
 static const struct {
     const char *text, *advice;
 } PROBLEMS[] = {
-    [SL_MOVER_BEHIND] = {"another program runs before the fence, and may let frames pass it, on",
-                         "see `tc filter show dev INTERFACE ingress` and `egress`, and `bpftool "
-                         "net`; that program must hand frames on to the next filter"},
-    [SL_MOVER_FENCE_LOST] = {"somebody has removed the fence, which is back now, from",
-                             "find the program that removes tc filters or the discipline clsact"},
-    [SL_MOVER_FENCE_REFUSED] = {"the kernel refuses the fence on",
-                                "see `tc qdisc show`: the fence needs the discipline clsact"},
-    [SL_MOVER_NOT_ETHERNET] = {"the fence cannot read the frames of",
-                               "name an interface with Ethernet frames"},
-    [SL_MOVER_ADDRESS_REFUSED] = {"the kernel refuses a change of the address on",
-                                  "see `ip address`, and the sysctl disable_ipv6 for address6"},
-    [SL_MOVER_FILE_REFUSED] = {"the node cannot write", "see whether its folder is there"},
+    [SL_MOVER_BEHIND] = {"another filter runs before the fence and may let packets bypass it on",
+                         "check `tc filter show dev INTERFACE ingress` (and `egress`) and `bpftool "
+                         "net`; that filter must pass packets on to the next one"},
+    [SL_MOVER_FENCE_LOST] = {"the fence was removed and has been reinstalled on",
+                             "find the program that removes tc filters or the clsact qdisc"},
+    [SL_MOVER_FENCE_REFUSED] = {"the kernel rejected the fence on",
+                                "check `tc qdisc show`: the fence requires the clsact qdisc"},
+    [SL_MOVER_NOT_ETHERNET] = {"the fence does not support the link type of",
+                               "use an Ethernet interface"},
+    [SL_MOVER_ADDRESS_REFUSED] = {"the kernel rejected an address change on",
+                                  "check `ip address` and, for address6, the disable_ipv6 sysctl"},
+    [SL_MOVER_FILE_REFUSED] = {"the node cannot write", "check that its directory exists"},
 };
 
 static void report_fence(const struct sl_owner_keeper *k)
@@ -435,9 +435,9 @@ static void report_fence(const struct sl_owner_keeper *k)
     const struct sl_options_group *g = &k->options->groups[group];
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
     if (owner_keeper_lacks_mover(k))
-        sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "start the node again",
-                        "the process starling-mover does not run, so this node takes no "
-                        "group that needs it");
+        sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
+                        "the starling-mover process is not running, so this node cannot own groups "
+                        "that need it");
     else if (worst.problem != SL_MOVER_FINE)
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, PROBLEMS[worst.problem].advice,
                         "group '%s': %s %s%s%s", k->options->leases[group].name,
@@ -453,14 +453,16 @@ static const struct {
     const char *text, *advice;
 } OBSTACLES[] = {
     {SL_OWNER_NO_CARRIER, "its interface is missing or has no carrier",
-     "see `ip link`, and the cable"},
-    {SL_OWNER_NO_GATEWAY, "its gateway does not answer pings",
-     "ping the gateway from this machine"},
+     "check `ip link` and the cable"},
+    {SL_OWNER_NO_GATEWAY, "its tracked IP address does not respond to pings",
+     "ping that address from this host"},
     {SL_OWNER_NOT_ASSIGNED,
-     "no other program has put its address on the interface (manage_address = no)",
-     "see the log of that program, such as keepalived; the node tries again by itself"},
+     "no other program has added the VIP to the interface (manage_address = no)",
+     "check the log of the program that manages the VIP, such as keepalived; the node retries "
+     "automatically"},
     {SL_OWNER_CHECK_FAILED, "its check fails: ",
-     "repair what it tests; if it succeeds by hand, see CHECKS in starlingd(8)"},
+     "fix the service that it checks; if the check passes when run manually, see CHECKS in "
+     "starlingd(8)"},
 };
 
 /* A check that has no result yet raises no alarm, nor does a standby's single lost ping. */
@@ -505,13 +507,12 @@ static void report_conflict(const struct sl_owner_keeper *k)
         const uint8_t *mac = (const uint8_t *)&word;
         if (word == 0)
             continue;
-        sl_alarms_raise(k->alarms, SL_ALARM_DUPLICATE_VIP, "",
-                        SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
-                        "find that host, and remove the address there",
-                        "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, answers for the "
-                        "address of group '%s'",
-                        k->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4],
-                        mac[5], k->options->leases[i].name);
+        sl_alarms_raise(
+            k->alarms, SL_ALARM_DUPLICATE_VIP, "", SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
+            "locate that host by its MAC address and remove the VIP from it",
+            "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, responds for the VIP of group '%s'",
+            k->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5],
+            k->options->leases[i].name);
         return;
     }
 }

@@ -9,10 +9,10 @@ static void raise_revoked(struct sl_alarms *t, const struct sl_node_info *info)
 {
     char advice[SL_NAME_BYTES_MAX + 120];
     snprintf(advice, sizeof(advice),
-             "ask whoever decides for the cluster; `starling unrevoke '%s'` takes it back",
+             "contact the cluster administrator; `starling unrevoke '%s'` lifts the revocation",
              info->self.name);
     sl_alarms_raise(t, SL_ALARM_REVOKED, "", 0, advice,
-                    "the authority has revoked this node, so all members refuse its frames");
+                    "the authority has revoked this node, so all members reject its packets");
 }
 
 static void watch_self(struct sl_alarms *t, const struct sl_node_access *node)
@@ -27,15 +27,15 @@ static void watch_self(struct sl_alarms *t, const struct sl_node_access *node)
 /* A node that has just started may wait for its first heartbeat. */
 static void watch_freshness(struct sl_alarms *t, const struct sl_node_authority *now)
 {
-    static const char advice[] = "check that the store runs and that members reach it; `starling "
-                                 "authority status` shows more";
-    const char *place = now->store.place[0] != '\0' ? now->store.place : "the authority's store";
+    static const char advice[] = "check that the store is running and reachable from the members; "
+                                 "run `starling authority status` for details";
+    const char *place = now->store.place[0] != '\0' ? now->store.place : "the policy store";
     if (now->status.is_closed)
         sl_alarms_raise(t, SL_ALARM_POLICY_STALE, "", 0, advice,
-                        "no member reaches %s, so this node does not serve", place);
+                        "no member can reach %s, so this node has stopped serving", place);
     else if (now->status.freshness == SL_STALE && now->status.heartbeat_age_ns != UINT64_MAX)
         sl_alarms_raise(t, SL_ALARM_POLICY_STALE, "", 0, advice,
-                        "no member reaches %s: revocations may be missing here", place);
+                        "no member can reach %s, so this node may be missing revocations", place);
     else
         sl_alarms_clear(t, SL_ALARM_POLICY_STALE, NULL);
 }

@@ -50,9 +50,8 @@ static void end_alarm(struct sl_intake *in, enum sl_authority_alarm alarm)
 void sl_intake_fail(struct sl_intake *in, const char *why, const char *advice)
 {
     char text[SL_STORE_PLACE_BYTES + 400], whole[300];
-    snprintf(text, sizeof(text), "cannot read the authority's facts: %s: %s", in->store->place,
-             why);
-    snprintf(whole, sizeof(whole), "%s; what is known stays in force meanwhile", advice);
+    snprintf(text, sizeof(text), "cannot read the policy store: %s: %s", in->store->place, why);
+    snprintf(whole, sizeof(whole), "%s; known policy records remain in effect", advice);
     raise_alarm(in, SL_AUTHORITY_UNREACHABLE, text, whole);
 }
 
@@ -68,21 +67,21 @@ void sl_intake_compare(struct sl_intake *in, bool are_apart)
         end_alarm(in, SL_AUTHORITY_APART);
         return;
     }
-    snprintf(text, sizeof(text), "the authority's servers belong to different clusters of etcd: %s",
+    snprintf(text, sizeof(text), "the policy store's servers belong to different etcd clusters: %s",
              in->store->place);
     raise_alarm(in, SL_AUTHORITY_APART, text,
-                "name the servers of only one store (authority.store), restart the node, and run "
-                "`starling policy restore`, which copies the missing facts to that store");
+                "list the servers of only one etcd cluster in authority.store, restart the node, "
+                "and run `starling policy restore` to copy the missing records to it");
 }
 
 static void refuse_fact(struct sl_intake *in, const char *where, const char *why)
 {
     char text[400];
     in->list_has_bad = true;
-    snprintf(text, sizeof(text), "%.120s in the authority's store has no effect: %s", where, why);
+    snprintf(text, sizeof(text), "%.120s in the policy store has no effect: %s", where, why);
     raise_alarm(in, SL_AUTHORITY_BAD_FACT, text,
-                "find out who wrote it there; `starling revoke`, `unrevoke` and `policy set` write "
-                "good ones over it");
+                "find out who wrote it, then overwrite it with `starling revoke`, `starling "
+                "unrevoke`, or `starling policy set`");
 }
 
 /* ---- facts that were checked before ---- */
@@ -133,7 +132,7 @@ static bool check(struct sl_intake *in, const char *where, const char *text, siz
     if (error == 0 && sl_fact_is_good(fact, &in->cluster, &in->store->authority))
         return true;
     refuse_fact(in, where,
-                error != 0 ? why : "this cluster's authority did not sign it, or not for its name");
+                error != 0 ? why : "this cluster's authority did not sign it under that name");
     return false;
 }
 
@@ -181,23 +180,24 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
     }
     if (revision > in->greatest)
         snprintf(text, sizeof(text),
-                 "the authority's store says that there is a revision %" PRIu64
-                 ", and the last one of a signed fact is %" PRIu64
-                 ": somebody deleted facts there, or changed the revision",
+                 "the policy store reports revision %" PRIu64
+                 ", but the latest signed record has revision %" PRIu64
+                 ": records were deleted or the revision was altered",
                  revision, in->greatest);
     else if (revision < in->list_least)
         snprintf(text, sizeof(text),
-                 "the authority's store ends at revision %" PRIu64
-                 ", and there was a revision %" PRIu64
-                 ": it was restored from an old copy, or another one has taken its place",
+                 "the policy store ends at revision %" PRIu64
+                 ", but previously reached revision %" PRIu64
+                 ": it was restored from an old backup or replaced",
                  revision, in->list_least);
     else
         snprintf(text, sizeof(text),
-                 "the authority's store has %" PRIu32 " signed facts, and there were %" PRIu32
-                 ": some were deleted or replaced there, or it began anew",
+                 "the policy store has %" PRIu32 " signed records, but previously had %" PRIu32
+                 ": records were deleted or replaced, or the store was reset",
                  count, in->list_fewest);
-    raise_alarm(in, SL_AUTHORITY_LOST, text,
-                "all known facts stay in force; `starling policy restore` writes them back");
+    raise_alarm(
+        in, SL_AUTHORITY_LOST, text,
+        "known policy records remain in effect; run `starling policy restore` to write them back");
 }
 
 void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete)

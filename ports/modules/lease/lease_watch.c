@@ -89,8 +89,8 @@ static void report_majority(const struct snapshot *s)
         sl_alarms_clear(s->alarms, SL_ALARM_NO_QUORUM, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_NO_QUORUM, "", 0,
-                        "see whether the witnesses run, and whether all have the same [failover]",
-                        "this node cannot get group '%s' from a majority of the witnesses (%s)",
+                        "check that the voters are running and have the same [failover] settings",
+                        "this node cannot obtain a quorum for group '%s' (%s)",
                         s->config->groups[group].name,
                         sl_owner_reason_name(s->groups[group].reason));
 }
@@ -111,9 +111,9 @@ static void report_voters(const struct snapshot *s)
         sl_alarms_clear(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "", 0,
-                        "see whether it runs, and has [failover] voters; without a majority of "
-                        "the witnesses, groups have no owner",
-                        "witness '%s' does not answer", voter_name(s, silent_id).text);
+                        "check that it is running and has failover.voters set; groups lose their "
+                        "owner without a majority of the voters",
+                        "voter '%s' is not responding", voter_name(s, silent_id).text);
 }
 
 /* Only voters and the group's candidates learn who owns it. */
@@ -138,7 +138,7 @@ static void report_outages(const struct snapshot *s, bool is_starting)
             track(s, &s->monitor->lease.owners[i], owner_id) >= OUTAGE_NS && owner_id == 0;
         if (is_out && !is_starting && is_involved(s, group) && count++ < OUTAGES_MAX)
             sl_alarms_raise(s->alarms, SL_ALARM_NO_OWNER, group->name, 0,
-                            "`starling vip` at each candidate shows why it does not serve",
+                            "run `starling vip` on each candidate to see why it is not serving",
                             "group '%s' has no owner", group->name);
         else
             sl_alarms_clear(s->alarms, SL_ALARM_NO_OWNER, group->name);
@@ -147,12 +147,12 @@ static void report_outages(const struct snapshot *s, bool is_starting)
 
 static void report_unknown_names(const struct snapshot *s)
 {
-    static const char advice[] = "compare the name with `starling members`, or start that member";
+    static const char advice[] = "check the name against `starling members`, or start that member";
     for (uint32_t i = 0; i < s->voter_count; i++) {
         if (find_member(s, s->voters[i].id, NULL))
             continue;
         sl_alarms_raise(s->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
-                        "[failover] voters has '%s', but no member has this name",
+                        "failover.voters lists '%s', but no member has this name",
                         voter_name(s, s->voters[i].id).text);
         return;
     }
@@ -162,7 +162,7 @@ static void report_unknown_names(const struct snapshot *s)
             if (find_member(s, id_of(s, g->candidates[i].name), NULL))
                 continue;
             sl_alarms_raise(s->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
-                            "[vip %s] candidates has '%s', but no member has this name", g->name,
+                            "[vip %s] candidates lists '%s', but no member has this name", g->name,
                             g->candidates[i].name);
             return;
         }

@@ -17,7 +17,7 @@ function facts(member) {
   const started = member.generation * 1000;
   return pairs([
     ["Status", element("span", {}, mark(drawnStatus(member)), member.status)],
-    ["Accused by", member.accuser_name ? name(member.accuser_name) : member.accuser],
+    ["Reported by", member.accuser_name ? name(member.accuser_name) : member.accuser],
     ["Service", member.service ?? "serving"],
     ["Zone", visible(member.zone)],
     ["Version", member.version || null],
@@ -27,13 +27,13 @@ function facts(member) {
     ["Tags", tagsOf(member).map(visible).join(", ") + (member.tags_truncated ? ", …" : "")],
     ["Started", started > 0 ? time(started) : null],
     ["Incarnation", `${member.generation}.${member.refutations}`],
-    ["Id", element("code", {}, member.id)],
-    ["Refused records", member.refused_records || null],
+    ["ID", element("code", {}, member.id)],
+    ["Rejected records", member.refused_records || null],
   ]);
 }
 
 function eventLine(event) {
-  const accuser = event.accuser_name ? [", accused by ", name(event.accuser_name)] : [];
+  const accuser = event.accuser_name ? [", reported by ", name(event.accuser_name)] : [];
   const plane = event.plane ? ` in plane ${event.plane}` : "";
   const what = event.type === "user" ? `event ${visible(event.event)}` : event.type + plane;
   return element("li", {}, element("time", {}, time(event.time_ns / 1e6)), visible(what), ...accuser);

@@ -19,14 +19,14 @@ export class Node {
     this.info = info;
     this.lost.hidden = true;
     this.seen.textContent = time(now_ms());
-    this.self.replaceChildren("cluster ", name(info.cluster), " as ", name(info.name), " sees it");
+    this.self.replaceChildren("cluster ", name(info.cluster), " as seen by ", name(info.name));
     const said = {
       "View hash": info.view_hash,
       Security: info.security,
       Port: `${info.port}, link ${info.link}`,
       ...(info.port_b && { "Port b": `${info.port_b}, link ${info.link_b}` }),
       Profile: info.profile,
-      "Running for": duration(info.uptime_ns / 1e6),
+      Uptime: duration(info.uptime_ns / 1e6),
       Version: info.version,
     };
     const pair = ([term, value]) => element("div", {}, element("dt", {}, term), element("dd", {}, visible(value)));
@@ -35,12 +35,12 @@ export class Node {
 
   /** Keeps the old data on the page, and shows its time. */
   lose(error) {
-    const why = error.isFromNode ? visible(error.message) : "starling-web does not answer";
-    const old = this.info === null ? "" : ` What you see is from ${this.seen.textContent}.`;
-    const text = `No news: ${why}.${old} Trying again.`;
+    const why = error.isFromNode ? visible(error.message) : "starling-web is not responding";
+    const old = this.info === null ? "" : ` Showing data from ${this.seen.textContent}.`;
+    const text = `Disconnected: ${why}.${old} Retrying.`;
     // Screen readers say it again whenever it is set.
     if (this.lost.textContent !== text || this.lost.hidden) this.lost.textContent = text;
     this.lost.hidden = false;
-    document.title = `No news: ${why}`;
+    document.title = `Disconnected: ${why}`;
   }
 }

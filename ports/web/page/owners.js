@@ -10,7 +10,7 @@ function row([group, owner, ...cells]) {
     "tr",
     {},
     element("th", { scope: "row" }, mark(owner === null ? "dead" : "alive"), name(group)),
-    element("td", {}, owner === null ? "none known" : name(owner)),
+    element("td", {}, owner === null ? "unknown" : name(owner)),
     ...cells.map((text) => element("td", {}, text)),
   );
 }

@@ -23,8 +23,8 @@ function setClock(date) {
 export async function read(what) {
   const answer = await fetch(`v1/${what}`, { cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MS) });
   setClock(answer.headers.get("date"));
-  const body = await answer.json().catch(() => ({ error: { text: answer.ok ? "the answer was cut off" : null } }));
-  const text = body.error?.text ?? (answer.ok ? null : `starling-web answered ${answer.status}`);
+  const body = await answer.json().catch(() => ({ error: { text: answer.ok ? "the response was truncated" : null } }));
+  const text = body.error?.text ?? (answer.ok ? null : `starling-web returned HTTP ${answer.status}`);
   if (text) throw Object.assign(new Error(text), { isFromNode: true });
   return body;
 }

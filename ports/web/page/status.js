@@ -9,7 +9,7 @@ export const STATUSES = {
   unreachable: { shape: "M0 0H10V2H0ZM0 4H10V6H0ZM0 8H10V10H0Z" },
   suspect: { shape: "M5 0L10 10H0Z" },
   revoked: { shape: "M5 0A5 5 0 1 0 5 10A5 5 0 1 0 5 0ZM2 4H8V6H2Z" },
-  idle: { text: "without traffic", shape: `${SQUARE}M2 2H8V8H2Z` },
+  idle: { text: "out of service", shape: `${SQUARE}M2 2H8V8H2Z` },
   left: { shape: "M3 3H7V7H3Z" },
   alive: { shape: SQUARE },
 };

@@ -17,12 +17,12 @@ const ENDS = {
 function tell(story) {
   if (story.isZone) {
     return story.endedAt
-      ? [`nobody in it answered for ${duration(story.endedAt - story.from)}`]
-      : ["nobody in it answers, so nobody there is declared dead"];
+      ? [`was unreachable for ${duration(story.endedAt - story.from)}`]
+      : ["is unreachable; its members are not declared dead yet"];
   }
-  if (story.end === "refuted") return ["was accused of silence, and answered at once"];
-  const parts = story.accuser ? ["did not answer ", name(story.accuser)] : [];
-  if (story.isNear) parts.push("did not answer this node's fast probes");
+  if (story.end === "refuted") return ["was suspected and refuted it immediately"];
+  const parts = story.accuser ? ["suspected by ", name(story.accuser)] : [];
+  if (story.isNear) parts.push("did not respond to this node's fast probes");
   if (story.diedAt) {
     parts.push(parts.length > 0 ? `; declared dead after ${duration(story.diedAt - story.from)}` : "declared dead");
     if (story.judge) parts.push(" by ", name(story.judge));
@@ -30,11 +30,11 @@ function tell(story) {
   if (story.end === "back")
     parts.push(
       story.diedAt
-        ? `; back after ${duration(story.endedAt - story.diedAt)}`
-        : `; answered after ${duration(story.endedAt - story.from)}`,
+        ? `; recovered after ${duration(story.endedAt - story.diedAt)}`
+        : `; responded after ${duration(story.endedAt - story.from)}`,
     );
   else if (story.end) parts.push(`; ${ENDS[story.end]}`);
-  else if (!story.diedAt) parts.push("; no answer yet");
+  else if (!story.diedAt) parts.push("; no response yet");
   return parts;
 }
 
@@ -50,7 +50,7 @@ function summary({ zone, stories }) {
   const accusers = new Set(stories.map((story) => story.accuser).filter(Boolean));
   const ends = [
     ["dead", "dead"],
-    ["back", "alive"],
+    ["recovered", "alive"],
     ["still suspected", "suspect"],
   ];
   const said = ends.filter(([, status]) => of(status) > 0).map(([word, status]) => `${of(status)} ${word}`);
@@ -58,7 +58,7 @@ function summary({ zone, stories }) {
   return {
     status,
     who: [counted(stories.length, "member"), " in ", name(zone)],
-    what: [`did not answer ${counted(accusers.size, "accuser")}: ${said.join(", ")}`],
+    what: [`suspected by ${counted(accusers.size, "member")}: ${said.join(", ")}`],
   };
 }
 

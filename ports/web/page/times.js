@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How long things take, from the node's histograms and from what became of suspicions. All in ms.
+// Latency, from the node's histograms and from what became of suspicions. All in ms.
 
 const SHORTEST_MS = 0.001; // a logarithmic axis has no 0
 const ms = (ns) => ns / 1e6;
@@ -31,10 +31,10 @@ export function timesTaken(stats, detections) {
   const at = (share) => sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))];
   const found = { count: sorted.length, half: at(0.5), p90: at(0.9), p99: at(0.99), longest: sorted.at(-1) };
   return [
-    of("From a packet's arrival until its answer leaves", stats.packet_latency_ns),
-    of("Round trip of a probe", stats.probe_rtt_ns),
-    of("From a change until another node has the same view", stats.convergence_lag_ns),
-    { text: "From an accusation until a death", ...found },
+    of("Packet processing", stats.packet_latency_ns),
+    of("Probe RTT", stats.probe_rtt_ns),
+    of("View convergence", stats.convergence_lag_ns),
+    { text: "Suspect to dead", ...found },
   ];
 }
 

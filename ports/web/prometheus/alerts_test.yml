@@ -17,15 +17,15 @@ tests:
           - exp_labels: {severity: warning, instance: k1}
             exp_annotations:
               summary: "starling-kube at k1 cannot remove the endpoints of a failed node"
-              advice: "check its log; it must reach the local Starling pod, the API server and the kubelets"
+              description: "Check its log. It must be able to reach the local Starling pod, the API server, and the kubelets."
       - {eval_time: 15m, alertname: StarlingKubeNotRedundant}
       - eval_time: 40m
         alertname: StarlingKubeNotRedundant
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: "fewer than two replicas of starling-kube are operational"
-              advice: "check for Pending or unready pods; if the cluster has grown, run helm upgrade again"
+              summary: "Fewer than two replicas of starling-kube are operational"
+              description: "Check for Pending or unready pods. If the cluster has grown, run helm upgrade again."
   - interval: 1m
     name: a healthy node raises no alert
     input_series:
@@ -84,8 +84,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, kind: bandwidth-limited}
             exp_annotations:
-              summary: "n1 has the alarm bandwidth-limited"
-              advice: "starling doctor, on that machine, says what is wrong and what to do"
+              summary: "n1 has an active alarm: bandwidth-limited"
+              description: "Run starling doctor on that host for the cause and the remedy."
   - interval: 1m
     name: a death is one alert for each cluster, however many nodes are scraped and whatever a cut-off node reports
     input_series:
@@ -110,15 +110,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: n}
             exp_annotations:
-              summary: "members of cluster n are dead: 2"
-              advice: "starling members --status dead names them; start them again, or starling remove those that will not come back"
+              summary: "Dead members in cluster n: 2"
+              description: "List them with starling members --status dead. Restart them, or run starling remove if they are gone for good."
       - eval_time: 5m
         alertname: StarlingIsolated
         exp_alerts:
           - exp_labels: {severity: critical, instance: n3}
             exp_annotations:
-              summary: "n3 reaches no other member, or is not in its cluster"
-              advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"
+              summary: "n3 is isolated or has not joined its cluster"
+              description: "The node's member list is out of date. Run starling doctor on that host."
   - interval: 1m
     name: the survivor of two servers reports the death although it is isolated
     input_series:

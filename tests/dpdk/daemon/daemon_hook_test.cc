@@ -26,7 +26,7 @@ TEST_F(Daemon, AHookGoesOnAfterItsFollowerWasKilled)
     EXPECT_NE(next, follower);
     said.clear();
     kill(next, SIGKILL); /* the next one comes after two seconds */
-    EXPECT_TRUE(says("events do not reach the program")) << said;
+    EXPECT_TRUE(says("events are not being delivered")) << said;
     kill(child, SIGTERM);
     EXPECT_EQ(ends(), 0) << "programs that go on would keep the pipe open: " << said;
 }
@@ -60,7 +60,7 @@ TEST_F(Daemon, AHookOutlastsSighupAndIsAnAlarmWithoutItsKeeper)
     kill(follower, SIGHUP);
     ASSERT_GT(says_pid(" for "), 1) << said;
     kill(keeper, SIGKILL);
-    EXPECT_TRUE(says("events no longer reach the program")) << said;
+    EXPECT_TRUE(says("events are no longer delivered")) << said;
     kill(child, SIGTERM);
     EXPECT_EQ(ends(), 0) << "its follower ends with it: " << said;
 }
@@ -77,7 +77,7 @@ TEST_F(Daemon, AHookThatIsDeletedLaterIsAnAlarmUntilItIsThereAgain)
     hook("echo \"got $STARLING_EVENT\"");
     ask("send-event deploy");
     EXPECT_TRUE(says("got user")) << said;
-    EXPECT_TRUE(says("over (hook-failed)")) << said;
+    EXPECT_TRUE(says("cleared (hook-failed)")) << said;
     kill(child, SIGTERM);
     EXPECT_EQ(ends(), 0) << said;
 }

@@ -63,7 +63,7 @@ TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
     sign("new.cert", "365");
     std::filesystem::rename(folder + "/new.cert", folder + "/node.cert");
     EXPECT_NE(ask("reload").find("security.cert_file"), std::string::npos);
-    EXPECT_TRUE(says("over (cert-expiring)")) << said;
+    EXPECT_TRUE(says("cleared (cert-expiring)")) << said;
     EXPECT_EQ(ask("reload").find("security.cert_file"), std::string::npos);
 }
 
@@ -76,7 +76,7 @@ TEST_F(DaemonRemedy, TheLogGoesOnAndSaysWhatIsMissingOnceItsReaderReads)
     while (ask("info").find("alarm        logs-dropped") == std::string::npos)
         ask("reload");
     EXPECT_TRUE(says("lines of log are missing here")) << said;
-    EXPECT_TRUE(says("over (logs-dropped)")) << said;
+    EXPECT_TRUE(says("cleared (logs-dropped)")) << said;
     EXPECT_EQ(ask("info").find("logs-dropped"), std::string::npos);
 }
 } // namespace

@@ -45,7 +45,7 @@ TEST_F(Hook, IsAnAlarmWhileItsProgramGetsNoEvents)
 {
     EXPECT_EQ(alarm(), "");
     follower.is_gone = 1;
-    EXPECT_EQ(alarm(), "events do not reach the program prog (hook.program)");
+    EXPECT_EQ(alarm(), "events are not being delivered to prog (hook.program)");
     follower.error = ENOENT;
     EXPECT_EQ(alarm(), "the program prog (hook.program) cannot be started: No such file or "
                        "directory");
@@ -58,7 +58,7 @@ TEST_F(Hook, IsAnAlarmWhileItsProgramKeepsFailing)
     follower.failures = 1;
     EXPECT_EQ(alarm(), "");
     follower.failures = 4;
-    EXPECT_NE(alarm().find("prog (hook.program) fails"), std::string::npos);
+    EXPECT_NE(alarm().find("prog (hook.program) is failing"), std::string::npos);
     follower.failures = 0;
     EXPECT_EQ(alarm(), "");
 }
@@ -72,10 +72,10 @@ TEST_F(Hook, WhoseKeeperHasEndedGetsNoMore)
     close(hook.keeper);
     hook.keeper = pidfd_open(child, 0);
     waitpid(child, nullptr, 0);
-    EXPECT_EQ(alarm(), "events no longer reach the program prog (hook.program)");
+    EXPECT_EQ(alarm(), "events are no longer delivered to prog (hook.program)");
     close(hook.keeper);
     hook.keeper = -1; // it could not be started
-    EXPECT_EQ(alarm(), "events no longer reach the program prog (hook.program)");
+    EXPECT_EQ(alarm(), "events are no longer delivered to prog (hook.program)");
 }
 
 TEST_F(Hook, ThatNobodyWantsIsNoAlarm)

@@ -192,7 +192,7 @@ TEST_P(AttachOperator, LogCannotDetachTheNode)
     result = 1;
     options[0].context = &dpdk[0];
     options[0].log = [](void *one, int, const char *line) {
-        if (strstr(line, "switched off") != nullptr)
+        if (strstr(line, "stopped after a fatal error") != nullptr)
             result = sl_dpdk_detach(*(sl_dpdk **)one);
     };
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);

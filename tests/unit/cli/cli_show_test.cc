@@ -82,7 +82,7 @@ TEST_F(Cli, StatsTextShowsOnlyDropsThatHappened)
     ASSERT_EQ(run({"stats", "--interval", "10ms"}), 0) << err_;
     EXPECT_NE(out_.find("      6         3.0  bad IP or UDP checksum\n"), std::string::npos)
         << out_;
-    EXPECT_EQ(out_.find("own frame came back"), std::string::npos);
+    EXPECT_EQ(out_.find("own packet looped back"), std::string::npos);
     EXPECT_NE(out_.find("10.000 % of settled frames"), std::string::npos) << out_;
 }
 

@@ -207,10 +207,9 @@ TEST_F(Cli, TheDoctorNamesDeadMembersButNoSuspects)
     fake_.add_member("slow", SL_SUSPECT);
     serve();
     EXPECT_EQ(run({"doctor"}), 1);
-    EXPECT_NE(
-        out_.find("warning: members: gone is dead, in zone west, at 10.0.0.2:7947; look at the "
-                  "machine. If it will not come back: `starling remove gone`\n"),
-        std::string::npos)
+    EXPECT_NE(out_.find("warning: members: gone is dead, in zone west, at 10.0.0.2:7947; check the "
+                        "host. If it will not come back: `starling remove gone`\n"),
+              std::string::npos)
         << out_;
     EXPECT_EQ(out_.find("slow does"), std::string::npos) << out_;
 }

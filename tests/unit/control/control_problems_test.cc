@@ -79,16 +79,16 @@ TEST_F(Problems, AreNoneWhileAllMembersAreAliveOrHaveLeft)
 TEST_F(Problems, TheWorstComesFirstInTheTitleAndInTheList)
 {
     add("c", SL_STATUS_SUSPECT);
-    EXPECT_EQ(judge(), "warn: <c> does not answer.");
+    EXPECT_EQ(judge(), "warn: <c> is not responding.");
     add("a", SL_STATUS_UNREACHABLE, "far");
     add("b", SL_STATUS_DEAD);
     add_alarm("seed-unreachable");
     add_alarm("zone-unreachable", "far");
-    EXPECT_EQ(judge(), "bad: Zone <far> cannot be reached. <b> is dead.");
+    EXPECT_EQ(judge(), "bad: Zone <far> is unreachable. <b> is dead.");
     EXPECT_EQ(texts_, (Texts{"zone-unreachable", "<b> is dead, in zone <east>, at 10.0.0.4:7947",
-                             "seed-unreachable", "<c> does not answer"}));
+                             "seed-unreachable", "<c> is not responding"}));
     add_alarm("no-owner", "vip");
-    EXPECT_EQ(judge(), "bad: Group <vip> has no owner. Zone <far> cannot be reached. <b> is dead.");
+    EXPECT_EQ(judge(), "bad: Group <vip> has no owner. Zone <far> is unreachable. <b> is dead.");
     EXPECT_EQ(texts_.front(), "no-owner");
     EXPECT_EQ(texts_.size(), 5u);
 }
@@ -102,7 +102,7 @@ TEST_F(Problems, ANodeThatIsCutOffSaysSoBeforeAllElse)
     add("d", SL_STATUS_ALIVE);
     add_alarm("isolated");
     add_alarm("seed-unreachable");
-    EXPECT_EQ(judge(), "bad: <me> is cut off: no other member answers it.");
+    EXPECT_EQ(judge(), "bad: <me> is isolated: no other member responds to it.");
     ASSERT_EQ(texts_.size(), 4u);
     EXPECT_EQ(texts_, (Texts{"isolated", texts_[1], "seed-unreachable", "bandwidth-limited"}));
 }
@@ -123,12 +123,12 @@ TEST_F(Problems, TheSurvivorNamesTheDeadAndIsNotCutOff)
 TEST_F(Problems, ALiveMemberThatGetsNoTrafficIsNamed)
 {
     struct sl_member_info &c = add("c", SL_STATUS_UNREACHABLE);
-    EXPECT_EQ(judge(), "warn: <c> cannot be reached from here.");
+    EXPECT_EQ(judge(), "warn: <c> is unreachable from this node.");
     for (uint8_t status : {SL_STATUS_PENDING, SL_STATUS_MAINTENANCE, SL_STATUS_DRAINING}) {
         c.status = status;
-        EXPECT_EQ(judge(), "good: 1 of 2 members are up: <c> gets no traffic.");
+        EXPECT_EQ(judge(), "good: 1 of 2 members are up: <c> receives no traffic.");
         EXPECT_EQ(texts_,
-                  Texts{std::string("<c> gets no traffic: ") + sl_member_status_name(status)});
+                  Texts{std::string("<c> receives no traffic: ") + sl_member_status_name(status)});
         EXPECT_EQ(advice_, Texts{""});
     }
 }
@@ -141,7 +141,7 @@ TEST_F(Problems, ThreeDeadMembersAreNamedAndFourAreCounted)
     EXPECT_NE(advice_.at(0).find("[starling remove a b c]"), std::string::npos);
     add("d", SL_STATUS_DEAD);
     EXPECT_EQ(judge(), "bad: 4 members are dead.");
-    EXPECT_NE(advice_.at(0).find("one cause"), std::string::npos);
+    EXPECT_NE(advice_.at(0).find("common cause"), std::string::npos);
 }
 
 TEST_F(Problems, TheDeadOfManyZonesAreAFewProblems)
@@ -151,7 +151,7 @@ TEST_F(Problems, TheDeadOfManyZonesAreAFewProblems)
     EXPECT_EQ(judge(), "bad: 400 members are dead.");
     ASSERT_EQ(texts_.size(), 7u);
     EXPECT_EQ(texts_[0], "4 members are dead, in zone <0>");
-    EXPECT_EQ(texts_[6], "376 members are dead, in further zones");
+    EXPECT_EQ(texts_[6], "376 members are dead, in other zones");
 }
 
 TEST_F(Problems, ANameThatAShellWouldNotTakeAsItIsStandsInNoCommand)
@@ -168,7 +168,7 @@ TEST_F(Problems, ASilentPathIsNamedUnlessItsWholePlaneIsDown)
 {
     add("b", SL_STATUS_ALIVE).paths[1] = SL_PATH_DOWN;
     EXPECT_EQ(judge(), "warn: All 2 members are alive.");
-    EXPECT_EQ(texts_, Texts{"<b> does not answer in plane b"});
+    EXPECT_EQ(texts_, Texts{"<b> is not responding in plane b"});
     add_alarm("plane-down", "b");
     judge();
     EXPECT_EQ(texts_, Texts{"plane-down"});

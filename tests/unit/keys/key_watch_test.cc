@@ -56,9 +56,8 @@ TEST_F(KeyWatch, FramesUnderManyUnknownKeysNameOneKeyAndSender)
     for (int i = 0; i < 30; i++)
         drop(SL_DROP_KEY_UNKNOWN);
     ASSERT_EQ(t_.count, 1u);
-    EXPECT_STREQ(
-        t_.list[0].shown.text,
-        "frames come in under a key that this node does not have (key 52e2, from 192.0.2.7:7947)");
+    EXPECT_STREQ(t_.list[0].shown.text,
+                 "dropping packets encrypted with an unknown key (key 52e2, from 192.0.2.7:7947)");
 }
 
 TEST_F(KeyWatch, UnsignedClaimsAreAnAlarmOnlyOfANodeThatKnowsNobody)

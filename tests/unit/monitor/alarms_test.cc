@@ -38,7 +38,7 @@ TEST_F(Alarms, BeginAndEndAreALineEach)
     EXPECT_TRUE(lines().empty());
     sl_alarms_clear(&t_, SL_ALARM_SEED_UNREACHABLE, "a");
     EXPECT_EQ(lines(),
-              std::vector<std::string>{"notice starlingd: over (seed-unreachable): a is mute"});
+              std::vector<std::string>{"notice starlingd: cleared (seed-unreachable): a is mute"});
     EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_SEED_UNREACHABLE));
     sl_alarms_clear(&t_, SL_ALARM_SEED_UNREACHABLE, "a");
     EXPECT_TRUE(lines().empty());
@@ -85,7 +85,7 @@ TEST_F(Alarms, LastLineIsTheTruthAlsoOfOneThatEndsWithinItsSecond)
     at(2 * S);
     EXPECT_EQ(lines(),
               std::vector<std::string>{
-                  "notice starlingd: over (seed-unreachable): a is gone (and 1 more like it)"});
+                  "notice starlingd: cleared (seed-unreachable): a is gone (and 1 more like it)"});
 }
 
 TEST_F(Alarms, OneThatIsNotRaisedAgainEndsByItself)

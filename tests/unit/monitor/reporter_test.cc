@@ -67,8 +67,8 @@ TEST_F(Reporter, ANewLifeIsToldWhetherTheOldOneWasSuspectedOrNot)
 {
     for (uint64_t previous : {sl_word(1600000000, 3, SL_ALIVE), sl_word(1600000000, 3, SL_SUSPECT)})
         event(SL_EVENT_MEMBER_ALIVE, "a", previous);
-    EXPECT_EQ(turn(11 * S), Lines{"notice starlingd: member 'a' is alive: it has started again"});
-    EXPECT_EQ(turn(13 * S), Lines{"notice starlingd: member 'a' is alive: it has started again"});
+    EXPECT_EQ(turn(11 * S), Lines{"notice starlingd: member 'a' is alive: it restarted"});
+    EXPECT_EQ(turn(13 * S), Lines{"notice starlingd: member 'a' is alive: it restarted"});
 }
 
 TEST_F(Reporter, HundredsOfEventsAreOneLineASecond)
@@ -163,9 +163,9 @@ TEST_F(Reporter, NameConflictIsAnAlarmUntilItHasNotBeenMetForAMinute)
     const uint8_t address[4] = {10, 0, 0, 9};
     endpoint_ = sl_endpoint_v4(address, 7947);
     event(SL_EVENT_NAME_CONFLICT, "me");
-    EXPECT_EQ(turn(11 * S), Lines{"error starlingd: name-conflict: another node uses this node's "
-                                  "name at 10.0.0.9:7947; give one of the two a name of its own "
-                                  "(node.name)"});
+    EXPECT_EQ(turn(11 * S),
+              Lines{"error starlingd: name-conflict: another node is using this node's name at "
+                    "10.0.0.9:7947; give one of the nodes a unique node.name"});
     EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_NAME_CONFLICT));
     turn(71 * S);
     EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_NAME_CONFLICT));
@@ -177,20 +177,20 @@ TEST_F(Reporter, ZoneOutOfReachIsAnAlarmUntilItAnswers)
     turn(11 * S);
     EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_ZONE_UNREACHABLE));
     event(SL_EVENT_ZONE_REACHABLE, "west");
-    EXPECT_EQ(turn(13 * S),
-              Lines{"notice starlingd: over (zone-unreachable): nobody in zone 'west' answers"});
+    EXPECT_EQ(turn(13 * S), Lines{"notice starlingd: cleared (zone-unreachable): no member of zone "
+                                  "'west' is responding"});
 }
 
 TEST_F(Reporter, FirstFrameDroppedOfAReasonIsALineAndTheRestACountAMinute)
 {
     uint64_t *drops = fake_.next_stats.counters.drops;
     drops[SL_DROP_CHECKSUM] = 3;
-    EXPECT_EQ(turn(11 * S), Lines{"notice starlingd: frames dropped: CHECKSUM (bad IP or UDP "
-                                  "checksum), 3 so far; further ones are counted"});
+    EXPECT_EQ(turn(11 * S), Lines{"notice starlingd: packets dropped: CHECKSUM (bad IP or UDP "
+                                  "checksum), 3 so far; further drops are summarized"});
     drops[SL_DROP_CHECKSUM] = 50;
     EXPECT_TRUE(turn(12 * S).empty());
     EXPECT_EQ(turn(72 * S),
-              Lines{"notice starlingd: frames dropped: CHECKSUM, 47 more, 50 in all"});
+              Lines{"notice starlingd: packets dropped: CHECKSUM, 47 more, 50 in total"});
     EXPECT_TRUE(turn(200 * S).empty());
 }
 
@@ -227,11 +227,11 @@ TEST_F(Reporter, BfdSessionThatGoesDownSaysWhy)
     const uint8_t address[4] = {10, 0, 0, 9};
     endpoint_ = sl_endpoint_v4(address, 3784);
     const std::pair<std::string, std::string> causes[] = {
-        {"control-expiry", "nothing came from it for the detection time"},
-        {"echo-failed", "it no longer returns this node's echo packets"},
-        {"neighbor-down", "it does not receive this node's packets"},
-        {"neighbor-admin-down", "it has switched its session off"},
-        {"admin-down", "it is switched off here"},
+        {"control-expiry", "the detection time expired"},
+        {"echo-failed", "the peer stopped returning echo packets"},
+        {"neighbor-down", "the peer is not receiving this node's packets"},
+        {"neighbor-admin-down", "the session is administratively down on the peer"},
+        {"admin-down", "the session is administratively down on this node"},
     };
     uint64_t now_ns = 11 * S;
     for (const auto &[cause, why] : causes) {
@@ -242,9 +242,8 @@ TEST_F(Reporter, BfdSessionThatGoesDownSaysWhy)
     }
     detail_ = "control-expiry";
     event(SL_EVENT_BFD_DOWN, "n9");
-    EXPECT_EQ(turn(now_ns += 2 * S),
-              Lines{"warning starlingd: BFD: 10.0.0.9:3784 is down: it is no "
-                    "live member that this node reaches"});
+    EXPECT_EQ(turn(now_ns += 2 * S), Lines{"warning starlingd: BFD: 10.0.0.9:3784 is down: the "
+                                           "peer is not a live, reachable member"});
     event(SL_EVENT_BFD_UP, "");
     EXPECT_EQ(turn(now_ns + 2 * S), Lines{"notice starlingd: BFD: 10.0.0.9:3784 is up"});
 }
@@ -257,9 +256,10 @@ TEST_F(Reporter, RivalOfAnotherHostsAddressIsALineThatOfTheOwnIsThePortsToTell)
     e.endpoint = sl_endpoint_v4(address, 7947);
     snprintf(e.name, sizeof(e.name), "02:00:00:00:00:09");
     fake_.add_event(e);
-    EXPECT_EQ(turn(11 * S), Lines{"notice starlingd: the host with MAC address 02:00:00:00:00:09 "
-                                  "claims the address of another host, 10.0.0.9:7947; the one "
-                                  "known before is kept while it answers"});
+    EXPECT_EQ(
+        turn(11 * S),
+        Lines{"notice starlingd: the host with MAC address 02:00:00:00:00:09 claims another host's "
+              "address, 10.0.0.9:7947; keeping the existing entry while that host responds"});
     e.id = 7;
     fake_.add_event(e);
     EXPECT_TRUE(turn(13 * S).empty());
@@ -271,8 +271,9 @@ TEST_F(Reporter, PathThatSwallowsLongFramesIsAnAlarmOfItsZoneUntilTheyPass)
     event(SL_EVENT_PMTU_REDUCED, "");
     turn(11 * S);
     ASSERT_EQ(r_.alarms.count, 2u);
-    EXPECT_STREQ(r_.alarms.list[0].shown.text, "long frames to zone 'west' are lost on the way, "
-                                               "so only short ones are sent there");
+    EXPECT_STREQ(
+        r_.alarms.list[0].shown.text,
+        "large packets to zone 'west' are being lost, so this node is sending smaller ones");
     EXPECT_STREQ(r_.alarms.list[1].shown.subject, "default");
     event(SL_EVENT_PMTU_RESTORED, "west");
     turn(13 * S);
@@ -285,8 +286,8 @@ TEST_F(Reporter, FullTableIsAnAlarmWithWhatToDo)
     fake_.next_stats.counters.drops[SL_DROP_MEMBER_LIMIT] = 1;
     event(SL_EVENT_MEMBER_LIMIT, "me");
     EXPECT_EQ(turn(11 * S)[0],
-              "error starlingd: member-limit: the member table is full, new members are refused; "
-              "raise protocol.max_members on all nodes, and restart them one by one");
+              "error starlingd: member-limit: the member table is full, so new members are "
+              "rejected; raise protocol.max_members on every node with a rolling restart");
     turn(72 * S);
     EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
 }
@@ -306,7 +307,7 @@ TEST_F(Reporter, AFewLateAnswersAreNoNoticeManyAre)
     EXPECT_TRUE(turn(72 * S).empty());
     *unasked += 100;
     EXPECT_EQ(turn(133 * S),
-              Lines{"notice starlingd: frames dropped: UNSOLICITED, 100 more, 298 in all"});
+              Lines{"notice starlingd: packets dropped: UNSOLICITED, 100 more, 298 in total"});
 }
 
 TEST_F(Reporter, WhatBecameWrongAtTheEndIsSaidToo)
@@ -316,7 +317,7 @@ TEST_F(Reporter, WhatBecameWrongAtTheEndIsSaidToo)
     sl_reporter_finish(&r_, 11 * S + 1, TODAY);
     Lines said = lines();
     ASSERT_EQ(said.size(), 2u);
-    EXPECT_NE(said[0].find("frames are lost in this node"), std::string::npos) << said[0];
+    EXPECT_NE(said[0].find("this node cannot keep up"), std::string::npos) << said[0];
 }
 
 TEST_F(Reporter, ATwinThatGoesOnSendingIsAnAlarmALateFrameOfAnEarlierStartIsNot)
@@ -329,9 +330,9 @@ TEST_F(Reporter, ATwinThatGoesOnSendingIsAnAlarmALateFrameOfAnEarlierStartIsNot)
     EXPECT_TRUE(turn(13 * S).empty());
     drops[SL_DROP_DUPLICATE_NODE] = 3;
     EXPECT_EQ(turn(14 * S),
-              Lines{"error starlingd: address-conflict: another node with this node's name sends "
-                    "from this node's own address; a cloned machine? give one of the two an "
-                    "address, a MAC address and a node.name of its own"});
+              Lines{"error starlingd: address-conflict: another node is using both this node's "
+                    "name and its address; if one host is a clone of the other, give it a unique "
+                    "IP address, MAC address, and node.name"});
     turn(75 * S);
     EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ADDRESS_CONFLICT));
 }
@@ -367,7 +368,7 @@ TEST_F(Reporter, ALongGapBetweenChangesIsAnAlarmUntilItHasBeenShortForAWhile)
     turn(13 * S);
     const Lines said = turn(14 * S);
     ASSERT_EQ(said.size(), 1u);
-    EXPECT_NE(said[0].find("state-throttled: the members write more than the byte cap carries"),
+    EXPECT_NE(said[0].find("state-throttled: key updates are delayed because members write faster"),
               std::string::npos);
     fake_.next_stats.engine.state_throttle_delay_ns = 0;
     turn(15 * S);
@@ -381,15 +382,15 @@ TEST_F(Reporter, NodeThatLosesAllOthersSaysSoUntilOneAnswers)
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("other", SL_DEAD);
     EXPECT_EQ(turn(11 * S),
-              Lines{"error starlingd: isolated: no other member answers this node; see this node's "
-                    "switch, VLAN and firewall, and whether the others run"});
+              Lines{"error starlingd: isolated: no other member responds to this node; check this "
+                    "node's switch, VLAN, and firewall, and that the other members are running"});
     EXPECT_TRUE(r_.alone);
     fake_.members.pop_back(); // the dead are forgotten
     EXPECT_TRUE(turn(15 * S).empty());
     EXPECT_TRUE(r_.alone);
     fake_.add_member("other", SL_SUSPECT);
     EXPECT_EQ(turn(18 * S),
-              Lines{"notice starlingd: over (isolated): no other member answers this node"});
+              Lines{"notice starlingd: cleared (isolated): no other member responds to this node"});
     EXPECT_FALSE(r_.alone);
 }
 

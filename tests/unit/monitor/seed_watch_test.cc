@@ -63,7 +63,7 @@ class SeedWatch : public CapturedLog
 TEST_F(SeedWatch, SilentSeedIsNamedWithItsAddress)
 {
     found(v4(10, 0, 0, 9));
-    EXPECT_EQ(reason(), "'s' does not answer at 10.0.0.9:7947");
+    EXPECT_EQ(reason(), "'s' is not responding at 10.0.0.9:7947");
     EXPECT_NE(std::string(alarms_.list[1].shown.advice).find("cluster.name = lab"),
               std::string::npos);
 }
@@ -72,11 +72,11 @@ TEST_F(SeedWatch, SeedThatLeadsBackIsNamedAndOneOfSeveralAddressesIsOnlySuspecte
 {
     found(v4(10, 0, 0, 9));
     watch_.gets_own_frames = true;
-    EXPECT_EQ(reason(), "'s' leads to this node itself: its own frames come back");
+    EXPECT_EQ(reason(), "'s' points back to this node, which is receiving its own packets");
     found(v4(10, 0, 0, 8));
     look(SL_PHASE_JOINING, 9 * S);
     EXPECT_STREQ(alarms_.list[1].shown.text,
-                 "'s' does not answer at 10.0.0.8:7947, or leads to this node itself");
+                 "'s' is not responding at 10.0.0.8:7947, or points back to this node");
 }
 
 TEST_F(SeedWatch, SeedsAreNotBlamedForALinkThatIsDownOrANameThatIsTaken)
@@ -105,12 +105,12 @@ TEST_F(SeedWatch, NameThatFailsIsSaidAtOnceAndOncePerChangeByMembersToo)
     ASSERT_EQ(alarms_.count, 1u);
     EXPECT_EQ(lines(), std::vector<std::string>{
                            "warning starlingd: seed-unreachable: " + text +
-                           "; correct [join] seeds or the DNS; this node keeps trying"});
+                           "; correct join.seeds or the DNS record; this node keeps retrying"});
     seed_.error = 0;
     found(v4(10, 0, 0, 9));
     look(SL_PHASE_MEMBER, 9 * S);
     EXPECT_EQ(lines(),
-              std::vector<std::string>{"notice starlingd: over (seed-unreachable): " + text});
+              std::vector<std::string>{"notice starlingd: cleared (seed-unreachable): " + text});
     EXPECT_EQ(alarms_.count, 0u);
 }
 
@@ -120,7 +120,7 @@ TEST_F(SeedWatch, NameThatFailsAgainKeepsItsAddresses)
     seed_.error = EAI_AGAIN;
     look(SL_PHASE_MEMBER, S);
     ASSERT_EQ(alarms_.count, 1u);
-    EXPECT_NE(std::string(alarms_.list[0].shown.text).find("its former addresses are kept"),
+    EXPECT_NE(std::string(alarms_.list[0].shown.text).find("keeping its previous addresses"),
               std::string::npos);
     EXPECT_EQ(sl_seed_verdict(watch_.network, &seed_).state, SL_NODE_SEED_ASKED);
 }
@@ -141,31 +141,31 @@ TEST_F(SeedWatch, SeedOfAFamilyThatThePortLacksIsNamed)
 {
     const uint8_t address[16] = {0xfd, 0, 0, 0x77, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
     found(sl_endpoint_v6(address, 7947));
-    EXPECT_EQ(reason(), "'s' has only IPv6, and this node has none");
+    EXPECT_EQ(reason(), "'s' has only an IPv6 address, and this node has none");
 }
 
 TEST_F(SeedWatch, SeedInAnotherNetworkNeedsNoGatewayIfTheKernelRoutes)
 {
     options_->port.kind = SL_PORT_UDP;
     found(v4(10, 0, 9, 9));
-    EXPECT_EQ(reason(), "'s' does not answer at 10.0.9.9:7947");
+    EXPECT_EQ(reason(), "'s' is not responding at 10.0.9.9:7947");
 }
 
 TEST_F(SeedWatch, SeedInAnotherNetworkNeedsAGateway)
 {
     options_->port.kind = SL_PORT_AF_PACKET;
     found(v4(10, 0, 9, 9));
-    EXPECT_EQ(reason(), "'s' is in another network (10.0.9.9:7947); no gateway is set");
+    EXPECT_EQ(reason(), "'s' is on a different subnet (10.0.9.9:7947); no gateway is set");
     options_->v4.has_gateway = true;
     look(SL_PHASE_JOINING, 9 * S);
-    EXPECT_STREQ(alarms_.list[1].shown.text, "'s' does not answer at 10.0.9.9:7947");
+    EXPECT_STREQ(alarms_.list[1].shown.text, "'s' is not responding at 10.0.9.9:7947");
 }
 
 TEST_F(SeedWatch, OneAddressThatCanBeAskedIsEnough)
 {
     found(v4(127, 0, 1, 1));
     found(v4(10, 0, 0, 9));
-    EXPECT_EQ(reason(), "'s' does not answer at 10.0.0.9:7947");
+    EXPECT_EQ(reason(), "'s' is not responding at 10.0.0.9:7947");
 }
 
 TEST_F(SeedWatch, AddressesThatAreAskedAreCountedAlsoThoseThatAreNotShown)
@@ -213,7 +213,7 @@ TEST_F(SeedWatch, SeedThatHasBegunAClusterByItselfNamesTheOtherSeeds)
     look(SL_PHASE_MEMBER, S);
     look(SL_PHASE_MEMBER, S + SL_SEED_WATCH_PATIENCE_NS);
     ASSERT_EQ(alarms_.count, 1u);
-    EXPECT_STREQ(alarms_.list[0].shown.text, "'s' does not answer at 10.0.0.9:7947");
+    EXPECT_STREQ(alarms_.list[0].shown.text, "'s' is not responding at 10.0.0.9:7947");
     watch_.has_met_nobody = false;
     look(SL_PHASE_MEMBER, 9 * S);
     EXPECT_EQ(alarms_.count, 0u);

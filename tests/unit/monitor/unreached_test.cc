@@ -28,10 +28,9 @@ TEST_F(UnreachedReporter, IsToldOnceWithItsAddressUntilAProbeArrives)
     lines();
     Lines said = turn(12 * S);
     ASSERT_EQ(said.size(), 2u);
-    EXPECT_NE(
-        said[1].find("inbound-blocked: members answer this node, but none of their probes reaches "
-                     "it at 10.0.0.1:7947"),
-        std::string::npos)
+    EXPECT_NE(said[1].find("inbound-blocked: members reply to this node, but their probes do not "
+                           "reach it at 10.0.0.1:7947"),
+              std::string::npos)
         << said[1];
     EXPECT_NE(said[1].find("allow inbound UDP port 7947"), std::string::npos);
     EXPECT_NE(said[1].find("port.advertise"), std::string::npos);

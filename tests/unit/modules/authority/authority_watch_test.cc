@@ -47,7 +47,7 @@ TEST_F(AuthorityWatch, StaleFactsAreAnAlarmUntilSomebodyReachesTheStore)
     EXPECT_TRUE(has(SL_ALARM_POLICY_STALE));
     status.is_closed = true;
     EXPECT_TRUE(has(SL_ALARM_POLICY_STALE));
-    EXPECT_NE(std::string(t_.list[0].shown.text).find("does not serve"), std::string::npos);
+    EXPECT_NE(std::string(t_.list[0].shown.text).find("has stopped serving"), std::string::npos);
     status = {};
     EXPECT_FALSE(has(SL_ALARM_POLICY_STALE));
 }
