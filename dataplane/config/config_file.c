@@ -57,16 +57,16 @@ static int read_section(struct reader *r, char *text)
 {
     size_t length = strlen(text);
     if (text[length - 1] != ']') {
-        snprintf(r->why, r->why_bytes, "%s:%u: a section ends with ']', as in [port]", r->path,
-                 r->line);
+        snprintf(r->why, r->why_bytes, "%s:%u: missing ']' at the end of the section header",
+                 r->path, r->line);
         return -EINVAL;
     }
     text[length - 1] = '\0';
     const char *name = trim(text + 1);
     if (*name == '\0' || strlen(name) >= sizeof(r->section)) {
         snprintf(r->why, r->why_bytes,
-                 "%s:%u: a section needs a name of 1 to %zu bytes, as in [port]", r->path, r->line,
-                 sizeof(r->section) - 1);
+                 "%s:%u: invalid section header: expected a name of 1 to %zu bytes, as in [port]",
+                 r->path, r->line, sizeof(r->section) - 1);
         return -EINVAL;
     }
     memcpy(r->section, name, strlen(name) + 1);
@@ -94,18 +94,16 @@ static int read_line(struct reader *r, char *text)
                                     .value = unquote(trim(equals + 1)),
                                     .line = r->line};
     if (entry.value == NULL) {
-        snprintf(
-            r->why, r->why_bytes,
-            "%s:%u: the value of '%.60s' begins with a quote and ends without one; values need "
-            "no quotes",
-            r->path, r->line, entry.key);
+        snprintf(r->why, r->why_bytes,
+                 "%s:%u: the value of '%.60s' has an unterminated quote; close it or remove it",
+                 r->path, r->line, entry.key);
         return -EINVAL;
     }
     if (r->section[0] == '\0') {
-        snprintf(r->why, r->why_bytes,
-                 "%s:%u: key '%.60s' stands before the first section; put it below a line such as "
-                 "[node]",
-                 r->path, r->line, entry.key);
+        snprintf(
+            r->why, r->why_bytes,
+            "%s:%u: option '%.60s' is outside any section; move it below a header such as [node]",
+            r->path, r->line, entry.key);
         return -EINVAL;
     }
     return r->take(r->argument, &entry, r->why, r->why_bytes);
@@ -128,8 +126,8 @@ static int read_lines(struct reader *r, FILE *file)
         r->line++;
         if (length > SL_CONFIG_LINE_BYTES_MAX || strlen(text) != (size_t)length) {
             snprintf(r->why, r->why_bytes,
-                     "%s:%u: longer than %d bytes or not text; is this the right file?", r->path,
-                     r->line, SL_CONFIG_LINE_BYTES_MAX);
+                     "%s:%u: line exceeds %d bytes or contains binary data; check the file path",
+                     r->path, r->line, SL_CONFIG_LINE_BYTES_MAX);
             error = -EINVAL;
         } else {
             error = read_line(r, text + (r->line == 1 ? mark_bytes(text) : 0));
@@ -156,10 +154,11 @@ int sl_config_file_read(const char *path, sl_config_entry_fn take, void *argumen
         file = fdopen(fd, "r");
     if (file == NULL) {
         int error = fd < 0 ? fd : -ENOMEM;
-        snprintf(why, why_bytes, "%s: cannot open: %s; %s", path, strerror(-error),
-                 error == -EACCES ? "run this as root, or let this user read the file"
-                                  : "name the file with --config, or start one with `starlingd "
-                                    "--print-config`");
+        snprintf(
+            why, why_bytes, "%s: cannot open: %s; %s", path, strerror(-error),
+            error == -EACCES
+                ? "run as root, or make the file readable by this user"
+                : "specify the file with --config, or create one with `starlingd --print-config`");
         return error;
     }
     int error = read_lines(&r, file);

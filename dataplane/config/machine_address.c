@@ -150,8 +150,8 @@ bool sl_machine_address_fits_frames(const struct sl_options *o, char *why, size_
             (uint32_t)interface.ifr_mtu >= needed)
             continue;
         snprintf(why, bytes,
-                 "interface %s has MTU %d, and frames of max_udp_payload = %u need %u: longer ones "
-                 "are lost; lower protocol.max_udp_payload on all nodes",
+                 "interface %s has MTU %d, but max_udp_payload = %u requires %u, so large packets "
+                 "are dropped; lower protocol.max_udp_payload on all nodes",
                  interface.ifr_name, interface.ifr_mtu, o->config.frame_bytes, needed);
         return false;
     }
@@ -165,10 +165,9 @@ void sl_machine_address_say_lack(const struct sl_options *o, char *out, size_t b
     if (interface[0] != '\0' && if_nametoindex(interface) == 0)
         snprintf(out, bytes, "an interface '%s' (%s.device; see `ip link`)", interface, section);
     else if (o->finds_address)
-        snprintf(out, bytes,
-                 "an address by which others could reach it (see `ip address`, `ip route`)");
+        snprintf(out, bytes, "a routable address (see `ip address`, `ip route`)");
     else
-        snprintf(out, bytes, "the address of %s.address (see `ip address`)", section);
+        snprintf(out, bytes, "the address configured in %s.address (see `ip address`)", section);
 }
 
 /* A group's address comes and goes with its lease, so the node must not live on it. The kernel
@@ -233,7 +232,7 @@ static void hold(const struct sl_options *o, const struct sl_address_search *s, 
         (is_v6 && c->own.set && sl_own_address_is_deprecated(now->address)) ||
         is_better(o, s, is_v6, &c->own))
         return;
-    *c = (struct sl_address_choice){{.set = true}, "members have answered it there", ""};
+    *c = (struct sl_address_choice){{.set = true}, "members have replied to that address", ""};
     memcpy(c->own.ip, now->address, sizeof(c->own.ip));
 }
 
@@ -280,7 +279,7 @@ static void choose(struct sl_options *o, const struct sl_address_search *s,
     hold(o, s, true, v6);
     if (s->shuns_v4 && v6->own.set) {
         v4->own.set = false;
-        *v6 = (struct sl_address_choice){v6->own, "members do not answer it over IPv4", ""};
+        *v6 = (struct sl_address_choice){v6->own, "members do not reply over IPv4", ""};
     }
 }
 

@@ -19,189 +19,172 @@
 static const struct sl_option core[] = {
     SL_OPTION(
         "cluster", "name", STRING, config.cluster_name, 1, SL_NAME_BYTES_MAX, NULL, NULL, "example",
-        "Name of the cluster. Nodes with the same cluster name form a cluster; frames of other "
-        "clusters are dropped."),
-    SL_OPTION(
-        "cluster", "profile", WORD, profile, 0, 7, "lan|wan|fast|metered", "lan", NULL,
-        "Defaults of [protocol]: lan for one data centre, wan for several, edge for a handful of "
-        "quick nodes, metered for links that are paid by the byte."),
+        "Cluster name. Must be the same on all nodes; packets from other clusters are dropped."),
+    SL_OPTION("cluster", "profile", WORD, profile, 0, 7, "lan|wan|fast|metered", "lan", NULL,
+              "Selects the defaults for [protocol]. Use lan for one data center, wan for several "
+              "sites, fast for low-latency networks whose hosts never pause, and metered for links "
+              "that are billed by volume."),
     SL_OPTION("node", "name", STRING, config.name, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
-              "This node's name, unique in the cluster. Empty: the machine's host name."),
+              "Node name, which must be unique in the cluster. Defaults to the hostname."),
     SL_OPTION("node", "zone", STRING, config.zone, 1, SL_ZONE_BYTES_MAX, NULL, "default", NULL,
-              "This node's failure domain, such as a rack or a site. If a whole zone of 8 or more "
-              "members stops answering, they count as unreachable, not as dead."),
+              "Failure domain, such as a rack or site. If an entire zone of 8 or more members "
+              "stops responding, they are marked unreachable instead of dead."),
+    SL_OPTION("node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
+              "Up to 12 comma-separated key=value pairs, published in the key-value store under "
+              "tag/. Another member considers this node up only after it has received the tags."),
     SL_OPTION(
-        "node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
-        "This node's tags: up to 12 pairs key=value, separated by commas. All members see them as "
-        "soft "
-        "state under tag/, and the node is up at a member once that member has them."),
-    SL_OPTION("node", "start_drained", CHOICE, start_drained, 0, 0, "no|yes", "no", NULL,
-              "yes: a node that has saved no state yet, as on a new machine, drains until "
-              "`starling resume`. Later starts keep what was announced last."),
-    SL_OPTION(
-        "port", "device", PORT, port, 0, 0, NULL, "udp", NULL,
-        "How the node sends and receives. udp: kernel sockets on the machine's address, without "
-        "special rights; udp:IF: on the address of one interface. Polled ports: pci:0000:3b:00.0, "
-        "af_packet:IF, af_xdp:IF[,shared], memif:SOCKET[,role=server] or ring."),
-    SL_OPTION(
-        "port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
-        "IPv4 address and prefix length. With udp it must be an address of the machine; empty: the "
-        "address from which the machine reaches the first seed. Any other port needs an address of "
-        "its own, here or in address6."),
+        "node", "start_drained", CHOICE, start_drained, 0, 0, "no|yes", "no", NULL,
+        "Start in the draining state until you run `starling resume`. Applies only if the node has "
+        "no saved state, as on its first start. Later starts restore the last announced state."),
+    SL_OPTION("port", "device", PORT, port, 0, 0, NULL, "udp", NULL,
+              "Packet I/O backend and device. udp uses unprivileged kernel sockets on the host's "
+              "address, and udp:IF uses the address of interface IF. The poll-mode devices are "
+              "pci:0000:3b:00.0, af_packet:IF, af_xdp:IF[,shared], memif:SOCKET[,role=server], and "
+              "ring."),
+    SL_OPTION("port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
+              "IPv4 address and prefix length. With udp, it must be one of the host's addresses, "
+              "and defaults to the source address of the route to the first seed. A poll-mode "
+              "device requires a dedicated address, here or in address6."),
     SL_OPTION("port", "address6", PREFIX6, v6, 0, 0, NULL, "", NULL,
-              "IPv6 address and prefix length of the port."),
-    SL_OPTION(
-        "port", "gateway", GATEWAY4, v4, 0, 0, NULL, "", NULL,
-        "Next hop of IPv4 packets that leave the link. A node that no member answers also probes "
-        "the gateway, to find out whether it is cut off. Empty: none."),
+              "IPv6 address and prefix length."),
+    SL_OPTION("port", "gateway", GATEWAY4, v4, 0, 0, NULL, "", NULL,
+              "IPv4 default gateway of a poll-mode device. If no member responds, the node also "
+              "probes the gateway to determine whether it is isolated."),
     SL_OPTION("port", "gateway6", GATEWAY6, v6, 0, 0, NULL, "", NULL,
-              "Next hop of IPv6 packets that leave the link. Empty: none."),
+              "IPv6 default gateway of a poll-mode device."),
     SL_OPTION("port", "advertise", ADVERTISE4, advertise_v4, 0, 0, NULL, "", NULL,
-              "IPv4 address and port at which others reach this node behind NAT, such as "
-              "203.0.113.7:7947. Empty: the node's own address."),
+              "IPv4 address and UDP port to advertise when the node is behind NAT, such as "
+              "203.0.113.7:7947. Defaults to the local address."),
     SL_OPTION("port", "advertise6", ADVERTISE6, advertise_v6, 0, 0, NULL, "", NULL,
-              "IPv6 address and port at which others reach this node behind NAT, such as "
-              "[2001:db8::7]:7947. Empty: the node's own address6."),
+              "IPv6 address and UDP port to advertise when the node is behind NAT, such as "
+              "[2001:db8::7]:7947. Defaults to the local address."),
     SL_OPTION("port", "mtu", NUMBER, mtu, 0, 9600, NULL, "0", NULL,
-              "Size of the largest IP packet on the link, in bytes. 0: the device's MTU."),
+              "IP MTU of the link, in bytes. Use 0 for the device's MTU."),
     SL_OPTION("port", "vlan", NUMBER, vlan, 0, 4094, NULL, "0", NULL,
-              "802.1Q VLAN id of every frame. 0: untagged."),
-    SL_OPTION("port", "dscp", NUMBER, dscp, 0, SL_DSCP_MAX, NULL, SL_DSCP_DEFAULT, NULL,
-              "DSCP of every packet sent, in both planes. 48: CS6, network control."),
+              "802.1Q VLAN ID, or 0 for untagged traffic."),
     SL_OPTION(
-        "port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
-        "First UDP port of gossip, in both planes. The node uses one port for each worker, or up "
-        "to 8 for each if "
-        "the NIC reports how it spreads flows over its queues."),
-    SL_OPTION(
-        "port", "ecmp_ports", NUMBER, spare_ports, 0, 15, NULL, "2", NULL,
-        "Further UDP ports, from which copies of the later tries of a probe leave. A network with "
-        "several equal paths chooses one by the ports, so a broken link then takes only some "
-        "tries. Firewalls need no rule for them. With udp the kernel chooses them; else they "
-        "follow those of the workers. For both planes."),
+        "port", "dscp", NUMBER, dscp, 0, SL_DSCP_MAX, NULL, SL_DSCP_DEFAULT, NULL,
+        "DSCP value of outgoing packets on both planes. The default is CS6 (network control)."),
+    SL_OPTION("port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
+              "First UDP port for gossip on both planes. The node uses one UDP port per worker, or "
+              "up to 8 per worker if the NIC reports its RSS configuration."),
+    SL_OPTION("port", "ecmp_ports", NUMBER, spare_ports, 0, 15, NULL, "2", NULL,
+              "Number of extra UDP source ports on each plane. Probe retries are also sent from "
+              "these ports, so that ECMP can hash them onto other paths and avoid a failed link. "
+              "They need no firewall rules. With udp, the kernel assigns them; otherwise they "
+              "follow the workers' ports."),
     SL_OPTION("port", "rx_descriptors", NUMBER, rx_descriptors, 64, 32768, NULL, "1024", NULL,
-              "Size of each RX ring of a pci port, in both planes. It is adjusted to the limits of "
-              "the device. Larger rings absorb longer bursts, and need more eal.memory."),
+              "Descriptors per RX ring of a PCI device on either plane, adjusted to the device's "
+              "limits. Larger rings absorb longer bursts but need more eal.memory."),
     SL_OPTION("port", "tx_descriptors", NUMBER, tx_descriptors, 64, 32768, NULL, "1024", NULL,
-              "Size of each TX ring of a pci port, in both planes. It is adjusted to the limits of "
-              "the device. Larger rings absorb longer bursts, and need more eal.memory."),
-    SL_OPTION(
-        "port.b", "device", PORT, second.port, 0, 0, NULL, "", NULL,
-        "A second network, such as udp:eth2: a member is up while it answers in either. Of any "
-        "kind, "
-        "like port.device. Empty: the node has one network."),
+              "Descriptors per TX ring of a PCI device on either plane, adjusted to the device's "
+              "limits. Larger rings absorb longer bursts but need more eal.memory."),
+    SL_OPTION("port.b", "device", PORT, second.port, 0, 0, NULL, "", NULL,
+              "Device for an optional second network (plane B), such as udp:eth2. Accepts the same "
+              "values as port.device. A member is up as long as it responds on either plane."),
     SL_OPTION("port.b", "address", PREFIX4, second.v4, 0, 0, NULL, "", NULL,
-              "IPv4 address and prefix length in the second network. Empty, with udp:IF: the "
-              "interface's."),
-    SL_OPTION(
-        "port.b", "address6", PREFIX6, second.v6, 0, 0, NULL, "", NULL,
-        "IPv6 address and prefix length in the second network. Gossip uses it only if there is no "
-        "IPv4 address there."),
+              "IPv4 address and prefix length on plane B. With udp:IF, defaults to the interface's "
+              "address."),
+    SL_OPTION("port.b", "address6", PREFIX6, second.v6, 0, 0, NULL, "", NULL,
+              "IPv6 address and prefix length on plane B. Gossip uses it only if the plane has no "
+              "IPv4 address."),
     SL_OPTION("port.b", "gateway", GATEWAY4, second.v4, 0, 0, NULL, "", NULL,
-              "Next hop of IPv4 packets that leave the second link. Empty: none."),
+              "IPv4 default gateway on plane B."),
     SL_OPTION("port.b", "gateway6", GATEWAY6, second.v6, 0, 0, NULL, "", NULL,
-              "Next hop of IPv6 packets that leave the second link. Empty: none."),
-    SL_OPTION(
-        "port.b", "advertise", ADVERTISE4, second.advertise_v4, 0, 0, NULL, "", NULL,
-        "IPv4 address and port at which others reach this node behind NAT in the second network. "
-        "Empty: the node's own address there."),
-    SL_OPTION(
-        "port.b", "advertise6", ADVERTISE6, second.advertise_v6, 0, 0, NULL, "", NULL,
-        "IPv6 address and port at which others reach this node behind NAT in the second network. "
-        "Empty: the node's own address6 there."),
+              "IPv6 default gateway on plane B."),
+    SL_OPTION("port.b", "advertise", ADVERTISE4, second.advertise_v4, 0, 0, NULL, "", NULL,
+              "IPv4 address and UDP port to advertise on plane B when the node is behind NAT. "
+              "Defaults to the local address."),
+    SL_OPTION("port.b", "advertise6", ADVERTISE6, second.advertise_v6, 0, 0, NULL, "", NULL,
+              "IPv6 address and UDP port to advertise on plane B when the node is behind NAT. "
+              "Defaults to the local address."),
     SL_OPTION("port.b", "mtu", NUMBER, second.mtu, 0, 9600, NULL, "0", NULL,
-              "Size of the largest IP packet on the second link, in bytes. 0: the device's MTU."),
+              "IP MTU on plane B, in bytes. Use 0 for the device's MTU."),
     SL_OPTION("port.b", "vlan", NUMBER, second.vlan, 0, 4094, NULL, "0", NULL,
-              "802.1Q VLAN id of every frame on the second link. 0: untagged."),
-    SL_OPTION(
-        "join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
-        "Members through which this node joins, separated by commas: address, [IPv6]:port, DNS "
-        "name, name:port. Give all nodes the same list: a node skips itself."),
-    SL_OPTION(
-        "security", "encryption", CHOICE, security, 0, 0, "on|off", "on", NULL,
-        "sealed: frames are encrypted and authenticated. off: frames are in the clear, and whoever "
-        "reaches the port can change the cluster. All members need the same mode."),
+              "802.1Q VLAN ID on plane B, or 0 for untagged traffic."),
+    SL_OPTION("join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
+              "Members to contact when joining. Each is an IP address or DNS name with an optional "
+              "UDP port, as in name:7947 or [2001:db8::1]:7947. Use the same list on all nodes; a "
+              "node skips its own entry."),
+    SL_OPTION("security", "encryption", CHOICE, security, 0, 0, "on|off", "on", NULL,
+              "Encrypt and authenticate packets. If this is off, anyone who can reach the UDP port "
+              "can modify the cluster. Must be the same on all nodes."),
     SL_OPTION(
         "security", "permissive_for", DURATION, change_for_ns, SL_SECOND_NS, UINT64_MAX, NULL,
         "24h", NULL,
-        "How long after its start the node accepts unsigned claims (with signing = permissive)."),
+        "How long after startup the node accepts unsigned claims when signing is permissive."),
     SL_OPTION(
         "security", "key_file", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
-        "Key file that all members share; `starling keygen` makes one. The node follows changes of "
-        "the file. A name without a slash is that of a systemd credential."),
-    SL_OPTION(
-        "security", "sandbox", CHOICE, sandbox, 0, 0, "no|yes", "yes", NULL,
-        "yes: once the node is up, it keeps only the rights that it needs. no: for a debugger, "
-        "core dumps, or a resolver module that needs more rights."),
-    SL_OPTION(
-        "security", "user", STRING, user, 0, 63, NULL, "", NULL,
-        "User, by name or number, that the node becomes once it is up. Empty: a node that root "
-        "starts becomes `starling`, or `nobody` if there is no such user."),
-    SL_OPTION(
-        "security", "signing", CHOICE, sign_policy, 0, 0, "off|on|permissive", "off", NULL,
-        "yes: members sign their claims about themselves, and refuse claims that others make in a "
-        "member's name. All members need the same setting. change: takes a running cluster from no "
-        "to yes, node by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),
+        "Cluster key file, shared by all members. Create it with `starling keygen`. The node "
+        "reloads the file when it changes. A name without a slash refers to a systemd credential."),
+    SL_OPTION("security", "sandbox", CHOICE, sandbox, 0, 0, "no|yes", "yes", NULL,
+              "Drop unneeded privileges after startup. Disable this to use a debugger, core dumps, "
+              "or a resolver module that needs more privileges."),
+    SL_OPTION("security", "user", STRING, user, 0, 63, NULL, "", NULL,
+              "User name or ID to switch to after startup. By default, a node started as root "
+              "switches to `starling`, or to `nobody` if that user does not exist."),
+    SL_OPTION("security", "signing", CHOICE, sign_policy, 0, 0, "off|on|permissive", "off", NULL,
+              "Require each member to sign its own claims, so that members cannot impersonate each "
+              "other. Must be the same on all nodes. Use permissive to enable signing in a running "
+              "cluster, one node at a time; see starlingd(8)."),
     SL_OPTION("security", "node_key_file", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
-              "With signing = on or change: this node's private key; `starling cert key` makes "
-              "one."),
+              "This node's private signing key, required unless signing is off. Create it with "
+              "`starling cert keygen`."),
     SL_OPTION(
         "security", "authority_key_file", STRING, authority, 0, 255, NULL, "", NULL,
-        "File with the public key of the authority, which signs members' certificates and hard "
-        "facts such as revocations. While that key is changed, the file has both .pub files, one "
-        "after the other. Empty: no authority; a name then belongs to the first key seen "
-        "for it."),
+        "Public key of the authority, which signs member certificates and policy records such as "
+        "revocations. During key rotation, concatenate the old and new .pub files. Without an "
+        "authority, each name is bound to the first key seen for it (trust on first use)."),
     SL_OPTION("security", "cert_file", STRING, certificate, 0, 255, NULL, "", NULL,
-              "With an authority: this node's certificate; `starling cert sign` makes one."),
+              "This node's certificate, if the cluster has an authority. Create it with `starling "
+              "cert sign`."),
     SL_OPTION("control", "socket", STRING, control_socket, 1, 107, NULL,
-              "/run/starling/starling.sock", NULL, "UNIX socket for `starling`."),
-    SL_OPTION(
-        "control", "group", STRING, control_group, 0, 63, NULL, "", NULL,
-        "Group that owns the control socket, by name or number. Empty: the group that the node was "
-        "started with."),
+              "/run/starling/starling.sock", NULL,
+              "Path of the UNIX socket that the `starling` command connects to. The environment "
+              "variable STARLING_SOCKET overrides the default, but not an explicit value."),
+    SL_OPTION("control", "group", STRING, control_group, 0, 63, NULL, "", NULL,
+              "Name or ID of the group that owns the control socket. Defaults to the daemon's "
+              "group at startup."),
     SL_OPTION("control", "mode", MODE, control_mode, 0, 0777, NULL, "0660", NULL,
-              "Permissions of the control socket. Users who may connect can read the node's state; "
-              "changes also need admin_group."),
+              "Permissions of the control socket. Any user who can connect can read the node's "
+              "state. To control write access, use admin_group."),
     SL_OPTION(
         "control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
-        "Group that may make changes: join, leave, remove members, set keys and tags, send events. "
-        "Root and the user who started the node may, too. Empty: the socket's group. `group` and "
-        "`mode` must "
-        "let this group's members connect."),
-    SL_OPTION(
-        "hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
-        "Program that runs for each event, such as a member's death; see `starling events --exec`. "
-        "It has the rights that the node has at its start. Empty: none."),
+        "Group that can make changes, such as joining, leaving, removing members, setting keys and "
+        "tags, and sending events. Root and the user who started the daemon always can. Defaults "
+        "to the socket's group. `group` and `mode` must allow its members to connect."),
+    SL_OPTION("hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
+              "Program to run for each event, such as a member failure; see `starling events "
+              "--exec`. It runs with the privileges that the daemon had at startup."),
     SL_OPTION(
         "hook", "events", CHOICE, hook_events, 0, 0, "members|user|all|up-set", "members", NULL,
-        "Events that start the program. members: those of members and this node. users: those sent "
-        "by `starling send-event`. all: both; many events of users then delay the run for a death. "
-        "traffic: only the event 'up-set-changed', which says that the members that may get "
-        "traffic, or "
-        "their tags, have changed; a thousand deaths at once are then one run."),
+        "Events that trigger the hook. `members` selects membership and local node events, and "
+        "`user` selects those from `starling send-event`. With `all`, a burst of user events can "
+        "delay the hook for a failure. `up-set` runs the hook only when the set of up members or "
+        "their tags change, so that many simultaneous failures cause a single run."),
 
-    SL_OPTION("eal", "hugepages", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
-              "Whether packet memory is in huge pages; auto: if there are free ones."),
+    SL_OPTION(
+        "eal", "hugepages", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
+        "Allocate packet memory from hugepages. With auto, they are used if enough are free."),
     SL_OPTION("eal", "memory", MEMORY, memory_mb, 64, 1u << 20, NULL, "256MiB", NULL,
-              "Megabytes of packet memory."),
+              "Amount of packet memory, rounded down to a whole MiB."),
     SL_OPTION("eal", "telemetry", CHOICE, telemetry, 0, 0, "no|yes", "no", NULL,
-              "yes: dpdk-telemetry.py shows this node, its port and its members (/starling/...)."),
+              "Expose the node, its port, and its members to dpdk-telemetry.py, under /starling/."),
     SL_OPTION("workers", "count", NUMBER, workers, 0, SL_WORKERS_MAX - 1, NULL, "0", NULL,
-              "Number of cores that only handle packets. 0: one core handles packets and runs the "
-              "engine."),
+              "Number of cores dedicated to packet processing. With 0, a single core processes "
+              "packets and runs the protocol engine."),
     SL_OPTION("workers", "cpus", CPUS, cpus, 0, 0, NULL, "", NULL,
-              "CPUs, such as 2,4-7: the first for the engine, then one per worker. Empty: any."),
+              "CPUs to pin threads to, such as 2,4-7. List the engine's CPU first, then one per "
+              "worker. By default, any CPU can be used."),
     SL_OPTION("workers", "idle", CHOICE, idle, 0, 0, "adaptive|busy", "adaptive", NULL,
-              "What a core does when there are no packets: it sleeps briefly (adaptive), or keeps "
-              "polling (busy)."),
-    SL_OPTION(
-        "log", "level", CHOICE, log_level, 0, 0, "error|warning|notice|info|debug", "notice", NULL,
-        "Least urgent level that is logged. error: failures; warning: deaths, alarms; notice: "
-        "joins, leaves, commands; info: suspicions."),
-    SL_OPTION(
-        "log", "format", CHOICE, log_form, 0, 0, "text|json|rfc5424", "text", NULL,
-        "Format of log lines. json and rfc5424 (syslog) have event ids and fields, for programs; "
-        "see LOG in starlingd(8)."),
+              "Whether an idle core sleeps briefly (adaptive) or keeps polling (busy)."),
+    SL_OPTION("log", "level", CHOICE, log_level, 0, 0, "error|warning|notice|info|debug", "notice",
+              NULL,
+              "Minimum severity to log. `warning` adds member failures and alarms to the errors, "
+              "`notice` adds joins, leaves, and commands, and `info` adds suspicions."),
+    SL_OPTION("log", "format", CHOICE, log_form, 0, 0, "text|json|rfc5424", "text", NULL,
+              "Log format. json and rfc5424 (syslog) are structured formats that include event IDs "
+              "and fields; see starlingd(8)."),
 
     SL_PROTOCOL_OPTIONS(PROTOCOL_OPTION)};
 
@@ -314,10 +297,10 @@ static void suggest_section(const char *section, const char *key, char *out, siz
     if (near != NULL)
         snprintf(out, out_bytes, "; did you mean [%s]?", near);
     else if (option != NULL)
-        snprintf(out, out_bytes, ": there is no such section; did you mean '%s' in [%s]?",
-                 option->key, option->section);
+        snprintf(out, out_bytes, ": no such section; did you mean '%s' in [%s]?", option->key,
+                 option->section);
     else
-        snprintf(out, out_bytes, ": there is no such section" SL_OPTIONS_FIND_KEY);
+        snprintf(out, out_bytes, ": no such section" SL_OPTIONS_FIND_KEY);
 }
 
 void sl_option_suggest(const char *section, const char *key, char *out, size_t out_bytes)
@@ -335,7 +318,7 @@ void sl_option_suggest(const char *section, const char *key, char *out, size_t o
     else if (strcmp(option->section, section) == 0)
         snprintf(out, out_bytes, "; did you mean '%s'?", option->key);
     else
-        snprintf(out, out_bytes, "; it belongs to [%s]", option->section);
+        snprintf(out, out_bytes, "; it belongs in [%s]", option->section);
 }
 
 void sl_option_suggest_flag(const char *section, const char *key, char *out, size_t out_bytes)
@@ -349,5 +332,5 @@ void sl_option_suggest_flag(const char *section, const char *key, char *out, siz
     else if (option != NULL)
         snprintf(out, out_bytes, "; did you mean --%s.%s?", option->section, option->key);
     else
-        snprintf(out, out_bytes, "; `starlingd --help` lists them");
+        snprintf(out, out_bytes, "; see `starlingd --list-options`");
 }

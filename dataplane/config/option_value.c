@@ -30,10 +30,10 @@ static const char *wrong_v6(const uint8_t *address)
 {
     static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
     if (memcmp(address, mapped, sizeof(mapped)) == 0)
-        return "an IPv4 address in IPv6 form; set address instead";
+        return "an IPv4-mapped address; use the 'address' option for IPv4";
     if (sl_ip_is_link_local(address))
-        return "a link-local address, which means nothing to others; write a global or unique "
-               "local one, such as 2001:db8::1/64 or fd77::1/64";
+        return "a link-local address, which is not routable; use a global or unique local address, "
+               "such as 2001:db8::1/64 or fd77::1/64";
     return NULL;
 }
 
@@ -45,9 +45,9 @@ static const char *wrong_v4(const uint8_t *address, uint64_t bits)
     memcpy(&host, address, sizeof(host));
     host = ntohl(host) & mask;
     if (mask != 0 && host == 0)
-        return "the network's own address; write a host's, such as 192.0.2.1/24";
+        return "the network address; use a host address, such as 192.0.2.1/24";
     if (mask != 0 && host == mask)
-        return "the network's broadcast address; write a host's, such as 192.0.2.1/24";
+        return "the broadcast address; use a host address, such as 192.0.2.1/24";
     return NULL;
 }
 
@@ -64,7 +64,7 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
         return 0;
     }
     if (slash == NULL || (size_t)(slash - text) >= sizeof(address))
-        return sl_option_refuse(why, why_bytes, "write an address and prefix length, such as %s",
+        return sl_option_refuse(why, why_bytes, "expected an address and prefix length, such as %s",
                                 shape);
     memcpy(address, text, (size_t)(slash - text));
     address[slash - text] = '\0';
@@ -74,7 +74,7 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
         !(is_unicast(family, field->address) ||
           (family == AF_INET && field->address[0] == IN_LOOPBACKNET)))
         return sl_option_refuse(why, why_bytes,
-                                "write a unicast address and prefix length, such as %s", shape);
+                                "expected a unicast address and prefix length, such as %s", shape);
     const char *wrong =
         family == AF_INET ? wrong_v4(field->address, bits) : wrong_v6(field->address);
     if (wrong != NULL)
@@ -91,7 +91,7 @@ static int parse_gateway(int family, const char *text, struct sl_options_family 
     if (!field->has_gateway)
         return 0;
     if (inet_pton(family, text, field->gateway) != 1 || !is_unicast(family, field->gateway))
-        return sl_option_refuse(why, why_bytes, "write a unicast address, such as %s",
+        return sl_option_refuse(why, why_bytes, "expected a unicast address, such as %s",
                                 family == AF_INET ? "192.0.2.254" : "2001:db8::ff");
     return 0;
 }
@@ -111,8 +111,7 @@ static int parse_advertise(int family, const char *text, struct sl_endpoint *fie
                 (family == AF_INET || wrong_v6(seed.endpoint.ip) == NULL);
     if (!good)
         return sl_option_refuse(why, why_bytes,
-                                "write the address and UDP port by which others reach this node, "
-                                "such as %s",
+                                "expected a routable address with an optional UDP port, such as %s",
                                 family == AF_INET ? "203.0.113.7:7947" : "[2001:db8::7]:7947");
     *field = seed.endpoint;
     return 0;
@@ -155,7 +154,7 @@ int sl_option_take_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size
                         char *why, size_t why_bytes)
 {
     if (!sl_name_is_valid(word, length))
-        return sl_option_refuse(why, why_bytes, "'%.*s' cannot be a member's name",
+        return sl_option_refuse(why, why_bytes, "'%.*s' is not a valid member name",
                                 length < 64 ? (int)length : 64, word);
     memcpy(name, word, length);
     return 0;
@@ -170,7 +169,7 @@ int sl_option_parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1]
     *count = 0;
     while (error == 0 && (word = sl_option_next_word(&text, &length)) != NULL) {
         if (*count == most)
-            return sl_option_refuse(why, why_bytes, "more than %u members", most);
+            return sl_option_refuse(why, why_bytes, "cannot list more than %u members", most);
         error = sl_option_take_name(names[(*count)++], word, length, why, why_bytes);
     }
     return error;
@@ -205,9 +204,9 @@ static int parse_cpus(const char *text, struct sl_options *options, char *why, s
         }
         if (!good || word != text || last < first || last > 1023 ||
             add_cpus(options, first, last) != 0)
-            return sl_option_refuse(why, why_bytes,
-                                    "write up to %d different CPUs below 1024, such as 2,4-7",
-                                    SL_WORKERS_MAX + 1);
+            return sl_option_refuse(
+                why, why_bytes, "expected up to %d distinct CPU numbers below 1024, such as 2,4-7",
+                SL_WORKERS_MAX + 1);
     }
     return 0;
 }
@@ -229,8 +228,8 @@ static int parse_mode(const char *text, uint32_t *field, char *why, size_t why_b
     unsigned long mode = strtoul(text, &end, 8);
     if (!isdigit((unsigned char)*text) || *end != '\0' || mode > 0777 || (mode & 0600) != 0600)
         return sl_option_refuse(why, why_bytes,
-                                "write permission bits in octal that let the owner read and write, "
-                                "such as 0660 or 0600");
+                                "expected an octal mode with read and write permission for the "
+                                "owner, such as 0660 or 0600");
     *field = (uint32_t)mode;
     return 0;
 }
@@ -255,7 +254,7 @@ static int parse_string(const struct sl_option *o, const char *text, char *field
 {
     size_t length = strlen(text);
     if (length < o->least || length > o->most)
-        return sl_option_refuse(why, why_bytes, "must have %" PRIu64 " to %" PRIu64 " bytes",
+        return sl_option_refuse(why, why_bytes, "length must be %" PRIu64 " to %" PRIu64 " bytes",
                                 o->least, o->most);
     for (size_t i = 0; i < length; i++) {
         if (iscntrl((unsigned char)text[i]))

@@ -189,8 +189,8 @@ static inline bool sl_options_has_planes(const struct sl_options *options)
 }
 
 /* Ends the error about a key that resembles no other one. */
-#define SL_OPTIONS_FIND_KEY                                                                      \
-    "; `starlingd --print-config` shows all keys, and /usr/share/doc/starling/changelog.gz the " \
-    "renamed ones"
+#define SL_OPTIONS_FIND_KEY                                                                  \
+    "; see `starlingd --list-options`, or /usr/share/doc/starling/changelog.gz for options " \
+    "that were removed"
 
 __END_DECLS

@@ -67,23 +67,23 @@ static int check_family(const struct sl_option_check *c, const struct sl_options
 {
     bool alone = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
     if (f == &c->options->v4 && f->set && f->address[0] == IN_LOOPBACKNET)
-        return sl_check_refuse(c, "port", address, "a loopback address needs device = udp");
+        return sl_check_refuse(c, "port", address, "a loopback address requires device = udp");
     if (f->set && alone && !f->has_gateway)
         return sl_check_refuse(
             c, "port", address,
-            "a network of one address has no neighbours; write the network's prefix "
-            "length, or set %s",
+            "a host prefix has no on-link neighbors; use the subnet's prefix length, or set %s",
             gateway);
     if (!f->has_gateway)
         return 0;
     if (!f->set)
-        return sl_check_refuse(c, "port", gateway, "a gateway needs %s in [port] as well", address);
-    if (memcmp(f->address, f->gateway, sizeof(f->address)) == 0)
-        return sl_check_refuse(c, "port", gateway, "this is the node's own %s; write the router's",
+        return sl_check_refuse(c, "port", gateway, "a gateway requires %s in the same section",
                                address);
+    if (memcmp(f->address, f->gateway, sizeof(f->address)) == 0)
+        return sl_check_refuse(c, "port", gateway,
+                               "this is the node's own %s; use the router's address", address);
     if (!alone && !on_link(f))
         return sl_check_refuse(c, "port", gateway,
-                               "not within the network of %s; correct one of them", address);
+                               "not in the same subnet as '%s'; correct one of them", address);
     return 0;
 }
 
@@ -95,8 +95,8 @@ static int claim(const struct sl_option_check *c, bool set, const struct sl_endp
     if (memcmp(advertised->ip, nobody, sizeof(nobody)) == 0)
         return 0;
     if (!set)
-        return sl_check_refuse(c, "port", key,
-                               "an address to advertise needs one of the port's own as well");
+        return sl_check_refuse(
+            c, "port", key, "requires a local address of the same family; set address or address6");
     *bound = *claimed;
     *claimed = *advertised;
     if (claimed->port == 0)
@@ -110,14 +110,13 @@ static int check_machine(const struct sl_option_check *c)
     struct sl_options *o = c->options;
     if (o->v4.has_gateway || o->v6.has_gateway)
         return sl_check_refuse(c, "port", o->v4.has_gateway ? "gateway" : "gateway6",
-                               "with port %s the machine's own routes count; leave it out",
+                               "device %s uses the kernel's routing table; remove this option",
                                o->port.text);
     if (o->vlan != 0)
-        return sl_check_refuse(
-            c, "port", "vlan",
-            "with port %s the kernel has the VLAN; name its interface, such as eth0.%u, "
-            "in port.device",
-            o->port.text, o->vlan);
+        return sl_check_refuse(c, "port", "vlan",
+                               "device %s leaves VLAN tagging to the kernel; specify the VLAN "
+                               "interface, such as eth0.%u, in port.device",
+                               o->port.text, o->vlan);
     o->finds_address = !o->v4.set && !o->v6.set;
     (void)sl_machine_address_take(o, NULL);
     return 0;
@@ -130,9 +129,9 @@ static int check_addresses(const struct sl_option_check *c)
     if (error != 0 || o->finds_address)
         return error;
     if (!o->v4.set && !o->v6.set)
-        return sl_check_refuse(
-            c, "port", "address",
-            "the port needs an address; set address or address6, such as 192.0.2.1/24");
+        return sl_check_refuse(c, "port", "address",
+                               "a poll-mode device requires an address; set address or address6, "
+                               "such as 192.0.2.1/24");
     if (o->port.kind != SL_PORT_UDP)
         error = check_family(c, &o->v4, "address", "gateway");
     if (error == 0 && o->port.kind != SL_PORT_UDP)
@@ -156,26 +155,26 @@ static int check_port(const struct sl_option_check *c)
     uint32_t headers = o->v6.set || o->finds_address ? 48 : 28; /* IP and UDP */
     if (o->mtu != 0 && o->mtu < o->config.frame_bytes + headers)
         return sl_check_refuse(c, "port", "mtu",
-                               "%u is less than max_udp_payload %u and %u bytes of headers", o->mtu,
-                               o->config.frame_bytes, headers);
+                               "%u is less than max_udp_payload %u plus %u bytes of headers; raise "
+                               "mtu or lower max_udp_payload",
+                               o->mtu, o->config.frame_bytes, headers);
     o->port.packet_bytes = o->config.frame_bytes + headers;
     if (o->port.packet_bytes < o->mtu)
         o->port.packet_bytes = o->mtu;
     if (o->port.is_shared && o->vlan != 0)
-        return sl_check_refuse(
-            c, "port", "vlan",
-            "a shared port knows no VLAN tags; name the VLAN's own interface, such as "
-            "%s.%u, in port.device",
-            o->port.device, o->vlan);
+        return sl_check_refuse(c, "port", "vlan",
+                               "a shared device does not support VLAN tags; specify the VLAN "
+                               "interface, such as %s.%u, in port.device",
+                               o->port.device, o->vlan);
     if (o->udp_port + o->workers + o->spare_ports > UINT16_MAX)
         return sl_check_refuse(c, "port", "udp_port",
-                               "the engine and each of %u workers have a port of their own, "
-                               "and ecmp_ports follow; set at most %u",
+                               "the UDP port range for the engine, %u workers, and ecmp_ports "
+                               "exceeds 65535; use at most %u",
                                o->workers, UINT16_MAX - o->workers - o->spare_ports);
     if (o->cpu_count != 0 && o->cpu_count != o->workers + 1)
         return sl_check_refuse(c, "workers", "cpus",
-                               "%u CPUs for one engine and %u workers; list %u", o->cpu_count,
-                               o->workers, o->workers + 1);
+                               "%u CPUs are listed, but the engine and %u workers need %u",
+                               o->cpu_count, o->workers, o->workers + 1);
     return 0;
 }
 
@@ -191,9 +190,9 @@ static int check_one(const struct sl_option_check *c)
     struct sl_options *o = c->options;
     if (sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP && o->port.device[0] == '\0' &&
         !o->v4.set && !o->v6.set)
-        return sl_check_refuse(c, "port", "device",
-                               "with two networks each port must say which one it is in; "
-                               "write udp:INTERFACE, or set its address");
+        return sl_check_refuse(
+            c, "port", "device",
+            "with two planes, 'udp' is ambiguous; use udp:INTERFACE or set an address");
     const int error = check_addresses(c);
     if (o->lacks_address && o->finds_address)
         o->config.v4 = stand_in(o);
@@ -250,11 +249,12 @@ static int check_apart(const struct sl_option_check *c, const struct sl_options 
     const struct sl_options *o = c->options;
     const bool are_polled = o->port.kind != SL_PORT_UDP && first->port.kind != SL_PORT_UDP;
     if (are_polled && o->port.device[0] != '\0' && strcmp(o->port.device, first->port.device) == 0)
-        return sl_check_refuse(c, "port", "device", "[port] has %s already; name another device",
+        return sl_check_refuse(c, "port", "device",
+                               "[port] already uses %s; specify a different device",
                                o->port.device);
     if (is_same_family(&o->v4, &first->v4) || is_same_family(&o->v6, &first->v6))
         return sl_check_refuse(c, "port", o->v4.set ? "address" : "address6",
-                               "[port] has this address already; each network needs its own");
+                               "[port] already uses this address; each plane needs its own");
     return 0;
 }
 
@@ -263,7 +263,8 @@ static int check_second(const struct sl_option_check *first)
     const struct sl_option_check c = {malloc(sizeof(struct sl_options)), first->why,
                                       first->why_bytes};
     if (c.options == NULL) {
-        (void)sl_check_refuse(first, "port.b", "device", "no memory for the configuration");
+        (void)sl_check_refuse(first, "port.b", "device",
+                              "out of memory while loading the configuration");
         return -ENOMEM;
     }
     copy_second(first->options, c.options);
@@ -283,7 +284,7 @@ static int port_check(const struct sl_option_check *c)
     if (error == 0 && !sl_options_has_planes(o) && (o->second.v4.set || o->second.v6.set))
         return sl_check_refuse(
             c, "port.b", o->second.v4.set ? "address" : "address6",
-            "a second network needs a port; set device in [port.b], such as udp");
+            "a second plane requires a device; set device in [port.b], such as udp");
     return error == 0 && sl_options_has_planes(o) ? check_second(c) : error;
 }
 
@@ -335,9 +336,10 @@ static int fill_name(const struct sl_option_check *c)
     char host[256] = "";
     if (gethostname(host, sizeof(host) - 1) != 0 || host[0] == '\0' ||
         strlen(host) >= sizeof(config->name))
-        return sl_check_refuse(c, "node", "name",
-                               "the host name cannot be used; set a name of 1 to %d bytes",
-                               SL_NAME_BYTES_MAX);
+        return sl_check_refuse(
+            c, "node", "name",
+            "the hostname is unavailable or too long; set a name of 1 to %d bytes",
+            SL_NAME_BYTES_MAX);
     memcpy(config->name, host, strlen(host) + 1);
     c->options->lacks_name = is_nobodys_name(host);
     return 0;
@@ -350,8 +352,8 @@ static int check_blanks(const struct sl_option_check *c, const char *section, co
     size_t bytes = strlen(text);
     if (bytes == 0 || (text[0] != ' ' && text[bytes - 1] != ' '))
         return 0;
-    return sl_check_refuse(
-        c, section, key, "'%s' begins or ends with a blank, which nobody sees; leave it out", text);
+    return sl_check_refuse(c, section, key, "'%s' has a leading or trailing space; remove it",
+                           text);
 }
 
 /* Checks name and zone by the rules that other nodes will apply. */
@@ -365,15 +367,11 @@ static int check_identity(const struct sl_option_check *c)
         .name_bytes = (uint8_t)strlen(config->name),
     };
     if (!sl_identity_is_valid(&identity))
-        return sl_check_refuse(
-            c, "node", "name",
-            "other nodes refuse this name: it must be UTF-8 without control characters");
+        return sl_check_refuse(c, "node", "name", "must be valid UTF-8 without control characters");
     identity.zone = config->zone;
     identity.zone_bytes = (uint8_t)strlen(config->zone);
     if (!sl_identity_is_valid(&identity))
-        return sl_check_refuse(
-            c, "node", "zone",
-            "other nodes refuse this zone: it must be UTF-8 without control characters");
+        return sl_check_refuse(c, "node", "zone", "must be valid UTF-8 without control characters");
     int error = check_blanks(c, "node", "name", config->name);
     if (error == 0)
         error = check_blanks(c, "node", "zone", config->zone);
@@ -404,18 +402,18 @@ static int check_tags(const struct sl_option_check *c)
         count += *at == '\n' && at[1] != '\0';
     if (count > SL_TAGS_NAMED_MAX)
         return sl_check_refuse(c, "node", "tags",
-                               "%u tags, but a node may have %u; set further ones with `starling "
+                               "%u tags exceed the limit of %u; add more at runtime with `starling "
                                "kv set tag/KEY VALUE`",
                                count, SL_TAGS_NAMED_MAX);
     if (o->start_drained && o->config.max_keys == 0)
-        return sl_check_refuse(c, "node", "start_drained",
-                               "a node drains by a key; set protocol.kv_max_keys above 0");
+        return sl_check_refuse(
+            c, "node", "start_drained",
+            "draining requires the key-value store; set protocol.kv_max_keys above 0");
     if (o->tags[0] == '\0' || o->config.max_keys != 0)
         return 0;
     return sl_check_refuse(
         c, "node", "tags",
-        "tags are soft state, which this node keeps none of; leave them out, or set "
-        "protocol.kv_max_keys above 0");
+        "tags require the key-value store; remove them or set protocol.kv_max_keys above 0");
 }
 
 /* At a reload the node is another user than the one who runs the program, and may not even see it.
@@ -443,11 +441,10 @@ static int check_hook(const struct sl_option_check *c)
     }
     if (is_found)
         return 0;
-    return sl_check_refuse(
-        c, "hook", "program",
-        "'%s' cannot be run; name a program's file, not a line of shell, and make it "
-        "executable (chmod +x)",
-        program);
+    return sl_check_refuse(c, "hook", "program",
+                           "'%s' is not an executable file; specify a program rather than a shell "
+                           "command, and check its permissions",
+                           program);
 }
 
 int sl_options_check(struct sl_options *options, char *why, size_t why_bytes)

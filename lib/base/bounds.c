@@ -36,7 +36,7 @@ int sl_bounds_check(const struct sl_bound *bounds, size_t count, char *why, size
         sl_bound_write(value, sizeof(value), b->value, b->unit);
         sl_bound_write(least, sizeof(least), b->least, b->unit);
         sl_bound_write(most, sizeof(most), b->most, b->unit);
-        snprintf(why, why_bytes, "%s is %s, must be within %s and %s%s%s", b->key, value, least,
+        snprintf(why, why_bytes, "%s is %s, must be between %s and %s%s%s", b->key, value, least,
                  most, b->why == NULL ? "" : ": ", b->why == NULL ? "" : b->why);
         return -EINVAL;
     }

@@ -40,7 +40,8 @@ int sl_protocol_options_apply(struct sl_config *c,
         c->max_member_keys > c->max_keys) {
         *failed = SL_PROTOCOL_kv_max_member_keys;
         return sl_refuse(EINVAL, errbuf, errbuf_size,
-                         "exceeds kv_max_keys (%u), the limit for all members; correct one of them",
+                         "exceeds kv_max_keys (%u), the cluster-wide limit; lower this value or "
+                         "raise that limit",
                          c->max_keys);
     }
     c->left_retention_ns = c->dead_retention_ns; /* a partition can revive either kind */

@@ -80,12 +80,12 @@ static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_
     } else if (syntax.type == SL_SYNTAX_SIZE) {
         if (!sl_quantity_parse(text, sl_size_units, &value) || value > UINT32_MAX)
             return sl_refuse(EINVAL, errbuf, errbuf_size,
-                             "write a size below 4 GiB, such as 1232, 100KB or 1MiB");
+                             "expected a size below 4GiB, such as 1232, 100KB or 1MiB");
     } else if (!sl_digits_parse(&text, &value) || *text != '\0') {
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "write a whole number");
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "expected a non-negative integer");
     }
     if (value < syntax.min || value > max)
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "must be within %" PRIu64 " and %" PRIu64,
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "must be between %" PRIu64 " and %" PRIu64,
                          syntax.min, max);
     *field = (uint32_t)value;
     return 0;
@@ -128,12 +128,12 @@ int sl_value_parse(struct sl_value_syntax syntax, const char *text, void *field,
     case SL_SYNTAX_CHOICE:
         if (find_choice(syntax.choices, text, field) || find_synonym(syntax.choices, text, field))
             return 0;
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "must be one of %s", syntax.choices);
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "expected one of %s", syntax.choices);
     case SL_SYNTAX_DURATION:
         if (sl_quantity_parse(text, sl_time_units, field))
             return 0;
         return sl_refuse(EINVAL, errbuf, errbuf_size,
-                         "write a whole number and its unit (ns, us, ms, s, m, h), such as 200ms");
+                         "expected an integer with a unit (ns, us, ms, s, m, h), such as 200ms");
     default:
         return parse_number(syntax, text, field, errbuf, errbuf_size);
     }

@@ -4,8 +4,7 @@
 
 #include "ports/control/protocol.h"
 
-/** Return the control socket to use if none is configured: $STARLING_SOCKET or the standard path.
- */
+/** Return the default control socket: $STARLING_SOCKET or the standard path. */
 static inline const char *sl_control_default_socket(void)
 {
     const char *path = getenv("STARLING_SOCKET");

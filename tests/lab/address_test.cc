@@ -159,7 +159,7 @@ TEST_F(OwnAddress, IsTheSourceTowardsASeedThatAnswers)
         node->start(seeds("10.66.0.9,10.77.0.1"));
     }
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
-    EXPECT_TRUE(second.logs("10.77.0.2:7947 now, because members have answered it there"));
+    EXPECT_TRUE(second.logs("10.77.0.2:7947 now, because members have replied to that address"));
 }
 
 TEST_F(OwnAddress, OfASeedWhoseNameIsALoopbackAddressIsFoundByTrying)
@@ -187,7 +187,7 @@ TEST_F(OwnAddress, IsOfIpv6AloneIfIpv4IsClosed)
         cluster.back()->start(seeds(number == 1 ? "[fd77::1]" : "10.77.0.1,[fd77::1]"));
         ASSERT_TRUE(await("it joins", [&] { return cluster[0]->status_of("n" + n) == "alive"; }));
     }
-    const std::string words = "because members do not answer it over IPv4";
+    const std::string words = "because members do not reply over IPv4";
     EXPECT_TRUE(await("one says so", [&] {
         return (cluster[1]->process().err() + cluster[2]->process().err()).find(words) !=
                words.npos;

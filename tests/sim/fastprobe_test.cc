@@ -72,7 +72,7 @@ TEST(SimFastprobe, WrongLinesAreRefusedWithAReason)
     EXPECT_EQ(refusal("fastprobe n1 n2 every 10ms 3\n"),
               "f:3: '3', expected x and a number of intervals, such as x3");
     EXPECT_EQ(refusal("fastprobe n1 n2 every 1s x3\n"),
-              "f:3: interval is 1s, must be within 3ms and 50ms");
+              "f:3: interval is 1s, must be between 3ms and 50ms");
     EXPECT_EQ(refusal("fastprobe n1 n2 every 10ms x3\n").substr(0, 34),
               "f:3: bandwidth_limit is 100000, mu");
 }

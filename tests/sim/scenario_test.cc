@@ -249,7 +249,7 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
               "bench/sim/language/settings.c; did you mean "
               "'probe_period'?");
     EXPECT_EQ(refusal("nodes 3\nset probe_tries x"),
-              "f:2: probe_tries is 'x', expected: write a whole number");
+              "f:2: probe_tries is 'x', expected a non-negative integer");
     EXPECT_EQ(refusal("nodes 3\nat 5s crash n4"), "f:2: n4 does not exist, expected n1 to n3");
     EXPECT_EQ(refusal("nodes 3\nat 5s crash"),
               "f:2: the line ends, expected nodes: n7, n3-n10, "
@@ -315,14 +315,14 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
 TEST_F(Scenario, AKnobOutOfBoundsIsRefusedInItsOwnLine)
 {
     EXPECT_EQ(refusal("nodes 3\nset max_udp_payload 100\nstart formed\n\n"),
-              "f:2: set max_udp_payload 100: max_udp_payload is 100, must be within 722 and 8952");
+              "f:2: set max_udp_payload 100: max_udp_payload is 100, must be between 722 and 8952");
     EXPECT_EQ(refusal("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
                       "set spread 1s\n"),
-              "f:4: set dead_retention 10000ms: dead_retention is 10s, must be within 307s and "
+              "f:4: set dead_retention 10000ms: dead_retention is 10s, must be between 307s and "
               "8760h: at least zone_timeout and one suspicion, so that dead and left members are "
               "kept beyond the longest cut");
     EXPECT_EQ(refusal("nodes 3\nset gossip_fanout 99\nstart formed\nset probe_tries 2\n"),
-              "f:2: set gossip_fanout 99: gossip_fanout is 99, must be within 1 and 16");
+              "f:2: set gossip_fanout 99: gossip_fanout is 99, must be between 1 and 16");
     EXPECT_EQ(refusal("nodes 3\nset fanout 5"),
               "f:2: no knob 'fanout', expected a key of starlingd's [protocol] or one from "
               "bench/sim/language/settings.c; did you mean "
@@ -335,7 +335,7 @@ TEST_F(Scenario, SettingsOfSomeNodesAreCheckedToo)
         << why;
     EXPECT_EQ(refusal("nodes 9\nstart formed\nset max_pause 1s for n3\nset dead_retention 400s\n"
                       "set gossip_fanout 99 for n4\n"),
-              "f:5: set gossip_fanout 99: gossip_fanout is 99, must be within 1 and 16");
+              "f:5: set gossip_fanout 99: gossip_fanout is 99, must be between 1 and 16");
     EXPECT_EQ(refusal("nodes 9\nset bandwidth_limit 9KB for n1"),
               "f:2: bandwidth_limit for some nodes, expected it for all");
     EXPECT_EQ(refusal("set probe_tries 2 for n1\nnodes 9"),

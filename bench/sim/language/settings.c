@@ -133,7 +133,7 @@ bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
                           key, why);
     }
     if (sl_option_parse(option_at((uint32_t)row), value, &tried, why, sizeof(why)) != 0)
-        return sim_refuse(w, "%s is '%s', expected: %s", key, value, why);
+        return sim_refuse(w, "%s is '%s', %s", key, value, why);
     struct sim_pick who;
     if (!take_whose(w, s, key, &who))
         return false;

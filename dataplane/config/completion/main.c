@@ -90,7 +90,8 @@ static void print_choices(const struct sl_option *option)
 
 static void print_daemon(void)
 {
-    printf("__starlingd_options() {\n    echo '--config= --check --print-config --help --version ");
+    printf("__starlingd_options() {\n    echo '--config= --check --list-options --print-config "
+           "--help --version ");
     for (uint32_t i = 0; i < sl_option_count(); i++)
         printf("--%s.%s= ", sl_option_at(i)->section, sl_option_at(i)->key);
     puts("'\n}");

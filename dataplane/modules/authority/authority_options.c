@@ -11,44 +11,42 @@
               sizeof(((struct sl_options *)0)->store.field) - 1, NULL, fallback, NULL, help)
 
 static const struct sl_option options[] = {
-    STORE("store", place, "",
-          "Where the authority (security.authority_key_file) keeps its facts: an etcd at "
-          "https://HOST:PORT[,...], or file:/PATH on a disk of this machine. Three members of each "
-          "zone read an etcd, and gossip brings the facts to the others. Empty: this node leaves "
-          "the reading to other members."),
+    STORE(
+        "store", place, "",
+        "Location of the authority's policy records: https://HOST:PORT[,...] for etcd, or "
+        "file:/PATH for a local file. Three members per zone read from etcd and gossip the records "
+        "to the rest. If empty, this node relies on gossip. Requires security.authority_key_file."),
     STORE("prefix", prefix, SL_ETCD_PREFIX,
-          "Prefix of the authority's keys in etcd; the cluster's name follows it."),
+          "Key prefix in etcd. The cluster name is appended to it."),
     STORE("ca_file", ca, "",
-          "With https: file of the CA certificates that verify the etcd servers. Empty: the "
-          "system's."),
-    STORE("client_cert_file", certificate, "",
-          "With https: this node's client certificate, if the etcd servers require one."),
-    STORE("client_key_file", key, "",
-          "With https: the private key of this node's client certificate."),
-    STORE("user", user, "", "Name of this node's user in etcd. Empty: it has none."),
-    STORE("password_file", password_file, "",
-          "File with the password of this node's user in etcd."),
+          "CA bundle for verifying the TLS certificates of the etcd servers. Defaults to the "
+          "system trust store."),
+    STORE("client_cert_file", certificate, "", "TLS client certificate, if etcd requires one."),
+    STORE("client_key_file", key, "", "Private key of the TLS client certificate."),
+    STORE("user", user, "", "User name, if etcd requires authentication."),
+    STORE("password_file", password_file, "", "File that contains the password of the etcd user."),
+    SL_OPTION("authority", "cache_file", STRING, facts_file, 0, 255, NULL, SL_FACTS_FILE, NULL,
+              "File that caches policy records, so that they survive a restart while the store is "
+              "unreachable. Each node needs its own file. Leave it empty to disable the cache."),
+    SL_OPTION("authority", "on_revoked", CHOICE, on_revoked, 0, 0, "drain|exit", "drain", NULL,
+              "Action to take when this node is revoked. `drain` drains until the revocation is "
+              "lifted. `exit` drains and then exits with status 5 after 10 seconds, or after 1 "
+              "minute if the node has just started."),
+    SL_OPTION("authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|drain|serve", "grace",
+              NULL,
+              "Action to take when no member has reached the store for stale_after. `grace` keeps "
+              "serving until grace_period ends, `drain` drains immediately, and `serve` keeps "
+              "serving indefinitely. Known revocations are always enforced."),
     SL_OPTION(
-        "authority", "cache_file", STRING, facts_file, 0, 255, NULL, SL_FACTS_FILE, NULL,
-        "File where this node saves the facts that it knows, so that they hold after a restart "
-        "while nobody reaches the store. Each node needs its own. Empty: none."),
-    SL_OPTION(
-        "authority", "on_revoked", CHOICE, on_revoked, 0, 0, "drain|exit", "drain", NULL,
-        "What this node does when the authority has revoked it. drain: it drains, and waits until "
-        "it is allowed again. stop: it drains, and exits with status 5 after ten seconds (after a "
-        "minute if it has just started)."),
-    SL_OPTION(
-        "authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|drain|serve", "grace", NULL,
-        "What this node does when no member has reached the authority's store for the time "
-        "`stale`. grace: it keeps serving until the time `grace` is over. stop: it stops serving "
-        "at once. serve: it keeps serving. Known revocations are enforced in any case."),
-    SL_OPTION("authority", "degraded_after", DURATION, config.fresh_ns, 0, UINT64_MAX, NULL, "5s",
-              NULL, "How long hard facts count as fresh after the store was last reached."),
+        "authority", "degraded_after", DURATION, config.fresh_ns, 0, UINT64_MAX, NULL, "5s", NULL,
+        "Time without contact with the store after which the policy is reported as degraded."),
     SL_OPTION("authority", "stale_after", DURATION, config.stale_ns, 0, UINT64_MAX, NULL, "60s",
-              NULL, "How long after the store was last reached hard facts become stale."),
+              NULL,
+              "Time without contact with the store after which the policy is stale and on_stale "
+              "applies."),
     SL_OPTION(
         "authority", "grace_period", DURATION, config.grace_ns, 0, UINT64_MAX, NULL, "5m", NULL,
-        "With on_stale = grace: how long the node keeps serving after the store was last reached."),
+        "Time without contact with the store after which the node drains, if on_stale is grace."),
 };
 
 static int check(const struct sl_option_check *c)
@@ -59,16 +57,14 @@ static int check(const struct sl_option_check *c)
     if (!sl_store_is_valid(o->store.place))
         return sl_check_refuse(
             c, "authority", "store",
-            "this is neither file:/PATH nor https://HOST:PORT, or several of these with "
-            "commas between them");
+            "expected file:/PATH or a comma-separated list of https://HOST:PORT");
     if (o->authority[0] == '\0')
-        return sl_check_refuse(
-            c, "authority", "store",
-            "its facts count only with the authority's signature; name the file with its "
-            "public key in [security] authority_key_file");
+        return sl_check_refuse(c, "authority", "store",
+                               "policy records cannot be verified without the authority's public "
+                               "key; set [security] authority_key_file");
     if ((o->store.user[0] == '\0') != (o->store.password_file[0] == '\0'))
         return sl_check_refuse(c, "authority", "user",
-                               "a user and a password_file need each other");
+                               "user and password_file must be set together");
     return 0;
 }
 

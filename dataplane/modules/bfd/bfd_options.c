@@ -19,32 +19,33 @@ static bool are_prefixes_equal(const void *one, const void *other)
 static const struct sl_option_list prefixes = {parse_prefixes, are_prefixes_equal};
 
 static const struct sl_option options[] = {
-    SL_OPTION(
-        "bfd", "frr_socket", STRING, bfd.bfdd, 0, 107, NULL, "", NULL,
-        "Socket of FRR's bfdd, which is started with `--dplaneaddr unix:SOCKET`. This node then "
-        "runs bfdd's sessions. Empty: none."),
-    SL_OPTION_OF_LIST("bfd", "peers", prefixes, bfd.peers, "", NULL,
-                      "Addresses of neighbours with which this node speaks BFD without bfdd."),
+    SL_OPTION("bfd", "frr_socket", STRING, bfd.bfdd, 0, 107, NULL, "", NULL,
+              "Data plane socket of FRR's bfdd, which must be started with `--dplaneaddr "
+              "unix:SOCKET`. If set, this node runs BFD sessions on behalf of bfdd."),
+    SL_OPTION_OF_LIST(
+        "bfd", "peers", prefixes, bfd.peers, "", NULL,
+        "Addresses of directly connected BFD peers, for static sessions that do not involve FRR."),
     SL_OPTION("bfd", "interval", DURATION, bfd.interval_ns, 0, UINT64_MAX, NULL, "300ms", NULL,
-              "Time between two BFD packets of a session with `peers`, in each direction."),
+              "Transmit and receive interval of the sessions with `peers`."),
     SL_OPTION("bfd", "multiplier", NUMBER, bfd.multiplier, 1, 255, NULL, "3", NULL,
-              "Number of intervals without a BFD packet after which a session is down."),
+              "Detection multiplier: the number of intervals without a BFD packet before a session "
+              "goes down."),
     SL_OPTION("bfd", "echo_interval", DURATION, bfd.echo_interval_ns, 0, UINT64_MAX, NULL, "0",
               NULL,
-              "Time between two echo packets, which `peers` return by plain forwarding; see BFD in "
-              "starlingd(8). 0: none are sent."),
+              "Interval between echo packets, which the forwarding plane of each peer loops back. "
+              "Use 0 to disable echo mode; see starlingd(8)."),
     SL_OPTION("bfd", "auth", CHOICE, bfd.auth, 0, 0, "none|sha1|meticulous_sha1", "none", NULL,
-              "How the packets of sessions with `peers` are authenticated (RFC 5880, 6.7.4). With "
-              "meticulous_sha1 nobody can repeat a recorded packet."),
-    SL_OPTION(
-        "bfd", "key_id", NUMBER, bfd.key_id, 0, 255, NULL, "1", NULL,
-        "Id of the password, which must be equal on both sides. A new password needs a new id."),
+              "Authentication type of the sessions with `peers` (RFC 5880, section 6.7.4). "
+              "meticulous_sha1 also prevents replay attacks."),
+    SL_OPTION("bfd", "key_id", NUMBER, bfd.key_id, 0, 255, NULL, "1", NULL,
+              "Authentication key ID, which must match on both ends. Change it whenever you change "
+              "the password."),
     SL_OPTION("bfd", "password_file", STRING, bfd.password_file, 0, 255, NULL, "", NULL,
-              "With auth: file whose first line is the password, of 1 to 20 bytes."),
+              "File whose first line is the authentication password, 1 to 20 bytes long."),
     SL_OPTION_OF_LIST(
         "bfd", "gossip_peers", prefixes, bfd.by_gossip, "", NULL,
-        "Addresses and networks of neighbours whose sessions need no BFD packets: such a session "
-        "is up while the neighbour is a member that may get traffic. See BFD in starlingd(8)."),
+        "Addresses or prefixes of peers whose session state comes from gossip instead of BFD "
+        "packets. Such a session is up while the peer is an up member; see starlingd(8)."),
 };
 
 #define BFD_INTERVAL_MIN_NS 1000000ull
@@ -62,30 +63,27 @@ static int check(const struct sl_option_check *c)
     const struct sl_port_spec *port =
         sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP ? &o->second.port : &o->port;
     if (port->kind == SL_PORT_UDP && (bfd->peers.count > 0 || bfd->bfdd[0] != '\0'))
-        return sl_check_refuse(
-            c, "bfd", bfd->peers.count > 0 ? "peers" : "frr_socket",
-            "BFD packets need an interface and an address of the node's own, such as "
-            "port.device = af_packet:eth1");
+        return sl_check_refuse(c, "bfd", bfd->peers.count > 0 ? "peers" : "frr_socket",
+                               "BFD requires a poll-mode device with a dedicated address, such as "
+                               "port.device = af_packet:eth1");
     if ((o->port.is_shared || o->second.port.is_shared) && bfd->bfdd[0] != '\0')
-        return sl_check_refuse(
-            c, "bfd", "frr_socket",
-            "its packets are for the kernel's address, and a shared port leaves them to "
-            "the kernel; set port.device = af_packet:%s",
-            o->port.is_shared ? o->port.device : o->second.port.device);
+        return sl_check_refuse(c, "bfd", "frr_socket",
+                               "FRR's sessions use the kernel's address, whose packets a shared "
+                               "device does not receive; set port.device = af_packet:%s",
+                               o->port.is_shared ? o->port.device : o->second.port.device);
     for (uint32_t i = 0; i < bfd->peers.count; i++) {
         if (bfd->peers.all[i].bits != 128 || !sl_options_is_on_polled_link(o, bfd->peers.all[i].ip))
-            return sl_check_refuse(
-                c, "bfd", "peers",
-                "entry %u is not a neighbour's address in a network of the port; sessions "
-                "over several hops are for FRR's bfdd",
-                i + 1);
+            return sl_check_refuse(c, "bfd", "peers",
+                                   "entry %u is not the address of a directly connected peer; use "
+                                   "FRR's bfdd for multihop sessions",
+                                   i + 1);
     }
     if (!is_bfd_interval(bfd->interval_ns))
-        return sl_check_refuse(c, "bfd", "interval", "must be within 1ms and 60s");
+        return sl_check_refuse(c, "bfd", "interval", "must be between 1ms and 60s");
     if (bfd->echo_interval_ns != 0 && !is_bfd_interval(bfd->echo_interval_ns))
-        return sl_check_refuse(c, "bfd", "echo_interval", "must be 0 or within 1ms and 60s");
+        return sl_check_refuse(c, "bfd", "echo_interval", "must be 0 or between 1ms and 60s");
     if (bfd->auth != 0 && bfd->password_file[0] == '\0')
-        return sl_check_refuse(c, "bfd", "auth", "authentication needs a password_file");
+        return sl_check_refuse(c, "bfd", "auth", "authentication requires password_file");
     return 0;
 }
 

@@ -23,24 +23,20 @@ static bool are_names_equal(const void *one, const void *other)
 static const struct sl_option_list names = {parse_names, are_names_equal};
 
 static const struct sl_option options[] = {
-    SL_OPTION_OF_LIST(
-        "fast_probe", "members", names, fastprobe, "", NULL,
-        "Names of fast neighbours, separated by commas. This node probes them every few "
-        "milliseconds, and knows within tens of milliseconds when one stops answering."),
+    SL_OPTION_OF_LIST("fast_probe", "members", names, fastprobe, "", NULL,
+                      "Members to probe every few milliseconds, so that this node detects their "
+                      "failure within tens of milliseconds."),
     SL_OPTION("fast_probe", "same_zone", CHOICE, fastprobe.own_zone, 0, 0, "no|yes", "no", NULL,
-              "yes: all members of this node's zone are fast neighbours, too."),
+              "Also send fast probes to all members in this node's zone."),
     SL_OPTION("fast_probe", "tag", STRING, fastprobe.tag, 0, SL_FASTPROBE_TAG_BYTES_MAX, NULL, "",
-              NULL,
-              "Members with this tag, such as role=router, are fast neighbours, too. Empty: none."),
+              NULL, "Also send fast probes to members with this tag, such as role=router."),
     SL_OPTION("fast_probe", "interval", DURATION, fastprobe.interval_ns, 0, UINT64_MAX, NULL,
               "10ms", NULL,
-              "Time between two PINGs to a fast neighbour, 3ms to 50ms. bandwidth_limit and "
-              "join_bandwidth_limit "
-              "must have room for the PINGs, here and at the neighbours."),
-    SL_OPTION(
-        "fast_probe", "multiplier", NUMBER, fastprobe.multiplier, 2, 50, NULL, "3", NULL,
-        "Number of intervals without an answer after which a fast neighbour is down. A pause of "
-        "one interval less is harmless."),
+              "Interval between probes to each neighbor, from 3ms to 50ms. bandwidth_limit and "
+              "join_bandwidth_limit must allow for this traffic on both ends."),
+    SL_OPTION("fast_probe", "multiplier", NUMBER, fastprobe.multiplier, 2, 50, NULL, "3", NULL,
+              "Number of intervals without a reply before a neighbor is declared down. A pause "
+              "that is one interval shorter is tolerated."),
 };
 
 static int check(const struct sl_option_check *c)
@@ -48,7 +44,8 @@ static int check(const struct sl_option_check *c)
     struct sl_options *o = c->options;
     const char *tag = o->fastprobe.tag, *equals = strchr(tag, '=');
     if (tag[0] != '\0' && (equals == NULL || equals == tag || equals - tag > SL_TAG_KEY_BYTES_MAX))
-        return sl_check_refuse(c, "fast_probe", "tag", "'%s' is no tag; write key=value", tag);
+        return sl_check_refuse(c, "fast_probe", "tag",
+                               "'%s' is not a valid tag; expected key=value", tag);
     if (o->fastprobe.name_count > 0 || o->fastprobe.own_zone != 0 || tag[0] != '\0')
         o->config.fastprobe = &o->fastprobe;
     o->fastprobe.lanes = o->workers + 1;

@@ -32,12 +32,12 @@ static int parse_candidates(const char *text, void *field, char *why, size_t why
         const char *colon = memrchr(word, ':', length), *end = colon != NULL ? colon + 1 : text;
         uint64_t priority = FIRST_PRIORITY - g->candidate_count;
         if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
-            return sl_option_refuse(why, why_bytes, "more than %d candidates",
+            return sl_option_refuse(why, why_bytes, "cannot list more than %d candidates",
                                     SL_OWNER_CANDIDATES_MAX);
         if (colon != NULL &&
             (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
             return sl_option_refuse(why, why_bytes,
-                                    "write NAME or NAME:PRIORITY, with a priority of 0 to %d",
+                                    "expected NAME or NAME:PRIORITY, with a priority of 0 to %d",
                                     PRIORITY_MAX);
         struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
         one->priority = (uint32_t)priority;
@@ -54,7 +54,8 @@ static int parse_uplinks(const char *text, void *field, char *why, size_t why_by
     size_t length;
     while ((word = sl_option_next_word(&text, &length)) != NULL) {
         if (u->count == SL_GROUP_UPLINKS || length >= sizeof(u->names[0]))
-            return sl_option_refuse(why, why_bytes, "write up to %d interfaces, such as eth0, eth1",
+            return sl_option_refuse(why, why_bytes,
+                                    "expected up to %d interfaces, such as eth0, eth1",
                                     SL_GROUP_UPLINKS);
         memcpy(u->names[u->count++], word, length);
     }
@@ -93,63 +94,57 @@ static const struct sl_option_list witnesses = {parse_witnesses, are_witnesses_e
 static const struct sl_option options[] = {
     SL_OPTION_OF_LIST(
         "failover", "voters", witnesses, ownership.voters, "", NULL,
-        "Names of three or five members that promise each group, [vip NAME], to one of its "
-        "candidates at a time. All candidates and witnesses need the same list. Empty: this node "
-        "is neither."),
-    SL_OPTION(
-        "failover", "voters_version", NUMBER, ownership.voters.version, 1, 65535, NULL, "1", NULL,
-        "Version of the list of witnesses. Raise it by 1 with each name that you add or remove; "
-        "see OWNERS in starlingd(8)."),
-    SL_OPTION(
-        "failover", "lease_duration", DURATION, ownership.lease_duration_ns, 0, UINT64_MAX, NULL,
-        "0", NULL,
-        "How long a witness's promise lasts, 100ms to 4s. Another candidate serves this long after "
-        "the owner's loss, and an owner survives a pause of half this time. 0: 300ms in the "
-        "profile fast, 1s in lan, 4s in wan."),
+        "Members that grant the lease of each [vip NAME] group, typically three or five. All "
+        "candidates and voters need the same list. Leave it empty on other nodes."),
+    SL_OPTION("failover", "voters_version", NUMBER, ownership.voters.version, 1, 65535, NULL, "1",
+              NULL,
+              "Version of the voter list. Increment it each time you add or remove one voter; see "
+              "starlingd(8)."),
+    SL_OPTION("failover", "lease_duration", DURATION, ownership.lease_duration_ns, 0, UINT64_MAX,
+              NULL, "0", NULL,
+              "Lease duration, from 100ms to 4s. This is the approximate failover time, and an "
+              "owner tolerates pauses of half this value. Use 0 for the profile's default: 300ms "
+              "for fast, 1s for lan, and 4s for wan."),
 };
 
 /* The keys of a group. Their offsets are those of the first group. */
 static const struct sl_option group_keys[SL_GROUP_KEYS] = {
-    SL_OPTION_OF_LIST(
-        "vip", "candidates", candidates, leases[0], NULL, "one, two",
-        "Members that may own the group, the best one first; or each as NAME:PRIORITY, where the "
-        "greatest priority is the best."),
-    SL_OPTION(
-        "vip", "require_quorum", CHOICE, leases[0].quorum, 0, 0, "yes|no", "yes", NULL,
-        "one: there are never two owners, and there is none without a majority of the witnesses. "
-        "any: there is always an owner, and one on each side of a cut, as with VRRP."),
-    SL_OPTION(
-        "vip", "preempt_delay", DURATION, leases[0].preempt_delay_ns, 0, UINT64_MAX, NULL, "0",
-        NULL,
-        "Time after which a better candidate that has returned takes the group back. 0: never."),
-    SL_OPTION(
-        "vip", "address", PREFIX4, groups[0].v4, 0, 0, NULL, "", NULL,
-        "IPv4 address that the owner serves. Without any address, the group is only a name, for "
-        "programs that act on it."),
+    SL_OPTION_OF_LIST("vip", "candidates", candidates, leases[0], NULL, "node1, node2",
+                      "Members that can own the group, highest priority first. Alternatively, "
+                      "write each as NAME:PRIORITY, where the highest number wins."),
+    SL_OPTION("vip", "require_quorum", CHOICE, leases[0].quorum, 0, 0, "yes|no", "yes", NULL,
+              "Require a majority of the voters, which prevents split brain but leaves the group "
+              "without an owner if there is no quorum. If disabled, each side of a network "
+              "partition elects its own owner, as in VRRP."),
+    SL_OPTION("vip", "preempt_delay", DURATION, leases[0].preempt_delay_ns, 0, UINT64_MAX, NULL,
+              "0", NULL,
+              "How long a higher-priority candidate waits after it recovers before it preempts the "
+              "owner. Use 0 to disable preemption."),
+    SL_OPTION("vip", "address", PREFIX4, groups[0].v4, 0, 0, NULL, "", NULL,
+              "Virtual IPv4 address. A group without an address only elects an owner, which other "
+              "programs can act on."),
     SL_OPTION("vip", "address6", PREFIX6, groups[0].v6, 0, 0, NULL, "", NULL,
-              "IPv6 address that the owner serves."),
-    SL_OPTION(
-        "vip", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
-        "The kernel's interface that gets the addresses. Without carrier on it, the node gives the "
-        "group up. Empty: the node's own polled port answers ARP, neighbour discovery and ping for "
-        "the addresses."),
-    SL_OPTION_OF_LIST(
-        "vip", "uplinks", uplinks, groups[0].uplinks, "", NULL,
-        "Other interfaces by which packets for the addresses arrive, as with interface = lo and "
-        "BGP. They get the fence, too, and one of them must have carrier."),
-    SL_OPTION(
-        "vip", "manage_address", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
-        "no: another program, such as keepalived, puts the addresses on the interface. The fence "
-        "keeps them silent while this node is not the owner."),
+              "Virtual IPv6 address."),
+    SL_OPTION("vip", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
+              "Kernel interface to add the addresses to. The node releases the group if this "
+              "interface loses carrier. If empty, the node's poll-mode port answers ARP, neighbor "
+              "discovery, and ping for the addresses."),
+    SL_OPTION_OF_LIST("vip", "uplinks", uplinks, groups[0].uplinks, "", NULL,
+                      "Other interfaces that receive traffic for the addresses, for example when "
+                      "they are on lo and advertised with BGP. These interfaces are also fenced, "
+                      "and at least one must have carrier."),
+    SL_OPTION("vip", "manage_address", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
+              "Add and remove the addresses on the interface. Disable this if another program, "
+              "such as keepalived, manages them. The fence still blocks the addresses while this "
+              "node is not the owner."),
     SL_OPTION("vip", "state_file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
-              "File that contains 1 while this node is the owner, and else 0, such as keepalived's "
-              "track_file. Empty: none."),
+              "File to write the ownership state to: 1 while this node is the owner, and 0 "
+              "otherwise. Suitable for keepalived's track_file."),
     SL_OPTION("vip", "track_ip", GATEWAY4, groups[0].v4, 0, 0, NULL, "", NULL,
-              "IPv4 address that must answer this machine's pings, or the group moves to a "
-              "candidate whose gateway answers. Empty: none."),
+              "IPv4 address to ping, typically a gateway. If it stops responding, the group moves "
+              "to a candidate that can reach its own tracked address."),
     SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].v6, 0, 0, NULL, "", NULL,
-              "IPv6 address that must answer this machine's pings, or the group moves to a "
-              "candidate whose gateway answers. Empty: none."),
+              "IPv6 address to ping; see track_ip."),
     SL_OPTION("vip", "check", STRING, groups[0].check, 0, 255, NULL, "", NULL,
               "Shell command that must exit with 0, or the node gives the group up, even if no "
               "other candidate can take it. See CHECKS in starlingd(8). Empty: none."),
@@ -190,11 +185,11 @@ static struct sl_option group_row(uint32_t row, uint32_t group)
 
 static void print_section(FILE *out)
 {
-    fprintf(
-        out,
-        "\n# A group has one owner at a time, which serves its address. Write a section like this "
-        "for each\n# group, %d at most; its keys have no flags.\n#   [vip NAME]\n",
-        SL_OWNER_GROUPS_MAX);
+    fprintf(out,
+            "\n# Each failover group has one owner at a time, which serves its virtual IP (VIP). "
+            "Add one section\n# per group, up to %d. These options cannot be set with flags.\n#   "
+            "[vip NAME]\n",
+            SL_OWNER_GROUPS_MAX);
     for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
         const struct sl_option *o = &group_keys[i];
         const char *value = o->example != NULL ? o->example : o->fallback;
@@ -232,8 +227,8 @@ static int find_group(struct sl_options *o, const char *section, char *why, size
     uint32_t *count = &o->ownership.group_count;
     if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
         return sl_option_refuse(why, why_bytes,
-                                "a group needs a name without blanks, as in [vip vip-a]; the "
-                                "witnesses of all groups belong to [failover]");
+                                "a group needs a name without spaces, as in [vip web]; options for "
+                                "all groups belong in [failover]");
     for (uint32_t i = 0; i < *count; i++) {
         if (strcmp(o->leases[i].name, name) == 0)
             return (int)i;
@@ -252,10 +247,11 @@ static int refuse_key(const char *key, char *why, size_t why_bytes)
     const char *near = NULL;
     const struct sl_rename *renamed = sl_renamed_option(WORD, key);
     if (renamed != NULL)
-        return sl_option_refuse(why, why_bytes, "unknown key '%s'; it was renamed to '%s'", key,
+        return sl_option_refuse(why, why_bytes, "unknown option '%s'; it was renamed to '%s'", key,
                                 renamed->new_name);
     if (sl_option_find("failover", key) >= 0)
-        return sl_option_refuse(why, why_bytes, "'%s' belongs to [failover], for all groups", key);
+        return sl_option_refuse(why, why_bytes,
+                                "'%s' belongs in [failover], which applies to all groups", key);
     for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
         const uint32_t distance = sl_typo_distance(key, group_keys[i].key);
         if (distance < best) {
@@ -264,9 +260,9 @@ static int refuse_key(const char *key, char *why, size_t why_bytes)
         }
     }
     if (near != NULL)
-        return sl_option_refuse(why, why_bytes, "unknown key '%.60s'; did you mean '%s'?", key,
+        return sl_option_refuse(why, why_bytes, "unknown option '%.60s'; did you mean '%s'?", key,
                                 near);
-    return sl_option_refuse(why, why_bytes, "unknown key '%.60s'" SL_OPTIONS_FIND_KEY, key);
+    return sl_option_refuse(why, why_bytes, "unknown option '%.60s'" SL_OPTIONS_FIND_KEY, key);
 }
 
 static int take(struct sl_options *o, const struct sl_config_entry *entry, char *why,
@@ -282,8 +278,8 @@ static int take(struct sl_options *o, const struct sl_config_entry *entry, char 
     uint32_t *line = &o->groups[group].lines[found];
     if (*line != 0)
         return sl_option_refuse(why, why_bytes,
-                                "duplicate key '%s': line %u sets it already; keep one", entry->key,
-                                *line);
+                                "duplicate option '%s': line %u already sets it; remove one",
+                                entry->key, *line);
     *line = entry->line;
     const struct sl_option row = group_row((uint32_t)found, (uint32_t)group);
     if (sl_option_parse(&row, entry->value, o, reason, sizeof(reason)) == 0)
@@ -358,14 +354,14 @@ static int check_address(const struct check *c, bool is_v6)
     const struct sl_options_family *f = is_v6 ? &g->v6 : &g->v4;
     const char *key = is_v6 ? "address6" : "address";
     if (is_same(f, is_v6 ? &o->v6 : &o->v4))
-        return refuse(c, key, "this is the node's own address; a group needs one that can move");
+        return refuse(c, key, "this is the node's own address; use a separate address for the VIP");
     for (uint32_t i = 0; i < c->group; i++) {
         if (is_same(f, is_v6 ? &o->groups[i].v6 : &o->groups[i].v4))
-            return refuse(c, key, "group '%s' has this address already", o->leases[i].name);
+            return refuse(c, key, "group '%s' already uses this address", o->leases[i].name);
     }
     /* The kernel answers for the whole network of an IPv4 address on the loopback interface. */
     if (f->set && !is_v6 && f->prefix_bits != 32 && strcmp(g->interface, "lo") == 0)
-        return refuse(c, key, "an address on lo needs the prefix length 32");
+        return refuse(c, key, "an address on lo must have a /32 prefix");
     return 0;
 }
 
@@ -375,21 +371,21 @@ static int check_place(const struct check *c)
     const struct sl_options_group *g = &c->options->groups[c->group];
     const bool has_interface = g->interface[0] != '\0';
     if (!has_interface && g->uplinks.count > 0)
-        return refuse(c, "uplinks", "they need an interface, such as lo");
+        return refuse(c, "uplinks", "requires 'interface' to be set, for example to lo");
     if (!g->assign && !sl_group_is_fenced(g))
-        return refuse(c, "manage_address", "the fence needs an address and its interface");
+        return refuse(c, "manage_address",
+                      "fencing requires an address and an interface; set both");
     if (!has_interface && sl_group_has_address(g) && (port->kind == SL_PORT_UDP || port->is_shared))
-        return refuse(c, "interface",
-                      "name the kernel's interface that gets the address, such as eth0");
+        return refuse(c, "interface", "specify the kernel interface for the VIP, such as eth0");
     if (sl_group_is_fenced(g) && strcmp(g->interface, "lo") == 0 && g->uplinks.count == 0)
-        return refuse(c, "uplinks",
-                      "name the interfaces by which packets for an address on lo arrive, such as "
-                      "eth0, eth1");
+        return refuse(
+            c, "uplinks",
+            "list the interfaces that receive traffic for the address on lo, such as eth0, eth1");
     if (sl_group_is_fenced(g) && port->kind == SL_PORT_AF_XDP && !port->is_shared &&
         strcmp(g->interface, port->device) == 0)
         return refuse(c, "interface",
-                      "the node's port takes all frames of this interface from the kernel; leave "
-                      "the key out, or share the port");
+                      "AF_XDP takes all traffic on this interface from the kernel; remove this "
+                      "option or add ',shared' to port.device");
     return 0;
 }
 
@@ -398,21 +394,21 @@ static int check_group(const struct check *c)
     const struct sl_options *o = c->options;
     const struct sl_options_group *g = &o->groups[c->group];
     if (o->leases[c->group].candidate_count == 0)
-        return refuse(c, "candidates", "name the members that may own the group, such as one, two");
+        return refuse(c, "candidates",
+                      "list the members that can own the group, such as node1, node2");
     if (o->ownership.voters.count == 0)
         return refuse(c, "candidates",
-                      "a group needs witnesses; name three or five members in [failover] voters");
+                      "a group requires voters; list three or five members in [failover] voters");
     if (g->check_interval_ns < CHECK_INTERVAL_NS_MIN ||
         g->check_interval_ns > CHECK_INTERVAL_NS_MAX)
-        return refuse(c, "check_interval", "must be within 50ms and 1h");
+        return refuse(c, "check_interval", "must be between 50ms and 1h");
     if (g->check_timeout_ns > CHECK_INTERVAL_NS_MAX)
         return refuse(c, "check_timeout", "must be at most 1h");
     if (g->file[0] != '\0' && g->file[0] != '/')
-        return refuse(c, "state_file", "write an absolute path, such as /run/vip-a.owner");
+        return refuse(c, "state_file", "expected an absolute path, such as /run/vip-a.owner");
     for (uint32_t i = 0; i < c->group && g->file[0] != '\0'; i++) {
         if (strcmp(g->file, o->groups[i].file) == 0)
-            return refuse(c, "state_file", "group '%s' writes this file already",
-                          o->leases[i].name);
+            return refuse(c, "state_file", "group '%s' already uses this file", o->leases[i].name);
     }
     int error = check_address(c, false);
     if (error == 0)

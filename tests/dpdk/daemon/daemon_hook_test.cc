@@ -8,7 +8,8 @@ TEST_F(Daemon, AHookThatCannotBeRunIsRefusedAtTheStart)
     chmod(program.c_str(), 0644);
     start({"--hook.program", program});
     EXPECT_EQ(ends(), 2);
-    EXPECT_NE(said.find("[hook] program: '" + program + "' cannot be run"), std::string::npos)
+    EXPECT_NE(said.find("[hook] program: '" + program + "' is not an executable file"),
+              std::string::npos)
         << said;
 }
 

@@ -60,21 +60,23 @@ TEST_F(ConfigFile, BadSyntaxIsToldWithItsLine)
     EXPECT_EQ(read("[a]\n= 5\n"), -EINVAL);
     EXPECT_EQ(why(), "FILE:2: expected 'key = value' or '[section]', found '= 5'");
     EXPECT_EQ(read("[a\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:1: a section ends with ']', as in [port]");
+    EXPECT_EQ(why(), "FILE:1: missing ']' at the end of the section header");
     EXPECT_EQ(read("[]\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:1: a section needs a name of 1 to 63 bytes, as in [port]");
+    EXPECT_EQ(why(),
+              "FILE:1: invalid section header: expected a name of 1 to 63 bytes, as in [port]");
     EXPECT_EQ(read("k = v\n"), -EINVAL);
-    EXPECT_EQ(
-        why(),
-        "FILE:1: key 'k' stands before the first section; put it below a line such as [node]");
+    EXPECT_EQ(why(),
+              "FILE:1: option 'k' is outside any section; move it below a header such as [node]");
 }
 
 TEST_F(ConfigFile, WhatIsNoTextIsRefused)
 {
     EXPECT_EQ(read(std::string("[a]\nk = \0v\n", 10)), -EINVAL);
-    EXPECT_EQ(why(), "FILE:2: longer than 4096 bytes or not text; is this the right file?");
+    EXPECT_EQ(why(),
+              "FILE:2: line exceeds 4096 bytes or contains binary data; check the file path");
     EXPECT_EQ(read("[a]\nk = " + std::string(5000, 'x') + "\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:2: longer than 4096 bytes or not text; is this the right file?");
+    EXPECT_EQ(why(),
+              "FILE:2: line exceeds 4096 bytes or contains binary data; check the file path");
 }
 
 TEST_F(ConfigFile, ReadingStopsWhereTheTakerSaysSo)
@@ -86,8 +88,8 @@ TEST_F(ConfigFile, ReadingStopsWhereTheTakerSaysSo)
 TEST_F(ConfigFile, AMissingFileAndADirectoryAreErrors)
 {
     EXPECT_EQ(sl_config_file_read("/nonexistent/x", take, this, why_, sizeof(why_)), -ENOENT);
-    EXPECT_EQ(why(), "/nonexistent/x: cannot open: No such file or directory; name the file with "
-                     "--config, or start one with `starlingd --print-config`");
+    EXPECT_EQ(why(), "/nonexistent/x: cannot open: No such file or directory; specify the file "
+                     "with --config, or create one with `starlingd --print-config`");
     EXPECT_EQ(sl_config_file_read("/tmp", take, this, why_, sizeof(why_)), -EISDIR);
     EXPECT_NE(why().find("this is a folder, which containers create"), std::string::npos) << why();
 }

@@ -11,45 +11,43 @@ using namespace options_test;
 TEST_F(Options, UnknownKeysSuggestTheNearest)
 {
     EXPECT_EQ(complaint("[protocol]\nmax_pase = 1s\n"),
-              "FILE:9: unknown key 'max_pase' in [protocol]; did you mean 'max_pause'?");
+              "FILE:9: unknown option 'max_pase' in [protocol]; did you mean 'max_pause'?");
     EXPECT_EQ(complaint("[protocol]\nfanout = 5\n"),
-              "FILE:9: unknown key 'fanout' in [protocol]; did you mean 'gossip_fanout'?");
+              "FILE:9: unknown option 'fanout' in [protocol]; did you mean 'gossip_fanout'?");
     EXPECT_EQ(complaint("[protcol]\nmax_pause = 1s\n"),
-              "FILE:9: unknown key 'max_pause' in [protcol]; did you mean [protocol]?");
+              "FILE:9: unknown option 'max_pause' in [protcol]; did you mean [protocol]?");
     EXPECT_EQ(complaint("[protocol]\nmax_fents = 1\n"),
-              "FILE:9: unknown key 'max_fents' in [protocol]; did you mean 'max_events'?")
+              "FILE:9: unknown option 'max_fents' in [protocol]; did you mean 'max_events'?")
         << "the first of those that are as near";
     for (const std::string name : {"port2", "plane.b"})
         EXPECT_EQ(complaint("[" + name + "]\ndevice = udp\n"),
-                  "FILE:9: unknown key 'device' in [" + name + "]; did you mean [port.b]?");
+                  "FILE:9: unknown option 'device' in [" + name + "]; did you mean [port.b]?");
     EXPECT_EQ(complaint("[nor]\nmtu = 9000\n"),
-              "FILE:9: unknown key 'mtu' in [nor]; did you mean [node]?")
+              "FILE:9: unknown option 'mtu' in [nor]; did you mean [node]?")
         << "and not [port] or [log]";
     EXPECT_EQ(complaint("[node]\nmtu = 9000\n"),
-              "FILE:9: unknown key 'mtu' in [node]; it belongs to [port]");
+              "FILE:9: unknown option 'mtu' in [node]; it belongs in [port]");
     EXPECT_EQ(complaint("[node]\ncolour = red\n"),
-              "FILE:9: unknown key 'colour' in [node]" SL_OPTIONS_FIND_KEY);
-    EXPECT_EQ(
-        complaint("[limits]\nkv_max_keyz = 9\n"),
-        "FILE:9: unknown key 'kv_max_keyz' in [limits]: there is no such section; did you mean "
-        "'kv_max_keys' in [protocol]?");
-    EXPECT_EQ(
-        complaint("[limits]\ncolour = red\n"),
-        "FILE:9: unknown key 'colour' in [limits]: there is no such section" SL_OPTIONS_FIND_KEY);
+              "FILE:9: unknown option 'colour' in [node]" SL_OPTIONS_FIND_KEY);
+    EXPECT_EQ(complaint("[limits]\nkv_max_keyz = 9\n"),
+              "FILE:9: unknown option 'kv_max_keyz' in [limits]: no such section; did you mean "
+              "'kv_max_keys' in [protocol]?");
+    EXPECT_EQ(complaint("[limits]\ncolour = red\n"),
+              "FILE:9: unknown option 'colour' in [limits]: no such section" SL_OPTIONS_FIND_KEY);
 }
 
 TEST_F(Options, MoreTagsThanAClaimNamesAreRefused)
 {
     const std::string twelve = "[node]\ntags = a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1,i=1,j=1,k=1,l=1";
     EXPECT_EQ(complaint(twelve + ",m=1\n"),
-              "FILE:9: [node] tags: 13 tags, but a node may have 12; set further ones with "
+              "FILE:9: [node] tags: 13 tags exceed the limit of 12; add more at runtime with "
               "`starling kv set tag/KEY VALUE`");
 }
 
 TEST_F(Options, ADuplicateKeyNamesTheFirst)
 {
     EXPECT_EQ(complaint("[node]\nname = m\n"),
-              "FILE:9: duplicate key 'name' in [node]: line 4 sets it already; keep one");
+              "FILE:9: duplicate option 'name' in [node]: line 4 already sets it; remove one");
 }
 
 TEST_F(Options, ASharedPortIsRefusedWhatOnlyAWholeOneHas)
@@ -57,12 +55,11 @@ TEST_F(Options, ASharedPortIsRefusedWhatOnlyAWholeOneHas)
     const std::string shared =
         "[cluster]\nname = c\n[port]\ndevice = af_xdp:eth0,shared\naddress = 10.0.0.2/24\n";
     EXPECT_EQ(load(shared + "vlan = 5\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:6: [port] vlan: a shared port knows no VLAN tags; name the VLAN's own "
-                     "interface, such as eth0.5, in port.device");
+    EXPECT_EQ(why(), "FILE:6: [port] vlan: a shared device does not support VLAN tags; specify the "
+                     "VLAN interface, such as eth0.5, in port.device");
     EXPECT_EQ(load(shared + "[bfd]\nfrr_socket = /run/bfdd.sock\n"), -EINVAL);
-    EXPECT_EQ(why(),
-              "FILE:7: [bfd] frr_socket: its packets are for the kernel's address, and a shared "
-              "port leaves them to the kernel; set port.device = af_packet:eth0");
+    EXPECT_EQ(why(), "FILE:7: [bfd] frr_socket: FRR's sessions use the kernel's address, whose "
+                     "packets a shared device does not receive; set port.device = af_packet:eth0");
 }
 
 const std::string kWitnesses = "[failover]\nvoters = a, b, c\n";
@@ -95,19 +92,19 @@ TEST_F(Options, AWrongGroupIsNamedWithItsLine)
     const std::string group = kWitnesses + "[vip x]\ncandidates = a\n";
     const std::pair<std::string, std::string> cases[] = {
         {"addrezs = 10.0.0.9/24",
-         "FILE:12: [vip x] unknown key 'addrezs'; did you mean 'address'?"},
-        {"candidates = b", "FILE:12: [vip x] duplicate key 'candidates': line 11"},
-        {"lease_duration = 1s", "FILE:12: [vip x] 'lease_duration' belongs to [failover]"},
-        {"manage_address = no", "FILE:12: [vip x] manage_address: the fence needs an address"},
-        {"check_interval = 1ms", "FILE:12: [vip x] check_interval: must be within"},
+         "FILE:12: [vip x] unknown option 'addrezs'; did you mean 'address'?"},
+        {"candidates = b", "FILE:12: [vip x] duplicate option 'candidates': line 11"},
+        {"lease_duration = 1s", "FILE:12: [vip x] 'lease_duration' belongs in [failover]"},
+        {"manage_address = no", "FILE:12: [vip x] manage_address: fencing requires an address"},
+        {"check_interval = 1ms", "FILE:12: [vip x] check_interval: must be between"},
         {"interface = lo\naddress = 10.0.0.9/24", "FILE:13: [vip x] address: an address on lo"},
-        {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [vip x] uplinks: name the"},
-        {"[vip y]\nrequire_quorum = no", "FILE:13: [vip y] candidates: name the members"},
-        {"[vip y]\ncandidates = a:b", "FILE:13: [vip y] candidates = a:b: write NAME or"},
+        {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [vip x] uplinks: list the"},
+        {"[vip y]\nrequire_quorum = no", "FILE:13: [vip y] candidates: list the members"},
+        {"[vip y]\ncandidates = a:b", "FILE:13: [vip y] candidates = a:b: expected NAME or"},
         {"[vip y]\ncandidates = a, a", "FILE:13: [vip y] candidates: group 'y' names"},
         {"[vip]\ncandidates = a", "FILE:13: [vip] a group needs a name"},
         {"address = 10.0.0.9/24\n[vip y]\ncandidates = a\naddress = 10.0.0.9/8",
-         "FILE:15: [vip y] address: group 'x' has this address already"},
+         "FILE:15: [vip y] address: group 'x' already uses this address"},
     };
     for (const auto &[keys, sentence] : cases)
         EXPECT_EQ(complaint(group + keys + "\n").substr(0, sentence.size()), sentence);
@@ -127,22 +124,21 @@ TEST_F(Options, MoreThanNinetyGroupsAreRefused)
 TEST_F(Options, MissingKeysSayWhatToAdd)
 {
     EXPECT_EQ(load("[node]\nname = n\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE: missing key 'name' in [cluster]; add 'name = example' there or "
+    EXPECT_EQ(why(), "FILE: missing option 'name' in [cluster]; add 'name = example' or pass "
                      "--cluster.name=example");
     EXPECT_EQ(load("[cluster]\nname = c\n[port]\ndevice = ring\n"), -EINVAL);
-    EXPECT_EQ(why(),
-              "FILE: [port] address: the port needs an address; set address or address6, such "
-              "as 192.0.2.1/24");
+    EXPECT_EQ(why(), "FILE: [port] address: a poll-mode device requires an address; set address or "
+                     "address6, such as 192.0.2.1/24");
     EXPECT_EQ(load_flags({"starlingd", "--device=ring"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: missing --cluster.name=example; add it, or write "
-                     "/etc/starling/starlingd.conf, or name another file "
-                     "with --config: `starlingd --print-config` writes one");
+    EXPECT_EQ(why(), "starlingd: missing --cluster.name=example; add the flag, create "
+                     "/etc/starling/starlingd.conf, or specify a file with --config (`starlingd "
+                     "--print-config` prints a template)");
 }
 
 TEST_F(Options, BadValuesSayWhatToWrite)
 {
     const std::string duration =
-        ": write a whole number and its unit (ns, us, ms, s, m, h), such as 200ms";
+        ": expected an integer with a unit (ns, us, ms, s, m, h), such as 200ms";
     for (const char *bad : {"200", "ms", "-1s", "1.5s", "200 parsecs", "99999999999999h", ""})
         EXPECT_EQ(complaint(std::string("[protocol]\nmax_pause = ") + bad + "\n"),
                   std::string("FILE:9: [protocol] max_pause = ") + bad + duration);
@@ -150,34 +146,33 @@ TEST_F(Options, BadValuesSayWhatToWrite)
               "FILE:9: [protocol] bandwidth_limit = 5GB: expected a rate below 4GiB/s, such as "
               "100KB/s or 1MB/s");
     EXPECT_EQ(complaint("[port]\nvlan = 4095\n"),
-              "FILE:9: [port] vlan = 4095: must be within 0 and 4094");
+              "FILE:9: [port] vlan = 4095: must be between 0 and 4094");
     EXPECT_EQ(complaint("[port]\nvlan = 0x10\n"),
-              "FILE:9: [port] vlan = 0x10: write a whole number");
+              "FILE:9: [port] vlan = 0x10: expected a non-negative integer");
     EXPECT_EQ(complaint("[protocol]\nmax_members = 4294967296\n"),
-              "FILE:9: [protocol] max_members = 4294967296: must be within 0 and 4294967295");
+              "FILE:9: [protocol] max_members = 4294967296: must be between 0 and 4294967295");
     EXPECT_EQ(complaint("[eal]\nhugepages = maybe\n"),
-              "FILE:9: [eal] hugepages = maybe: must be one of auto|yes|no");
+              "FILE:9: [eal] hugepages = maybe: expected one of auto|yes|no");
     EXPECT_EQ(complaint("[cluster]\nprofile = la\n"),
-              "FILE:9: [cluster] profile = la: must be one of lan|wan|fast|metered");
-    EXPECT_EQ(
-        complaint("[port]\naddress6 = 10.0.0.1/24\n"),
-        "FILE:9: [port] address6 = 10.0.0.1/24: write a unicast address and prefix length, such "
-        "as 2001:db8::1/64");
+              "FILE:9: [cluster] profile = la: expected one of lan|wan|fast|metered");
+    EXPECT_EQ(complaint("[port]\naddress6 = 10.0.0.1/24\n"),
+              "FILE:9: [port] address6 = 10.0.0.1/24: expected a unicast address and prefix "
+              "length, such as 2001:db8::1/64");
     EXPECT_EQ(complaint("[port]\naddress6 = 2001:db8::1\n"),
-              "FILE:9: [port] address6 = 2001:db8::1: write an address and prefix length, such as "
-              "2001:db8::1/64");
+              "FILE:9: [port] address6 = 2001:db8::1: expected an address and prefix length, such "
+              "as 2001:db8::1/64");
     EXPECT_EQ(
         complaint("[join]\nseeds = 10.0.0\n"),
         "FILE:9: [join] seeds = 10.0.0: seed '10.0.0': not a unicast address or DNS name; write "
         "an address, [IPv6]:port, a DNS name, or name:port");
-    EXPECT_EQ(
-        complaint("[workers]\ncpus = 1,1\n"),
-        "FILE:9: [workers] cpus = 1,1: write up to 33 different CPUs below 1024, such as 2,4-7");
+    EXPECT_EQ(complaint("[workers]\ncpus = 1,1\n"),
+              "FILE:9: [workers] cpus = 1,1: expected up to 33 distinct CPU numbers below 1024, "
+              "such as 2,4-7");
     EXPECT_EQ(complaint("[bfd]\npeers = 10.0.0.9, 10.0.0.x\n"),
               "FILE:9: [bfd] peers = 10.0.0.9, 10.0.0.x: '10.0.0.x' is neither an address nor a "
               "network, such as 192.0.2.9 or 2001:db8::/64");
     EXPECT_EQ(complaint("[node]\nzone = " + std::string(64, 'z') + "\n"),
-              "FILE:9: [node] zone = " + std::string(60, 'z') + ": must have 1 to 63 bytes");
+              "FILE:9: [node] zone = " + std::string(60, 'z') + ": length must be 1 to 63 bytes");
 }
 
 TEST_F(Options, OneWorkerMoreThanThereMayBeIsRefused)
@@ -192,37 +187,36 @@ TEST_F(Options, OneWorkerMoreThanThereMayBeIsRefused)
 TEST_F(Options, KeysThatDoNotFitTogetherAreFoundWithTheirLine)
 {
     EXPECT_EQ(complaint("[port]\ngateway = 10.0.1.1\n"),
-              "FILE:9: [port] gateway: not within the network of address; correct one of them");
+              "FILE:9: [port] gateway: not in the same subnet as 'address'; correct one of them");
     EXPECT_EQ(complaint("[port]\ngateway6 = 2001:db8::1\n"),
-              "FILE:9: [port] gateway6: a gateway needs address6 in [port] as well");
+              "FILE:9: [port] gateway6: a gateway requires address6 in the same section");
     EXPECT_EQ(complaint("[port]\nmtu = 1200\n"),
-              "FILE:9: [port] mtu: 1200 is less than max_udp_payload 1232 and 28 bytes of headers");
+              "FILE:9: [port] mtu: 1200 is less than max_udp_payload 1232 plus 28 bytes of "
+              "headers; raise mtu or lower max_udp_payload");
     EXPECT_EQ(complaint("[port]\nudp_port = 65535\n[workers]\ncount = 2\n"),
-              "FILE:9: [port] udp_port: the engine and each of 2 workers have a port of their own, "
-              "and ecmp_ports follow; set at most 65531");
+              "FILE:9: [port] udp_port: the UDP port range for the engine, 2 workers, and "
+              "ecmp_ports exceeds 65535; use at most 65531");
     EXPECT_EQ(complaint("[workers]\ncount = 2\ncpus = 1,2\n"),
-              "FILE:10: [workers] cpus: 2 CPUs for one engine and 2 workers; list 3");
+              "FILE:10: [workers] cpus: 2 CPUs are listed, but the engine and 2 workers need 3");
     EXPECT_EQ(complaint("[protocol]\ngossip_fanout = 0\n"),
-              "FILE:9: [protocol] gossip_fanout: gossip_fanout is 0, must be within 1 and 16");
-    EXPECT_EQ(
-        complaint("[protocol]\nkv_max_keys = 100\nkv_max_member_keys = 101\n"),
-        "FILE:10: [protocol] kv_max_member_keys = 101: exceeds kv_max_keys (100), the limit for "
-        "all members; correct one of them");
+              "FILE:9: [protocol] gossip_fanout: gossip_fanout is 0, must be between 1 and 16");
+    EXPECT_EQ(complaint("[protocol]\nkv_max_keys = 100\nkv_max_member_keys = 101\n"),
+              "FILE:10: [protocol] kv_max_member_keys = 101: exceeds kv_max_keys (100), the "
+              "cluster-wide limit; lower this value or raise that limit");
     EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 100\n"), 0) << why_;
 }
 
 TEST_F(Options, ABfdPeerIsANeighbour)
 {
-    const std::string refused = "FILE:9: [bfd] peers: entry 2 is not a neighbour's address in a "
-                                "network of the port; sessions over several hops are for FRR's "
-                                "bfdd";
+    const std::string refused = "FILE:9: [bfd] peers: entry 2 is not the address of a directly "
+                                "connected peer; use FRR's bfdd for multihop sessions";
     for (const char *other : {"10.0.1.9", "10.0.0.0/24", "10.0.0.2", "fe80::9"})
         EXPECT_EQ(complaint(std::string("[bfd]\npeers = 10.0.0.9 ") + other + "\n"), refused);
     EXPECT_EQ(complaint("[bfd]\ninterval = 61s\n"),
-              "FILE:9: [bfd] interval: must be within 1ms and 60s");
+              "FILE:9: [bfd] interval: must be between 1ms and 60s");
     for (const char *wrong : {"999us", "61s"})
         EXPECT_EQ(complaint(std::string("[bfd]\necho_interval = ") + wrong + "\n"),
-                  "FILE:9: [bfd] echo_interval: must be 0 or within 1ms and 60s");
+                  "FILE:9: [bfd] echo_interval: must be 0 or between 1ms and 60s");
 }
 
 TEST_F(Options, BadFlagsAreToldByName)
@@ -240,17 +234,17 @@ TEST_F(Options, BadFlagsAreToldByName)
         EXPECT_EQ(why(), "starlingd: unknown flag " + wrong + "; did you mean " + right + "?");
     }
     EXPECT_EQ(load(kLeast, {"--name=x"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: flag --name is ambiguous; write --cluster.name or --node.name");
+    EXPECT_EQ(why(), "starlingd: flag --name is ambiguous; use --cluster.name or --node.name");
     EXPECT_EQ(load(kLeast, {"--frobnicate=x"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: unknown flag --frobnicate; `starlingd --help` lists them");
+    EXPECT_EQ(why(), "starlingd: unknown flag --frobnicate; see `starlingd --list-options`");
     EXPECT_EQ(load(kLeast, {"--port.mtu"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: --port.mtu needs a value");
+    EXPECT_EQ(why(), "starlingd: --port.mtu requires a value");
     EXPECT_EQ(load(kLeast, {"--port.mtu=1500", "--mtu=1500"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: --mtu is given twice; keep one");
+    EXPECT_EQ(why(), "starlingd: --mtu is specified twice; remove one");
     EXPECT_EQ(load(kLeast, {"stray"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: unexpected argument 'stray'; `starlingd --help` shows how");
+    EXPECT_EQ(why(), "starlingd: unexpected argument 'stray'; see `starlingd --help`");
     EXPECT_EQ(load(kLeast, {"--port.mtu=a\nb"}), -EINVAL);
-    EXPECT_EQ(why(), "--port.mtu: [port] mtu = a?b: write a whole number");
+    EXPECT_EQ(why(), "--port.mtu: [port] mtu = a?b: expected a non-negative integer");
 }
 
 TEST_F(Options, ANodeWithoutKeysCannotStartDrained)

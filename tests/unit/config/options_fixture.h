@@ -40,6 +40,10 @@ inline std::string printed(void (*print)(FILE *))
 class Options : public ::testing::Test
 {
   protected:
+    Options()
+    {
+        unsetenv("STARLING_SOCKET"); // `starling events --exec` sets it in this process
+    }
     int load(const std::string &text, std::vector<std::string> flags = {})
     {
         path_ = dir_.write("c", text);

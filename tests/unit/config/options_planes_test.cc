@@ -30,12 +30,12 @@ TEST_F(SecondPort, ErrorsNameItsOwnLine)
 {
     const std::pair<const char *, const char *> cases[] = {
         {"[port.b]\naddress = 10.1.0.2/24\n",
-         ":9: [port.b] address: a second network needs a port"},
-        {"[port.b]\ndevice = udp\n", ":9: [port.b] device: with two networks each port must say"},
+         ":9: [port.b] address: a second plane requires a device"},
+        {"[port.b]\ndevice = udp\n", ":9: [port.b] device: with two planes, 'udp' is ambiguous"},
         {"[port.b]\ndevice = ring\naddress = 10.0.0.2/24\n",
-         ":10: [port.b] address: [port] has this address"},
+         ":10: [port.b] address: [port] already uses this address"},
         {"[port.b]\ndevice = ring\naddress = 10.1.0.2/24\ngateway = 10.0.0.1\n",
-         ":11: [port.b] gateway: not within"},
+         ":11: [port.b] gateway: not in the same subnet"},
     };
     for (const auto &[text, words] : cases)
         EXPECT_NE(complaint(text).find(words), std::string::npos) << why_;
@@ -45,6 +45,6 @@ TEST_F(SecondPort, ABfdPeerMayBeOnEitherLink)
 {
     const std::string both = "[port.b]\ndevice = ring\naddress = 10.1.0.2/24\n[bfd]\npeers = ";
     EXPECT_EQ(load(kLeast + both + "10.0.0.9, 10.1.0.9\n"), 0) << why_;
-    EXPECT_NE(complaint(both + "10.2.0.9\n").find("entry 1 is not a neighbour"), std::string::npos);
+    EXPECT_NE(complaint(both + "10.2.0.9\n").find("entry 1 is not the address"), std::string::npos);
 }
 } // namespace

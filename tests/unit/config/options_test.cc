@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include <arpa/inet.h>
 
+#include <algorithm>
+
 #include "dataplane/config/options_check.h"
 #include "dataplane/config/options_load.h"
 #include "lib/base/version.h"
@@ -34,16 +36,16 @@ TEST_F(Options, TheLeastFileGetsTheDefaults)
 TEST_F(Options, AddressesThatOthersCannotReachAreRefused)
 {
     const std::pair<const char *, const char *> wrong[] = {
-        {"--port.address=192.0.2.0/24", "network's own address"},
+        {"--port.address=192.0.2.0/24", "network address"},
         {"--port.address=192.0.2.255/24", "broadcast address"},
         {"--port.address=192.0.2.5/30", ""},
-        {"--port.address=192.0.2.4/30", "network's own address"},
+        {"--port.address=192.0.2.4/30", "network address"},
         {"--port.address=192.0.2.4/31", ""},
-        {"--port.address=192.0.2.4/32", "no neighbours"},
-        {"--port.address6=::ffff:192.0.2.1/64", "IPv4 address in IPv6 form"},
+        {"--port.address=192.0.2.4/32", "no on-link neighbors"},
+        {"--port.address6=::ffff:192.0.2.1/64", "IPv4-mapped"},
         {"--port.address6=fe80::1/64", "link-local"},
         {"--port.address6=::1/64", "unicast"},
-        {"--port.address6=2001:db8::1/128", "no neighbours"},
+        {"--port.address6=2001:db8::1/128", "no on-link neighbors"},
         {"--port.address6=2001:db8::1/64", ""},
     };
     for (auto [flag, words] : wrong) {
@@ -54,7 +56,7 @@ TEST_F(Options, AddressesThatOthersCannotReachAreRefused)
     EXPECT_LT(load(kLeast, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.2.4"}), 0);
     EXPECT_NE(why().find("own address"), std::string::npos) << why();
     EXPECT_LT(load(kLeast, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.3.1"}), 0);
-    EXPECT_NE(why().find("not within"), std::string::npos) << why();
+    EXPECT_NE(why().find("not in the same subnet"), std::string::npos) << why();
     EXPECT_EQ(load(kLeast, {"--port.address=192.0.2.4/32", "--port.gateway=192.0.2.254"}), 0)
         << "a host route to its router: " << why();
 }
@@ -92,7 +94,7 @@ TEST_F(Options, NamesThatDifferInABlankAtAnEndAreRefused)
     for (const char *wrong : {"--node.name=n3 ", "--node.name= n3",
                               "--node.name= ", "--node.zone=north ", "--cluster.name=lab "}) {
         EXPECT_LT(load(kLeast, {wrong}), 0) << wrong;
-        EXPECT_NE(why().find("begins or ends with a blank"), std::string::npos) << why();
+        EXPECT_NE(why().find("leading or trailing space"), std::string::npos) << why();
     }
     EXPECT_EQ(load(kLeast, {"--node.name=a b"}), 0) << why();
 }
@@ -174,7 +176,7 @@ TEST_F(Options, APauseThatIsTooLongIsRefusedByItsOwnName)
     EXPECT_EQ(load(kLeast + std::string("[protocol]\nmax_pause = 6h\ndead_retention = 48h\n")), 0)
         << why();
     EXPECT_EQ(complaint("[protocol]\nmax_pause = 20h\n"),
-              "FILE:9: [protocol] max_pause: max_pause is 20h, must be within 0 and 6h");
+              "FILE:9: [protocol] max_pause: max_pause is 20h, must be between 0 and 6h");
 }
 
 TEST_F(Options, PrefixesHaveTheirAddresses)
@@ -212,8 +214,8 @@ TEST_F(Options, TagsBecomeLines)
 TEST_F(Options, TagsNeedSoftState)
 {
     EXPECT_EQ(complaint("[node]\ntags = role=edge\n[protocol]\nkv_max_keys = 0\n"),
-              "FILE:9: [node] tags: tags are soft state, which this node keeps none of; leave them "
-              "out, or set protocol.kv_max_keys above 0");
+              "FILE:9: [node] tags: tags require the key-value store; remove them or set "
+              "protocol.kv_max_keys above 0");
     EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 0\n"), 0) << why();
 }
 
@@ -226,7 +228,7 @@ TEST_F(Options, AnAuthoritysStoreNeedsItsKeyAndAPlaceThatCanBe)
     for (const char *bad :
          {"facts.json", "file:facts.json", "a.example:2379", "ftp://a:1", "https://", "https://a",
           "https://a:1/path", "https://user@a:1", "http://a:1,", "http://a:1,b:1"})
-        EXPECT_NE(complaint(key + "store = " + bad + "\n").find("neither file:/PATH"),
+        EXPECT_NE(complaint(key + "store = " + bad + "\n").find("expected file:/PATH"),
                   std::string::npos)
             << bad;
     EXPECT_NE(complaint("[authority]\nstore = file:/a\n").find("[security] authority_key_file"),
@@ -265,9 +267,9 @@ TEST_F(Options, FastNeighboursThatCannotBeAreRefusedWithAReason)
         "fast neighbours every 10ms and their answers take 43885 bytes a second, and may take "
         "a quarter");
     EXPECT_EQ(complaint("[fast_probe]\nsame_zone = yes\ninterval = 1s\n"),
-              "FILE:10: [fast_probe] interval: interval is 1s, must be within 3ms and 50ms");
+              "FILE:10: [fast_probe] interval: interval is 1s, must be between 3ms and 50ms");
     EXPECT_EQ(complaint("[fast_probe]\ntag = router\n"),
-              "FILE:9: [fast_probe] tag: 'router' is no tag; write key=value");
+              "FILE:9: [fast_probe] tag: 'router' is not a valid tag; expected key=value");
 }
 
 TEST_F(Options, AListOfNeighboursIsBounded)
@@ -281,7 +283,7 @@ TEST_F(Options, AListOfNeighboursIsBounded)
               std::string::npos);
     std::string tag = "k=" + std::string(SL_FASTPROBE_TAG_BYTES_MAX - 2, 'v');
     EXPECT_EQ(load(kLeast + caps + "[fast_probe]\ntag = " + tag + "\n"), 0) << why();
-    EXPECT_NE(complaint("[fast_probe]\ntag = " + tag + "v\n").find("must have 0 to 127 bytes"),
+    EXPECT_NE(complaint("[fast_probe]\ntag = " + tag + "v\n").find("must be 0 to 127 bytes"),
               std::string::npos);
 }
 
@@ -309,10 +311,40 @@ TEST_F(Options, QuestionsAreAnsweredWithoutAConfiguration)
 {
     EXPECT_EQ(load_flags({"starlingd", "--version"}), SL_OPTIONS_ANSWERED);
     EXPECT_EQ(answer_, std::string("starlingd ") + sl_build_version + "\n");
-    EXPECT_EQ(load_flags({"starlingd", "--help"}), SL_OPTIONS_ANSWERED);
+    EXPECT_EQ(load_flags({"starlingd", "--list-options"}), SL_OPTIONS_ANSWERED);
     EXPECT_NE(answer_.find("--protocol.join_retry_max"), std::string::npos);
     EXPECT_EQ(load_flags({"starlingd", "--print-config"}), SL_OPTIONS_ANSWERED);
     EXPECT_EQ(answer_, printed(sl_options_print_example));
+}
+
+TEST_F(Options, HelpFitsOneScreenAndNoOutputExceeds100Columns)
+{
+    for (const char *flag : {"--print-config", "--list-options", "--help"}) {
+        ASSERT_EQ(load_flags({"starlingd", flag}), SL_OPTIONS_ANSWERED);
+        std::istringstream lines(answer_);
+        for (std::string line; std::getline(lines, line);)
+            EXPECT_LE(line.size(), 100u) << line;
+    }
+    EXPECT_LT(std::count(answer_.begin(), answer_.end(), '\n'), 24);
+}
+
+TEST_F(Options, ShortConfigFlagTakesASeparateOrAttachedValue)
+{
+    const std::string path = dir_.write("c", kLeast);
+    EXPECT_EQ(load_flags({"starlingd", "-c", path, "--check"}), SL_OPTIONS_CHECK) << why();
+    EXPECT_EQ(load_flags({"starlingd", "-c" + path, "--check"}), SL_OPTIONS_CHECK) << why();
+    EXPECT_EQ(load_flags({"starlingd", "-c"}), -EINVAL);
+    EXPECT_EQ(why(), "starlingd: -c requires a value");
+}
+
+TEST_F(Options, SocketVariableOverridesOnlyTheDefault)
+{
+    setenv("STARLING_SOCKET", "/run/env.sock", 1);
+    EXPECT_EQ(load(kLeast), 0) << why();
+    EXPECT_STREQ(o_->control_socket, "/run/env.sock");
+    EXPECT_EQ(load(std::string(kLeast) + "[control]\nsocket = /run/file.sock\n"), 0) << why();
+    EXPECT_STREQ(o_->control_socket, "/run/file.sock");
+    unsetenv("STARLING_SOCKET");
 }
 
 TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)

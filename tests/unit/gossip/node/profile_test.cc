@@ -60,13 +60,13 @@ TEST(ConfigState, EachKeyNeedsRoomForAValue)
     sl_config c = valid("lan");
     c.max_keys = 65537;
     EXPECT_EQ(complaint(c),
-              "kv_max_bytes is 4194304, must be within 4194368 and 4294967295: at "
-              "least 64 bytes for each of kv_max_keys; raise it, or lower kv_max_keys");
+              "kv_max_bytes is 4194304, must be between 4194368 and 4294967295: at least 64 bytes "
+              "for each of kv_max_keys; raise it, or lower kv_max_keys");
     c.state_bytes = 4194368;
     EXPECT_EQ(complaint(c), "");
     c.max_member_keys = 32769;
     EXPECT_EQ(complaint(c),
-              "kv_max_member_bytes is 2097152, must be within 2097216 and 4294967295: at least 64 "
+              "kv_max_member_bytes is 2097152, must be between 2097216 and 4294967295: at least 64 "
               "bytes for each of kv_max_member_keys; raise it, or lower kv_max_member_keys");
 }
 
