@@ -192,8 +192,6 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
     d->root = "";
     if (file != NULL)
         load_options(d, file);
-    if ((d->has & SL_HAS_OPTIONS) != 0 && strcmp(cli->socket, SL_CONTROL_SOCKET) == 0)
-        cli->socket = d->options.control_socket;
     int code = ask_node(d, cli);
     if (file == NULL && !d->is_embedded)
         load_options(d, NULL);
@@ -240,20 +238,20 @@ static void print_left_out(const struct sl_doctor *d)
 {
     uint32_t count = 0;
     if ((d->has & SL_HAS_OPTIONS) == 0) {
-        puts(d->is_embedded ? "The node runs inside another program, whose set-up was not checked."
-                            : "Most checks need the configuration, and were left out.");
+        puts(d->is_embedded
+                 ? "The node is embedded in an application, so its configuration was not checked."
+                 : "Most checks were skipped because the configuration could not be loaded.");
         return;
     }
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {
         if (is_left_out(d, &sl_doctor_checks[i]))
-            printf("%s%s", count++ == 0 ? "Left out: " : ", ", sl_doctor_checks[i].name);
+            printf("%s%s", count++ == 0 ? "Skipped: " : ", ", sl_doctor_checks[i].name);
     }
     if (count > 0 && (d->has & SL_HAS_ITS_NETWORK) == 0)
-        printf("; the node is in another network namespace, which `nsenter -t %u -n` enters.\n",
-               d->pid);
+        printf("; the node is in another network namespace, so use `nsenter -t %u -n`.\n", d->pid);
     else if (count > 0)
         puts((d->has & SL_HAS_ITS_USER) == 0 ? "; run this command as the node's user."
-                                             : "; the node did not answer.");
+                                             : "; the node did not respond.");
 }
 
 static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,
@@ -267,42 +265,51 @@ static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,
     if (f->left_out > 0)
         printf("There are %u more findings.\n", f->left_out);
     if ((d->has & SL_HAS_NO_NODE) != 0)
-        printf("No node runs at %s: only the machine and the configuration were checked.\n",
+        printf("No node is running at %s; only the host and configuration were checked.\n",
                cli->socket);
     print_left_out(d);
     if (f->count == 0)
         puts("No findings.");
     else
-        puts("`man starling-alarms` says more of each.");
+        puts("See `man starling-alarms` for details.");
 }
 
-static const struct option options[] = {{"config", required_argument, NULL, 'c'}, SL_CLI_OPTIONS};
+/* An invalid file is fatal, except to `doctor`, which reports it as a finding. */
+static void load_config(struct sl_cli *cli)
+{
+    static struct sl_doctor loaded;
+    load_options(&loaded, cli->config);
+    if ((loaded.has & SL_HAS_OPTIONS) != 0)
+        cli->socket = loaded.options.control_socket;
+    else if (cli->command != &sl_cli_doctor)
+        exit(sl_cli_fail(cli, SL_CLI_USAGE, "%s", loaded.refusal));
+}
+
+void (*const sl_cli_config_loader)(struct sl_cli *cli) = load_config;
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_doctor doctor;
     static struct sl_findings findings;
-    const char *file = NULL;
-    while (sl_cli_next_option(cli, argc, argv) != -1)
-        file = optarg;
-    if (optind < argc)
-        sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind]);
-    int code = collect(&doctor, cli, file);
+    sl_cli_no_arguments(cli, argc, argv);
+    int code = collect(&doctor, cli, cli->config);
     sl_doctor_examine(&doctor, &findings);
     if (cli->json)
         print_json(cli, &doctor, &findings);
     else
         print_text(cli, &doctor, &findings);
-    return findings.count > 0 ? SL_CLI_REFUSED : code;
+    return sl_findings_need_action(&findings) ? SL_CLI_REFUSED : code;
 }
 
 const struct sl_cli_command sl_cli_doctor = {
     .name = "doctor",
-    .arguments = "[--config FILE]",
-    .summary = "Says what keeps this node from working well, and what to do.",
-    .help = "  --config FILE  the node's configuration (that of the running node, or\n"
-            "                 " SL_OPTIONS_FILE ")\n"
-            "  The exit code is 1 if there is a finding. Nothing is changed.\n",
-    .options = options,
+    .group = SL_CLI_GROUP_MONITORING,
+    .arguments = "",
+    .summary = "Diagnose problems with the host, configuration, and node",
+    .help = "The command changes nothing. It exits with 1 if it reports an error or a warning;\n"
+            "notices are advisory. Without --config, it checks the running node's configuration\n"
+            "or, if there is none, " SL_OPTIONS_FILE ".\n",
+    .examples = "  starling doctor\n"
+                "  starling doctor -c starlingd.conf\n",
     .run = run,
 };

@@ -112,3 +112,8 @@ void sl_doctor_examine(const struct sl_doctor *d, struct sl_findings *f)
     }
     sort(f);
 }
+
+bool sl_findings_need_action(const struct sl_findings *f)
+{
+    return f->left_out > 0 || (f->count > 0 && f->list[0].level <= SL_LOG_WARNING);
+}

@@ -83,4 +83,7 @@ extern const uint32_t sl_doctor_check_count;
 /* Runs the checks that have what they need. The worst findings come first. findings: zero. */
 void sl_doctor_examine(const struct sl_doctor *doctor, struct sl_findings *findings);
 
+/* Returns whether the sorted findings may include an error or a warning. Notices are advisory. */
+bool sl_findings_need_action(const struct sl_findings *findings);
+
 __END_DECLS

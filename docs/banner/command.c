@@ -21,7 +21,9 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 static const struct sl_cli_command command = {
     .name = "banner",
     .arguments = "[TEXT]",
-    .summary = "Shows or sets the cluster's banner.",
+    .summary = "Show or set the cluster's banner",
+    .group = SL_CLI_GROUP_MESSAGING,
+    .examples = "  starling banner hello\n",
     .help = "",
     .run = run,
 };

@@ -233,11 +233,11 @@ static int report(const struct capture *c)
                                  0);
     fprintf(stderr, "starling capture: %" PRIu64 " packets", c->packets);
     if (c->lost > 0)
-        fprintf(stderr, "; %" PRIu64 " more came too fast", c->lost);
+        fprintf(stderr, "; %" PRIu64 " dropped by the capture", c->lost);
     if (c->closed > 0)
         fprintf(stderr,
-                "; %" PRIu64 " stay sealed, because %s lacks their key, or because members that "
-                "sign their claims use a key for each pair",
+                "; %" PRIu64 " not decrypted, because their key is not in %s or is a pairwise key "
+                "of signing members",
                 c->closed, c->key_file);
     fputc('\n', stderr);
     return SL_CLI_OK;
@@ -260,7 +260,7 @@ static int capture(struct capture *c)
         code = fail_write(c);
     if (code == SL_CLI_OK) {
         if (!c->cli->json)
-            fputs("starling capture: begins; Ctrl-C ends it\n", stderr);
+            fputs("starling capture: capturing; press Ctrl-C to stop\n", stderr);
         c->end_ns = c->for_ns != 0 ? sl_time_ns(CLOCK_MONOTONIC) + c->for_ns : UINT64_MAX;
         code = receive_all(c);
     }
@@ -305,7 +305,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind]);
     if (is_piped(&c) && (cli->json || isatty(STDOUT_FILENO)))
-        sl_cli_usage(cli, "packets need a file (--output FILE) or a pipe (| tshark -r -)");
+        sl_cli_usage(cli, "cannot write packets here: use --output FILE, or pipe the output to "
+                          "`tshark -r -` without --json");
     sigemptyset(&ends);
     sigaddset(&ends, SIGINT);
     sigaddset(&ends, SIGTERM);
@@ -316,21 +317,24 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 static const char *refusal(int error)
 {
-    return error == EBUSY ? "another client is already capturing; only one can at a time" : NULL;
+    return error == EBUSY ? "another client is already capturing; wait for it to finish" : NULL;
 }
 
 const struct sl_cli_command sl_cli_capture = {
     .name = "capture",
+    .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
-    .summary = "Writes the packets that the node receives and sends, for Wireshark.",
-    .help = "  --output FILE     a pcapng file; - is standard output, for a pipe (default)\n"
-            "  --for TIME     ends after this time, such as 10s; else Ctrl-C ends it\n"
-            "  --decrypt[=FILE]\n"
-            "                 decrypts sealed frames with the cluster's keys in FILE, which only\n"
-            "                 its owner can read (" SL_KEY_FILE "); probes between two\n"
-            "                 members that sign (security.signing) stay sealed\n"
-            "  Wireshark needs the file starling.lua to read frames, and runs no scripts as root:\n"
-            "  sudo starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
+    .summary = "Capture this node's packets in pcapng format",
+    .help = "Wireshark needs the starling.lua dissector, and does not load it when run as root.\n"
+            "Probes between two signing members use pairwise keys and cannot be decrypted.\n"
+            "\n"
+            "Options:\n"
+            "  -w, --output FILE    Write to a file (default: - for standard output).\n"
+            "  --for DURATION       Stop after this time (default: run until interrupted).\n"
+            "  --decrypt[=FILE]     Decrypt packets with this key file (default:\n"
+            "                       " SL_KEY_FILE ").\n",
+    .examples = "  starling capture --for 10s -w node1.pcapng\n"
+                "  starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = refusal,
     .options = options,
     .short_options = "w:",

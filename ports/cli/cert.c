@@ -30,10 +30,11 @@ static int save(const struct sl_cli *cli, const char *path, const struct sl_cred
     int error = sl_credential_save(path, c);
     if (error == 0)
         return SL_CLI_OK;
-    return sl_cli_fail(cli, SL_CLI_REFUSED, "%s: %s%s", path, strerror(-error),
-                       error == -EEXIST
-                           ? "; it is left as it is, so choose another name, and rename it later"
-                           : "");
+    return sl_cli_fail(
+        cli, SL_CLI_REFUSED, "%s: %s%s", path, strerror(-error),
+        error == -EEXIST
+            ? "; choose another file name, because existing files are never overwritten"
+            : "");
 }
 
 static int load(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
@@ -91,7 +92,7 @@ static int run_authority(const struct sl_cli *cli, const char *path, const struc
     char public_path[4096];
     (void)r;
     if ((size_t)snprintf(public_path, sizeof(public_path), "%s.pub", path) >= sizeof(public_path))
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "the file's name is too long");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "the file name is too long");
     int code = make_key(cli, path, SL_CREDENTIAL_AUTHORITY_KEY, public.key);
     if (code == SL_CLI_OK)
         code = save(cli, public_path, &public);
@@ -103,7 +104,7 @@ static int run_authority(const struct sl_cli *cli, const char *path, const struc
 static void demand(const struct sl_cli *cli, const char *value, const char *option)
 {
     if (value == NULL)
-        sl_cli_usage(cli, "`cert sign` needs %s", option);
+        sl_cli_usage(cli, "`cert sign` requires %s", option);
 }
 
 static void take_name(const struct sl_cli *cli, char out[SL_NAME_BYTES_MAX + 1], const char *text,
@@ -111,8 +112,7 @@ static void take_name(const struct sl_cli *cli, char out[SL_NAME_BYTES_MAX + 1],
 {
     if (!sl_name_is_valid(text, strlen(text)))
         sl_cli_usage(
-            cli,
-            "%s '%.80s' is not a valid name: 1 to %d bytes of UTF-8 without control characters",
+            cli, "invalid %s '%.80s': expected 1 to %d bytes of UTF-8 without control characters",
             option, text, SL_NAME_BYTES_MAX);
     strcpy(out, text);
 }
@@ -121,8 +121,8 @@ static void take_key(const struct sl_cli *cli, uint8_t out[SL_PUBLIC_KEY_BYTES],
 {
     if (!sl_hex_read(text, strlen(text), out, SL_PUBLIC_KEY_BYTES))
         sl_cli_usage(cli,
-                     "--key '%.80s' is not 64 hexadecimal digits; `starling cert show` prints "
-                     "those of a node key",
+                     "invalid --key '%.80s': expected 64 hexadecimal digits, as printed by "
+                     "`starling cert show`",
                      text);
 }
 
@@ -174,7 +174,7 @@ static int show_certificate(const struct sl_cli *cli, const struct sl_credential
     sl_text_sanitize(name, sizeof(name), c->name);
     sl_text_sanitize(zone, sizeof(zone), c->zone);
     printf("Member '%s' in zone '%s' of cluster '%s', until %s%s\n", name, zone, cluster, until,
-           sl_credential_is_signed(c) ? "" : "; its signature is wrong");
+           sl_credential_is_signed(c) ? "" : "; the signature is invalid");
     printf("key     %s\nsigner  %s\n", key, signer);
     return SL_CLI_OK;
 }
@@ -216,12 +216,12 @@ static uint32_t take_days(const struct sl_cli *cli, const char *text)
     char *end;
     unsigned long days = strtoul(text, &end, 10);
     if (end == text || *end != '\0' || days == 0 || days > DAYS_MOST)
-        sl_cli_usage(cli, "--days '%.80s' is not between 1 and %d", text, DAYS_MOST);
+        sl_cli_usage(cli, "invalid --days '%.80s': expected 1 to %d", text, DAYS_MOST);
     return (uint32_t)days;
 }
 
 static const struct option options[] = {{"authority", required_argument, NULL, 'a'},
-                                        {"cluster", required_argument, NULL, 'c'},
+                                        {"cluster", required_argument, NULL, 'N'},
                                         {"name", required_argument, NULL, 'n'},
                                         {"zone", required_argument, NULL, 'z'},
                                         {"key", required_argument, NULL, 'k'},
@@ -233,7 +233,7 @@ static void take_options(struct sl_cli *cli, int argc, char **argv, struct reque
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
         const char **text = letter == 'a'   ? &r->authority
-                            : letter == 'c' ? &r->cluster
+                            : letter == 'N' ? &r->cluster
                             : letter == 'n' ? &r->name
                             : letter == 'z' ? &r->zone
                                             : &r->key;
@@ -251,12 +251,13 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (argc - optind != 2)
         sl_cli_usage(cli, "expected `cert keygen|init-authority|sign|show FILE`");
     if (!sl_ed25519_start())
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "libsodium does not start");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot initialize libsodium");
     for (size_t i = 0; i < SL_COUNT_OF(actions); i++) {
         if (strcmp(argv[optind], actions[i].word) == 0)
             return actions[i].run(cli, argv[optind + 1], &request);
     }
-    sl_cli_usage(cli, "`cert %.80s`: expected keygen, init-authority, sign or show", argv[optind]);
+    sl_cli_usage(cli, "unknown action '%.80s': expected keygen, init-authority, sign, or show",
+                 argv[optind]);
 }
 
 static const char *word(size_t i)
@@ -266,19 +267,27 @@ static const char *word(size_t i)
 
 const struct sl_cli_command sl_cli_cert = {
     .name = "cert",
+    .group = SL_CLI_GROUP_SECURITY,
     .arguments = "ACTION FILE",
-    .summary = "Makes and shows the keys and certificates with which members sign.",
-    .help = "  keygen         makes a node's private key (security.node_key_file)\n"
-            "  init-authority makes the key of an authority; its public key goes into\n"
-            "                 FILE.pub, which all members need (security.authority_key_file)\n"
-            "  sign           makes a member's certificate (security.cert_file):\n"
-            "    --authority FILE  the authority's private key\n"
-            "    --cluster NAME    the member's cluster\n"
-            "    --name NAME       its name\n"
-            "    --zone NAME       its zone (default)\n"
-            "    --key HEX         its public key, which `cert keygen` and `cert show` print\n"
-            "    --days N          how long it is valid (365)\n"
-            "  show           shows what a file contains, except private keys\n\n",
+    .summary = "Create and inspect signing keys and certificates",
+    .help = "Actions:\n"
+            "  init-authority       Create an authority's private key in FILE and its public\n"
+            "                       key in FILE.pub. Every member needs the public key.\n"
+            "  keygen               Create a node's private key.\n"
+            "  sign                 Issue a member certificate, using the options below.\n"
+            "  show                 Show a certificate or public key. Private keys are never\n"
+            "                       printed.\n"
+            "\n"
+            "Options:\n"
+            "  --authority FILE     The authority's private key.\n"
+            "  --cluster NAME       The member's cluster.\n"
+            "  --name NAME          The member's name.\n"
+            "  --zone NAME          The member's zone (default: 'default').\n"
+            "  --key HEX            The member's public key, as printed by keygen or show.\n"
+            "  --days N             Validity period in days (default: 365).\n",
+    .examples = "  starling cert init-authority ca.key\n"
+                "  starling cert sign node1.cert --authority ca.key --cluster example --name node1 "
+                "--key HEX\n",
     .options = options,
     .word = word,
     .run = run,

@@ -14,11 +14,28 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 
+void sl_cli_print_common_help(FILE *out)
+{
+    fputs("Global options:\n"
+          "  -c, --config FILE    Use the control socket set in this configuration file.\n"
+          "  --socket PATH        Control socket (default: $" SL_CLI_SOCKET_VARIABLE
+          " or " SL_CONTROL_SOCKET ").\n"
+          "  --json               Print output and errors as JSON.\n"
+          "  --timeout DURATION   Time to wait for the daemon (default: 5s).\n"
+          "  -h, --help           Show this help.\n\n"
+          "A duration is an integer followed by ns, us, ms, s, m, or h.\n"
+          "Exit codes: 0 success, 1 failure, 2 usage error, 3 daemon unreachable.\n",
+          out);
+}
+
 void sl_cli_print_help(const struct sl_cli_command *command)
 {
-    printf("Usage: starling %s%s%s [OPTION...]\n\n%s\n\n%s" SL_CLI_COMMON_HELP, command->name,
-           command->arguments[0] != '\0' ? " " : "", command->arguments, command->summary,
-           command->help);
+    printf("Usage: starling %s%s%s [OPTION...]\n\n%s.\n\n", command->name,
+           command->arguments[0] != '\0' ? " " : "", command->arguments, command->summary);
+    if (command->help[0] != '\0')
+        puts(command->help);
+    printf("Examples:\n%s\n", command->examples);
+    sl_cli_print_common_help(stdout);
 }
 
 uint64_t sl_cli_parse_duration(const struct sl_cli *cli, const char *option, const char *text,
@@ -52,15 +69,19 @@ const struct option *sl_cli_options(const struct sl_cli_command *command)
 int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
 {
     int letter;
-    char letters[16] = "+:hV";
+    char letters[16] = "+:c:hV";
     if (cli->command != NULL)
-        snprintf(letters, sizeof(letters), ":h%s",
+        snprintf(letters, sizeof(letters), ":c:h%s",
                  cli->command->short_options != NULL ? cli->command->short_options : "");
     opterr = 0;
     while ((letter = getopt_long(argc, argv, letters, sl_cli_options(cli->command), NULL)) != -1) {
         switch (letter) {
         case 's':
             cli->socket = optarg;
+            cli->has_socket_option = true;
+            break;
+        case 'c':
+            cli->config = optarg;
             break;
         case 'j':
             cli->json = true;
@@ -74,7 +95,7 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
             sl_cli_print_help(cli->command);
             exit(sl_cli_end(cli, SL_CLI_OK));
         case ':':
-            sl_cli_usage(cli, "option '%s' needs a value", argv[optind - 1]);
+            sl_cli_usage(cli, "option '%s' requires a value", argv[optind - 1]);
         case '?':
             if (optopt != 0 && strncmp(argv[optind - 1], "--", 2) != 0)
                 sl_cli_usage(cli, "unexpected option '-%c'", optopt);
@@ -83,6 +104,8 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
             return letter;
         }
     }
+    if (cli->command != NULL && cli->config != NULL && !cli->has_socket_option)
+        cli->load_config(cli);
     return -1;
 }
 
@@ -212,7 +235,7 @@ int sl_cli_print_bare_json(const struct sl_cli *cli, json_t *value, size_t flags
     int error = value != NULL ? sl_text_json_write(value, flags, stdout) : -1;
     json_decref(value);
     if (error != 0 && !ferror(stdout))
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for the answer");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     putchar('\n');
     return sl_cli_flush(cli);
 }
@@ -221,7 +244,7 @@ int sl_cli_flush(const struct sl_cli *cli)
 {
     if (fflush(stdout) == 0 && !ferror(stdout))
         return SL_CLI_OK;
-    return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot write the answer: %s", strerror(errno));
+    return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot write to standard output: %s", strerror(errno));
 }
 
 int sl_cli_end(struct sl_cli *cli, int code)

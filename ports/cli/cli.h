@@ -16,16 +16,20 @@
 #define SL_CLI_DAY_NS        (86400ull * SL_SECOND_NS)
 #define SL_CLI_FAILURE_BYTES 1024
 
-/* The environment variable that names the socket, for event programs. --socket overrides it. */
+/* The environment variable that names the socket. --socket and --config override it. */
 #define SL_CLI_SOCKET_VARIABLE "STARLING_SOCKET"
 
-#define SL_CLI_COMMON_HELP                                                                 \
-    "  --json         machine-readable output, errors too (a line of JSON on stderr)\n"    \
-    "  --socket PATH  the daemon's control socket (" SL_CONTROL_SOCKET ")\n"               \
-    "  --timeout S    give up when the daemon does not answer for S seconds (5)\n"         \
-    "  -h, --help     this text\n\n"                                                       \
-    "Exit codes: 0 done, 1 the node refused or failed, 2 wrong usage, 3 no daemon at the " \
-    "socket.\n"
+/* Sections of `starling --help`, in display order. */
+enum sl_cli_group {
+    SL_CLI_GROUP_CLUSTER,
+    SL_CLI_GROUP_NODE,
+    SL_CLI_GROUP_DATA,
+    SL_CLI_GROUP_MESSAGING,
+    SL_CLI_GROUP_FAILOVER,
+    SL_CLI_GROUP_SECURITY,
+    SL_CLI_GROUP_MONITORING,
+    SL_CLI_GROUP_COUNT,
+};
 
 enum sl_cli_exit {
     SL_CLI_OK = 0,
@@ -37,6 +41,10 @@ enum sl_cli_exit {
 struct sl_cli {
     const struct sl_cli_command *command; /* NULL: not parsed yet */
     const char *socket;
+    bool has_socket_option; /* --socket was given, and overrides --config */
+    const char *config;     /* the argument of --config, or NULL */
+    /* Sets `socket` from `config`. A callback, because the parser belongs to the daemon. */
+    void (*load_config)(struct sl_cli *cli);
     bool json;
     uint32_t timeout_ms;
     char *failure; /* SL_CLI_FAILURE_BYTES for the error message; NULL: print it */
@@ -46,7 +54,9 @@ struct sl_cli {
 struct sl_cli_command {
     const char *name; /* one word, or two as in "kv get" */
     const char *arguments, *summary;
-    const char *help; /* lines about its own options; may be empty */
+    enum sl_cli_group group;
+    const char *help;     /* description, actions, and options; may be empty */
+    const char *examples; /* indented command lines */
     /* Returns why the node refuses this command, and what to do. If the function or its result is
      * NULL, the general text is used. */
     const char *(*refusal)(int error);
@@ -66,18 +76,20 @@ extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl
     sl_cli_drain, sl_cli_maintenance, sl_cli_resume, sl_cli_keygen, sl_cli_keyring, sl_cli_cert,
     sl_cli_export, sl_cli_capture, sl_cli_reload, sl_cli_top;
 
-/* In dataplane/doctor/, because it reads the node's configuration. */
+/* In dataplane/doctor/, because they read the node's configuration. */
 extern const struct sl_cli_command sl_cli_doctor;
+extern void (*const sl_cli_config_loader)(struct sl_cli *cli);
 /* In modules; starling-web serves their output. */
 extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbours, sl_cli_vip, sl_cli_bfd,
     sl_cli_authority;
 
 /* Options of all commands, at the end of each command's list. sl_cli_next_option() handles them. */
-#define SL_CLI_OPTIONS                                                               \
-    {"socket", required_argument, NULL, 's'}, {"json", no_argument, NULL, 'j'},      \
-        {"timeout", required_argument, NULL, 't'}, {"help", no_argument, NULL, 'h'}, \
-    {                                                                                \
-        NULL, 0, NULL, 0                                                             \
+#define SL_CLI_OPTIONS                                                                       \
+    {"socket", required_argument, NULL, 's'}, {"json", no_argument, NULL, 'j'},              \
+        {"config", required_argument, NULL, 'c'}, {"timeout", required_argument, NULL, 't'}, \
+        {"help", no_argument, NULL, 'h'},                                                    \
+    {                                                                                        \
+        NULL, 0, NULL, 0                                                                     \
     }
 
 /* Returns the letter of the command's next own option; -1 at the end. An unknown option ends the
@@ -95,6 +107,9 @@ void sl_cli_no_arguments(struct sl_cli *cli, int argc, char **argv);
  * positive and at most max_ns. */
 uint64_t sl_cli_parse_duration(const struct sl_cli *cli, const char *option, const char *text,
                                uint64_t max_ns);
+
+/* Prints the options and exit codes that all commands share. */
+void sl_cli_print_common_help(FILE *out);
 
 void sl_cli_print_help(const struct sl_cli_command *command);
 

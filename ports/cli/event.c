@@ -16,20 +16,19 @@ static const char *refusal(int error)
 {
     switch (error) {
     case EDQUOT:
-        return "it has sent the most events that one member may send, by number or by bytes; try "
-               "again "
-               "in some minutes, or raise protocol.max_events of all nodes";
+        return "this node has reached its event quota; try again in a few minutes, or raise "
+               "protocol.max_events on every node";
     case ENOSPC:
-        return "all members together have sent the most events that they may send in ten "
-               "minutes; try again later, or raise protocol.max_events of all nodes";
+        return "the cluster has reached its 10-minute event quota; try again later, or raise "
+               "protocol.max_events on every node";
     case EAGAIN:
-        return "it is busy, or has no room for the payload now; try again, send a shorter one, or "
-               "raise protocol.max_events of all nodes";
+        return "the node is busy or its event store is full; try again, send a shorter payload, or "
+               "raise protocol.max_events on every node";
     case EMSGSIZE:
-        return "name and payload do not fit its frames; send a shorter payload, or raise "
+        return "the event does not fit in one packet; send a shorter payload, or raise "
                "protocol.max_udp_payload";
     case EOPNOTSUPP:
-        return "it takes no part in events; set protocol.max_events, and restart it";
+        return "user events are disabled; set protocol.max_events and restart the node";
     default:
         return NULL;
     }
@@ -46,12 +45,12 @@ static const char *take_arguments(struct sl_cli *cli, int argc, char **argv,
     while (sl_cli_next_option(cli, argc, argv) != -1)
         payload->path = optarg;
     if (optind == argc)
-        sl_cli_usage(cli, "which %s?", is_event ? "event" : "member");
+        sl_cli_usage(cli, "missing %s name", is_event ? "event" : "member");
     const char *name = argv[optind++];
     if (!sl_name_is_valid(name, strlen(name)))
-        sl_cli_usage(cli,
-                     "'%.80s' is not %s name, which has 1 to %d bytes and no control characters",
-                     name, is_event ? "an event" : "a member", SL_NAME_BYTES_MAX);
+        sl_cli_usage(
+            cli, "invalid name '%.80s': %s name must be 1 to %d bytes without control characters",
+            name, is_event ? "an event" : "a member", SL_NAME_BYTES_MAX);
     if (payload->word == NULL && optind < argc)
         payload->word = argv[optind++];
     if (optind < argc)
@@ -75,18 +74,24 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "sent", sl_text_json(name)), 0);
-    printf("The node sends the event '%s' to all members.\n", sl_text_safe(name).text);
+    printf("Sent event '%s'.\n", sl_text_safe(name).text);
     return SL_CLI_OK;
 }
 
 const struct sl_cli_command sl_cli_event = {
     .name = "send-event",
+    .group = SL_CLI_GROUP_MESSAGING,
     .arguments = "NAME [PAYLOAD]",
-    .summary = "Sends an event, which every member reports once.",
-    .help = "  --file PATH    takes the payload from a file, as it is; - is standard input\n"
-            "  Names have up to 63 bytes, payloads up to 512. `starling events --user` shows the\n"
-            "  events that have come. A member that is out of reach for less than five minutes\n"
-            "  gets them afterwards; one that restarts gets none from before.\n",
+    .summary = "Broadcast a user event to all members",
+    .help = "Each member reports the event once in `starling events --user`. A member that is\n"
+            "unreachable for less than five minutes receives it on reconnecting, but a\n"
+            "restarted member does not. Names are limited to 63 bytes and payloads to 512\n"
+            "bytes.\n"
+            "\n"
+            "Options:\n"
+            "  --file PATH          Read the payload from a file, or from standard input if\n"
+            "                       PATH is -.\n",
+    .examples = "  starling send-event deploy v1.2\n",
     .refusal = refusal,
     .options = options,
     .run = run,
@@ -101,8 +106,8 @@ const struct sl_cli_command sl_cli_event = {
 static const char *send_refusal(int error)
 {
     if (error == EAGAIN || error == EHOSTUNREACH)
-        return "the member does not answer, or protocol.message_bandwidth_limit is reached; "
-               "see `starling members`, and try again";
+        return "the member is not responding, or protocol.message_bandwidth_limit was reached; "
+               "check `starling members` and try again";
     return NULL;
 }
 
@@ -125,16 +130,22 @@ static int run_send(struct sl_cli *cli, int argc, char **argv)
         return code != SL_CLI_OK ? code : sl_cli_fail_refused(cli);
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "sent_to", sl_text_json(name)), 0);
-    printf("The node has sent the message to '%s'.\n", sl_text_safe(name).text);
+    printf("Sent message to '%s'.\n", sl_text_safe(name).text);
     return SL_CLI_OK;
 }
 
 const struct sl_cli_command sl_cli_message = {
     .name = "send",
+    .group = SL_CLI_GROUP_MESSAGING,
     .arguments = "MEMBER [PAYLOAD]",
-    .summary = "Sends a message to one member, once; it may be lost.",
-    .help = "  --file PATH    takes the payload from a file, as it is; - is standard input\n"
-            "  Payloads have up to 512 bytes. `starling events --user` shows those that came.\n",
+    .summary = "Send a best-effort message to one member",
+    .help = "The message is sent once and may be lost. The recipient reports it in `starling\n"
+            "events --user`. Payloads are limited to 512 bytes.\n"
+            "\n"
+            "Options:\n"
+            "  --file PATH          Read the payload from a file, or from standard input if\n"
+            "                       PATH is -.\n",
+    .examples = "  starling send node2 flush-cache\n",
     .refusal = send_refusal,
     .options = options,
     .run = run_send,

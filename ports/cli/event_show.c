@@ -37,7 +37,7 @@ static void write_change(FILE *out, const json_t *e)
     if (sl_json_has(e, "status"))
         write_field(out, "", e, "incarnation");
     write_field(out, "accused by ", e, sl_json_has(e, "accuser_name") ? "accuser_name" : "accuser");
-    write_field(out, sl_json_is(e, "type", "joined") ? "by the seed " : "at ", e, "endpoint");
+    write_field(out, sl_json_is(e, "type", "joined") ? "via seed " : "at ", e, "endpoint");
 }
 
 void sl_event_write(FILE *out, const json_t *e)

@@ -299,13 +299,13 @@ static void report(const char *program, const json_t *event, bool is_late, int s
 {
     const struct sl_text type = sl_text_field(event, "type");
     if (is_late)
-        fprintf(stderr, "starling events: %s took more than %d s for '%s', and was killed\n",
+        fprintf(stderr, "starling events: %s timed out after %d s on event '%s' and was killed\n",
                 program, EXEC_SECONDS, type.text);
     else if (WIFSIGNALED(status))
-        fprintf(stderr, "starling events: %s was ended by signal %d at '%s'\n", program,
+        fprintf(stderr, "starling events: %s was killed by signal %d on event '%s'\n", program,
                 WTERMSIG(status), type.text);
     else if (WEXITSTATUS(status) != 0)
-        fprintf(stderr, "starling events: %s failed with status %d at '%s'\n", program,
+        fprintf(stderr, "starling events: %s failed with status %d on event '%s'\n", program,
                 WEXITSTATUS(status), type.text);
 }
 
@@ -323,14 +323,13 @@ static int event_exec(const struct sl_cli *cli, const char *program, const json_
     pid_t pid;
     int status, input = write_input(event);
     if (input < 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for an event");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     set_environment(cli, event, missed);
     int error = start(program, input, &pid);
     close(input);
     if (error != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "cannot start %s: %s; name a program, not a line "
-                           "of shell (--exec)",
+                           "cannot start %s: %s; --exec expects an executable, not a shell command",
                            program, strerror(error));
     bool is_late = !await_end(pid, &status);
     report(program, event, is_late, status);
@@ -524,7 +523,7 @@ static int take(struct events *e, json_t *event)
     const uint64_t sequence = sl_json_number(event, "sequence");
     uint64_t missed = e->last != 0 ? sequence - e->last - 1 : 0;
     if (missed != 0)
-        fprintf(stderr, "starling events: %" PRIu64 " events are missing here\n", missed);
+        fprintf(stderr, "starling events: missed %" PRIu64 " events\n", missed);
     e->missed += missed;
     e->may_differ |= missed != 0 || sl_json_is(event, "type", "joined");
     e->last = sequence;
@@ -546,9 +545,9 @@ static int take(struct events *e, json_t *event)
     e->missed = 0;
     if (e->wait_ns == 0)
         return sl_event_show(e->cli, event);
-    return hold(e, event)
-               ? SL_CLI_OK
-               : sl_cli_fail(e->cli, SL_CLI_REFUSED, "no memory for %zu events", e->order.count);
+    return hold(e, event) ? SL_CLI_OK
+                          : sl_cli_fail(e->cli, SL_CLI_REFUSED, "out of memory for %zu events",
+                                        e->order.count);
 }
 
 /* Waits until an answer comes, or a held event or another run of the program is due. */
@@ -672,10 +671,10 @@ static int run(struct sl_cli *cli, int argc, char **argv)
             events.program = optarg;
     }
     if (events.only_users + events.no_users + events.only_traffic > 1)
-        sl_cli_usage(cli,
-                     "--members, --up-set, and --user or --reorder exclude each other; choose one");
+        sl_cli_usage(
+            cli, "--members, --up-set, and --user (implied by --reorder) are mutually exclusive");
     if (events.program != NULL && (events.wait_ns != 0 || is_recent))
-        sl_cli_usage(cli, "--exec takes events as they come; leave out --reorder and --recent");
+        sl_cli_usage(cli, "--exec cannot be combined with --reorder or --recent");
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     const uint64_t newest = is_recent ? ask_newest(cli) : 0;
@@ -695,29 +694,32 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_events = {
     .name = "events",
+    .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
-    .summary = "Shows what happened to members, as far back as the node remembers.",
-    .help =
-        "  --follow       then show new events as they come\n"
-        "  --new          like --follow, but without the events from before this command\n"
-        "  --user         only events that members' users sent (`starling send-event` and `send`)\n"
-        "  --recent       go back 4,096 events at most\n"
-        "  --members      all events except users' events\n"
-        "  --up-set      only changes of the members that are up, or of their tags;\n"
-        "                 `starling members --up` lists that set\n"
-        "  --reorder TIME    only users' events, sorted by Lamport time; holds each event for "
-        "TIME,\n"
-        "                 such as 2s, because earlier ones may still arrive\n"
-        "  --exec PROGRAM runs the program for each event, one after the other, instead of "
-        "showing\n"
-        "                 it. The event is on its standard input, as --json shows it, and in\n"
-        "                 STARLING_EVENT, STARLING_NAME, STARLING_STATUS and STARLING_ADDRESS.\n"
-        "                 STARLING_UP is yes if traffic may go to that member now, else no;\n"
-        "                 it is empty while the node joins.\n"
-        "                 With --follow, the event 'resync' says that the program may have\n"
-        "                 missed something: `starling members` shows the current state.\n"
-        "                 With --up-set, it also follows each run of the program that failed\n"
-        "No event says which tag has changed: `starling kv watch tag/` does.\n",
+    .summary = "Show or follow the event log, or run a program for each event",
+    .help = "With --exec, the program receives each event as JSON on standard input, and in\n"
+            "STARLING_EVENT, STARLING_NAME, STARLING_STATUS, and STARLING_ADDRESS. STARLING_UP\n"
+            "says whether the member can receive traffic now (yes or no), and is empty while\n"
+            "this node is joining.\n"
+            "\n"
+            "When following, a 'resync' event tells the program that it may have missed events\n"
+            "and should read `starling members`. With --up-set, one is also sent after each\n"
+            "failed run. To see which tag changed, use `starling kv watch tag/`.\n"
+            "\n"
+            "Options:\n"
+            "  --follow             Keep running and show new events.\n"
+            "  --new                Like --follow, but skip past events.\n"
+            "  --recent             Show at most 4,096 past events.\n"
+            "  --user               Show only user events and messages.\n"
+            "  --members            Show everything except user events and messages.\n"
+            "  --up-set             Show only changes to the set of members that are up, or to\n"
+            "                       their tags.\n"
+            "  --reorder DURATION   Show only user events, and buffer each for this long to\n"
+            "                       sort them by Lamport time.\n"
+            "  --exec PROGRAM       Run a program for each event, one at a time, instead of\n"
+            "                       printing it.\n",
+    .examples = "  starling events --follow\n"
+                "  starling events --follow --up-set --exec /usr/local/bin/next-hops\n",
     .options = options,
     .run = run,
 };

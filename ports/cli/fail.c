@@ -43,7 +43,7 @@ void sl_cli_usage(const struct sl_cli *cli, const char *format, ...)
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     sl_text_sanitize(clean, sizeof(clean), text);
-    snprintf(line, sizeof(line), "%s; `starling%s%s --help` shows how", clean,
+    snprintf(line, sizeof(line), "%s; see `starling%s%s --help`", clean,
              cli->command != NULL ? " " : "", cli->command != NULL ? cli->command->name : "");
     print_line(cli, SL_CLI_USAGE, line);
     exit(SL_CLI_USAGE);
@@ -76,8 +76,8 @@ static int fail_permission(const struct sl_cli *cli)
     char user[64], group[64];
     if (stat(cli->socket, &file) != 0)
         return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
-                           "cannot reach the daemon at %s: its directory is closed to you; run as "
-                           "root, or open the directory",
+                           "cannot reach the daemon at %s: permission denied on its directory; run "
+                           "as root, or change the directory's permissions",
                            cli->socket);
     const struct passwd *owner = getpwuid(file.st_uid);
     name_of(user, owner != NULL ? owner->pw_name : NULL, file.st_uid);
@@ -85,14 +85,13 @@ static int fail_permission(const struct sl_cli *cli)
     name_of(group, its != NULL ? its->gr_name : NULL, file.st_gid);
     if ((file.st_mode & 0020) != 0 && file.st_gid != 0)
         return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
-                           "cannot reach the daemon at %s: no permission; run as user %s or as a "
-                           "member of group %s (`usermod -aG %s YOU`, then log in again)",
+                           "cannot reach the daemon at %s: permission denied; run as user %s or as "
+                           "a member of group %s (`usermod -aG %s $USER`, then log in again)",
                            cli->socket, user, group, group);
-    return sl_cli_fail(
-        cli, SL_CLI_UNREACHABLE,
-        "cannot reach the daemon at %s: no permission; run as user %s, or let a group "
-        "in with [control] group and mode in the daemon's configuration",
-        cli->socket, user);
+    return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
+                       "cannot reach the daemon at %s: permission denied; run as user %s, or grant "
+                       "access with control.group and control.mode",
+                       cli->socket, user);
 }
 
 /* connect() gives the same error for a dead socket, a directory and a plain file. */
@@ -100,10 +99,10 @@ static const char *refused_because(const char *path)
 {
     struct stat file;
     if (stat(path, &file) == 0 && S_ISDIR(file.st_mode))
-        return "this is a directory; name the socket in it with --socket";
+        return "is a directory; pass the path of the socket to --socket";
     if (stat(path, &file) == 0 && !S_ISSOCK(file.st_mode))
-        return "this is a file, not a socket; name starlingd's socket with --socket";
-    return "its daemon is gone; start starlingd again";
+        return "not a socket; pass the path of the control socket to --socket";
+    return "connection refused; restart starlingd";
 }
 
 int sl_cli_fail_connection(const struct sl_cli *cli, int error)
@@ -120,17 +119,17 @@ int sl_cli_fail_connection(const struct sl_cli *cli, int error)
     case EPERM:
         return fail_permission(cli);
     case EUSERS:
-        advice = "it has too many clients; try again, or end a client";
+        advice = "too many clients; try again, or disconnect another client";
         break;
     case ETIMEDOUT:
-        advice = "it does not answer in time, because it is stopped or gets no CPU; see its state "
-                 "(ps) and log, or wait longer with --timeout";
+        advice = "timed out; check whether starlingd is stopped or starved of CPU, or increase "
+                 "--timeout";
         break;
     case ECONNRESET:
         advice = "the daemon closed the connection; see its log, or try again";
         break;
     case EPROTO:
-        advice = "it does not speak the control protocol; name starlingd's socket with --socket";
+        advice = "unexpected protocol; pass the path of the control socket to --socket";
         break;
     default:
         advice = strerror(-error);
@@ -144,64 +143,60 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
     const int error = cli->client.refusal;
     const char *reason = cli->command->refusal != NULL ? cli->command->refusal(error) : NULL;
     if (reason != NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "the node refused: %s", reason);
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", reason);
     switch (error) {
     case ENOENT:
-        return sl_cli_fail(
-            cli, SL_CLI_REFUSED,
-            "there is no such key; `starling kv list` lists all keys and their members");
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "no such key; run `starling kv list` to list all keys");
     case ENXIO:
-        return sl_cli_fail(
-            cli, SL_CLI_REFUSED,
-            "the node knows no such member; `starling members` lists those it knows");
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "no such member; run `starling members` to list members");
     case EINVAL:
     case ENOTCONN: /* the node's text stands alone */
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", cli->client.why);
     case EACCES:
-        reason = "you may only read; run as root, or as a member of the group that may change it "
-                 "([control] admin_group in the daemon's configuration, by default the socket's)";
+        reason = "permission denied: you have read-only access; run as root or as a member of "
+                 "control.admin_group (by default, the socket's group)";
         break;
     case EPERM:
-        reason = "it keeps this key for itself; choose another";
+        reason = "this key is reserved; choose another name";
         break;
     case EDQUOT:
-        reason = "it has as many keys or bytes as one member may have; delete some with `starling "
-                 "kv del`, set shorter values, or raise protocol.kv_max_member_keys and "
-                 "kv_max_member_bytes of all nodes";
+        reason = "this node has reached its key-value quota; delete keys with `starling kv del`, "
+                 "use shorter values, or raise protocol.kv_max_member_keys and kv_max_member_bytes "
+                 "on every node";
         break;
     case ENOSPC:
-        reason = "it holds as much of all members as protocol.kv_max_keys and kv_max_bytes allow; "
-                 "raise these "
-                 "of all nodes, or delete keys at their members, which `starling kv list` lists";
+        reason = "the key-value store is full; raise protocol.kv_max_keys and kv_max_bytes on "
+                 "every node, or delete keys (see `starling kv list`)";
         break;
     case EMSGSIZE:
-        reason = "key and value do not fit its frames; set a shorter value, or raise "
+        reason = "the key and value do not fit in one packet; use a shorter value, or raise "
                  "protocol.max_udp_payload";
         break;
     case EMFILE:
-        reason = "it serves as many watches as it can; end another `starling kv watch`";
+        reason = "too many watches; stop another `starling kv watch`";
         break;
     case EUSERS:
-        reason = "its last free connections are reserved for short requests; end a client that "
-                 "follows events or watches keys";
+        reason = "too many streaming clients; stop a client that follows events or watches keys";
         break;
     case ENOSYS:
-        reason = "it runs inside another program, and only that program can do this";
+        reason = "not supported by an embedded node; use the application that embeds it";
         break;
     case EOPNOTSUPP:
-        reason = "it keeps no soft state; set protocol.kv_max_keys, and restart it";
+        reason = "the key-value store is disabled; set protocol.kv_max_keys and restart the node";
         break;
     case ESHUTDOWN:
-        reason = "it is leaving the cluster";
+        reason = "the node is leaving the cluster";
         break;
     case EALREADY:
-        reason = "it is leaving already, or has left";
+        reason = "the node is already leaving or has left";
         break;
     case EAGAIN:
-        reason = "it is still busy with earlier commands; try again";
+        reason = "the node is still busy with earlier commands; try again";
         break;
     default:
         reason = cli->client.why;
     }
-    return sl_cli_fail(cli, SL_CLI_REFUSED, "the node refused: %s", reason);
+    return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", reason);
 }

@@ -15,7 +15,7 @@
 void sl_item_check_key(const struct sl_cli *cli, const char *key)
 {
     if (!sl_name_is_valid(key, strlen(key)))
-        sl_cli_usage(cli, "'%.80s' is not a key, which has 1 to %d bytes and no control characters",
+        sl_cli_usage(cli, "invalid key '%.80s': expected 1 to %d bytes without control characters",
                      key, SL_KEY_BYTES_MAX);
 }
 
@@ -24,7 +24,7 @@ json_t *sl_item_select(const struct sl_cli *cli, const char *member, const char 
     if (prefix[0] != '\0')
         sl_item_check_key(cli, prefix);
     if (member != NULL && !sl_name_is_valid(member, strlen(member)))
-        sl_cli_usage(cli, "'%.80s' is not a member name, which has 1 to %d bytes", member,
+        sl_cli_usage(cli, "invalid member name '%.80s': expected 1 to %d bytes", member,
                      SL_NAME_BYTES_MAX);
     return json_pack("{s:s*, s:s}", "member", member, "prefix", prefix);
 }
@@ -37,8 +37,8 @@ bool sl_item_is_internal(const char *key)
 
 const char *sl_item_refusal(int error)
 {
-    return error == EAGAIN ? "it is busy, or has no room for the value now; try again, and if that "
-                             "does not help, raise its protocol.kv_max_bytes and restart it"
+    return error == EAGAIN ? "the node is busy or its key-value store is full; try again, or raise "
+                             "protocol.kv_max_bytes and restart the node"
                            : NULL;
 }
 

@@ -24,20 +24,21 @@ static enum sl_suite parse_suite(const struct sl_cli *cli, const char *text)
         if (strcasecmp(text, sl_suite_name((enum sl_suite)suite)) == 0)
             return (enum sl_suite)suite;
     }
-    sl_cli_usage(cli, "--cipher '%.80s' is not one of AES-128-GCM, AES-256-GCM, ChaCha20-Poly1305",
-                 text);
+    sl_cli_usage(
+        cli, "invalid --cipher '%.80s': expected AES-128-GCM, AES-256-GCM, or ChaCha20-Poly1305",
+        text);
 }
 
 static int fail(const struct sl_cli *cli, const char *path, int error)
 {
     if (error == -EEXIST)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "%s: the file exists, and is left as it is; to change the keys of a "
-                           "running cluster, see `starling help keyring`",
+                           "%s already exists; to rotate the keys of a running cluster, see "
+                           "`starling help keyring`",
                            path);
     if (error == -ENOENT)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "%s: there is no such folder; make it (install -d -m 700 ...)", path);
+                           "%s: no such directory; create it with `install -d -m 700`", path);
     return sl_cli_fail(cli, SL_CLI_REFUSED, "%s: %s", path, strerror(-error));
 }
 
@@ -65,18 +66,23 @@ static int run_keygen(struct sl_cli *cli, int argc, char **argv)
         return sl_cli_print_json(cli,
                                  json_pack("{s:o, s:s}", "file", sl_text_json(path), "key", id), 0);
     sl_text_sanitize(clean, sizeof(clean), path);
-    printf("Key %s (%s) is in %s, which only you can read.\n"
-           "Copy the file to every member of the cluster, over a secure channel.\n",
+    printf("Wrote key %s (%s) to %s, readable only by you.\nCopy the file to every member of the "
+           "cluster over a secure channel.\n",
            id, sl_suite_name(suite), clean);
     return SL_CLI_OK;
 }
 
 const struct sl_cli_command sl_cli_keygen = {
     .name = "keygen",
+    .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[FILE]",
-    .summary = "Makes a new key for a cluster, in a file (" SL_KEY_FILE ").",
-    .help = "  --cipher NAME   AES-128-GCM (default), AES-256-GCM, or ChaCha20-Poly1305 for\n"
-            "                 processors without AES instructions\n",
+    .summary = "Generate a cluster encryption key",
+    .help = "FILE defaults to " SL_KEY_FILE ".\n"
+            "\n"
+            "Options:\n"
+            "  --cipher NAME        AES-128-GCM (default), AES-256-GCM, or ChaCha20-Poly1305.\n"
+            "                       Use the last on CPUs without AES instructions.\n",
+    .examples = "  starling keygen new.keys\n",
     .options = keygen_options,
     .run = run_keygen,
 };
@@ -131,9 +137,8 @@ static void print_text(const json_t *ring)
         print_behind(json_object_get(ring, "out_of_sync_members"),
                      sl_json_number(ring, "out_of_sync"));
     if (sl_json_number(ring, "left") > 0)
-        printf("Members that have left do not count (%" PRIu64
-               "). Each needs the key file before it "
-               "returns.\n",
+        printf("Members that have left are not counted (%" PRIu64
+               "). Update their key files before they rejoin.\n",
                sl_json_number(ring, "left"));
     if (!sl_json_flag(ring, "safe"))
         printf("The next step is not safe: %s.\n", sl_text_field(ring, "reason").text);
@@ -173,12 +178,12 @@ static int install(const struct sl_cli *cli, struct sl_key_ring *ring, const cha
     explicit_bzero(&added, sizeof(added));
     if (error == -EEXIST)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "the key file has another key with the same id; make a new one with "
-                           "`starling keygen`");
+                           "the key file already contains a different key with this ID; generate a "
+                           "new key with `starling keygen`");
     if (error == -ENOSPC)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "a key file has %d keys at most; run `starling keyring remove ID` for "
-                           "one that no member uses",
+                           "a key file can hold at most %d keys; run `starling keyring remove ID` "
+                           "to remove an unused key",
                            SL_RING_KEYS_MAX);
     return SL_CLI_OK;
 }
@@ -186,7 +191,7 @@ static int install(const struct sl_cli *cli, struct sl_key_ring *ring, const cha
 static uint16_t parse_id(const struct sl_cli *cli, const char *word)
 {
     if (strlen(word) != 4 || strspn(word, "0123456789abcdefABCDEF") != 4)
-        sl_cli_usage(cli, "'%.80s' is not a key id; expected four hex digits, such as 52e2", word);
+        sl_cli_usage(cli, "invalid key ID '%.80s': expected four hex digits, such as 52e2", word);
     return (uint16_t)strtoul(word, NULL, 16);
 }
 
@@ -194,13 +199,13 @@ static int explain(const struct sl_cli *cli, int error, const char *id)
 {
     if (error == -ENOENT)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "the key file has no key %s; `starling keyring` lists the node's keys, "
-                           "and --key-file names another file",
+                           "key %s is not in the key file; run `starling keyring` to list keys, or "
+                           "select another file with --key-file",
                            id);
     if (error == -EBUSY)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "key %s seals the frames; run `starling keyring use ID` with another "
-                           "one first",
+                           "cannot remove primary key %s; first switch to another key with "
+                           "`starling keyring use ID`",
                            id);
     return SL_CLI_OK;
 }
@@ -220,9 +225,9 @@ static const struct action {
     const char *question; /* shown if the argument is missing */
     int (*change)(const struct sl_cli *cli, struct sl_key_ring *ring, const char *argument);
 } actions[] = {
-    {"install", "which file? `starling keygen FILE` makes one", install},
-    {"use", "which key? `starling keyring` lists them", use},
-    {"remove", "which key? `starling keyring` lists them", retire},
+    {"install", "missing key file; create one with `starling keygen FILE`", install},
+    {"use", "missing key ID; run `starling keyring` to list keys", use},
+    {"remove", "missing key ID; run `starling keyring` to list keys", retire},
 };
 #define ACTIONS SL_COUNT_OF(actions)
 
@@ -232,16 +237,16 @@ static int save(const struct sl_cli *cli, const char *path, const struct sl_key_
     const int error = sl_key_file_replace(path, ring);
     if (error != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "key file %s is left as it is: %s; edit the file that it comes from "
-                           "(--key-file), as a user who may write its folder",
+                           "cannot update key file %s: %s; pass the original file to --key-file, "
+                           "as a user who can write to its directory",
                            path, error == -ELOOP ? "it is a symbolic link" : strerror(-error));
     for (uint32_t i = 0; i < ring->count; i++)
         sl_key_ids_add(&ids, ring->keys[i].id);
     if (cli->json)
         return sl_cli_print_json(
             cli, json_pack("{s:o, s:s}", "file", sl_text_json(path), "keys", ids.text), 0);
-    printf("The file now has the keys %s. Once every member has it, wait until\n"
-           "`starling keyring --expect %s` succeeds.\n",
+    printf("The key file now contains %s. Copy it to every member, then wait until\n`starling "
+           "keyring --expect %s` succeeds.\n",
            ids.text, ids.text);
     return SL_CLI_OK;
 }
@@ -272,14 +277,14 @@ static int run_keyring(struct sl_cli *cli, int argc, char **argv)
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;)
         *(option == 'e' ? &expected : &path) = optarg;
     if (optind == argc ? path != NULL : expected != NULL)
-        sl_cli_usage(cli, "--key-file needs an action, and --expect takes none");
+        sl_cli_usage(cli, "--key-file requires an action, and --expect cannot be used with one");
     if (optind == argc)
         return show(cli, expected);
     size_t i = 0;
     while (i < ACTIONS && strcmp(argv[optind], actions[i].name) != 0)
         i++;
     if (i == ACTIONS)
-        sl_cli_usage(cli, "'%.80s' is not one of install, use, remove", argv[optind]);
+        sl_cli_usage(cli, "unknown action '%.80s': expected install, use, or remove", argv[optind]);
     if (argc - optind < 2)
         sl_cli_usage(cli, "%s", actions[i].question);
     if (argc - optind > 2)
@@ -294,16 +299,24 @@ static const char *word(size_t i)
 
 const struct sl_cli_command sl_cli_keyring = {
     .name = "keyring",
+    .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[ACTION]",
-    .summary = "Shows which members have which keys, or edits a key file.",
-    .help = "  Without ACTION: succeeds if all members answer and have this node's keys. Then the\n"
-            "  next step of a change is safe.\n"
-            "  --expect IDS   these must be the keys, in the file's order, such as 52e2,00a1\n"
-            "  ACTION edits a key file, and asks no node. The three steps of a change:\n"
-            "    install FILE  adds the keys of a file that `starling keygen FILE` made\n"
-            "    use ID        puts this key first, so that it seals frames\n"
-            "    remove ID     removes this key\n"
-            "  --key-file FILE    the file to edit (" SL_KEY_FILE ")\n",
+    .summary = "Check or rotate the cluster's encryption keys",
+    .help = "Without an action, the command succeeds if all members respond and have the same\n"
+            "keys as this node. It is then safe to continue a key rotation. The actions edit a\n"
+            "key file and do not contact the daemon.\n"
+            "\n"
+            "Actions:\n"
+            "  install FILE         Add the keys from a file created by `starling keygen`.\n"
+            "  use ID               Make this key the primary key, which encrypts outgoing\n"
+            "                       packets.\n"
+            "  remove ID            Remove this key.\n"
+            "\n"
+            "Options:\n"
+            "  --expect IDS         Also require exactly these key IDs, in file order.\n"
+            "  --key-file FILE      The file to edit (default: " SL_KEY_FILE ").\n",
+    .examples = "  starling keyring install new.keys\n"
+                "  starling keyring --expect 52e2,00a1\n",
     .options = keyring_options,
     .word = word,
     .run = run_keyring,

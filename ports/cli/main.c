@@ -13,15 +13,34 @@
 
 static void print_help(FILE *out)
 {
-    fputs("Usage: starling [--socket PATH] [--json] [--timeout S] COMMAND [OPTION...]\n\n"
-          "Controls a starlingd on this machine, and shows its state.\n\n",
+    static const char *const titles[SL_CLI_GROUP_COUNT] = {
+        [SL_CLI_GROUP_CLUSTER] = "Cluster membership",
+        [SL_CLI_GROUP_NODE] = "This node",
+        [SL_CLI_GROUP_DATA] = "Key-value store",
+        [SL_CLI_GROUP_MESSAGING] = "Messaging",
+        [SL_CLI_GROUP_FAILOVER] = "Failover and routing",
+        [SL_CLI_GROUP_SECURITY] = "Security",
+        [SL_CLI_GROUP_MONITORING] = "Monitoring and troubleshooting",
+    };
+    const struct sl_cli_command *command;
+    fputs("Usage: starling [OPTION...] COMMAND [ARGUMENT...]\n"
+          "       starling help [COMMAND]\n"
+          "       starling -V | --version\n\n"
+          "Inspect and control the Starling node on this host.\n",
           out);
-    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
-        fprintf(out, "  %-13s %-14s %s\n", sl_cli_command_at(i)->name,
-                sl_cli_command_at(i)->arguments, sl_cli_command_at(i)->summary);
-    fputs("  help          [COMMAND]      Shows this text, or a command's own.\n\n"
-          "  -V, --version  this program's version\n" SL_CLI_COMMON_HELP,
+    for (enum sl_cli_group group = 0; group < SL_CLI_GROUP_COUNT; group++) {
+        fprintf(out, "\n%s:\n", titles[group]);
+        for (size_t i = 0; (command = sl_cli_command_at(i)) != NULL; i++) {
+            if (command->group == group)
+                fprintf(out, "  %-13s  %s\n", command->name, command->summary);
+        }
+    }
+    fputs("\nExamples:\n"
+          "  starling members --up\n"
+          "  starling maintenance --for 20m\n"
+          "  starling help kv set\n\n",
           out);
+    sl_cli_print_common_help(out);
 }
 
 /* Returns the second word of a two-word command, or else its name. */
@@ -116,7 +135,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (code >= 0)
         return code;
     if (optind == argc && cli->json)
-        sl_cli_usage(cli, "no command is given");
+        sl_cli_usage(cli, "missing command");
     if (optind == argc) {
         print_help(stderr);
         return SL_CLI_USAGE;
@@ -138,7 +157,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 int main(int argc, char **argv)
 {
     const char *socket = getenv(SL_CLI_SOCKET_VARIABLE);
-    struct sl_cli cli = {.socket = socket != NULL ? socket : SL_CONTROL_SOCKET,
+    struct sl_cli cli = {.socket = socket != NULL && *socket != '\0' ? socket : SL_CONTROL_SOCKET,
+                         .load_config = sl_cli_config_loader,
                          .timeout_ms = SL_CLI_TIMEOUT_MS,
                          .client = {.fd = -1}};
     sl_standard_files_fill();

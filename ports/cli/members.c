@@ -28,7 +28,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_member_list *mem
 {
     size_t *places = calloc(members->count + 1, sizeof(*places));
     if (places == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for %zu members", members->count);
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory for %zu members", members->count);
     for (size_t i = 0; i < members->count; i++)
         places[i] = i;
     qsort_r(places, members->count, sizeof(*places), by_member,
@@ -139,7 +139,7 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
         headings[columns] = "TAGS";
     struct sl_cli_table *table = sl_cli_table_create(headings, 0);
     if (table == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     for (size_t i = 0; i < members->count; i++)
         add_row(table, &members->all[i], &rare);
     sl_cli_table_print(table);
@@ -159,8 +159,8 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
     case 'S':
         if (sl_member_status_of(optarg) == SL_STATUS_COUNT)
             sl_cli_usage(cli,
-                         "--status '%s' is not one of alive, suspect, dead, left, removed, "
-                         "revoked, unreachable, pending, maintenance, draining, expired",
+                         "invalid --status '%s': expected alive, suspect, dead, left, removed, "
+                         "revoked, unreachable, pending, maintenance, draining, or expired",
                          optarg);
         json_object_set_new(filter, "status", sl_text_json(optarg));
         break;
@@ -178,14 +178,15 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
         break;
     case 'T':
         if (json_array_size(tags) == SL_CONTROL_TAGS_MAX)
-            sl_cli_usage(cli, "--tag is given more than %d times", SL_CONTROL_TAGS_MAX);
+            sl_cli_usage(cli, "--tag can be used at most %d times", SL_CONTROL_TAGS_MAX);
         json_array_append_new(tags, sl_text_json(optarg));
         break;
     case 'o':
         wishes->order = sl_member_order_of(optarg);
         if (wishes->order == NULL)
-            sl_cli_usage(cli, "--sort '%s' is not one of name, status, zone, address, incarnation",
-                         optarg);
+            sl_cli_usage(
+                cli, "invalid --sort '%s': expected name, status, zone, address, or incarnation",
+                optarg);
         break;
     case 'P':
         wishes->paths = true;
@@ -242,24 +243,29 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_members = {
     .name = "members",
+    .group = SL_CLI_GROUP_CLUSTER,
     .arguments = "",
-    .summary = "Lists the members that the node knows; * marks the node itself.",
-    .help =
-        "  --up           only members that traffic may go to: they are alive or suspect;\n"
-        "                 fails until the node has joined\n"
-        "  --unresponsive       only members that do not answer: suspect, unreachable or dead "
-        "ones\n"
-        "  --status WORD  only members with this status: alive, suspect, dead, left, removed,\n"
-        "                 revoked, unreachable, pending, maintenance, draining or expired;\n"
-        "                 removed ones are shown in no other way\n"
-        "  --zone ZONE    only members of this zone\n"
-        "  --name GLOB    only members whose name matches, such as 'edge-*'\n"
-        "  --tag KEY[=GLOB]\n"
-        "                 only members with this tag; may be repeated, and all must match\n"
-        "  --sort WORD    by name, status, zone, address or incarnation (name)\n"
-        "  --tags         a column of tags; --json always has them\n"
-        "  --paths        the address in each of two planes, and whether the member answers there\n"
-        "  --names        only names, a line each, unchanged\n",
+    .summary = "List the members of the cluster",
+    .help = "An asterisk marks this node.\n"
+            "\n"
+            "Options:\n"
+            "  --up                 List only members that can receive traffic (alive or\n"
+            "                       suspect). Fails until this node has joined.\n"
+            "  --unresponsive       List only suspect, unreachable, and dead members.\n"
+            "  --status STATUS      Filter by status: alive, suspect, dead, left, removed,\n"
+            "                       revoked, unreachable, pending, maintenance, draining, or\n"
+            "                       expired. Removed members are listed only with --status\n"
+            "                       removed.\n"
+            "  --zone ZONE          Filter by zone.\n"
+            "  --name GLOB          Filter by name.\n"
+            "  --tag KEY[=GLOB]     Filter by tag. If repeated, all tags must match.\n"
+            "  --sort FIELD         Sort by name (default), status, zone, address, or\n"
+            "                       incarnation.\n"
+            "  --tags               Show tags. JSON output always includes them.\n"
+            "  --paths              Show each member's address and path state in both planes.\n"
+            "  --names              Print only names, one per line.\n",
+    .examples = "  starling members --up --tag role=cache\n"
+                "  starling members --name 'edge-*' --sort zone\n",
     .options = options,
     .run = run,
 };

@@ -20,9 +20,9 @@
 static void check_seeds(const struct sl_cli *cli, int count, char **seeds)
 {
     if (count == 0)
-        sl_cli_usage(cli, "no seed is given");
+        sl_cli_usage(cli, "missing seed address");
     if (count > SL_SEEDS_MAX)
-        sl_cli_usage(cli, "more than %d seeds", SL_SEEDS_MAX);
+        sl_cli_usage(cli, "too many seeds: the limit is %d", SL_SEEDS_MAX);
     for (int i = 0; i < count; i++) {
         struct sl_seed seed;
         char why[256];
@@ -64,11 +64,11 @@ static void print_seed(const json_t *seed)
     const uint64_t addresses = sl_json_number(seed, "addresses");
     fputs(sl_text_field(seed, "seed").text, stdout);
     if (sl_json_is(seed, "state", "resolved"))
-        printf(" is asked, at %" PRIu64 " address%s\n", addresses, addresses == 1 ? "" : "es");
+        printf(": contacting %" PRIu64 " address%s\n", addresses, addresses == 1 ? "" : "es");
     else if (sl_json_is(seed, "state", "resolving"))
-        puts(" is still being looked up; the node asks it once it is found");
+        puts(": still resolving; the node will contact it once it resolves");
     else
-        printf(" is left out: %s\n", sl_text_field(seed, "reason").text);
+        printf(": skipped: %s\n", sl_text_field(seed, "reason").text);
 }
 
 static int run_join(struct sl_cli *cli, int argc, char **argv)
@@ -83,19 +83,21 @@ static int run_join(struct sl_cli *cli, int argc, char **argv)
     for (size_t i = 0; code == SL_CLI_OK && !cli->json && i < json_array_size(seeds); i++)
         print_seed(json_array_get(seeds, i));
     if (code == SL_CLI_OK && !has_seed(seeds, "resolved"))
-        return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "the node can ask none of the seeds now; it keeps looking up their "
-                           "names; if these are wrong, name other seeds");
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "no seed is usable yet; check the names, which the node will keep trying to resolve");
     if (code == SL_CLI_OK && !cli->json)
-        puts("`starling members` shows the members that the node finds.");
+        puts("Run `starling members` to confirm that the node has joined.");
     return code;
 }
 
 const struct sl_cli_command sl_cli_join = {
     .name = "join",
+    .group = SL_CLI_GROUP_CLUSTER,
     .arguments = "SEED...",
-    .summary = "Adds seeds to join through: address, [IPv6]:port, DNS name, name:port.",
-    .help = "",
+    .summary = "Join a cluster through one or more seeds",
+    .help = "A seed is an IP address or a DNS name, with an optional UDP port.\n",
+    .examples = "  starling join 192.0.2.1 '[2001:db8::1]:7947' seeds.example.com\n",
     .run = run_join,
 };
 
@@ -109,15 +111,18 @@ static int run_leave(struct sl_cli *cli, int argc, char **argv)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:b}", "leaving", 1), 0);
-    puts("The node leaves the cluster and ends.");
+    puts("Leaving the cluster and shutting down.");
     return SL_CLI_OK;
 }
 
 const struct sl_cli_command sl_cli_leave = {
     .name = "leave",
+    .group = SL_CLI_GROUP_CLUSTER,
     .arguments = "",
-    .summary = "Makes the node leave the cluster, so that it is not declared dead, and end.",
-    .help = "The daemon ends, and the service manager does not start it again by itself.\n",
+    .summary = "Leave the cluster gracefully and stop the daemon",
+    .help = "Other members report this node as left instead of dead. The service manager does\n"
+            "not restart the daemon.\n",
+    .examples = "  starling leave\n",
     .run = run_leave,
 };
 
@@ -128,20 +133,19 @@ static int fail(const struct sl_cli *cli, const char *name)
     switch (cli->client.refusal) {
     case ENOENT:
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "the node knows no member '%s'; `starling members` lists those it knows",
-                           name);
+                           "unknown member '%s'; run `starling members` to list members", name);
     case EBUSY:
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "member '%s' is alive, as far as the node knows; end it, and try again "
-                           "when `starling members` shows it dead or left",
+                           "member '%s' is still alive; stop it, and try again when `starling "
+                           "members` shows it as dead or left",
                            name);
     case EINVAL:
-        return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "'%s' is the node itself; `starling leave` makes it leave", name);
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "'%s' is this node; use `starling leave` instead",
+                           name);
     case EILSEQ:
-        return sl_cli_fail(
-            cli, SL_CLI_REFUSED,
-            "'%s' is not a valid member name; `starling members` lists those it knows", name);
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "invalid member name '%s'; run `starling members` to list members",
+                           name);
     default:
         return sl_cli_fail_refused(cli);
     }
@@ -156,7 +160,7 @@ static int remove_one(struct sl_cli *cli, const char *name, json_t *removed)
         return code != SL_CLI_OK ? code : fail(cli, name);
     json_array_append_new(removed, sl_text_json(name));
     if (!cli->json)
-        printf("The node announces that member '%s' is removed.\n", sl_text_safe(name).text);
+        printf("Removed member '%s'.\n", sl_text_safe(name).text);
     return SL_CLI_OK;
 }
 
@@ -175,10 +179,10 @@ static int run_remove(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
     if (optind == argc)
-        sl_cli_usage(cli, "which member? Its name is missing");
+        sl_cli_usage(cli, "missing member name");
     for (int i = optind; i < argc; i++) {
         if (argv[i][0] == '\0' || strlen(argv[i]) > SL_NAME_BYTES_MAX)
-            sl_cli_usage(cli, "'%.80s' is not a member name, which has 1 to %d bytes", argv[i],
+            sl_cli_usage(cli, "invalid member name '%.80s': expected 1 to %d bytes", argv[i],
                          SL_NAME_BYTES_MAX);
     }
     json_t *removed = json_array();
@@ -192,10 +196,12 @@ static int run_remove(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_remove = {
     .name = "remove",
+    .group = SL_CLI_GROUP_CLUSTER,
     .arguments = "NAME...",
-    .summary = "Removes members that are dead, have left, or are in maintenance.",
-    .help = "  No member tries to reach them any more, or lists them. A member that is\n"
-            "  still alive refutes this and stays; a restarted one joins as usual.\n",
+    .summary = "Remove members that are dead, have left, or are in maintenance",
+    .help = "All nodes stop listing and contacting a removed member. A member that is still\n"
+            "alive refutes the removal, and one that restarts rejoins as usual.\n",
+    .examples = "  starling remove node3\n",
     .members = "dead left revoked maintenance",
     .run = run_remove,
 };

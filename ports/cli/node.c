@@ -60,7 +60,7 @@ static void print_members(const struct sl_node_info *info)
 {
     char counts[SL_MEMBER_COUNTS_BYTES];
     sl_member_counts_text(counts, info);
-    printf("%-12s %s; room for %u\n", "members", counts, info->max_members);
+    printf("%-12s %s; limit %u\n", "members", counts, info->max_members);
 }
 
 static void print_state(const struct sl_stats_read *stats)
@@ -71,7 +71,7 @@ static void print_state(const struct sl_stats_read *stats)
     if (sl_stats_ages_text(text, stats))
         print_line("age", text);
     if (sl_stats_spread_text(text, stats))
-        print_line("spread", text);
+        print_line("propagation", text);
 }
 
 static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
@@ -89,7 +89,7 @@ static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
     print_line("phase", sl_phase_name(info->phase));
     if (info->phase == SL_PHASE_JOINING && info->waits_for[0] != '\0')
         print_line("progress", info->waits_for);
-    print_line("service", self->revoked ? "none, because members refuse this node"
+    print_line("service", self->revoked ? "none (this node is revoked)"
                                         : sl_service_name((enum sl_service)self->service));
     print_line("incarnation", incarnation);
     sl_text_endpoint(endpoint, sl_member_endpoint_of(self, false));
@@ -110,7 +110,7 @@ static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
     print_state(stats);
     printf("%-12s %016" PRIx64 "\n", "view hash", info->view_hash);
     printf("%-12s %u\n", "workers", info->workers);
-    printf("%-12s %s, process %u\n", "running for", uptime, cli->client.pid);
+    printf("%-12s %s, process %u\n", "uptime", uptime, cli->client.pid);
     print_line("version", info->version);
     for (uint32_t i = 0; i < info->alarm_count; i++)
         print_alarm(&info->alarms[i]);
@@ -137,9 +137,11 @@ static int run_info(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_info = {
     .name = "info",
+    .group = SL_CLI_GROUP_NODE,
     .arguments = "",
-    .summary = "Shows the node's identity, its state and its alarms.",
+    .summary = "Show this node's identity, state, and alarms",
     .help = "",
+    .examples = "  starling info\n",
     .run = run_info,
 };
 
@@ -154,7 +156,7 @@ static int print(const struct sl_cli *cli, char *tags)
                                            "tags_text", sl_text_json(tags)),
                                  0);
     if (*tags == '\0')
-        puts("The node has no tags; `starling tags replace KEY=VALUE...` gives it some.");
+        puts("This node has no tags. Set them with `starling tags replace KEY=VALUE...`.");
     for (char *line; (line = strsep(&tags, "\n")) != NULL && *line != '\0';) {
         sl_text_sanitize(clean, sizeof(clean), line);
         puts(clean);
@@ -170,7 +172,9 @@ static int show(struct sl_cli *cli)
         return code;
     code = print(cli, info.self.tags);
     if (info.self.tags_are_cut)
-        fprintf(stderr, "starling tags: there are more; `starling kv list --prefix %s` shows all\n",
+        fprintf(stderr,
+                "starling tags: output truncated; run `starling kv list --prefix %s` to list all "
+                "tags\n",
                 SL_TAG_PREFIX);
     return code;
 }
@@ -182,7 +186,7 @@ static void join_words(const struct sl_cli *cli, int count, char **words,
     char why[2 * SL_TEXT_BYTES];
     tags[0] = '\0';
     if (count == 0)
-        sl_cli_usage(cli, "which tags? An empty word, '', removes all");
+        sl_cli_usage(cli, "missing tags: expected KEY=VALUE, or '' to remove all tags");
     if (count == 1 && words[0][0] == '\0')
         return;
     for (int i = 0; i < count; i++) {
@@ -190,7 +194,7 @@ static void join_words(const struct sl_cli *cli, int count, char **words,
             sl_cli_usage(cli, "%s", why);
     }
     if (tags[0] == '\0')
-        sl_cli_usage(cli, "no tag is among the words; '' alone removes all");
+        sl_cli_usage(cli, "no tags found: expected KEY=VALUE, or '' to remove all tags");
 }
 
 static int set(struct sl_cli *cli, int count, char **words)
@@ -201,8 +205,7 @@ static int set(struct sl_cli *cli, int count, char **words)
         sl_cli_ask(cli, "replace-tags", json_pack("{s:o}", "tags_text", sl_text_json(tags)), NULL);
     if (code != SL_CLI_OK || cli->json)
         return code != SL_CLI_OK ? code : print(cli, tags);
-    puts(tags[0] != '\0' ? "The node announces its new tags."
-                         : "The node announces that it has no tags.");
+    puts(tags[0] != '\0' ? "Replaced all tags." : "Removed all tags.");
     return SL_CLI_OK;
 }
 
@@ -213,20 +216,23 @@ static int run_tags(struct sl_cli *cli, int argc, char **argv)
     if (optind == argc)
         return show(cli);
     if (strcmp(argv[optind], "replace") != 0)
-        sl_cli_usage(cli, "unexpected argument '%s'; only 'replace' may follow", argv[optind]);
+        sl_cli_usage(cli, "unknown action '%s': expected replace", argv[optind]);
     return set(cli, argc - optind - 1, argv + optind + 1);
 }
 
 const struct sl_cli_command sl_cli_tags = {
     .name = "tags",
+    .group = SL_CLI_GROUP_NODE,
     .arguments = "[replace TAG...]",
-    .summary = "Shows the node's own tags, or replaces them all.",
-    .help =
-        "  replace TAG... replaces all tags: key=value pairs, separated by commas or blanks, 256\n"
-        "                 bytes at most; every member sees them. replace '' removes all. After a\n"
-        "                 restart the node has those of node.tags in the configuration again.\n"
-        "Each tag is a key of the node's soft state: `starling kv watch tag/` shows changes, and\n"
-        "`starling kv set tag/KEY VALUE` changes one.\n",
+    .summary = "Show or replace this node's tags",
+    .help = "Tags are stored as keys with the prefix tag/, so `starling kv set tag/KEY VALUE`\n"
+            "changes a single tag. A restart restores the tags in node.tags.\n"
+            "\n"
+            "Actions:\n"
+            "  replace TAG...       Replace all tags with these KEY=VALUE pairs, separated by\n"
+            "                       commas or spaces (up to 256 bytes). Pass '' to remove all\n"
+            "                       tags.\n",
+    .examples = "  starling tags replace role=cache rack=7\n",
     .run = run_tags,
 };
 
@@ -257,15 +263,17 @@ static int run_reload(struct sl_cli *cli, int argc, char **argv)
 
 static const char *refusal(int error)
 {
-    return error == EINPROGRESS ? "it is already reading its configuration; try again" : NULL;
+    return error == EINPROGRESS ? "a reload is already in progress; try again" : NULL;
 }
 
 const struct sl_cli_command sl_cli_reload = {
     .name = "reload",
+    .group = SL_CLI_GROUP_NODE,
     .arguments = "",
-    .summary = "Makes the node read its configuration again.",
-    .help = "The log level, seeds, tags and BFD neighbours change at once; settings that need a\n"
-            "restart are listed. A file with an error changes nothing.\n",
+    .summary = "Reload the configuration file",
+    .help = "Changes to the log level, seeds, tags, and BFD peers apply immediately. Options\n"
+            "that need a restart are listed. If the file is invalid, nothing changes.\n",
+    .examples = "  starling reload\n",
     .refusal = refusal,
     .run = run_reload,
 };

@@ -38,12 +38,12 @@ int sl_payload_take(const struct sl_cli *cli, const struct sl_payload_source *fr
 {
     int code = SL_CLI_OK;
     if (from->word != NULL && from->path != NULL)
-        sl_cli_usage(cli, "'%.80s' and --file both give a %s", from->word, from->what);
+        sl_cli_usage(cli, "cannot use both '%.80s' and --file as the %s", from->word, from->what);
     *count = from->word != NULL ? strlen(from->word) : 0;
     if (from->path != NULL)
         code = read_file(cli, from->path, out, from->most + 1, count);
     if (*count > from->most)
-        sl_cli_usage(cli, "the %s has more than %zu bytes", from->what, from->most);
+        sl_cli_usage(cli, "the %s is longer than %zu bytes", from->what, from->most);
     if (from->word != NULL)
         memcpy(out, from->word, *count);
     return code;

@@ -55,15 +55,14 @@ static void warn_if_unsaved(struct sl_cli *cli)
 static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
 {
     if (info->phase != SL_PHASE_MEMBER)
-        return sl_cli_fail(
-            cli, SL_CLI_REFUSED,
-            "this node is not a member of its cluster now, but %s; `starling info` says why",
-            sl_phase_name(info->phase));
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "this node is not a cluster member (phase: %s); see `starling info`",
+                           sl_phase_name(info->phase));
     if (info->waits_for[0] != '\0')
         return sl_cli_fail(cli, SL_CLI_REFUSED, "this node is not ready yet: %s; try again",
                            info->waits_for);
     if (info->self.service != SL_SERVICE_SERVING)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "this node announces: %s",
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "this node is out of service (state: %s)",
                            sl_service_name((enum sl_service)info->self.service));
     if (info->self.status == SL_STATUS_EXPIRED)
         return sl_cli_fail(
@@ -142,9 +141,16 @@ static const struct option drain_options[] = {
 
 const struct sl_cli_command sl_cli_health = {
     .name = "health",
+    .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Show this node's service state, or check that it is ready",
-    .help = "",
+    .help = "The state is serving, draining, or maintenance. The command fails if the node is\n"
+            "revoked.\n"
+            "\n"
+            "Options:\n"
+            "  --check              Fail unless the node has joined and is serving. Use this\n"
+            "                       for readiness probes and load balancers.\n",
+    .examples = "  starling health --check\n",
     .refusal = sl_item_refusal,
     .options = health_options,
     .run = run_health,
@@ -152,9 +158,17 @@ const struct sl_cli_command sl_cli_health = {
 
 const struct sl_cli_command sl_cli_drain = {
     .name = "drain",
+    .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Stop receiving new traffic",
-    .help = "",
+    .help = "The node hands over its VIPs and remains a member. The state persists across\n"
+            "restarts.\n"
+            "\n"
+            "Options:\n"
+            "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
+            "                       never).\n"
+            "  --force              Proceed even if no other candidate can take over a VIP.\n",
+    .examples = "  starling drain --for 10m\n",
     .refusal = sl_item_refusal,
     .options = drain_options,
     .run = run_drain,
@@ -162,9 +176,17 @@ const struct sl_cli_command sl_cli_drain = {
 
 const struct sl_cli_command sl_cli_maintenance = {
     .name = "maintenance",
+    .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Drain this node and exempt it from failure detection",
-    .help = "",
+    .help = "Other members do not declare the node dead during maintenance. The state persists\n"
+            "across restarts.\n"
+            "\n"
+            "Options:\n"
+            "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
+            "                       30m).\n"
+            "  --force              Proceed even if no other candidate can take over a VIP.\n",
+    .examples = "  starling maintenance --for 2h\n",
     .refusal = sl_item_refusal,
     .options = drain_options,
     .run = run_maintenance,
@@ -172,9 +194,11 @@ const struct sl_cli_command sl_cli_maintenance = {
 
 const struct sl_cli_command sl_cli_resume = {
     .name = "resume",
+    .group = SL_CLI_GROUP_NODE,
     .arguments = "",
-    .summary = "Return this node to service",
+    .summary = "Return this node to service after a drain or maintenance",
     .help = "",
+    .examples = "  starling resume\n",
     .refusal = sl_item_refusal,
     .run = run_resume,
 };

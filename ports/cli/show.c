@@ -162,7 +162,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1)
         is_yang = true;
     if (!is_yang || optind < argc)
-        sl_cli_usage(cli, "expected `export --yang`; `starling info` and `members` are for people");
+        sl_cli_usage(cli, "expected `export --yang`");
     int code = fetch(cli, &shown);
     if (code == SL_CLI_OK && shown.members.count > 0)
         qsort(shown.members.all, shown.members.count, sizeof(*shown.members.all), by_zone);
@@ -175,9 +175,13 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_export = {
     .name = "export",
+    .group = SL_CLI_GROUP_MONITORING,
     .arguments = "--yang",
-    .summary = "Shows everything that the node knows, for NETCONF or gNMI gateways.",
-    .help = "  --yang         as JSON of the YANG module starling (RFC 7951)\n",
+    .summary = "Export this node's state for a NETCONF or gNMI gateway",
+    .help = "Options:\n"
+            "  --yang               Print JSON that conforms to the starling YANG module (RFC\n"
+            "                       7951).\n",
+    .examples = "  starling export --yang\n",
     .options = options,
     .run = run,
 };

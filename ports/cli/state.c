@@ -86,7 +86,7 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1)
         path = optarg;
     if (optind == argc)
-        sl_cli_usage(cli, "which key?");
+        sl_cli_usage(cli, "missing key");
     if (argc - optind > 2)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 2]);
     sl_item_check_key(cli, argv[argc - 1]);
@@ -108,12 +108,16 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_kv_get = {
     .name = "kv get",
+    .group = SL_CLI_GROUP_DATA,
     .arguments = "[MEMBER] KEY",
-    .summary = "Prints the value that a member, or else this node, has set for a key.",
-    .help = "  --file PATH    writes the value to a file, as it is; - is standard output\n"
-            "  --json has a binary value as \"base64\", any other as \"value\", and says with "
-            "\"orphan\"\n"
-            "  whether the member is dead or has left.\n",
+    .summary = "Print the value of a key",
+    .help = "MEMBER defaults to this node. In JSON output, a binary value is in the field\n"
+            "'base64', and 'orphan' is true if the member is dead or has left.\n"
+            "\n"
+            "Options:\n"
+            "  --file PATH          Write the raw value to a file, or to standard output if\n"
+            "                       PATH is -.\n",
+    .examples = "  starling kv get node2 load\n",
     .options = get_options,
     .members = "any",
     .run = run_get,
@@ -182,7 +186,7 @@ static struct wishes take_write(struct sl_cli *cli, int argc, char **argv)
         return wishes;
     }
     if (optind == argc)
-        sl_cli_usage(cli, "which key?");
+        sl_cli_usage(cli, "missing key");
     wishes.key = argv[optind++];
     sl_item_check_key(cli, wishes.key);
     if (wishes.value == NULL && optind < argc)
@@ -190,7 +194,7 @@ static struct wishes take_write(struct sl_cli *cli, int argc, char **argv)
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     if (wishes.value == NULL && wishes.path == NULL)
-        sl_cli_usage(cli, "which value? '' is an empty one; --file PATH reads it from a file");
+        sl_cli_usage(cli, "missing value: pass '' for an empty value, or use --file PATH");
     return wishes;
 }
 
@@ -298,26 +302,30 @@ static int run_set(struct sl_cli *cli, int argc, char **argv)
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:s}", "set", wishes.key), 0);
     const bool is_odd = may_be_number && !is_whole && looks_like_number(value);
-    printf("The node announces the new value of '%s'%s.\n", sl_text_safe(wishes.key).text,
-           is_odd ? ", as text: only whole numbers such as 75 are kept as numbers" : "");
+    printf("Set '%s'%s.\n", sl_text_safe(wishes.key).text,
+           is_odd ? " as text, because only integers such as 75 are stored as numbers" : "");
     return SL_CLI_OK;
 }
 
 const struct sl_cli_command sl_cli_kv_set = {
     .name = "kv set",
+    .group = SL_CLI_GROUP_DATA,
     .arguments = "KEY VALUE",
-    .summary = "Sets a key of this node, whose value all members can read.",
-    .help =
-        "  --ttl TIME     forgets the value after this time, such as 30s, unless it is set again\n"
-        "  --text         keeps a whole number as text\n"
-        "  --file PATH    takes the value from a file, as it is; - is standard input\n"
-        "  --stdin        sets many keys: reads one KEY VALUE pair per line from standard input\n"
-        "  A VALUE such as 42 or -7 is kept as a number, which `starling kv aggregate` can sum "
-        "up.\n"
-        "  Anything else is text, also 0.75, +1, 007, 42 with a blank or a newline, and\n"
-        "  anything from a file. Write shares as percent or per mille.\n"
-        "  Keys have up to 63 bytes, values up to 1,024. A new value replaces the old one and its\n"
-        "  TTL. After a restart the node has no keys.\n",
+    .summary = "Set a key on this node and publish it to all members",
+    .help = "Keys are limited to 63 bytes and values to 1,024 bytes. Setting a key replaces its\n"
+            "value and TTL. Keys do not survive a restart.\n"
+            "\n"
+            "An integer such as 42 or -7 is stored as a number and can be aggregated.\n"
+            "Everything else is stored as text, including 0.75, +1, 007, and values read from a\n"
+            "file.\n"
+            "\n"
+            "Options:\n"
+            "  --ttl DURATION       Expire the key after this time unless it is set again.\n"
+            "  --text               Store an integer as text.\n"
+            "  --file PATH          Read the value from a file, or from standard input if PATH\n"
+            "                       is -.\n"
+            "  --stdin              Read one KEY VALUE pair per line from standard input.\n",
+    .examples = "  starling kv set load 75 --ttl 30s\n",
     .refusal = sl_item_refusal,
     .options = set_options,
     .run = run_set,
@@ -330,7 +338,7 @@ static int run_del(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
     if (optind == argc)
-        sl_cli_usage(cli, "which key?");
+        sl_cli_usage(cli, "missing key");
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     const char *key = argv[optind];
@@ -340,15 +348,17 @@ static int run_del(struct sl_cli *cli, int argc, char **argv)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "deleted", sl_text_json(key)), 0);
-    printf("The node announces that '%s' is deleted.\n", sl_text_safe(key).text);
+    printf("Deleted '%s'.\n", sl_text_safe(key).text);
     return SL_CLI_OK;
 }
 
 const struct sl_cli_command sl_cli_kv_del = {
     .name = "kv del",
+    .group = SL_CLI_GROUP_DATA,
     .arguments = "KEY",
-    .summary = "Deletes a key of this node.",
-    .help = "  A member can delete only its own keys.\n",
+    .summary = "Delete one of this node's keys",
+    .help = "",
+    .examples = "  starling kv del load\n",
     .refusal = sl_item_refusal,
     .run = run_del,
 };
@@ -398,7 +408,7 @@ static int print_table(const struct sl_cli *cli, const json_t *items)
     }
     struct sl_cli_table *table = sl_cli_table_create(headings, 0);
     if (table == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     for (size_t i = 0; i < json_array_size(items); i++)
         add_row(table, json_array_get(items, i), expire);
     sl_cli_table_limit(table, expire ? 4 : 3, VALUE_COLUMNS);
@@ -446,14 +456,17 @@ static int run_state(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_kv_list = {
     .name = "kv list",
+    .group = SL_CLI_GROUP_DATA,
     .arguments = "[PREFIX]",
-    .summary = "Lists the keys that members have set, and their values.",
-    .help = "  PREFIX         only keys that begin with PREFIX; --prefix PREFIX does the same\n"
-            "  --member NAME  only keys of this member\n"
-            "  --all          also the keys that nodes write for each other, which begin with\n"
-            "                 starling/ (for `health` and `aggregate`)\n"
-            "  A member that is dead or has left is marked as gone. Long values are cut short;\n"
-            "  `starling kv get` and --json show them whole.\n",
+    .summary = "List the keys and values of all members",
+    .help = "Members that are dead or have left are marked as gone. Long values are truncated;\n"
+            "use `starling kv get` or --json to see them in full.\n"
+            "\n"
+            "Options:\n"
+            "  --prefix PREFIX      Filter by key prefix, like the PREFIX argument.\n"
+            "  --member NAME        Filter by member.\n"
+            "  --all                Include internal keys, which start with starling/.\n",
+    .examples = "  starling kv list --member node2 tag/\n",
     .options = state_options,
     .run = run_state,
 };
@@ -487,10 +500,7 @@ static int print_change(const struct sl_cli *cli, json_t *change)
         return sl_cli_print_json(cli, json_incref(change), JSON_COMPACT);
     if (!sl_json_is(change, "change", "lost"))
         return print_text(cli, change);
-    fputs("starling kv watch: changes are missing here, because they came faster than they were "
-          "read; "
-          "all present keys follow\n",
-          stderr);
+    fputs("starling kv watch: fell behind and missed changes; listing all keys again\n", stderr);
     return SL_CLI_OK;
 }
 
@@ -530,13 +540,16 @@ static int run_watch(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_kv_watch = {
     .name = "kv watch",
+    .group = SL_CLI_GROUP_DATA,
     .arguments = "[PREFIX]",
-    .summary = "Shows the keys that begin with PREFIX, then each change as it comes.",
-    .help = "  --member NAME  only keys of this member\n"
-            "  --all          also the keys that nodes write for each other, which begin with\n"
-            "                 starling/ (for `health` and `aggregate`)\n"
-            "  It goes on until it is interrupted. If changes come faster than they are read, it\n"
-            "  says so, and shows all keys again.\n",
+    .summary = "List keys, then stream their changes",
+    .help = "The command runs until interrupted. If it falls behind, it prints a warning and\n"
+            "lists all keys again.\n"
+            "\n"
+            "Options:\n"
+            "  --member NAME        Filter by member.\n"
+            "  --all                Include internal keys, which start with starling/.\n",
+    .examples = "  starling kv watch tag/\n",
     .options = watch_options,
     .run = run_watch,
 };

@@ -84,7 +84,8 @@ static int read_twice(struct sl_cli *cli, double interval_s, struct sl_stats_rea
         code = sl_stats_fetch(cli, after);
     }
     if (code == SL_CLI_OK && after->time_ns <= before->time_ns)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "the node's clock stood still between two reads");
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "the node's clock did not advance between samples; increase --interval");
     return code;
 }
 
@@ -226,22 +227,22 @@ static uint64_t refused(const struct sl_stats_read *read)
 
 json_t *sl_stats_state_json(const struct sl_stats_read *read)
 {
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
-                     (json_int_t)sl_stats_value(read, "state.keys", ""), "bytes",
-                     (json_int_t)sl_stats_value(read, "state.bytes", ""), "refused",
-                     (json_int_t)refused(read), "age_samples",
-                     (json_int_t)sl_stats_value(read, "state_age_ns.count", ""), "age_p50_ns",
-                     (json_int_t)sl_stats_value(read, "state_age_ns.p50", ""), "age_p99_ns",
-                     (json_int_t)sl_stats_value(read, "state_age_ns.p99", ""), "future_timestamps",
-                     (json_int_t)sl_stats_value(read, "state.future_timestamps", ""), "propagation_ns",
-                     (json_int_t)sl_stats_value(read, "state.propagation_ns", ""), "throttle_delay_ns",
-                     (json_int_t)sl_stats_value(read, "state.throttle_delay_ns", ""));
+    return json_pack(
+        "{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
+        (json_int_t)sl_stats_value(read, "state.keys", ""), "bytes",
+        (json_int_t)sl_stats_value(read, "state.bytes", ""), "refused", (json_int_t)refused(read),
+        "age_samples", (json_int_t)sl_stats_value(read, "state_age_ns.count", ""), "age_p50_ns",
+        (json_int_t)sl_stats_value(read, "state_age_ns.p50", ""), "age_p99_ns",
+        (json_int_t)sl_stats_value(read, "state_age_ns.p99", ""), "future_timestamps",
+        (json_int_t)sl_stats_value(read, "state.future_timestamps", ""), "propagation_ns",
+        (json_int_t)sl_stats_value(read, "state.propagation_ns", ""), "throttle_delay_ns",
+        (json_int_t)sl_stats_value(read, "state.throttle_delay_ns", ""));
 }
 
 void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
 {
     snprintf(out, SL_STATS_LINE_BYTES,
-             "%" PRIu64 " keys, %" PRIu64 " bytes; %" PRIu64 " values of others refused",
+             "%" PRIu64 " keys, %" PRIu64 " bytes; %" PRIu64 " remote values rejected",
              sl_stats_value(read, "state.keys", ""), sl_stats_value(read, "state.bytes", ""),
              refused(read));
 }
@@ -254,8 +255,7 @@ bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_rea
     sl_text_duration(half, sizeof(half), sl_stats_value(read, "state_age_ns.p50", ""));
     sl_text_duration(most, sizeof(most), sl_stats_value(read, "state_age_ns.p99", ""));
     snprintf(out, SL_STATS_LINE_BYTES,
-             "by wall clocks, half came within %s and 99 %% within %s; %" PRIu64 " of %" PRIu64
-             " had a future time",
+             "p50 %s, p99 %s by wall clock; %" PRIu64 " of %" PRIu64 " had a future timestamp",
              half, most, ahead, count + ahead);
     return count + ahead > 0;
 }
@@ -267,9 +267,8 @@ bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_r
     const uint64_t gap_ns = sl_stats_value(read, "state.throttle_delay_ns", "");
     sl_text_duration(spread, sizeof(spread), spread_ns);
     sl_text_duration(gap, sizeof(gap), gap_ns);
-    snprintf(out, SL_STATS_LINE_BYTES,
-             "a change now reaches 99 %% of the members within about %s%s%s", spread,
-             gap_ns == 0 ? "" : "; the byte cap makes members wait for up to ",
+    snprintf(out, SL_STATS_LINE_BYTES, "updates reach 99%% of members in about %s%s%s", spread,
+             gap_ns == 0 ? "" : "; the bandwidth limit delays updates by up to ",
              gap_ns == 0 ? "" : gap);
     return spread_ns > 0;
 }
@@ -413,9 +412,9 @@ static void print_share(double share)
 static void stats_print(const struct sl_stats_view *v)
 {
     char ages[SL_STATS_LINE_BYTES];
-    printf("Rates over %.1f s; counts since the node's start. --json also has the figures that are "
-           "0.\n\n",
-           v->seconds);
+    printf(
+        "Rates over %.1f s; totals since startup. Use --json to include metrics that are zero.\n\n",
+        v->seconds);
     print_classes(v);
     putchar('\n');
     print_drops(v);
@@ -424,12 +423,12 @@ static void stats_print(const struct sl_stats_view *v)
     putchar('\n');
     print_figures(v);
     if (sl_stats_ages_text(ages, v->after))
-        printf("\nAge of values: %s.", ages);
+        printf("\nValue age on arrival: %s.", ages);
     if (sl_stats_spread_text(ages, v->after))
-        printf("\nSpread of values: %s.", ages);
-    printf("\nUnequal view: ");
+        printf("\nPropagation: %s.", ages);
+    printf("\nView mismatches: ");
     print_share(stats_unequal(v->before, v->after));
-    printf(" of settled frames; since start ");
+    printf(" of comparisons; since startup ");
     print_share(stats_unequal(NULL, v->after));
     putchar('\n');
 }
@@ -472,11 +471,15 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_stats = {
     .name = "stats",
+    .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
-    .summary = "Shows traffic, drops, suspicions, latencies and load.",
-    .help = "  --interval S   seconds between the two reads that rates come from (1)\n"
-            "  --hdr FILE     instead writes all times since the start, for HdrHistogram:\n"
-            "                 to FILE.hgrm the packets' latency, to FILE.hlog all histograms\n",
+    .summary = "Show traffic, drops, suspicions, latency, and load",
+    .help = "Options:\n"
+            "  --interval DURATION  Measure rates over this period (default: 1s).\n"
+            "  --hdr FILE           Save histograms since startup in HdrHistogram format\n"
+            "                       instead: packet latency to FILE.hgrm, or all histograms to\n"
+            "                       FILE.hlog.\n",
+    .examples = "  starling stats --interval 10s\n",
     .options = options,
     .run = run,
 };

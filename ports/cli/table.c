@@ -129,7 +129,7 @@ int sl_cli_print_table(const struct sl_cli *cli, const char *const *headings, ui
 {
     struct sl_cli_table *table = sl_cli_table_create(headings, right);
     if (table == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     for (size_t i = 0; i < json_array_size(rows); i++)
         add_row(table, json_array_get(rows, i));
     sl_cli_table_print(table);

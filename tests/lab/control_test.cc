@@ -55,7 +55,7 @@ TEST_F(ControlSocket, AnotherUserReadsAndAnAdminAlsoChangesSomething)
     EXPECT_EQ(as_nobody(*node, "4712", {"members"}).ends(), 0);
     Process refused = as_nobody(*node, "4712", {"kv", "set", "load", "1"});
     EXPECT_EQ(refused.ends(), 1);
-    EXPECT_NE(refused.err().find("you may only read; run as root, or as a member of the group"),
+    EXPECT_NE(refused.err().find("you have read-only access; run as root or as a member of"),
               std::string::npos)
         << refused.err();
     Process leaves = as_nobody(*node, "4712", {"leave"});
@@ -76,7 +76,7 @@ TEST_F(ControlSocket, OfAStoppedDaemonIsGivenUp)
     for (const char *command : {"info", "members", "stats", "leave"}) {
         auto asked = node->ask({command, "--timeout", "200ms"});
         EXPECT_EQ(asked->ends(), 3) << command;
-        EXPECT_NE(asked->err().find("does not answer in time"), std::string::npos) << asked->err();
+        EXPECT_NE(asked->err().find("timed out; check whether"), std::string::npos) << asked->err();
     }
     node->process().signal(SIGCONT);
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));

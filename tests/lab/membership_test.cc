@@ -92,7 +92,7 @@ TEST_F(Membership, ADeadNodeThatAnOperatorRemovesIsGoneForAllAndMayReturn)
     Node &victim = *cluster[2];
     auto early = cluster[1]->ask({"remove", victim.name});
     EXPECT_EQ(early->ends(), 1);
-    EXPECT_NE(early->err().find("is alive, as far as the node knows"), std::string::npos);
+    EXPECT_NE(early->err().find("is still alive"), std::string::npos);
     victim.crash();
     for (int i : {0, 1})
         ASSERT_TRUE(await(cluster[i]->name + " says dead",

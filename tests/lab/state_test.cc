@@ -58,7 +58,7 @@ TEST_F(State, AValueIsReadElsewhereOutlivesItsOwnerAndEndsWithTheOwnersNextLife)
     EXPECT_TRUE(comes(reader, get, "\"orphan\": true"));
     EXPECT_TRUE(comes(reader, {"kv", "list"}, "n2, gone  load"));
     owner.start(PATIENT);
-    EXPECT_TRUE(comes(reader, get, "there is no such key"));
+    EXPECT_TRUE(comes(reader, get, "no such key"));
     EXPECT_TRUE(is_watched("  reaped     n2  load\n"));
     say(owner, {"kv", "set", "load", "43"});
     EXPECT_TRUE(comes(reader, get, "\"value\": 43,"));

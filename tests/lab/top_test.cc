@@ -71,14 +71,14 @@ TEST_F(Top, ShowsACrashAndTheReturn)
     Cluster cluster = start_cluster(net(), 3);
     ASSERT_TRUE(formed(cluster));
     open(*cluster[0]);
-    ASSERT_TRUE(shows("Nothing is wrong."));
+    ASSERT_TRUE(shows("No problems detected."));
     ASSERT_TRUE(shows("3 alive; "));
     cluster[2]->crash();
     ASSERT_TRUE(shows("n3 is dead, in zone"));
     EXPECT_TRUE(shows("\ndead        n3 "));
     EXPECT_TRUE(shows("  dead              n3  ")) << "the event";
     cluster[2]->start();
-    EXPECT_TRUE(shows("Nothing is wrong."));
+    EXPECT_TRUE(shows("No problems detected."));
     press("q");
     EXPECT_TRUE(shows("ended with 0"));
 }
@@ -89,11 +89,11 @@ TEST_F(Top, GoesOnWhenTheDaemonComesBack)
     node.start();
     ASSERT_TRUE(await("a member", [&] { return node.phase() == "member"; }));
     open(node);
-    ASSERT_TRUE(shows("Nothing is wrong."));
+    ASSERT_TRUE(shows("No problems detected."));
     node.crash();
-    EXPECT_TRUE(shows("its daemon is gone"));
+    EXPECT_TRUE(shows("connection refused"));
     node.start();
-    EXPECT_TRUE(shows("Nothing is wrong."));
+    EXPECT_TRUE(shows("No problems detected."));
 }
 
 TEST_F(Top, ShowsTheEventsOfADaemonThatCameBackWithTheSameProcessNumber)
@@ -107,7 +107,7 @@ TEST_F(Top, ShowsTheEventsOfADaemonThatCameBackWithTheSameProcessNumber)
     before.crash();
     ASSERT_TRUE(shows("  dead              n2  "));
     node.crash();
-    ASSERT_TRUE(shows("its daemon is gone"));
+    ASSERT_TRUE(shows("connection refused"));
     node.start({}, container);
     after.start();
     EXPECT_TRUE(shows("  alive             n3  "));
@@ -138,12 +138,12 @@ TEST_F(Top, NeedsNoColoursAndFitsEachSize)
     Cluster cluster = start_cluster(net(), 3);
     ASSERT_TRUE(formed(cluster));
     open(*cluster[0], "NO_COLOR=1");
-    ASSERT_TRUE(shows("Nothing is wrong."));
+    ASSERT_TRUE(shows("No problems detected."));
     EXPECT_EQ(screen(true).find("\033[32m"), std::string::npos);
     run(tmux({"resize-window", "-x", "40", "-y", "8"}));
-    EXPECT_TRUE(shows("q: end   ?: keys   /: filter   left, rig"));
+    EXPECT_TRUE(shows("q: quit   ?: help   /: filter   left, ri"));
     run(tmux({"resize-window", "-x", "160", "-y", "60"}));
-    EXPECT_TRUE(shows("q: end   ?: keys   /: filter   left, right: sort"));
+    EXPECT_TRUE(shows("q: quit   ?: help   /: filter   left, right: sort"));
     EXPECT_TRUE(shows("EVENTS"));
 }
 } // namespace

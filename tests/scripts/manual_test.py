@@ -38,6 +38,11 @@ assert len(commands) > 5, "the help lists no commands"
 expect(page1, commands + re.findall(OPTION, whole), "starling --help")
 for command in set(commands) - {"help"}:
     expect(page1, re.findall(OPTION, help_of(starling, *command.split(), "--help")), f"starling {command} --help")
+for command in ["", *commands]:
+    text = help_of(starling, *command.split(), "--help")
+    missing += [f"starling {command} --help exceeds 100 columns: {line}" for line in text.splitlines() if len(line) > 100]
+    if f"Examples:\n  starling {command}" not in text:
+        missing.append(f"starling {command} --help has no example")
 of_daemon = help_of(starlingd, "--help").split("\n\n")[0]
 expect(page8, re.findall(OPTION, of_daemon), "starlingd --help")
 expect(page_web, re.findall(OPTION, help_of(web, "--help")), "starling-web --help")

@@ -28,16 +28,16 @@ static int draw_problems(const struct sl_top_node *node, int rows)
     int row = 0;
     if (node->failure[0] != '\0') {
         sl_top_moment(when, node->read_ns, node->read_ns);
-        snprintf(text, sizeof(text), "%s. The data below are from %s.", node->failure, when);
+        snprintf(text, sizeof(text), "%s. Showing data from %s.", node->failure, when);
         row = sl_screen_wrap(0, rows, SL_LOOK_BAD, node->read_ns != 0 ? text : node->failure);
     } else if (count == 0) {
-        return sl_screen_wrap(0, rows, SL_LOOK_GOOD, "Nothing is wrong.");
+        return sl_screen_wrap(0, rows, SL_LOOK_GOOD, "No problems detected.");
     }
     for (size_t i = 0; i < count && row < rows; i++) {
         const json_t *problem = json_array_get(problems, i);
         const bool is_last = i + 1 == count;
         if (!is_last && row > 0 && row == rows - 1) {
-            snprintf(text, sizeof(text), "%zu more problems; a larger screen shows them",
+            snprintf(text, sizeof(text), "%zu more problems; enlarge the terminal to see them",
                      count - i);
             return row + sl_screen_wrap(row, 1, SL_LOOK_STRONG, text);
         }
@@ -207,7 +207,7 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
 static void draw_events(const struct sl_top_events *events, int row, int lines)
 {
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
-    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_BAR, "EVENTS, the latest first");
+    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_BAR, "EVENTS (newest first)");
     for (int i = 0; i + 1 < lines; i++) {
         const struct sl_top_event *event = sl_top_events_back(events, (size_t)i);
         char when[16], text[sizeof(when) + sizeof(event->text) + 1];
@@ -223,26 +223,26 @@ static void draw_footer(const struct sl_top_view *view, int row)
 {
     char text[SL_TOP_FILTER_BYTES + 64];
     if (view->is_typing)
-        snprintf(text, sizeof(text), "Filter: %s_   Enter: keep   Esc: all members", view->filter);
+        snprintf(text, sizeof(text), "Filter: %s_   Enter: apply   Esc: clear", view->filter);
     else if (view->filter[0] != '\0')
-        snprintf(text, sizeof(text), "Only members with '%s'   Esc: all   /: change", view->filter);
+        snprintf(text, sizeof(text), "Filtered by '%s'   Esc: clear   /: edit", view->filter);
     else
-        snprintf(text, sizeof(text), "q: end   ?: keys   /: filter   left, right: sort");
+        snprintf(text, sizeof(text), "q: quit   ?: help   /: filter   left, right: sort");
     sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_STRONG, text);
 }
 
 static void draw_keys(void)
 {
     static const char *const lines[] = {
-        "up, down, page up, page down   choose a member; its details are below the list",
-        "home                           the first member",
-        "left, right                    sort by another column; v marks it",
-        "/                              show only members with this text in name, zone,",
+        "up, down, page up, page down   select a member and show its details",
+        "home                           select the first member",
+        "left, right                    change the sort column (marked v)",
+        "/                              filter members by name, zone,",
         "                               status, address or tags",
-        "Enter, Esc                     keep that filter; show all members again",
-        "q                              end",
+        "Enter, Esc                     apply or clear the filter",
+        "q                              quit",
         "",
-        "Any key goes back.",
+        "Press any key to return.",
     };
     for (int i = 0; i < (int)(SL_COUNT_OF(lines)); i++)
         sl_screen_put(i, 0, sl_screen_columns(), SL_LOOK_PLAIN, lines[i]);

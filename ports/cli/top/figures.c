@@ -37,11 +37,11 @@ static void write_traffic(FILE *out, const struct sl_top_node *node, const struc
 {
     (void)node;
     fputs("received ", out);
-    write_rate(out, rate_of_all(v, "classes.rx_packets"), "frames");
+    write_rate(out, rate_of_all(v, "classes.rx_packets"), "packets");
     fputs(", ", out);
     write_rate(out, rate_of_all(v, "classes.rx_bytes"), "B");
     fputs("; sent ", out);
-    write_rate(out, rate_of_all(v, "classes.tx_packets"), "frames");
+    write_rate(out, rate_of_all(v, "classes.tx_packets"), "packets");
     fputs(", ", out);
     write_rate(out, rate_of_all(v, "classes.tx_bytes"), "B");
 }
@@ -70,7 +70,7 @@ static void write_drops(FILE *out, const struct sl_top_node *node, const struct 
     const struct sl_control_metric *drop = next_drop(v, NULL);
     (void)node;
     if (drop == NULL)
-        fputs("none now", out);
+        fputs("none", out);
     for (const char *comma = ""; drop != NULL; drop = next_drop(v, drop), comma = ", ") {
         fprintf(out, "%s%s ", comma, drop->help);
         write_rate(out, sl_stats_rate(v, drop->name, drop->item), "");
@@ -95,8 +95,8 @@ static void write_latency(FILE *out, const struct sl_top_node *node, const struc
     static const struct {
         const char *label, *half, *most;
     } times[] = {
-        {"answers", "probe_rtt_ns.p50", "probe_rtt_ns.p99"},
-        {"; news", "convergence_lag_ns.p50", "convergence_lag_ns.p99"},
+        {"RTT", "probe_rtt_ns.p50", "probe_rtt_ns.p99"},
+        {"; convergence", "convergence_lag_ns.p50", "convergence_lag_ns.p99"},
     };
     (void)node;
     for (size_t i = 0; i < SL_COUNT_OF(times); i++) {

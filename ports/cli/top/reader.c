@@ -121,8 +121,7 @@ static int publish(struct work *w, bool is_same_process)
     }
     const int error = sl_top_roster_update(&node->roster, &w->members, &w->events, now_ns);
     pthread_mutex_unlock(&w->reader->lock);
-    return error == 0 ? SL_CLI_OK
-                      : sl_cli_fail(&w->cli, SL_CLI_REFUSED, "no memory for all members");
+    return error == 0 ? SL_CLI_OK : sl_cli_fail(&w->cli, SL_CLI_REFUSED, "out of memory");
 }
 
 static void read_once(struct work *w)

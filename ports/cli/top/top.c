@@ -41,7 +41,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     static struct sl_top_reader reader; /* its thread lasts until the process ends */
     sl_cli_no_arguments(cli, argc, argv);
     if (cli->json)
-        sl_cli_usage(cli, "a screen has no JSON; use `starling --json info` or another command");
+        sl_cli_usage(cli, "--json is not supported; use `starling --json info` instead");
     /* A mistyped socket is an error at once; later the daemon may go and come back. */
     int code = sl_cli_open(cli);
     sl_control_client_close(&cli->client);
@@ -53,8 +53,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
                            "this is not a terminal; use `starling info` instead");
     if (error != 0)
         return sl_cli_fail(cli, SL_CLI_USAGE,
-                           "the type of this terminal is not known; try "
-                           "`TERM=vt100 starling top`");
+                           "unknown terminal type; try `TERM=vt100 starling top`");
     error = sl_top_reader_start(&reader, cli);
     if (error == 0)
         watch(&reader);
@@ -65,8 +64,10 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_top = {
     .name = "top",
+    .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
-    .summary = "Shows what is wrong now, members, events and figures in the terminal.",
-    .help = "  The key ? shows its keys, q ends it. NO_COLOR=1 turns colours off.\n",
+    .summary = "Show a live view of problems, members, and events",
+    .help = "Press ? for help or q to quit. Set NO_COLOR=1 to disable colors.\n",
+    .examples = "  starling top\n",
     .run = run,
 };

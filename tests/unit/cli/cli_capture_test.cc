@@ -93,7 +93,8 @@ TEST_F(CliCapture, WritesWhatTheNodeReceivesAndSendsUntilItIsInterrupted)
     serve();
     ASSERT_EQ(capture({}), 0) << err_;
     EXPECT_EQ(packets_in(read_file(file_)), fake_.packets);
-    EXPECT_EQ(err_, "starling capture: begins; Ctrl-C ends it\nstarling capture: 2 packets\n");
+    EXPECT_EQ(err_, "starling capture: capturing; press Ctrl-C to stop\n"
+                    "starling capture: 2 packets\n");
     struct stat made = {};
     ASSERT_EQ(stat(file_.c_str(), &made), 0);
     EXPECT_EQ(made.st_mode & 0777, 0600u);
@@ -134,7 +135,7 @@ TEST_F(CliCapture, SaysHowManyPacketsCameTooFast)
     fake_.packets_lost = 3;
     serve();
     ASSERT_EQ(capture({}), 0) << err_;
-    EXPECT_NE(err_.find("2 packets; 6 more came too fast\n"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("2 packets; 6 dropped by the capture\n"), std::string::npos) << err_;
 }
 
 TEST_F(CliCapture, AFullDiskEndsItAtOnce)
@@ -172,8 +173,8 @@ TEST_F(CliCapture, SaysHowManyFramesItCannotOpen)
     serve();
     ASSERT_EQ(capture({"--decrypt=" + key_file}), 0) << err_;
     EXPECT_EQ(packets_in(read_file(file_)), fake_.packets);
-    EXPECT_NE(err_.find("1 packets; 1 stay sealed, because " + key_file +
-                        " lacks their key, or because members that sign"),
+    EXPECT_NE(err_.find("1 packets; 1 not decrypted, because their key is not in " + key_file +
+                        " or is a pairwise key"),
               std::string::npos)
         << err_;
 }

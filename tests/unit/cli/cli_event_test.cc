@@ -41,7 +41,7 @@ TEST_F(CliEvent, IsSentWithItsPayload)
 {
     serve();
     ASSERT_EQ(run({"send-event", "deploy", "v1"}), 0) << err_;
-    EXPECT_EQ(out_, "The node sends the event 'deploy' to all members.\n");
+    EXPECT_EQ(out_, "Sent event 'deploy'.\n");
     ASSERT_EQ(run({"send-event", "scale", "-2"}), 0) << err_;
     ASSERT_EQ(run({"send-event", "bare", "--json"}), 0) << err_;
     EXPECT_EQ(out_, "{\"schema\": 1, \"sent\": \"bare\"}\n");
@@ -55,11 +55,13 @@ TEST_F(CliEvent, AWrongOneIsNamedAndNotSent)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {
-        {{"send-event"}, "which event?"},
-        {{"send-event", "a\nb"}, "is not an event name"},
+        {{"send-event"}, "missing event name"},
+        {{"send-event", "a\nb"}, "an event name must be"},
         {{"send-event", "a", "b", "c"}, "unexpected argument 'c'"},
-        {{"send-event", "a", "b", "--file", "/dev/null"}, "'b' and --file both give a payload"},
-        {{"send-event", "a", std::string(SL_USER_EVENT_BYTES_MAX + 1, 'p')}, "more than 512 bytes"},
+        {{"send-event", "a", "b", "--file", "/dev/null"},
+         "cannot use both 'b' and --file as the payload"},
+        {{"send-event", "a", std::string(SL_USER_EVENT_BYTES_MAX + 1, 'p')},
+         "longer than 512 bytes"},
         {{"events", "--reorder", "2"},
          "invalid --reorder '2': expected a positive duration of up to 1h"},
         {{"health", "--for", "1m"}, "option '--for'"},
@@ -81,8 +83,8 @@ TEST_F(CliEvent, AWrongOneIsNamedAndNotSent)
 TEST_F(CliEvent, ARefusalIsAboutEventsAndNotAboutKeys)
 {
     const std::pair<int, std::string> refusals[] = {
-        {-EDQUOT, "the most events that one member may send"},
-        {-ENOSPC, "all members together have sent the most events"},
+        {-EDQUOT, "this node has reached its event quota"},
+        {-ENOSPC, "the cluster has reached its 10-minute event quota"},
         {-EMSGSIZE, "send a shorter payload"},
         {-EOPNOTSUPP, "set protocol.max_events"},
         {-ESHUTDOWN, "leaving the cluster"},
@@ -171,7 +173,7 @@ TEST_F(CliEvent, HealthSaysToAProbeWhetherTheNodeTakesWork)
     fake_.phase = SL_PHASE_JOINING;
     serve();
     EXPECT_EQ(run({"health", "--check"}), 1);
-    EXPECT_NE(err_.find("not a member of its cluster now, but joining"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("not a cluster member (phase: joining)"), std::string::npos) << err_;
     server_.reset();
     fake_.phase = SL_PHASE_MEMBER;
     serve();
@@ -180,7 +182,7 @@ TEST_F(CliEvent, HealthSaysToAProbeWhetherTheNodeTakesWork)
     fake_.members[0].service = SL_SERVICE_DRAINING;
     serve();
     EXPECT_EQ(run({"health", "--check"}), 1);
-    EXPECT_NE(err_.find("State: draining"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("state: draining"), std::string::npos) << err_;
 }
 
 TEST_F(CliEvent, HealthCheckFailsWithAnExpiredCertificate)

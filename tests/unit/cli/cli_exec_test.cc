@@ -88,7 +88,7 @@ TEST_F(CliExec, OneThatFailsIsReportedAndTheNextEventComes)
     serve();
     ASSERT_EQ(run({"events", "--exec", program("[ $STARLING_EVENT = dead ] && echo yes")}), 0);
     EXPECT_EQ(out_, "yes\n");
-    EXPECT_NE(err_.find("failed with status 1 at 'alive'"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("failed with status 1 on event 'alive'"), std::string::npos) << err_;
 }
 
 TEST_F(CliExec, OneThatCannotBeStartedEndsTheCommand)

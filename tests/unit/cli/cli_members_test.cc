@@ -340,7 +340,7 @@ TEST_F(Cli, OnlyMembersThatTrafficMayGoToAreUp)
     }
     ASSERT_EQ(run({"info"}), 0) << err_;
     EXPECT_NE(out_.find("members      1 alive, 1 suspect, 1 dead, 1 unreachable, 1 pending, "
-                        "1 maintenance, 1 draining; room for"),
+                        "1 maintenance, 1 draining; limit"),
               std::string::npos)
         << out_;
 }

@@ -25,7 +25,7 @@ TEST_F(Cli, InfoAsJsonAndText)
     json_t *members = json_object_get(info.get(), "members");
     EXPECT_EQ(json_integer_value(json_object_get(members, "alive")), 1);
     ASSERT_EQ(run({"info"}), 0);
-    EXPECT_NE(out_.find("members      1 alive; room for 16384\n"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("members      1 alive; limit 16384\n"), std::string::npos) << out_;
 }
 
 TEST_F(Cli, InfoSaysWhatIsWrongAndWhatToDo)
@@ -83,7 +83,7 @@ TEST_F(Cli, StatsTextShowsOnlyDropsThatHappened)
     EXPECT_NE(out_.find("      6         3.0  bad IP or UDP checksum\n"), std::string::npos)
         << out_;
     EXPECT_EQ(out_.find("own packet looped back"), std::string::npos);
-    EXPECT_NE(out_.find("10.000 % of settled frames"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("10.000 % of comparisons"), std::string::npos) << out_;
 }
 
 TEST_F(Cli, EventsAsLinesOfJson)
@@ -125,7 +125,7 @@ TEST_F(Cli, AJoinShowsItsAddressAsThatOfTheSeed)
     fake_.add_event(joined);
     serve();
     ASSERT_EQ(run({"events"}), 0) << err_;
-    EXPECT_NE(out_.find("  by the seed 192.0.2.2:7947\n"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("  via seed 192.0.2.2:7947\n"), std::string::npos) << out_;
 }
 
 TEST_F(Cli, StatsShowTheIdOfAKeyAsTheKeyringDoes)

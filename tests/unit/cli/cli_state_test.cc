@@ -84,14 +84,14 @@ TEST_F(CliState, GetSaysWhatIsMissing)
     serve();
     EXPECT_EQ(run({"kv", "get", "load"}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("there is no such key; `starling kv list`"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("no such key; run `starling kv list`"), std::string::npos) << err_;
     EXPECT_EQ(run({"kv", "get", "stranger", "load"}), 1);
-    EXPECT_NE(err_.find("knows no such member; `starling members`"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("no such member; run `starling members`"), std::string::npos) << err_;
     EXPECT_EQ(run({"kv", "get"}), 2);
     EXPECT_EQ(run({"kv", "get", "a", "b", "c"}), 2);
     EXPECT_EQ(run({"kv", "get", ""}), 2);
     EXPECT_EQ(run({"kv", "get", std::string(SL_KEY_BYTES_MAX + 1, 'k')}), 2);
-    EXPECT_NE(err_.find("is not a key, which has 1 to 63 bytes"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("': expected 1 to 63 bytes"), std::string::npos) << err_;
 }
 
 TEST_F(CliState, ATerminalGetsOnlyWhatItCanShow)
@@ -185,7 +185,8 @@ TEST_F(CliStateStdin, ReportsFirstRefusedLine)
 {
     fake_.soft.write_status = -EDQUOT;
     EXPECT_EQ(set_from("a 1\nb 2\n"), 1);
-    EXPECT_NE(err_.find("line 1: the node refused"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("line 1: this node has reached its key-value quota"), std::string::npos)
+        << err_;
 }
 
 TEST_F(CliState, SetKeepsWholeNumbersAsNumbers)
@@ -210,11 +211,12 @@ TEST_F(CliState, SetKeepsWholeNumbersAsNumbers)
         ASSERT_EQ(run(arguments), 0) << err_;
         bool is_odd = words[0] == "007" || words[0] == "+1" || words[0] == "1.5" ||
                       words[0] == "9223372036854775808";
-        EXPECT_EQ(out_.find("The node announces the new value of 'load'"), 0u) << out_;
-        EXPECT_EQ(out_.find(", as text: only whole numbers") != std::string::npos, is_odd) << out_;
+        EXPECT_EQ(out_.find("Set 'load'"), 0u) << out_;
+        EXPECT_EQ(out_.find(" as text, because only integers") != std::string::npos, is_odd)
+            << out_;
     }
     ASSERT_EQ(run({"kv", "del", "load"}), 0) << err_;
-    EXPECT_EQ(out_, "The node announces that 'load' is deleted.\n");
+    EXPECT_EQ(out_, "Deleted 'load'.\n");
     ASSERT_EQ(run({"kv", "del", "load", "--json"}), 0) << err_;
     EXPECT_EQ(out_, "{\"schema\": 1, \"deleted\": \"load\"}\n");
     server_.reset();
@@ -229,14 +231,14 @@ TEST_F(CliState, AWrongSetIsNamedAndNotSent)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {
-        {{}, "which key?"},
-        {{"k"}, "which value?"},
+        {{}, "missing key"},
+        {{"k"}, "missing value"},
         {{"k", "v", "w"}, "unexpected argument 'w'"},
-        {{"k", "v", "--file", "/dev/null"}, "'v' and --file both give a value"},
+        {{"k", "v", "--file", "/dev/null"}, "cannot use both 'v' and --file as the value"},
         {{"k", "--file", "/no/such"}, "cannot read '/no/such': No such file"},
-        {{"k", "--file", "/dev/zero"}, "the value has more than 1024 bytes"},
-        {{"k", std::string(SL_VALUE_BYTES_MAX + 1, 'v')}, "the value has more than 1024 bytes"},
-        {{"a\nb", "v"}, "is not a key"},
+        {{"k", "--file", "/dev/zero"}, "the value is longer than 1024 bytes"},
+        {{"k", std::string(SL_VALUE_BYTES_MAX + 1, 'v')}, "the value is longer than 1024 bytes"},
+        {{"a\nb", "v"}, "invalid key"},
         {{"k", "v", "--ttl", "30"},
          "invalid --ttl '30': expected a positive duration of up to 576h"},
         {{"k", "v", "--ttl", "0"}, "invalid --ttl '0': expected a positive duration of up to 576h"},
@@ -257,12 +259,12 @@ TEST_F(CliState, AWrongSetIsNamedAndNotSent)
 TEST_F(CliState, ARefusalOfAWriteSaysWhatToDo)
 {
     const std::pair<int, std::string> refusals[] = {
-        {-ENOENT, "there is no such key; `starling kv list` lists"},
-        {-EDQUOT, "as many keys or bytes as one member may have; delete some"},
-        {-ENOSPC, "as protocol.kv_max_keys and kv_max_bytes allow; raise these"},
-        {-EMSGSIZE, "do not fit its frames; set a shorter value"},
-        {-EAGAIN, "if that does not help, raise its protocol.kv_max_bytes"},
-        {-EOPNOTSUPP, "keeps no soft state; set protocol.kv_max_keys"},
+        {-ENOENT, "no such key; run `starling kv list`"},
+        {-EDQUOT, "reached its key-value quota; delete keys"},
+        {-ENOSPC, "store is full; raise protocol.kv_max_keys"},
+        {-EMSGSIZE, "do not fit in one packet; use a shorter value"},
+        {-EAGAIN, "try again, or raise protocol.kv_max_bytes"},
+        {-EOPNOTSUPP, "store is disabled; set protocol.kv_max_keys"},
         {-ESHUTDOWN, "leaving the cluster"},
     };
     for (const auto &[status, text] : refusals) {
@@ -366,7 +368,7 @@ TEST_F(CliState, StateOfManyKeysAsJsonIsWhole)
     Json whole = parse(out_);
     EXPECT_EQ(json_array_size(json_object_get(whole.get(), "items")), 300u);
     ASSERT_EQ(run({"kv", "list", "--json", "--prefix", "none"}), 0) << err_;
-    EXPECT_EQ(out_, "{\"schema\": 1, \"state\": []}\n");
+    EXPECT_EQ(out_, "{\"schema\": 1, \"items\": []}\n");
 }
 
 TEST_F(CliState, WatchShowsChangesAsTheyComeAndTheDaemonsEnd)

@@ -239,7 +239,7 @@ TEST_F(OtherDaemon, AFigureWithoutAPrintableNameIsRefused)
     add_metric("\x1b[31mred", "", "", 1);
     add_end(1);
     EXPECT_EQ(ask({}), 3);
-    EXPECT_NE(err_.find("it does not speak the control protocol"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("unexpected protocol"), std::string::npos) << err_;
     expect_one_line_of_error();
 }
 
@@ -248,7 +248,7 @@ TEST_F(OtherDaemon, AnAnswerWithoutAnEndIsGivenUp)
     for (uint32_t i = 0; i <= SL_STATS_METRICS; i++)
         add_metric("again", "", "", i);
     EXPECT_EQ(ask({}), 3);
-    EXPECT_NE(err_.find("it does not speak the control protocol"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("unexpected protocol"), std::string::npos) << err_;
 }
 
 TEST_F(OtherDaemon, WhatALaterReleaseAddsIsPassedOn)
@@ -290,18 +290,18 @@ TEST_F(Cli, StateIsSummedUpByInfoAndStats)
     fake_.add_member("me", SL_ALIVE);
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;
-    EXPECT_EQ(out_.find("wall clocks"), std::string::npos) << "no value has come\n" << out_;
+    EXPECT_EQ(out_.find("wall clock"), std::string::npos) << "no value has come\n" << out_;
     server_.reset();
     fake_.next_stats.engine.state_keys = 12;
     fake_.next_stats.engine.state_bytes = 340;
     fake_.next_stats.engine.state_future_timestamps = 2;
     fake_.next_stats.counters.drops[SL_DROP_STATE_FULL] = 5;
     fake_.next_stats.times[SL_HISTOGRAM_STATE_AGE] = {9, 3000000, 0, 40000000, 0, 0, 0, {}};
-    const std::string age = "by wall clocks, half came within 3.00 ms and 99 % within 40.00 ms; 2 "
-                            "of 11 had a future time";
+    const std::string age =
+        "p50 3.00 ms, p99 40.00 ms by wall clock; 2 of 11 had a future timestamp";
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;
-    EXPECT_NE(out_.find("state        12 keys, 340 bytes; 5 values of others refused\n"),
+    EXPECT_NE(out_.find("kv           12 keys, 340 bytes; 5 remote values rejected\n"),
               std::string::npos)
         << out_;
     EXPECT_NE(out_.find("age          " + age + "\n"), std::string::npos) << out_;
@@ -311,7 +311,7 @@ TEST_F(Cli, StateIsSummedUpByInfoAndStats)
     EXPECT_EQ(json_integer_value(json_object_get(state, "refused")), 5);
     EXPECT_EQ(json_integer_value(json_object_get(state, "age_p99_ns")), 40000000);
     ASSERT_EQ(run({"stats", "--interval", "10ms"}), 0) << err_;
-    EXPECT_NE(out_.find("\nAge of values: " + age + ".\n"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("\nValue age on arrival: " + age + ".\n"), std::string::npos) << out_;
 }
 
 TEST_F(Cli, InfoAndStatsSayHowLongAChangeTakesAndWhy)
@@ -319,13 +319,13 @@ TEST_F(Cli, InfoAndStatsSayHowLongAChangeTakesAndWhy)
     fake_.add_member("me", SL_ALIVE);
     fake_.next_stats.engine.state_propagation_ns = 9000000000;
     fake_.next_stats.engine.state_throttle_delay_ns = 8000000000;
-    const std::string text = "a change now reaches 99 % of the members within about 9.00 s; the "
-                             "byte cap makes members wait for up to 8.00 s";
+    const std::string text = "updates reach 99% of members in about 9.00 s; the bandwidth limit "
+                             "delays updates by up to 8.00 s";
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;
-    EXPECT_NE(out_.find("spread       " + text + "\n"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("propagation  " + text + "\n"), std::string::npos) << out_;
     ASSERT_EQ(run({"stats", "--interval", "10ms"}), 0) << err_;
-    EXPECT_NE(out_.find("\nSpread of values: " + text + ".\n"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("\nPropagation: " + text + ".\n"), std::string::npos) << out_;
 }
 
 } // namespace

@@ -21,10 +21,10 @@ TEST_F(Cli, JoinTellsWhatBecameOfEachSeed)
     serve();
     ASSERT_EQ(run({"--timeout", "100ms", "join", "10.0.0.1", "no.such", "slow.example"}), 0)
         << err_;
-    EXPECT_EQ(out_, "10.0.0.1 is asked, at 1 address\n"
-                    "no.such is left out: cannot be resolved: no; this node keeps trying\n"
-                    "slow.example is still being looked up; the node asks it once it is found\n"
-                    "`starling members` shows the members that the node finds.\n");
+    EXPECT_EQ(out_, "10.0.0.1: contacting 1 address\n"
+                    "no.such: skipped: cannot be resolved: no; this node keeps trying\n"
+                    "slow.example: still resolving; the node will contact it once it resolves\n"
+                    "Run `starling members` to confirm that the node has joined.\n");
     ASSERT_EQ(run({"--timeout", "100ms", "--json", "join", "10.0.0.1", "no.such"}), 0) << err_;
     Json answer = parse(out_);
     json_t *seeds = json_object_get(answer.get(), "seeds");
@@ -41,8 +41,8 @@ TEST_F(Cli, AJoinByNoSeedThatCanBeAskedIsAFailure)
     fake_.add_seed("configured.example", SL_NODE_SEED_ASKED, 1);
     serve();
     EXPECT_EQ(run({"join", "no.such"}), 1);
-    EXPECT_NE(err_.find("can ask none of the seeds now"), std::string::npos) << err_;
-    EXPECT_NE(out_.find("no.such is left out"), std::string::npos) << out_;
+    EXPECT_NE(err_.find("no seed is usable yet"), std::string::npos) << err_;
+    EXPECT_NE(out_.find("no.such: skipped"), std::string::npos) << out_;
 }
 
 TEST_F(Cli, JoinHandsTheSeedsOver)
@@ -64,7 +64,7 @@ TEST_F(Cli, TagsAreShownLineByLine)
 {
     serve();
     ASSERT_EQ(run({"tags"}), 0) << err_;
-    EXPECT_EQ(out_, "The node has no tags; `starling tags replace KEY=VALUE...` gives it some.\n");
+    EXPECT_EQ(out_, "This node has no tags. Set them with `starling tags replace KEY=VALUE...`.\n");
     server_.reset();
     fake_.add_member("me", SL_ALIVE);
     snprintf(fake_.members[0].tags, SL_TAGS_BYTES_MAX, "role=edge\nrack=\0337");
@@ -80,7 +80,9 @@ TEST_F(Cli, TagsAreShownLineByLine)
     fake_.members[0].tags_are_cut = true;
     serve();
     ASSERT_EQ(run({"tags"}), 0);
-    EXPECT_EQ(err_, "starling tags: there are more; `starling kv list --prefix tag/` shows all\n");
+    EXPECT_EQ(
+        err_,
+        "starling tags: output truncated; run `starling kv list --prefix tag/` to list all tags\n");
 }
 
 TEST_F(Cli, TagsSetHandsWordsOverAsLines)
@@ -92,9 +94,9 @@ TEST_F(Cli, TagsSetHandsWordsOverAsLines)
     EXPECT_EQ(fake_.tags, "role=edge\nrack=12\nnote=x=y");
     serve();
     ASSERT_EQ(run({"tags", "replace", "k=" + std::string(SL_TAGS_BYTES_MAX - 2, 'v')}), 0) << err_;
-    EXPECT_EQ(out_, "The node announces its new tags.\n");
+    EXPECT_EQ(out_, "Replaced all tags.\n");
     ASSERT_EQ(run({"tags", "replace", ""}), 0) << err_;
-    EXPECT_EQ(out_, "The node announces that it has no tags.\n");
+    EXPECT_EQ(out_, "Removed all tags.\n");
     server_.reset();
     EXPECT_EQ(fake_.tags, "");
 }
@@ -103,11 +105,11 @@ TEST_F(Cli, WrongTagsAreNamedAndNotSent)
 {
     serve();
     const std::vector<std::pair<std::vector<std::string>, std::string>> wrong = {
-        {{"get"}, "unexpected argument 'get'; only 'replace' may follow"},
-        {{"replace"}, "which tags? An empty word, '', removes all"},
+        {{"get"}, "unknown action 'get': expected replace"},
+        {{"replace"}, "missing tags: expected KEY=VALUE, or '' to remove all tags"},
         {{"replace", "a=1", "edge"},
          "'edge' is not a tag; write key=value pairs, separated by commas"},
-        {{"replace", ","}, "no tag is among the words; '' alone removes all"},
+        {{"replace", ","}, "no tags found: expected KEY=VALUE, or '' to remove all tags"},
         {{"replace", "=1"}, "'=1' is not a tag; write key=value pairs, separated by commas"},
         {{"replace", "a=1", "b=1,a=2"}, "the tag 'a' is there twice; keep one"},
         {{"replace", "a=1\n2"}, "the tag 'a' has a control character; leave it out"},
@@ -122,7 +124,7 @@ TEST_F(Cli, WrongTagsAreNamedAndNotSent)
         arguments.insert(arguments.end(), words.begin(), words.end());
         EXPECT_EQ(run(arguments), 2);
         expect_one_line_of_error();
-        EXPECT_EQ(err_, "starling tags: " + complaint + "; `starling tags --help` shows how\n");
+        EXPECT_EQ(err_, "starling tags: " + complaint + "; see `starling tags --help`\n");
     }
     server_.reset();
     EXPECT_EQ(fake_.tags, "unset");
@@ -133,8 +135,7 @@ TEST_F(Cli, ARefusalOfTagsSaysWhatToDo)
     serve();
     fake_.update_status = -EOPNOTSUPP;
     EXPECT_EQ(run({"tags", "replace", "a=1"}), 1);
-    EXPECT_NE(err_.find("it keeps no soft state; set protocol.kv_max_keys"), std::string::npos)
-        << err_;
+    EXPECT_NE(err_.find("store is disabled; set protocol.kv_max_keys"), std::string::npos) << err_;
     fake_.update_status = -EAGAIN;
     EXPECT_EQ(run({"tags", "replace", "a=1"}), 1);
     EXPECT_NE(err_.find("still busy with earlier commands; try again"), std::string::npos) << err_;
@@ -148,9 +149,9 @@ TEST_F(Cli, RemoveTellsTheNodeEachName)
                    "che"}),
               0)
         << err_;
-    EXPECT_EQ(out_, "The node announces that member 'rack 7' is removed.\n"
-                    "The node announces that member 'k\xc3\xbc"
-                    "che' is removed.\n");
+    EXPECT_EQ(out_, "Removed member 'rack 7'.\n"
+                    "Removed member 'k\xc3\xbc"
+                    "che'.\n");
     ASSERT_EQ(run({"remove", "--json", "--", "-a"}), 0) << err_;
     EXPECT_EQ(out_, "{\"schema\": 1, \"removed\": [\"-a\"]}\n");
     server_.reset();
@@ -164,13 +165,13 @@ TEST_F(Cli, ARefusalToRemoveSaysWhatToDoAndTheNextNameIsTried)
 {
     serve();
     const std::pair<int, std::string> refusals[] = {
-        {-ENOENT, "the node knows no member 'a'; `starling members` lists those it knows"},
-        {-EBUSY, "member 'a' is alive, as far as the node knows; end it, and try again when "
-                 "`starling members` shows it dead or left"},
-        {-EINVAL, "'a' is the node itself; `starling leave` makes it leave"},
-        {-EILSEQ, "'a' is not a valid member name; `starling members` lists those it knows"},
-        {-ESHUTDOWN, "the node refused: it is leaving the cluster"},
-        {-EAGAIN, "the node refused: it is still busy with earlier commands; try again"},
+        {-ENOENT, "unknown member 'a'; run `starling members` to list members"},
+        {-EBUSY, "member 'a' is still alive; stop it, and try again when `starling members` shows "
+                 "it as dead or left"},
+        {-EINVAL, "'a' is this node; use `starling leave` instead"},
+        {-EILSEQ, "invalid member name 'a'; run `starling members` to list members"},
+        {-ESHUTDOWN, "the node is leaving the cluster"},
+        {-EAGAIN, "the node is still busy with earlier commands; try again"},
     };
     for (const auto &[status, text] : refusals) {
         fake_.remove_status = status;
@@ -192,9 +193,9 @@ TEST_F(Cli, TheNodesRefusalIsExitCodeOne)
     fake_.join_status = -ESHUTDOWN;
     serve();
     EXPECT_EQ(run({"leave"}), 1);
-    EXPECT_EQ(err_, "starling leave: the node refused: it is leaving already, or has left\n");
+    EXPECT_EQ(err_, "starling leave: the node is already leaving or has left\n");
     EXPECT_EQ(run({"join", "10.0.0.1"}), 1);
-    EXPECT_EQ(err_, "starling join: the node refused: it is leaving the cluster\n");
+    EXPECT_EQ(err_, "starling join: the node is leaving the cluster\n");
     fake_.leave_status = 0;
     EXPECT_EQ(run({"leave", "--json"}), 0);
     EXPECT_EQ(out_, "{\"schema\": 1, \"leaving\": true}\n");
@@ -226,11 +227,11 @@ TEST_F(Cli, WithoutADaemonTheMessageSaysWhereAndWhatToDo)
 TEST_F(Cli, APathThatIsNoSocketIsNamedForWhatItIs)
 {
     EXPECT_EQ(run({"--socket", "/tmp", "members"}), 3);
-    EXPECT_EQ(err_, "starling members: cannot reach the daemon at /tmp: this is a directory; name "
-                    "the socket in it with --socket\n");
+    EXPECT_EQ(err_, "starling members: cannot reach the daemon at /tmp: is a directory; pass the "
+                    "path of the socket to --socket\n");
     EXPECT_EQ(run({"--socket", "/etc/passwd", "members"}), 3);
-    EXPECT_EQ(err_, "starling members: cannot reach the daemon at /etc/passwd: this is a file, not "
-                    "a socket; name starlingd's socket with --socket\n");
+    EXPECT_EQ(err_, "starling members: cannot reach the daemon at /etc/passwd: not a socket; pass "
+                    "the path of the control socket to --socket\n");
 }
 
 TEST_F(Cli, AnotherProtocolIsExitCodeThree)
@@ -245,7 +246,7 @@ TEST_F(Cli, AnotherProtocolIsExitCodeThree)
     int fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
     ASSERT_EQ(write(fd, "220 ready\n", 10), 10);
     EXPECT_EQ(finish(), 3);
-    EXPECT_NE(err_.find("it does not speak the control protocol"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("unexpected protocol"), std::string::npos) << err_;
     close(fd);
     close(listener);
 }
@@ -294,19 +295,37 @@ TEST_F(Cli, HelpAndVersionNeedNoDaemon)
     }
     EXPECT_EQ(run({"help", "--help"}), 0) << err_;
     EXPECT_EQ(out_, help);
-    EXPECT_NE(
-        out_.find("Exit codes: 0 done, 1 the node refused or failed, 2 wrong usage, 3 no daemon"),
-        std::string::npos);
+    EXPECT_NE(out_.find("Exit codes: 0 success, 1 failure, 2 usage error, 3 daemon unreachable"),
+              std::string::npos);
     for (const char *command : {"members", "info", "stats", "events", "join", "leave", "tags"}) {
         EXPECT_EQ(run({command, "--help"}), 0);
         EXPECT_EQ(out_.find(std::string("Usage: starling ") + command), 0u) << out_;
-        EXPECT_NE(out_.find("Exit codes: 0 done"), std::string::npos);
+        EXPECT_NE(out_.find("Exit codes: 0 success"), std::string::npos);
         help = out_;
         EXPECT_EQ(run({command, "-h"}), 0);
         EXPECT_EQ(out_, help);
         EXPECT_EQ(run({"help", command}), 0);
         EXPECT_EQ(out_, help);
     }
+}
+
+TEST_F(Cli, SocketOptionOverridesConfigWhichOverridesEnvironment)
+{
+    serve();
+    const auto config = [&](const char *name, const std::string &socket) {
+        return dir_.write(name, "[cluster]\nname = c\n[control]\nsocket = " + socket + "\n");
+    };
+    const auto exit_code = [](const std::string &socket, const std::string &arguments) {
+        const std::string line = "STARLING_SOCKET=" + socket + " " SL_CLI_PROGRAM " " + arguments;
+        return WEXITSTATUS(system((line + " >/dev/null").c_str()));
+    };
+    const std::string good = config("good", path_), bad = config("bad", "/nonexistent");
+    EXPECT_EQ(exit_code(path_, "members"), 0);
+    EXPECT_EQ(exit_code("/nonexistent", "-c " + good + " members"), 0);
+    EXPECT_EQ(exit_code("/nonexistent", "kv list -c " + good), 0);
+    EXPECT_EQ(exit_code(path_, "members --config " + bad), 3);
+    EXPECT_EQ(exit_code("", "--socket " + path_ + " members -c " + bad), 0);
+    EXPECT_EQ(exit_code(path_, "members -c /nonexistent"), 2);
 }
 
 TEST_F(Cli, ErrorsAreJsonIfTheAnswerWouldBe)
@@ -333,6 +352,10 @@ TEST_F(Cli, AnUnknownCommandIsSuggested)
               std::string::npos);
     EXPECT_EQ(run({"status"}), 2);
     EXPECT_NE(err_.find("did you mean 'info'?"), std::string::npos) << err_;
+    EXPECT_EQ(run({"get", "load"}), 2);
+    EXPECT_NE(err_.find("did you mean 'kv get'?"), std::string::npos) << err_;
+    EXPECT_EQ(run({"kv"}), 2);
+    EXPECT_NE(err_.find("expected a subcommand"), std::string::npos) << err_;
     EXPECT_EQ(run({"xyzzy"}), 2);
     EXPECT_EQ(err_.find("did you mean"), std::string::npos) << err_;
 }
@@ -347,7 +370,7 @@ TEST_F(Cli, ADaemonThatIsSilentIsGivenUp)
     ASSERT_EQ(listen(listener, 1), 0);
     for (const char *command : {"info", "members", "stats", "leave", "events"}) {
         EXPECT_EQ(run({"--timeout", "50ms", command}), 3);
-        EXPECT_NE(err_.find("it does not answer in time"), std::string::npos) << err_;
+        EXPECT_NE(err_.find("timed out; check whether"), std::string::npos) << err_;
         EXPECT_NE(err_.find("--timeout"), std::string::npos) << err_;
         expect_one_line_of_error();
     }
@@ -373,13 +396,13 @@ TEST_F(Cli, NoPermissionSaysWhomTheSocketBelongsTo)
     };
     auto [said, code] = say();
     EXPECT_EQ(code, 3) << said;
-    EXPECT_NE(said.find("no permission; run as user root or as a member of group daemon"),
+    EXPECT_NE(said.find("permission denied; run as user root or as a member of group daemon"),
               std::string::npos)
         << said;
     ASSERT_EQ(chmod(path_.c_str(), 0600), 0);
-    EXPECT_NE(say().first.find("let a group in with [control] group and mode"), std::string::npos);
+    EXPECT_NE(say().first.find("grant access with control.group"), std::string::npos);
     ASSERT_EQ(chmod(dir_.path().c_str(), 0700), 0);
-    EXPECT_NE(say().first.find("its directory is closed to you"), std::string::npos);
+    EXPECT_NE(say().first.find("permission denied on its directory"), std::string::npos);
 }
 
 TEST_F(Cli, AFullDiskIsAnErrorBeforeADaemonIsNeededToo)

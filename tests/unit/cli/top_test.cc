@@ -221,7 +221,7 @@ TEST_F(Figures, DropsAreSortedByTheirRates)
     EXPECT_EQ(line("drops"), "fast 25.0 k/s, also fast 25.0 k/s, slow 1/s");
     node_->after = node_->before;
     node_->after.time_ns = 2 * SECOND;
-    EXPECT_EQ(line("drops"), "none now");
+    EXPECT_EQ(line("drops"), "none");
 }
 
 TEST_F(Figures, TrafficIsTheSumOfAllClassesASecond)
@@ -236,7 +236,7 @@ TEST_F(Figures, TrafficIsTheSumOfAllClassesASecond)
     add(node_->after, "classes.rx_packets", "state", 1050);
     add(node_->after, "classes.rx_bytes", "probe", 3000050);
     add(node_->after, "classes.tx_packets", "state", 19950 + 50);
-    EXPECT_EQ(line("traffic"), "received 5000 frames/s, 1500.0 kB/s; sent 9975 frames/s, 0 B/s");
+    EXPECT_EQ(line("traffic"), "received 5000 packets/s, 1500.0 kB/s; sent 9975 packets/s, 0 B/s");
 }
 
 TEST_F(Figures, AWorkersLoadIsItsShareOfASecond)

@@ -207,7 +207,7 @@ TEST_F(Control, AClientThatMayOnlyReadIsRefusedEveryChangeAndNamedInTheLog)
 {
     testing::internal::CaptureStderr();
     for (const char *name : {"join", "leave", "replace-tags", "remove", "set", "del", "set-service",
-                             "send-event", "capture", "reload", "move", "send"})
+                             "send-event", "capture", "reload", "move-vip", "send"})
         EXPECT_EQ(status_for_reader(fake_.node(), request(name)), EACCES) << name;
     std::string said = testing::internal::GetCapturedStderr();
     EXPECT_NE(said.find("leave by uid 12345, process 0: this user may only read"),

@@ -116,7 +116,7 @@ TEST_F(DoctorCommand, AWrongConfigurationIsTheFirstFinding)
     EXPECT_EQ(run({"doctor", "--config", configuration("[eal]\nmemory = no\n")}), 1);
     EXPECT_EQ(out_.find("error: configuration: "), 0u) << out_;
     EXPECT_NE(out_.find("memory"), std::string::npos) << out_;
-    EXPECT_NE(out_.find("No node runs"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("No node is running"), std::string::npos) << out_;
 }
 
 TEST_F(DoctorCommand, AsksTheNodeAndSaysWhatWasFoundAsJson)
@@ -130,6 +130,15 @@ TEST_F(DoctorCommand, AsksTheNodeAndSaysWhatWasFoundAsJson)
     EXPECT_EQ(cli_test::text_of(first, "level"), "error");
     EXPECT_EQ(cli_test::text_of(first, "check"), "alarms");
     EXPECT_EQ(cli_test::text_of(first, "text"), "link-down: the link is down; see the cable");
+}
+
+TEST_F(DoctorCommand, NoticesAloneDoNotFail)
+{
+    serve();
+    const int code = run({"doctor", "-c", configuration("[join]\nseeds = 192.0.2.1\n")});
+    ASSERT_NE(out_.find("notice: "), std::string::npos) << out_;
+    // The worst finding comes first, and the host may add warnings of its own.
+    EXPECT_EQ(code, out_.find("notice: ") == 0 ? 0 : 1) << out_;
 }
 
 TEST_F(DoctorCommand, AsksTheNodeAtTheSocketOfTheConfiguration)

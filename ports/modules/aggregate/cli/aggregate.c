@@ -32,7 +32,7 @@ static void take_option(const struct sl_cli *cli, int letter, struct wishes *wis
         return;
     }
     if (optarg[0] == '\0' || strlen(optarg) > SL_ZONE_BYTES_MAX)
-        sl_cli_usage(cli, "--zone '%.80s' is not a valid zone name", optarg);
+        sl_cli_usage(cli, "invalid zone name '%.80s'", optarg);
     wishes->zone = optarg;
 }
 
@@ -46,13 +46,13 @@ static struct wishes take_arguments(struct sl_cli *cli, int argc, char **argv)
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1)
         take_option(cli, letter, &wishes);
     if (optind == argc)
-        sl_cli_usage(cli, "which key?");
+        sl_cli_usage(cli, "missing key");
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     sl_item_check_key(cli, argv[optind]);
     if (strlen(argv[optind]) > SL_AGGREGATE_KEY_BYTES_MAX)
-        sl_cli_usage(cli, "'%s' is longer than the %d bytes that a key of an aggregate may have",
-                     argv[optind], SL_AGGREGATE_KEY_BYTES_MAX);
+        sl_cli_usage(cli, "key '%s' is too long to aggregate: the limit is %d bytes", argv[optind],
+                     SL_AGGREGATE_KEY_BYTES_MAX);
     wishes.key = argv[optind];
     return wishes;
 }
@@ -75,7 +75,7 @@ static int gather(struct sl_cli *cli, const struct wishes *wishes, json_t **out)
         nanosleep(&pause, NULL);
     }
     if (code == SL_CLI_OK && samples == 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no samples have come%s",
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "no samples received%s",
                            wishes->zone[0] != '\0' ? "; does the zone have live members?" : "");
     return code;
 }
@@ -104,8 +104,8 @@ static int explain_none(struct sl_cli *cli, const char *key)
         sl_item_value(value, text);
         sl_item_member(member, text);
         code = sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "'%s' is not a whole number, but '%.40s' at %s; set whole numbers, such "
-                           "as percent or per mille",
+                           "key '%s' has the non-integer value '%.40s' on %s; store fractions as "
+                           "integers, such as percentages",
                            key, value, member);
     }
     return code;
@@ -130,7 +130,7 @@ static void print(const json_t *a)
         const char *name;
         uint32_t percent;
     } rows[] = {{"min", 0}, {"p50", 50}, {"p90", 90}, {"p99", 99}, {"max", 100}};
-    printf("%" PRIu64 " live members, samples of %" PRIu64 "\n", sl_json_number(a, "members"),
+    printf("%" PRIu64 " live members, %" PRIu64 " sampled\n", sl_json_number(a, "members"),
            sl_json_number(a, "samples"));
     print_estimate("count", real_of(a, "count"), real_of(a, "count_error"));
     if (real_of(a, "count") == 0)
@@ -160,24 +160,27 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 static const char *refusal(int error)
 {
-    return error == EBUSY ? "members already exchange samples of 4 other keys (3 if you may only "
-                            "read), which is the limit; try again in a minute"
+    return error == EBUSY ? "the cluster is already sampling the maximum of 4 keys (3 for "
+                            "read-only users); try again in a minute"
                           : sl_item_refusal(error);
 }
 
 const struct sl_cli_command sl_cli_aggregate = {
     .name = "kv aggregate",
+    .group = SL_CLI_GROUP_DATA,
     .arguments = "KEY",
-    .summary = "Sums up a numeric key over all live members.",
-    .help =
-        "  --zone NAME    only the members of a zone\n"
-        "  --wait TIME    how long to wait for samples; up to 60s (5s)\n"
-        "  Members exchange samples of the key for a minute. With samples of all members the\n"
-        "  figures are exact; otherwise each has an error bound that holds in 99 of 100 cases.\n"
-        "  A cluster samples up to 4 keys at a time, of up to 49 bytes each. Users who may\n"
-        "  only read can start 3 of these.\n"
-        "  Only whole numbers count: see `starling kv set --help`.\n"
-        "  --json has all percentiles, from the 0th to the 100th.\n",
+    .summary = "Show the sum, mean, and percentiles of a key across live members",
+    .help = "Members exchange samples of the key for one minute. Only integers are included.\n"
+            "Results are exact if every member is sampled, and otherwise have a 99% confidence\n"
+            "interval. JSON output includes every percentile.\n"
+            "\n"
+            "A cluster can sample 4 keys at a time, each up to 49 bytes long. Read-only users\n"
+            "can start 3 of them.\n"
+            "\n"
+            "Options:\n"
+            "  --zone NAME          Include only members in this zone.\n"
+            "  --wait DURATION      Maximum time to wait for samples, up to 60s (default: 5s).\n",
+    .examples = "  starling kv aggregate load --zone east\n",
     .refusal = refusal,
     .options = options,
     .run = run,

@@ -21,7 +21,7 @@ bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_au
         size_t bytes;
     } fields[] = {
         {'S', w->store.place, sizeof(w->store.place)},
-        {'c', w->store.cluster, sizeof(w->store.cluster)},
+        {'N', w->store.cluster, sizeof(w->store.cluster)},
         {'p', w->store.prefix, sizeof(w->store.prefix)},
         {'A', w->store.ca, sizeof(w->store.ca)},
         {'C', w->store.certificate, sizeof(w->store.certificate)},
@@ -32,15 +32,14 @@ bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_au
     if (letter == 'a')
         w->authority = optarg;
     if (letter == 'S' && !sl_store_is_valid(optarg))
-        sl_cli_usage(cli,
-                     "--store '%.80s' is neither file:/PATH nor https://HOST:PORT[,...], as in "
-                     "https://10.0.0.1:2379",
+        sl_cli_usage(cli, "invalid --store '%.80s': expected file:/PATH or https://HOST:PORT[,...]",
                      optarg);
     for (size_t i = 0; i < SL_COUNT_OF(fields); i++) {
         if (letter != fields[i].letter)
             continue;
         if (optarg[0] == '\0' || strlen(optarg) >= fields[i].bytes)
-            sl_cli_usage(cli, "'%.80s' must have 1 to %zu bytes", optarg, fields[i].bytes - 1);
+            sl_cli_usage(cli, "invalid value '%.80s': expected 1 to %zu bytes", optarg,
+                         fields[i].bytes - 1);
         strcpy(fields[i].field, optarg);
         return true;
     }
@@ -62,8 +61,8 @@ static int complete_store(const struct sl_cli *cli, struct sl_authority_store *s
 {
     if (store->place[0] == '\0' && (sl_store_path(known->place) != NULL || store->user[0] != '\0'))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "a node may not choose a file to write, or who gets a password; give "
-                           "--store as in its configuration (authority.store), on its machine");
+                           "--store is required for a file store or with --user, because the node "
+                           "is not trusted to supply it; pass the value of authority.store");
     complete(store->cluster, known->cluster);
     complete(store->prefix, known->prefix);
     complete(store->prefix, SL_ETCD_PREFIX);
@@ -75,10 +74,8 @@ static int complete_store(const struct sl_cli *cli, struct sl_authority_store *s
 
 const char *sl_authority_refusal(int error)
 {
-    return error == EOPNOTSUPP
-               ? "it knows no authority; name the file with its public key in the configuration "
-                 "(security.authority_key_file)"
-               : NULL;
+    return error == EOPNOTSUPP ? "no authority is configured; set security.authority_key_file"
+                               : NULL;
 }
 
 static void read_key(const json_t *json, const char *name, uint8_t out[SL_PUBLIC_KEY_BYTES])
@@ -117,8 +114,8 @@ static int ask_node(struct sl_cli *cli, const struct sl_authority_wish *wish,
         return SL_CLI_OK;
     if (error == -ENOENT || error == -ECONNREFUSED)
         return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
-                           "no daemon at %s says where the authority's store is, so this needs "
-                           "--store, --cluster and, for https, --ca; or run it at a member",
+                           "no daemon at %s to supply defaults; pass --store, --cluster and, for "
+                           "https, --ca, or run this command on a member",
                            cli->socket);
     return error != 0 ? sl_cli_fail_connection(cli, error) : sl_cli_fail_refused(cli);
 }
@@ -130,14 +127,14 @@ static int load_key(const struct sl_cli *cli, const char *path, struct sl_privat
     struct sl_credential key;
     char why[SL_CREDENTIAL_WHY];
     if (path == NULL)
-        sl_cli_usage(cli, "who decides? --authority FILE names the authority's private key");
+        sl_cli_usage(cli, "missing --authority FILE (the authority's private key)");
     if (access(path, F_OK) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "cannot read the authority's key %s: %s; name the file that `starling "
-                           "cert init-authority` made, where it is kept",
+                           "cannot read the authority's key %s: %s; pass the file created by "
+                           "`starling cert init-authority`",
                            path, strerror(errno));
     if (!sl_ed25519_start())
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "libsodium does not start");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot initialize libsodium");
     if (sl_credential_load(path, SL_CREDENTIAL_AUTHORITY_KEY, &key, why, sizeof(why)) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
     sl_ed25519_key(out, key.seed);
@@ -153,9 +150,8 @@ static int check_key(const struct sl_cli *cli, const struct sl_cli_writer *w)
         strcmp(w->node.store.cluster, w->wish->store.cluster) != 0)
         return SL_CLI_OK;
     return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "%s is the key of another authority than cluster '%s' has, so its members "
-                       "would refuse the fact; use the key whose .pub file they have "
-                       "(security.authority_key_file)",
+                       "%s is not the authority key of cluster '%s'; use the private key that "
+                       "matches security.authority_key_file",
                        w->wish->authority, w->node.store.cluster);
 }
 
@@ -216,8 +212,8 @@ int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *w, struct 
 {
     if (is_too_long(w, fact))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "the fact is longer than a frame of the cluster; shorten its value, or "
-                           "raise protocol.max_udp_payload of all members");
+                           "the policy record does not fit in one packet; shorten its value, or "
+                           "raise protocol.max_udp_payload on every node");
     if (sl_writer_put(&w->writer, fact) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", w->writer.why);
     return SL_CLI_OK;

@@ -6,21 +6,24 @@
 
 #define SL_AUTHORITY_OPTIONS                                                                 \
     {"authority", required_argument, NULL, 'a'}, {"store", required_argument, NULL, 'S'},    \
-        {"cluster", required_argument, NULL, 'c'}, {"prefix", required_argument, NULL, 'p'}, \
+        {"cluster", required_argument, NULL, 'N'}, {"prefix", required_argument, NULL, 'p'}, \
         {"ca", required_argument, NULL, 'A'}, {"certificate", required_argument, NULL, 'C'}, \
         {"key", required_argument, NULL, 'k'}, {"user", required_argument, NULL, 'u'},       \
     {                                                                                        \
         "password-file", required_argument, NULL, 'P'                                        \
     }
 
-#define SL_AUTHORITY_HELP                                                                     \
-    "  --authority FILE  the authority's private key, which `starling cert init-authority`\n" \
-    "                 makes; needed to write\n"                                               \
-    "  --store PLACE  file:/PATH, or https://HOST:PORT[,...] of etcd's servers;\n"            \
-    "                 by default the node's etcd, unless --user is given\n"                   \
-    "  --cluster NAME, --prefix PREFIX, --ca FILE  by default the node's\n"                   \
-    "  --certificate FILE, --key FILE  the client certificate for etcd\n"                     \
-    "  --user NAME, --password-file FILE  the login for etcd\n"
+#define SL_AUTHORITY_HELP                                                                  \
+    "  --authority FILE     The authority's private key. Required to sign records.\n"      \
+    "  --store URL          file:/PATH, or etcd endpoints as https://HOST:PORT[,...].\n"   \
+    "                       Defaults to the node's etcd endpoints unless --user is set.\n" \
+    "  --cluster NAME       Cluster name (default: from the node).\n"                      \
+    "  --prefix PREFIX      etcd key prefix (default: from the node).\n"                   \
+    "  --ca FILE            etcd CA certificate (default: from the node).\n"               \
+    "  --certificate FILE   etcd client certificate.\n"                                    \
+    "  --key FILE           etcd client key.\n"                                            \
+    "  --user NAME          etcd user name.\n"                                             \
+    "  --password-file FILE File that contains the etcd password.\n"
 
 extern const struct sl_cli_command sl_cli_revoke, sl_cli_unrevoke;
 

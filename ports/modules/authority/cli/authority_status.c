@@ -17,7 +17,7 @@ static void print_freshness(const json_t *a)
     else
         puts("no member has reached the store yet");
     if (sl_json_flag(a, "is_drained"))
-        printf("%-12s no: this node does not serve, because its facts are stale\n", "serving");
+        printf("%-12s no: this node is drained because its policy is stale\n", "serving");
 }
 
 static void print_revision(const json_t *a)
@@ -28,9 +28,7 @@ static void print_revision(const json_t *a)
     if (heard > own)
         printf("; other members have %" PRIu64, heard);
     if (sl_json_has(a, "heartbeat_age_ns") && stored < own)
-        printf("; the store has only %" PRIu64
-               ", and `starling policy restore` writes the rest back",
-               stored);
+        printf("; the store has only %" PRIu64 ", so run `starling policy restore`", stored);
     putchar('\n');
 }
 
@@ -41,9 +39,9 @@ static int print_text(const json_t *a)
     if (sl_json_has(a, "second_authority"))
         printf("%-12s %s\n", "and", sl_text_field(a, "second_authority").text);
     printf("%-12s %s\n", "store",
-           store.text[0] != '\0' ? store.text : "none: other members bring the facts");
-    printf("%-12s %s\n", "reads it",
-           sl_json_flag(a, "is_reading") ? "yes" : "no: other members do, and bring the facts");
+           store.text[0] != '\0' ? store.text : "none (policy arrives by gossip)");
+    printf("%-12s %s\n", "reads store",
+           sl_json_flag(a, "is_reading") ? "yes" : "no (policy arrives by gossip)");
     print_freshness(a);
     print_revision(a);
     printf("%-12s %" PRIu64 ", %" PRIu64 " members revoked\n", "records",
@@ -67,9 +65,11 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_authority = {
     .name = "authority",
+    .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[status]",
-    .summary = "Shows how fresh the node's copy of its authority's facts is.",
+    .summary = "Show whether this node's policy records are up to date",
     .help = "",
+    .examples = "  starling authority status\n",
     .refusal = sl_authority_refusal,
     .run = run,
 };

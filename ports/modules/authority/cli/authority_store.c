@@ -19,8 +19,7 @@ static int check_files(const struct sl_cli *cli, const struct sl_authority_store
     for (size_t i = 0; i < SL_COUNT_OF(files); i++) {
         if (files[i].path[0] != '\0' && access(files[i].path, R_OK) != 0)
             return sl_cli_fail(cli, SL_CLI_REFUSED,
-                               "cannot read %s: %s; name the right file with %s, or run as a user "
-                               "who may read it",
+                               "cannot read %s: %s; check %s and the file's permissions",
                                files[i].path, strerror(errno), files[i].option);
     }
     return SL_CLI_OK;
@@ -30,13 +29,12 @@ int sl_authority_check_store(const struct sl_cli *cli, const struct sl_authority
 {
     if (store->place[0] == '\0')
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "the node knows no store of its authority; name it with --store, or in "
-                           "its configuration (authority.store)");
+                           "no policy store is configured; pass --store, or set authority.store");
     if (sl_store_path(store->place) != NULL)
         return SL_CLI_OK;
     if ((store->certificate[0] == '\0') != (store->key[0] == '\0'))
-        sl_cli_usage(cli, "--certificate and --key belong together, and one is missing");
+        sl_cli_usage(cli, "--certificate and --key must be used together");
     if ((store->user[0] == '\0') != (store->password_file[0] == '\0'))
-        sl_cli_usage(cli, "--user and --password-file belong together, and one is missing");
+        sl_cli_usage(cli, "--user and --password-file must be used together");
     return check_files(cli, store);
 }

@@ -30,10 +30,9 @@ static void print_member(const struct sl_member_match *member)
     char clean[SL_TEXT_CLEAN_BYTES];
     sl_text_sanitize(clean, sizeof(clean), member->closest);
     if (clean[0] != '\0')
-        printf("But the node knows no member with this name: did you mean '%s'?\n", clean);
+        printf("Warning: no known member has this name; did you mean '%s'?\n", clean);
     else if (!member->is_known)
-        puts("But the node knows no member with this name; `starling members` lists those it "
-             "knows.");
+        puts("Warning: no known member has this name; check `starling members`.");
 }
 
 int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *w,
@@ -53,9 +52,9 @@ int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *
         puts("It had no value in this store; `starling policy` lists all keys.");
     sl_text_sanitize(cluster, sizeof(cluster), store->cluster);
     if (w->writer.is_first)
-        printf("It is the first fact of cluster '%s' in this store. If there were others, see "
-               "--store, --cluster and --prefix, or write them back with `starling policy "
-               "restore`.\n",
-               cluster);
+        printf(
+            "This is the first policy record for cluster '%s' in this store. If you expected "
+            "others, check --store, --cluster, and --prefix, or run `starling policy restore`.\n",
+            cluster);
     return SL_CLI_OK;
 }

@@ -32,13 +32,14 @@ static int fetch(struct sl_cli *cli, struct facts *facts)
     sl_json_sort(list, (const char *const[]){"key", NULL});
     facts->all = calloc(json_array_size(list) + 1, sizeof(*facts->all));
     if (facts->all == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for %zu facts", json_array_size(list));
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory for %zu policy records",
+                           json_array_size(list));
     for (size_t i = 0; i < json_array_size(list); i++) {
         if (sl_fact_from_json(json_array_get(list, i), &facts->all[facts->count++], why,
                               sizeof(why)) != 0)
             return sl_cli_fail(cli, SL_CLI_REFUSED,
-                               "the node sent a fact that cannot be read: %s; use a `starling` of "
-                               "the node's release",
+                               "cannot parse a policy record from the node: %s; use the same "
+                               "version of `starling` as the daemon",
                                why);
     }
     return SL_CLI_OK;
@@ -92,7 +93,7 @@ static int print_table(const struct sl_cli *cli, const struct facts *facts)
                                            "UNTIL", "VALUE",  NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x4);
     if (table == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     for (size_t i = 0; i < facts->count; i++) {
         if (!is_unset(&facts->all[i]))
             add_row(table, &facts->all[i]);
@@ -119,7 +120,7 @@ static void take_key(const struct sl_cli *cli, const char *key, struct sl_fact *
 {
     int bytes = snprintf(fact->key, sizeof(fact->key), "%s%s", OF_SET, key);
     if (key[0] == '\0' || bytes >= (int)sizeof(fact->key))
-        sl_cli_usage(cli, "the key must have 1 to %zu bytes", SL_KEY_BYTES_MAX - strlen(OF_SET));
+        sl_cli_usage(cli, "the key must be 1 to %zu bytes long", SL_KEY_BYTES_MAX - strlen(OF_SET));
     fact->key_bytes = (uint8_t)bytes;
 }
 
@@ -146,7 +147,7 @@ static int set(struct sl_cli *cli, struct sl_authority_wish *wish, char **words)
     size_t value_bytes = strlen(words[1]);
     take_key(cli, words[0], &fact);
     if (value_bytes > sizeof(fact.value))
-        sl_cli_usage(cli, "the value has more than %zu bytes", sizeof(fact.value));
+        sl_cli_usage(cli, "the value is longer than %zu bytes", sizeof(fact.value));
     fact.value_bytes = (uint16_t)value_bytes;
     memcpy(fact.value, words[1], value_bytes);
     return write_value(cli, wish, &fact, "set");
@@ -170,7 +171,7 @@ static int write_back(const struct sl_cli *cli, struct sl_writer *writer, const 
     }
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)facts->count), 0);
-    printf("The store %s has all %zu facts that the node knows, or newer ones.\n",
+    printf("Restored %s from %zu policy records. Newer records in the store were kept.\n",
            writer->store->place, facts->count);
     return SL_CLI_OK;
 }
@@ -199,8 +200,8 @@ static int sign_again(const struct sl_cli *cli, struct sl_writer *writer, const 
         if (!sl_fact_is_good(&facts->all[i], &cluster, &writer->store->authority))
             return sl_cli_fail(
                 cli, SL_CLI_REFUSED,
-                "the node holds a fact that no key in that file has signed, so nothing "
-                "was written; name the file with the old and the new public key");
+                "a policy record is not signed by any key in that file, so nothing was written; "
+                "pass a file that contains both the old and the new public key");
     }
     for (size_t i = 0; i < facts->count; i++) {
         writer->renewed_revision = facts->all[i].revision;
@@ -209,7 +210,7 @@ static int sign_again(const struct sl_cli *cli, struct sl_writer *writer, const 
     }
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)facts->count), 0);
-    printf("The key %04x has signed all %zu facts that the node knows, in %s.\n",
+    printf("The key %04x now signs all %zu policy records in %s.\n",
            sl_signer_id(sl_ed25519_public(writer->authority)), facts->count, writer->store->place);
     return SL_CLI_OK;
 }
@@ -267,7 +268,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     while (i < WORDS && strcmp(argv[optind], words[i].name) != 0)
         i++;
     if (i == WORDS)
-        sl_cli_usage(cli, "'%.80s' is not one of list, set, unset, restore, sign", argv[optind]);
+        sl_cli_usage(cli, "unknown action '%.80s': expected list, set, unset, restore, or sign",
+                     argv[optind]);
     if (argc - optind - 1 != words[i].arguments)
         sl_cli_usage(cli, "`policy %s` takes %s", words[i].name, takes[words[i].arguments]);
     return words[i].run(cli, &wish, argv + optind + 1);
@@ -280,17 +282,20 @@ static const char *word(size_t i)
 
 const struct sl_cli_command sl_cli_policy = {
     .name = "policy",
+    .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[ACTION]",
-    .summary = "Shows what the authority has decided for the whole cluster, or sets a value.",
-    .help =
-        "  ACTION is one of\n"
-        "    list           the facts that the node holds (default)\n"
-        "    set KEY VALUE  gives a key its value, for all members\n"
-        "    unset KEY      takes the value away\n"
-        "    restore        writes the node's facts into the store, after it lost "
-        "some\n"
-        "    sign FILE      signs the node's facts again with the authority's new key; FILE has\n"
-        "                   the old and the new public key\n" SL_AUTHORITY_HELP,
+    .summary = "Show or change the policy records signed by the authority",
+    .help = "Actions:\n"
+            "  list                 List this node's policy records (default).\n"
+            "  set KEY VALUE        Set a cluster-wide value.\n"
+            "  unset KEY            Delete a cluster-wide value.\n"
+            "  restore              Write this node's records back to a store that has lost\n"
+            "                       data.\n"
+            "  sign FILE            Re-sign this node's records with a new authority key. FILE\n"
+            "                       must contain both the old and the new public key.\n"
+            "\n"
+            "Options:\n" SL_AUTHORITY_HELP,
+    .examples = "  starling policy set limit 12 --authority ca.key\n",
     .refusal = sl_authority_refusal,
     .options = options,
     .word = word,

@@ -11,7 +11,7 @@ void sl_revocation_text(char out[SL_REVOCATION_TEXT_BYTES], const struct sl_node
         snprintf(since, sizeof(since), " (since revision %llu%s%s)",
                  (unsigned long long)info->revocation, reason[0] != '\0' ? ": " : "", reason);
     snprintf(out, SL_REVOCATION_TEXT_BYTES,
-             "by the authority%s, so all members ignore this node; `starling unrevoke '%s'` takes "
-             "it back",
+             "by the authority%s, so all members ignore this node; run `starling unrevoke '%s'` to "
+             "reinstate it",
              since, info->self.name);
 }

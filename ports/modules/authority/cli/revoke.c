@@ -31,7 +31,9 @@ static uint32_t take_time(const struct sl_cli *cli, const char *text)
             at = mktime(&local);
     }
     if (at <= now || at > (time_t)UINT32_MAX)
-        sl_cli_usage(cli, "--until '%.80s' is not a future time, such as 2h or '2026-12-24 18:00'",
+        sl_cli_usage(cli,
+                     "invalid --until '%.80s': expected a duration or a future time, such as 2h or "
+                     "'2026-12-24 18:00'",
                      text);
     return (uint32_t)at;
 }
@@ -40,7 +42,7 @@ static void take_reason(const struct sl_cli *cli, const char *text, struct sl_fa
 {
     size_t bytes = strlen(text);
     if (bytes > sizeof(fact->value))
-        sl_cli_usage(cli, "--reason has more than %zu bytes", sizeof(fact->value));
+        sl_cli_usage(cli, "--reason is longer than %zu bytes", sizeof(fact->value));
     memcpy(fact->value, text, bytes);
     fact->value_bytes = (uint16_t)bytes;
 }
@@ -63,7 +65,7 @@ static const char *take_words(struct sl_cli *cli, int argc, char **argv, struct 
             sl_authority_take_option(cli, letter, &wish->authority);
     }
     if (optind == argc)
-        sl_cli_usage(cli, "which member? Its name is missing");
+        sl_cli_usage(cli, "missing member name");
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
     return argv[optind];
@@ -78,11 +80,11 @@ static bool has_blank_end(const char *name)
  * never receive the fact that allows it again. */
 static int refuse_reader(const struct sl_cli *cli, const struct sl_cli_writer *w, const char *name)
 {
-    return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "only this node brings the facts of %s, and all members would ignore it, so "
-                       "'%s' could never be allowed again; run this at another member that has a "
-                       "copy of the file (authority.store), or name another store with --store",
-                       w->wish->store.place, name);
+    return sl_cli_fail(
+        cli, SL_CLI_REFUSED,
+        "only this node reads %s, so revoking '%s' could never be undone; run this command on "
+        "another member that has a copy of the file (authority.store), or use another --store",
+        w->wish->store.place, name);
 }
 
 /* Sets *member to NULL if there is no node of this cluster to ask. */
@@ -98,7 +100,7 @@ static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const
     if (code != SL_CLI_OK)
         return code;
     if (has_blank_end(name) && (*member == NULL || !(*member)->is_known))
-        sl_cli_usage(cli, "'%.80s' begins or ends with a blank, and no known member has this name",
+        sl_cli_usage(cli, "'%.80s' has a leading or trailing space and matches no known member",
                      name);
     if (operation == SL_FACT_REVOKE && is_file && *member != NULL && (*member)->is_self &&
         sl_cli_writer_uses_node(w))
@@ -113,7 +115,7 @@ static int write_decision(struct sl_cli *cli, struct sl_cli_writer *w, const cha
     struct sl_member_match match, *member = &match;
     char clean[SL_TEXT_CLEAN_BYTES], done[SL_TEXT_CLEAN_BYTES + 40];
     if (!sl_fact_name_member(fact, &cluster, name, strlen(name)))
-        sl_cli_usage(cli, "'%.80s' is not a valid member name", name);
+        sl_cli_usage(cli, "invalid member name '%.80s'", name);
     int code = check_member(cli, w, name, fact->operation, &member);
     if (code == SL_CLI_OK)
         code = sl_cli_writer_put(cli, w, fact);
@@ -121,7 +123,7 @@ static int write_decision(struct sl_cli *cli, struct sl_cli_writer *w, const cha
         return code;
     sl_text_sanitize(clean, sizeof(clean), name);
     snprintf(done, sizeof(done), "Member '%s' is %s", clean,
-             fact->operation == SL_FACT_REVOKE ? "revoked" : "allowed again");
+             fact->operation == SL_FACT_REVOKE ? "revoked" : "no longer revoked");
     return sl_cli_print_decision(cli, w, fact, done, member);
 }
 
@@ -131,7 +133,7 @@ static int decide(struct sl_cli *cli, int argc, char **argv, enum sl_fact_operat
     struct sl_cli_writer writer;
     const char *name = take_words(cli, argc, argv, &wish);
     if (operation == SL_FACT_ALLOW && wish.fact.until_s != 0)
-        sl_cli_usage(cli, "--until does not apply: a member stays allowed until the next `revoke`");
+        sl_cli_usage(cli, "--until applies only to `starling revoke`");
     wish.fact.operation = (uint8_t)operation;
     int code = sl_cli_writer_open(cli, &writer, &wish.authority, true);
     if (code == SL_CLI_OK)
@@ -150,17 +152,19 @@ static int run_allow(struct sl_cli *cli, int argc, char **argv)
     return decide(cli, argc, argv, SL_FACT_ALLOW);
 }
 
-#define REASON_HELP "  --reason TEXT  a note that `starling policy` shows\n"
-
 const struct sl_cli_command sl_cli_revoke = {
     .name = "revoke",
+    .group = SL_CLI_GROUP_SECURITY,
     .arguments = "NAME",
-    .summary = "Makes all members refuse a member until it is allowed again.",
-    .help = "  The revocation is written to the authority's store, and reaches all members from "
-            "there.\n"
-            "  They drop all frames from the revoked node, even if it is not a member now.\n"
-            "  --until TIME   when the revocation ends: 2h from now, or '2026-12-24 "
-            "18:00'\n" REASON_HELP SL_AUTHORITY_HELP,
+    .summary = "Revoke a member, so that all nodes drop its packets",
+    .help = "The revocation is written to the authority's store and propagates from there. NAME\n"
+            "does not have to be a current member.\n"
+            "\n"
+            "Options:\n"
+            "  --until TIME         End the revocation after a duration such as 2h, or at a\n"
+            "                       local time such as '2026-12-24 18:00'.\n"
+            "  --reason TEXT        A note to show in `starling policy`.\n" SL_AUTHORITY_HELP,
+    .examples = "  starling revoke node3 --authority ca.key --reason stolen\n",
     .refusal = sl_authority_refusal,
     .options = options,
     .members = "any",
@@ -169,9 +173,12 @@ const struct sl_cli_command sl_cli_revoke = {
 
 const struct sl_cli_command sl_cli_unrevoke = {
     .name = "unrevoke",
+    .group = SL_CLI_GROUP_SECURITY,
     .arguments = "NAME",
-    .summary = "Takes a revocation back.",
-    .help = REASON_HELP SL_AUTHORITY_HELP,
+    .summary = "Lift a revocation",
+    .help = "Options:\n"
+            "  --reason TEXT        A note to show in `starling policy`.\n" SL_AUTHORITY_HELP,
+    .examples = "  starling unrevoke node3 --authority ca.key\n",
     .refusal = sl_authority_refusal,
     .options = options,
     .members = "revoked",

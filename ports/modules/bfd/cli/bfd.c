@@ -11,9 +11,7 @@
 
 static const char *explain(int error)
 {
-    return error == EOPNOTSUPP ? "it has no BFD sessions; name neighbours, or the socket of FRR's "
-                                 "bfdd, in [bfd] of its configuration"
-                               : NULL;
+    return error == EOPNOTSUPP ? "BFD is not configured; set bfd.peers or bfd.frr_socket" : NULL;
 }
 
 static void add_row(struct sl_cli_table *table, const json_t *b)
@@ -60,9 +58,11 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_bfd = {
     .name = "bfd",
+    .group = SL_CLI_GROUP_FAILOVER,
     .arguments = "[peers]",
-    .summary = "Shows the neighbours with which the node has BFD sessions.",
+    .summary = "Show BFD sessions",
     .help = "",
+    .examples = "  starling bfd peers\n",
     .refusal = explain,
     .run = run,
 };

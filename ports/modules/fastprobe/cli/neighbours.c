@@ -7,8 +7,7 @@
 
 static const char *explain(int error)
 {
-    return error == EOPNOTSUPP ? "it has no fast neighbours; choose some in [fast_probe] of its "
-                                 "configuration"
+    return error == EOPNOTSUPP ? "fast probing is not configured; select neighbors in [fast_probe]"
                                : NULL;
 }
 
@@ -40,9 +39,11 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_neighbours = {
     .name = "neighbors",
+    .group = SL_CLI_GROUP_FAILOVER,
     .arguments = "",
-    .summary = "Lists the fast neighbours, and how good the paths to them are.",
+    .summary = "Show the state, round-trip time, and loss of fast-probe neighbors",
     .help = "",
+    .examples = "  starling neighbors\n",
     .refusal = explain,
     .run = run,
 };

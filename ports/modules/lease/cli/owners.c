@@ -19,11 +19,12 @@ static const char *explain(int error)
 {
     switch (error) {
     case EOPNOTSUPP:
-        return "it has no groups; write a section [vip NAME] in its configuration";
+        return "no failover groups are configured; add a [vip NAME] section";
     case ESRCH:
-        return "it has no such group; `starling vip` lists its groups";
+        return "no such group; run `starling vip` to list groups";
     case ENOENT:
-        return "that member is no candidate of the group; `starling vip` lists the candidates";
+        return "that member is not a candidate for the group; run `starling vip` to list "
+               "candidates";
     case EHOSTUNREACH:
         return "no live member has that name; `starling members` lists them";
     default:
@@ -98,15 +99,15 @@ static int await_move(struct sl_cli *cli, const char *group, const char *to)
         if (sl_time_ns(CLOCK_MONOTONIC) > end_ns)
             return sl_cli_fail(
                 cli, SL_CLI_REFUSED,
-                "'%s' has not taken group '%s'; `starling vip` at that node shows why", to, group);
+                "'%s' did not take over group '%s'; run `starling vip` on that node to see why", to,
+                group);
     }
 }
 
 static int move_group(struct sl_cli *cli, const char *group, const char *to)
 {
     if (strlen(group) > SL_NAME_BYTES_MAX || strlen(to) > SL_NAME_BYTES_MAX)
-        sl_cli_usage(cli, "the name of a group or a member has at most %d bytes",
-                     SL_NAME_BYTES_MAX);
+        sl_cli_usage(cli, "group and member names are limited to %d bytes", SL_NAME_BYTES_MAX);
     int code = sl_cli_ask(
         cli, "move-vip",
         json_pack("{s:o, s:o}", "group", sl_text_json(group), "to", sl_text_json(to)), NULL);
@@ -118,7 +119,7 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
         return sl_cli_print_json(
             cli, json_pack("{s:o, s:o}", "group", sl_text_json(group), "owner", sl_text_json(to)),
             0);
-    printf("Member '%s' has group '%s'.\n", to, group);
+    printf("Moved group '%s' to '%s'.\n", group, to);
     return SL_CLI_OK;
 }
 
@@ -128,7 +129,7 @@ static int remove_fence(const struct sl_cli *cli)
 {
     struct sl_process_name holder;
     if (sl_address_lock_has_fence(&holder))
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s needs the fence; stop that node first",
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s is using the fence; stop that node first",
                            holder.text);
     const int count = sl_fence_sweep(NULL, 0);
     if (count < 0)
@@ -136,7 +137,7 @@ static int remove_fence(const struct sl_cli *cli)
                            strerror(-count));
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:i}", "interfaces", count), 0);
-    puts(count > 0 ? "The fence is removed." : "This machine has no fence.");
+    puts(count > 0 ? "Removed the fence." : "No fence is installed on this host.");
     return SL_CLI_OK;
 }
 
@@ -162,11 +163,16 @@ static const char *word(size_t number)
 
 const struct sl_cli_command sl_cli_vip = {
     .name = "vip",
-    .arguments = "[move GROUP MEMBER | remove-fence]",
-    .summary = "Shows who owns each group and its address, or moves a group.",
-    .help = "  move           hands a group to another candidate, and waits until it has it\n"
-            "  remove-fence   removes the fence and the addresses that a node, which no\n"
-            "                 longer runs, has left in this machine's kernel\n",
+    .group = SL_CLI_GROUP_FAILOVER,
+    .arguments = "[ACTION]",
+    .summary = "Show failover groups, or move a VIP",
+    .help = "Actions:\n"
+            "  move GROUP MEMBER    Move a group to another candidate and wait for it to take\n"
+            "                       over.\n"
+            "  remove-fence         Remove the fence and VIPs that a stopped daemon left on\n"
+            "                       this host.\n",
+    .examples = "  starling vip\n"
+                "  starling vip move web node2\n",
     .refusal = explain,
     .word = word,
     .run = run,

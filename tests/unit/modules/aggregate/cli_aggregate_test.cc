@@ -28,7 +28,7 @@ TEST_F(CliAggregate, OfAllMembersIsShownWithoutErrors)
 {
     serve();
     ASSERT_EQ(run({"kv", "aggregate", "load", "--wait", "60s"}), 0) << err_;
-    EXPECT_EQ(out_, "5 live members, samples of 5\n"
+    EXPECT_EQ(out_, "5 live members, 5 sampled\n"
                     "  count    4\n"
                     "  sum      50\n"
                     "  mean     12.5\n"
@@ -64,7 +64,7 @@ TEST_F(CliAggregate, WithoutSamplesIsAnError)
     fake_.aggregate = {};
     serve();
     EXPECT_EQ(run({"kv", "aggregate", "load", "--wait", "1ms"}), 1);
-    EXPECT_EQ(err_, "starling kv aggregate: no samples have come\n");
+    EXPECT_EQ(err_, "starling kv aggregate: no samples received\n");
     EXPECT_EQ(run({"kv", "aggregate", "load", "--wait", "1ms", "--zone", "west"}), 1);
     EXPECT_NE(err_.find("does the zone have live members?"), std::string::npos) << err_;
 }
@@ -81,7 +81,7 @@ TEST_F(CliAggregate, OfNoMemberSaysWhetherTheKeyIsNoNumberOrATypo)
     serve();
     EXPECT_EQ(run({"kv", "aggregate", "load"}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("'load' is not a whole number, but '0.75' at me; set whole numbers"),
+    EXPECT_NE(err_.find("'load' has the non-integer value '0.75' on me; store fractions"),
               std::string::npos)
         << err_;
     for (const char *key : {"loads", "depth"}) {
@@ -92,18 +92,18 @@ TEST_F(CliAggregate, OfNoMemberSaysWhetherTheKeyIsNoNumberOrATypo)
             << err_;
     }
     EXPECT_EQ(run({"kv", "aggregate", "elsewhere", "--zone", "west"}), 0) << err_;
-    EXPECT_EQ(out_, "5 live members, samples of 5\n  count    0\n");
+    EXPECT_EQ(out_, "5 live members, 5 sampled\n  count    0\n");
 }
 
 TEST_F(CliAggregate, AWrongRequestIsNamedAndNotSent)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {
-        {{"kv", "aggregate"}, "which key?"},
+        {{"kv", "aggregate"}, "missing key"},
         {{"kv", "aggregate", "a", "b"}, "unexpected argument 'b'"},
         {{"kv", "aggregate", std::string(SL_AGGREGATE_KEY_BYTES_MAX + 1, 'k')},
-         "longer than the 49 bytes"},
-        {{"kv", "aggregate", "a", "--zone", ""}, "is not a valid zone name"},
+         "the limit is 49 bytes"},
+        {{"kv", "aggregate", "a", "--zone", ""}, "invalid zone name"},
         {{"kv", "aggregate", "a", "--wait", "2m"}, "expected a positive duration of up to 1m"},
     };
     for (const auto &[arguments, complaint] : wrong) {

@@ -96,7 +96,7 @@ TEST_F(CliFacts, AFactThatFitsNoFrameIsNotSigned)
     node().status.bytes_max = 500;
     serve();
     EXPECT_NE(decide({"policy", "set", "limit", std::string(400, '1')}), 0);
-    EXPECT_NE(err_.find("longer than a frame"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("does not fit in one packet"), std::string::npos) << err_;
     EXPECT_FALSE(std::ifstream(store_.substr(5)).good());
     EXPECT_EQ(decide({"policy", "set", "limit", std::string(300, '1')}), 0) << err_;
 }
@@ -107,11 +107,12 @@ TEST_F(CliFacts, ADecisionGoesToTheNodesStore)
     fake_.add_member("east", SL_ALIVE);
     serve();
     ASSERT_EQ(decide({"revoke", "east", "--reason", "stolen", "--until", "2h"}), 0) << err_;
-    EXPECT_EQ(out_without_time(),
-              "Member 'east' is revoked (revision NOW of " + store_ +
-                  ").\nIt is the first fact of cluster 'test' in this store. If there were others, "
-                  "see --store, --cluster and --prefix, or write them back with `starling policy "
-                  "restore`.\n");
+    EXPECT_EQ(
+        out_without_time(),
+        "Member 'east' is revoked (revision NOW of " + store_ +
+            ").\n"
+            "This is the first policy record for cluster 'test' in this store. If you expected "
+            "others, check --store, --cluster, and --prefix, or run `starling policy restore`.\n");
     ASSERT_EQ(decide({"policy", "set", "limit", "12"}), 0) << err_;
     EXPECT_EQ(out_without_time(), "'limit' is set (revision NOW of " + store_ + ").\n");
     ASSERT_EQ(decide({"unrevoke", "east", "--json"}), 0) << err_;
@@ -126,8 +127,7 @@ TEST_F(CliFacts, ADecisionNeedsNoNodeIfItIsGivenAll)
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke NOW"}));
     EXPECT_EQ(decide({"revoke", "east", "--store", store_}), 3);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("this needs --store, --cluster and, for https, --ca"), std::string::npos)
-        << err_;
+    EXPECT_NE(err_.find("pass --store, --cluster and, for https, --ca"), std::string::npos) << err_;
 }
 
 TEST_F(CliFacts, ANameThatNoMemberHasIsRevokedAndSaidToBeUnknown)
@@ -136,7 +136,8 @@ TEST_F(CliFacts, ANameThatNoMemberHasIsRevokedAndSaidToBeUnknown)
         fake_.add_member(name, SL_ALIVE);
     serve();
     ASSERT_EQ(decide({"revoke", "East"}), 0) << err_;
-    EXPECT_NE(out_.find("\nBut the node knows no member with this name: did you mean 'east'?\n"),
+    EXPECT_NE(out_.find("\n"
+                        "Warning: no known member has this name; did you mean 'east'?\n"),
               std::string::npos)
         << out_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/East revoke NOW"}));
@@ -156,7 +157,7 @@ TEST_F(CliFacts, ABlankAtTheEndOfANameIsATypingErrorUnlessAMemberHasIt)
     fake_.add_member("east ", SL_ALIVE);
     serve();
     EXPECT_EQ(decide({"revoke", "me "}), 2);
-    EXPECT_NE(err_.find("begins or ends with a blank"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("has a leading or trailing space"), std::string::npos) << err_;
     EXPECT_EQ(decide({"revoke", "east "}), 0) << err_;
 }
 
@@ -167,7 +168,7 @@ TEST_F(CliFacts, TheOnlyReaderOfAFileCannotBeRevokedThere)
     serve();
     EXPECT_EQ(decide({"revoke", "me"}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("name another store with --store"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("use another --store"), std::string::npos) << err_;
     EXPECT_EQ(decide({"unrevoke", "me"}), 0) << err_;
     EXPECT_EQ(decide({"revoke", "me", "--store", other}), 0) << err_;
 }
@@ -176,11 +177,11 @@ TEST_F(CliFacts, ANodeChoosesNoFileToWriteOrToSendAndNoReceiverOfAPassword)
 {
     serve();
     EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
-    EXPECT_NE(err_.find("give --store"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("--store is required"), std::string::npos) << err_;
     EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
     set(node().store.place, "http://127.0.0.1:1");
     EXPECT_EQ(run({"policy", "restore", "--user", "root", "--password-file", key_}), 1);
-    EXPECT_NE(err_.find("give --store"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("--store is required"), std::string::npos) << err_;
     set(node().store.user, "root");
     for (auto *path : {&node().store.password_file, &node().store.certificate, &node().store.key})
         set(*path, "/chosen");
@@ -198,9 +199,8 @@ TEST_F(CliFacts, FilesThatAStoreNeedsAreMissedBeforeItIsAsked)
             words.insert(words.end(), {"--user", "root"});
         EXPECT_EQ(decide(words), 1);
         expect_one_line_of_error();
-        EXPECT_NE(
-            err_.find(missing + ": No such file or directory; name the right file with " + option),
-            std::string::npos)
+        EXPECT_NE(err_.find(missing + ": No such file or directory; check " + option),
+                  std::string::npos)
             << err_;
     }
 }
@@ -260,7 +260,7 @@ TEST_F(CliFacts, WrongWordsAreWrongUsage)
         expect_one_line_of_error();
     }
     EXPECT_EQ(run({"revoke", "east", "--authority", "nowhere"}), 1);
-    EXPECT_NE(err_.find("where it is kept"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("pass the file created by"), std::string::npos) << err_;
     EXPECT_EQ(run({"revoke", "east"}), 2);
     EXPECT_NE(err_.find("--authority"), std::string::npos) << err_;
 }
@@ -442,7 +442,7 @@ TEST_F(CliFacts, RevokedMembersAreNotCountedAsAlive)
     fake_.members[1].revoked = true;
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;
-    EXPECT_NE(out_.find("members      2 alive, 1 revoked; room"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("members      2 alive, 1 revoked; limit"), std::string::npos) << out_;
     ASSERT_EQ(run({"info", "--json"}), 0) << err_;
     Json info = parse(out_);
     EXPECT_EQ(
@@ -453,7 +453,7 @@ TEST_F(CliFacts, RevokedMembersAreNotCountedAsAlive)
 TEST_F(CliFacts, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
 {
     const std::string why = "by the authority (since revision 1798000007: stolen), so all members "
-                            "ignore this node; `starling unrevoke 'me'` takes it back\n";
+                            "ignore this node; run `starling unrevoke 'me'` to reinstate it\n";
     fake_.add_member("me", SL_ALIVE);
     fake_.members[0].revoked = true;
     fake_.revocation = 1798000007;

@@ -50,7 +50,8 @@ TEST_F(CliBfd, EchoPacketsThatDecideAreShownWithTheirTime)
     fake_.bfd[0].echo_us = 20000;
     serve();
     ASSERT_EQ(run({"bfd", "peers"}), 0) << err_;
-    EXPECT_NE(out_.find("none    60.00 ms    2      1  echo   configuration"), std::string::npos)
+    EXPECT_NE(out_.find("none     60.00 ms    2      1  echo      configuration"),
+              std::string::npos)
         << out_;
     ASSERT_EQ(run({"bfd", "--json"}), 0) << err_;
     Json answer = parse(out_);
@@ -118,7 +119,7 @@ TEST_F(CliBfd, ANodeWithoutBfdSaysHowToHaveIt)
     serve();
     EXPECT_EQ(run({"bfd"}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("[bfd]"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("bfd.peers"), std::string::npos) << err_;
     EXPECT_EQ(run({"bfd", "pears"}), 2);
 }
 
