@@ -36,7 +36,9 @@ def links(line):
 def leads_somewhere(page, link):
     name, _, anchor = link.partition("#")
     target = page.parent / name if name else page
-    return target.exists() and (not anchor or target.is_file() and anchor in anchors(target))
+    if target.is_dir():  # the site has no directory listings
+        target /= "README.md"
+    return target.is_file() and (not anchor or anchor in anchors(target))
 
 
 def faults_of(page):
@@ -50,20 +52,14 @@ def faults_of(page):
                 yield number, f"the link {link} leads to no file or heading"
 
 
-def linked_from(page):
-    return {(page.parent / link.partition("#")[0]).resolve() for _, line, _ in split(page) for link in links(line)}
-
-
 def faults(root):
-    docs = sorted(f"docs/{page.name}" for page in root.glob("docs/*.md"))
-    listed = linked_from(root / "README.md")
-    # A page that continues one of the README's pages needs no row of its own.
-    listed = listed.union(*(linked_from(root / name) for name in docs if (root / name).resolve() in listed))
+    docs = sorted(str(page.relative_to(root)) for page in root.glob("docs/**/*.md"))
+    listed = (root / "mkdocs.yml").read_text(encoding="utf-8").split()
     for name in (*TOP_LEVEL_PAGES, *docs):
         for number, text in faults_of(root / name):
             yield f"{name}:{number}: {text}"
-    yield from (f"README.md: no link leads to {name}; add a row to the table of pages"
-                for name in docs if (root / name).resolve() not in listed)
+    yield from (f"mkdocs.yml: {name} is not in the navigation; add it to nav"
+                for name in docs if name.removeprefix("docs/") not in listed)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,11 @@
-# Both need Node.js; page_test.mjs also needs a Chromium, and says so if there is none.
+# All need Node.js. The browser tests also need Chromium, and are skipped without it.
 node = find_program('node', required: false)
 if node.found()
   test('page-logic', node, args: files('logic_test.mjs'), suite: 'scripts')
+  if meson.can_run_host_binaries()
+    test('site', node, args: [files('site_test.mjs'), meson.project_build_root()],
+      depends: [starlingd, starling_cli, starling_web, completion_tables], suite: 'tools', timeout: 300)
+  endif
   if has_live_page
     test('page', node, args: [files('page_test.mjs'), live_page], suite: 'tools', timeout: 120)
   endif

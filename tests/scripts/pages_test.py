@@ -8,14 +8,13 @@ import unittest
 from pathlib import Path
 
 CHECK = Path(__file__).resolve().parents[2] / "scripts/dev/pages.py"
-LINK = "[a task](docs/task.md)\n"
 
 
-def complaint(task="", readme=LINK, more=()):
+def complaint(task="", more=()):
     """What the check says about a project with these two pages; empty if it accepts them."""
     with tempfile.TemporaryDirectory() as folder:
         (Path(folder) / "docs").mkdir()
-        for name, text in (("README.md", readme), ("CHANGELOG.md", ""), ("docs/task.md", task), *more):
+        for name, text in (("README.md", ""), ("mkdocs.yml", "nav:\n  - task.md"), ("CHANGELOG.md", ""), ("docs/task.md", task), *more):
             (Path(folder) / name).write_text(text, encoding="utf-8")
         run = subprocess.run([sys.executable, CHECK, folder], capture_output=True, text=True, check=False)
     assert (run.returncode != 0) == bool(run.stderr), run
@@ -31,20 +30,15 @@ class Pages(unittest.TestCase):
         self.assertEqual(complaint("## Keys, `top`\n[a](#keys-top) [b](../README.md) [c](https://example.org/d)"), "")
 
     def test_refuses_a_link_to_a_missing_file_or_heading(self):
-        for link in ("README.md", "../README.md#keys", "#comment"):
+        for link in ("README.md", "../README.md#keys", "#comment", "../docs/"):
             self.assertIn(f"the link {link} ", complaint(f"```sh\n# comment\n```\n[a]({link})"))
 
     def test_refuses_a_block_without_a_known_mark(self):
         for mark in ("", "bash"):
             self.assertIn("docs/task.md:1: mark the block", complaint(f"```{mark}\ntrue\n```\n"))
 
-    def test_refuses_a_page_that_the_readme_does_not_name(self):
-        self.assertIn("no link leads to docs/task.md", complaint(readme=""))
-
-    def test_a_page_may_be_linked_from_one_that_the_readme_lists(self):
-        more = [("docs/more.md", "[itself](more.md)\n")]
-        self.assertEqual(complaint("[more](more.md)\n", more=more), "")
-        self.assertIn("no link leads to docs/more.md", complaint(more=more))
+    def test_refuses_a_page_that_is_not_in_the_navigation(self):
+        self.assertIn("docs/more.md is not in the navigation", complaint(more=[("docs/more.md", "")]))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,78 @@
+# The documentation site. Build it with scripts/docs.
+site_name: Starling
+site_description: Cluster membership, failure detection, and state dissemination on DPDK
+site_dir: build/html
+strict: true
+# starling-doc installs the site, so it must work without a network, and its links without a web server.
+use_directory_urls: false
+theme:
+  name: material
+  font: false
+  features: [navigation.tabs, navigation.sections, search.highlight]
+extra_css: [site.css]
+hooks: [scripts/site/hooks.py]
+markdown_extensions:
+  - sane_lists
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc: {permalink: true, toc_depth: 3}
+
+# source/PATH is the file PATH, relative to the top of the source tree.
+nav:
+  - Getting started:
+      - Overview: index.md
+      - Quickstart: quickstart.md
+      - Installation: installation.md
+      - Configuration: configuration.md
+  - Concepts:
+      - Cluster membership: membership.md
+      - Failure detection: failure-detection.md
+      - Network partitions and split brain: partitions.md
+      - Security overview: security.md
+      - Multipath networks: multipath.md
+      - Scaling: scaling.md
+      - Performance: performance.md
+  - How-to guides:
+      - Operate:
+          - Routine operations: operations.md
+          - Upgrades: upgrades.md
+          - Monitoring: monitoring.md
+          - Prometheus and the web UI: prometheus.md
+          - Tuning: tuning.md
+          - Kubernetes: kubernetes.md
+      - Secure:
+          - Key rotation: key-rotation.md
+          - Signing and revocation: signing.md
+      - Network:
+          - VIP failover: vip-failover.md
+          - Advanced VIP failover: vip-failover-advanced.md
+          - Migrate from keepalived: from-keepalived.md
+          - BFD and fast probes: bfd.md
+          - Dual-plane networks: dual-plane.md
+          - Dedicated NICs: nics.md
+      - Integrate:
+          - State and events: state-and-events.md
+          - Hooks: hooks.md
+          - Embedding: embedding.md
+          - DPDK l3fwd: l3fwd.md
+          - Migrate from memberlist: from-memberlist.md
+  - Troubleshooting:
+      - Troubleshooting: troubleshooting.md
+      - FAQ: faq.md
+  - Reference:
+      - Options: reference/options.md
+      - Commands: reference/commands.md
+      - Metrics: reference/metrics.md
+      - Events: reference/events.md
+      - Alarms: reference/alarms.md
+      - C API: reference/api.md
+      - Glossary: glossary.md
+      - Changelog: source/CHANGELOG.md
+  - Internals:
+      - Architecture: architecture.md
+      - Security model: source/SECURITY.md
+      - Wire protocol: source/lib/wire/WIRE.md
+      - Control protocol: source/ports/control/PROTOCOL.md
+      - Benchmarks: source/bench/README.md
+      - Simulator: source/bench/sim/README.md
+      - Contributing: source/CONTRIBUTING.md

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Generates the Markdown that replaces each `<!-- generated: NAME -->` line in docs/reference/."""
+import contextlib
+import http.client
+import os
+import re
+import shlex
+import socket
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BUILD = Path(os.environ["STARLING_BUILD"])
+START_TIMEOUT_S = 60
+
+
+def run(program, *arguments):
+    return subprocess.check_output([BUILD / program, *arguments], text=True)
+
+
+def escape(text):
+    """Escapes Markdown syntax outside code spans."""
+    return re.sub(r"(`[^`]*`)|[<*|]", lambda found: found[1] or f"&#{ord(found[0])};", text)
+
+
+def options():
+    """Converts the annotated configuration file, which starlingd prints from its option tables."""
+    section = ""
+    for paragraph in run("starlingd", "--print-config").split("\n\n")[1:]:
+        *description, last = (line.lstrip("# ") for line in paragraph.strip().splitlines())
+        if header := re.fullmatch(r"\[([\w.]+).*\]", last):
+            section = header[1]
+            yield f"## `{last}`"
+            yield escape(" ".join(description))
+        elif option := re.match(r"(\w+) =", last):
+            yield f"### {section}.{option[1]}"
+            yield escape("\n".join(description))
+            yield f"```ini\n{last}\n```"
+        else:
+            raise ValueError(f"cannot parse starlingd --print-config: expected a section or an option, found '{last}'")
+
+
+def commands():
+    overview = run("starling", "--help")
+    yield f"## starling\n\n```text\n{overview}```"
+    for name in sorted(set(re.findall(r"^  ([a-z][a-z-]*) ", overview, re.M)) - {"help", "starling"}):
+        yield f"### starling {name}\n\n```text\n{run('starling', name, '--help')}```"
+    for program in ("starlingd", "starling-web"):
+        yield f"## {program}\n\n```text\n{run(program, '--help')}```"
+
+
+def free_port(kind):
+    with socket.socket(type=kind) as probe:
+        probe.bind(("127.0.0.1", 0))
+        return probe.getsockname()[1]
+
+
+def scrape():
+    """Returns /metrics of a temporary node on loopback, because only the exporter knows the final names and labels."""
+    port = free_port(socket.SOCK_STREAM)
+    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
+        control = f"{directory}/control"
+        daemon = [BUILD / "starlingd", "--config", Path(__file__).with_name("node.conf"), f"--control.socket={control}",
+                  f"--port.udp_port={free_port(socket.SOCK_DGRAM)}"]
+        exporter = [BUILD / "starling-web", "--socket", control, "--listen", f"127.0.0.1:{port}"]
+        environment = {**os.environ, "RUNTIME_DIRECTORY": directory, "STATE_DIRECTORY": directory}
+        processes = []
+        for command in (daemon, exporter):
+            processes.append(stack.enter_context(subprocess.Popen(command, env=environment)))
+            stack.callback(processes[-1].terminate)
+        deadline = time.monotonic() + START_TIMEOUT_S
+        while time.monotonic() < deadline and all(process.poll() is None for process in processes):
+            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=START_TIMEOUT_S)
+            with contextlib.suppress(ConnectionError), contextlib.closing(connection):
+                connection.request("GET", "/metrics")
+                text = connection.getresponse().read().decode()
+                if "starling_vip_owned" in text:  # appears last, once the node has loaded its groups
+                    return text
+            time.sleep(0.1)
+    raise RuntimeError("cannot read the metrics of a node with scripts/site/node.conf: see its log above")
+
+
+def metrics():
+    text = scrape()
+    rows = ["| Metric | Type | Labels | Description |", "|---|---|---|---|"]
+    descriptions = dict(re.findall(r"^# HELP (\w+) (.*)", text, re.M))
+    for name, kind in sorted(re.findall(r"^# TYPE (\w+) (\w+)", text, re.M)):
+        samples = "".join(re.findall(rf"^{name}{{.*", text, re.M))
+        labels = ", ".join(dict.fromkeys(re.findall(r'(\w+)="', samples)))
+        rows.append(f"| `{name}` | {kind} | {labels} | {escape(descriptions[name])} |")
+    yield "\n".join(rows)
+
+
+def roff_to_markdown(line):
+    for sequence, text in ((r"\-", "-"), (r"\(lq", "“"), (r"\(rq", "”"), (r"\&", ""), (r"\(aq", "'")):
+        line = line.replace(sequence, text)
+    if line in (".IP", ".PP"):
+        return ""
+    if font := re.fullmatch(r"\.([BIR]{1,2}) (.*)", line):
+        words = shlex.split(font[2]) if len(font[1]) == 2 else [font[2].strip('"')]
+        return "".join(word if font[1][index % 2] == "R" else f"`{word}`" for index, word in enumerate(words))
+    line = re.sub(r"\\f[BIRP]", "`", line)
+    if re.match(r"\.[A-Za-z]", line) or "\\" in line:
+        raise ValueError(f"unsupported roff syntax in '{line}': add it to scripts/site/reference.py")
+    return line
+
+
+def manual(section):
+    """Converts a section of starling-alarms(7). A unit test keeps its entries identical to the tables in the code."""
+    page = (ROOT / "dataplane/monitor/starling-alarms.7").read_text(encoding="utf-8")
+    body = dict(re.findall(r"^\.SH ([^\n]+)\n(.*?)(?=^\.SH|\Z)", page, re.M | re.S))[section]
+    for index, entry in enumerate(body.split(".TP\n")):
+        lines = [roff_to_markdown(line) for line in entry.splitlines()]
+        if index > 0:
+            name, _, severity = lines.pop(0).partition(" (")
+            yield f"### {name}"
+            if severity:
+                yield f"**Severity:** {severity.rstrip(')')}"
+        yield escape("\n".join(lines))
+
+
+def api():
+    yield '<a class="md-button" href="../api/html/files.html">Open the API reference</a>'
+
+
+def generate(marker):
+    name, *arguments = marker.split(" ", 1)
+    generators = {"options": options, "commands": commands, "metrics": metrics, "manual": manual, "api": api}
+    return "\n\n".join(generators[name](*arguments))
