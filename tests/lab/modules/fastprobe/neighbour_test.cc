@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-/* Fast neighbours of real nodes. `scripts/demo --neighbours` shows how soon a crash is known. */
+/* Fast neighbours of real nodes. `scripts/demo --fast-probe` shows how soon a crash is known. */
 #include "tests/lab/fixture/node.h"
 
 namespace lab
