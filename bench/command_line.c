@@ -10,9 +10,19 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/options/value.h"
 
+#define NS_PER_MS   1000000ull
 #define OPTIONS_MAX 64
 #define FIRST_CODE  256 /* getopt_long() returns this plus an option's index */
+
+static void describe_duration(const struct bench_option *option, FILE *out)
+{
+    char min[32], max[32];
+    sl_quantity_format(min, sizeof(min), option->min * NS_PER_MS, sl_time_units);
+    sl_quantity_format(max, sizeof(max), option->max * NS_PER_MS, sl_time_units);
+    fprintf(out, "a duration from %s to %s", min, max);
+}
 
 static void describe(const struct bench_option *option, FILE *out)
 {
@@ -22,6 +32,9 @@ static void describe(const struct bench_option *option, FILE *out)
         break;
     case BENCH_OPTION_NUMBER:
         fprintf(out, "a number from %u to %u", option->min, option->max);
+        break;
+    case BENCH_OPTION_DURATION:
+        describe_duration(option, out);
         break;
     case BENCH_OPTION_WORD:
         for (uint32_t i = 0; option->words[i] != NULL; i++)
@@ -60,6 +73,15 @@ static bool read_number(const struct bench_option *option, const char *given)
     return value >= option->min && value <= option->max;
 }
 
+static bool read_duration(const struct bench_option *option, const char *given)
+{
+    uint64_t ns;
+    if (!sl_quantity_parse(given, sl_time_units, &ns) || ns % NS_PER_MS != 0)
+        return false;
+    *(uint32_t *)option->value = (uint32_t)(ns / NS_PER_MS);
+    return ns / NS_PER_MS >= option->min && ns / NS_PER_MS <= option->max;
+}
+
 static bool read_word(const struct bench_option *option, const char *given)
 {
     for (uint32_t i = 0; option->words[i] != NULL; i++) {
@@ -80,6 +102,8 @@ static bool read_value(const struct bench_option *option, const char *given)
     case BENCH_OPTION_NUMBER:
     case BENCH_OPTION_U64:
         return read_number(option, given);
+    case BENCH_OPTION_DURATION:
+        return read_duration(option, given);
     case BENCH_OPTION_WORD:
         return read_word(option, given);
     case BENCH_OPTION_TEXT:
@@ -94,7 +118,8 @@ static _Noreturn void print_help(const struct bench_option *options, const char 
     puts(usage);
     for (; options->name != NULL; options++) {
         printf("  --%-16s %s", options->name, options->help);
-        if (options->kind == BENCH_OPTION_NUMBER || options->kind == BENCH_OPTION_WORD) {
+        if (options->kind == BENCH_OPTION_NUMBER || options->kind == BENCH_OPTION_DURATION ||
+            options->kind == BENCH_OPTION_WORD) {
             printf(" (");
             describe(options, stdout);
             putchar(')');
@@ -108,12 +133,20 @@ int bench_options_read(int argc, char **argv, const struct bench_option *options
                        int max_operands)
 {
     struct option table[OPTIONS_MAX + 2] = {{"help", no_argument, NULL, 'h'}};
+    int config_code = 0;
     for (int i = 0; options[i].name != NULL; i++) {
         const int has_arg = options[i].kind == BENCH_OPTION_FLAG ? no_argument : required_argument;
         SL_ASSERT(i < OPTIONS_MAX);
         table[i + 1] = (struct option){options[i].name, has_arg, NULL, FIRST_CODE + i};
+        if (strcmp(options[i].name, "config") == 0)
+            config_code = FIRST_CODE + i;
     }
-    for (int code; (code = getopt_long(argc, argv, ":h", table, NULL)) != -1;) {
+    const char *letters = config_code != 0 ? ":hc:" : ":h";
+    for (int code; (code = getopt_long(argc, argv, letters, table, NULL)) != -1;) {
+        if (code == 'c')
+            code = config_code;
+        if (code == ':' && optopt == 'c')
+            optopt = config_code;
         if (code == 'h')
             print_help(options, usage);
         if (code < FIRST_CODE && optopt >= FIRST_CODE) /* a missing or unexpected value */

@@ -5,11 +5,12 @@
 #include <stdint.h>
 
 enum bench_option_kind {
-    BENCH_OPTION_FLAG,   /* bool; takes no value */
-    BENCH_OPTION_NUMBER, /* uint32_t, min..max */
-    BENCH_OPTION_WORD,   /* uint32_t: index into `words` */
-    BENCH_OPTION_TEXT,   /* const char * into argv */
-    BENCH_OPTION_U64,    /* struct bench_u64 */
+    BENCH_OPTION_FLAG,     /* bool; takes no value */
+    BENCH_OPTION_NUMBER,   /* uint32_t, min..max */
+    BENCH_OPTION_DURATION, /* uint32_t milliseconds, min..max; written with a unit */
+    BENCH_OPTION_WORD,     /* uint32_t: index into `words` */
+    BENCH_OPTION_TEXT,     /* const char * into argv */
+    BENCH_OPTION_U64,      /* struct bench_u64 */
 };
 
 /** A number for which every value is valid, such as a seed. */

@@ -47,7 +47,7 @@ static const struct bench_option known[] = {
     {"records", BENCH_OPTION_NUMBER, &options.records, 0, 24, NULL, "known records in each PING"},
     {"clear", BENCH_OPTION_FLAG, &options.clear, 0, 0, NULL,
      "Starling and memberlist do not encrypt; by default they use AES-128-GCM"},
-    {"trial-ms", BENCH_OPTION_NUMBER, &options.trial_ms, 20, 60000, NULL, "a trial's time"},
+    {"trial-time", BENCH_OPTION_DURATION, &options.trial_ms, 20, 60000, NULL, "a trial's time"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL,
      "trials of each responder"},
     {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "one JSON object"},

@@ -439,7 +439,7 @@ static const struct bench_option options[] = {
      "racks among which the members are divided"},
     {"tag-bytes", BENCH_OPTION_NUMBER, &tag_bytes, 0, 128, NULL,
      "each member has a tag with a value of this length"},
-    {"rtt-ms", BENCH_OPTION_NUMBER, &rtt_ms, 0, 300, NULL, "delay of each frame to the node"},
+    {"rtt", BENCH_OPTION_DURATION, &rtt_ms, 0, 300, NULL, "delay of each frame to the node"},
     {"udp-port", BENCH_OPTION_NUMBER, &udp_port, 0, UINT16_MAX, NULL,
      "the members' port; default: any free one"},
     {0},

@@ -35,7 +35,7 @@
 #define DELAY_TICKS 4u /* a frame takes this long, and up to two ticks more */
 #define COLD_BYTES  40ull
 
-static uint32_t member_count = 130000, engine_count, crash_count = 1, seconds = 60, seed = 1;
+static uint32_t member_count = 130000, engine_count, crash_count = 1, duration_ms = 60000, seed = 1;
 static bool times_steps;
 
 static const struct bench_option options[] = {
@@ -45,7 +45,8 @@ static const struct bench_option options[] = {
      "engines that stand for all members; default: one for each"},
     {"crash", BENCH_OPTION_NUMBER, &crash_count, 0, BENCH_MEMBERS_MAX, NULL,
      "members that crash at once; default 1"},
-    {"seconds", BENCH_OPTION_NUMBER, &seconds, 1, 3600, NULL, "longest simulated time; default 60"},
+    {"duration", BENCH_OPTION_DURATION, &duration_ms, 1000, 3600000, NULL,
+     "longest simulated time; default 60s"},
     {"seed", BENCH_OPTION_NUMBER, &seed, 1, UINT32_MAX, NULL,
      "start of the random numbers; default 1"},
     {"time-steps", BENCH_OPTION_FLAG, &times_steps, 0, 0, NULL,
@@ -259,7 +260,7 @@ static void step(const struct sl_input *input)
     }
     const uint32_t wake_tick =
         tick + (uint32_t)((s.next_deadline_ns - now_ns() + TICK_NS - 1) / TICK_NS);
-    if (wake_tick != node->wake_tick && wake_tick < seconds * TICKS_PER_S)
+    if (wake_tick != node->wake_tick && wake_tick < (uint64_t)duration_ms * TICKS_PER_S / 1000)
         schedule(wake_tick, (uint32_t)(node - nodes), 0);
     node->wake_tick = wake_tick;
 }
@@ -402,7 +403,8 @@ static bool play(void)
     static const uint32_t percents[] = {50, 90, 99};
     const uint64_t pairs = (uint64_t)crash_count * survivors;
     uint32_t reached = 0;
-    for (; tick < seconds * TICKS_PER_S && reached < SL_COUNT_OF(percents); tick++) {
+    for (; tick < (uint64_t)duration_ms * TICKS_PER_S / 1000 && reached < SL_COUNT_OF(percents);
+         tick++) {
         play_tick();
         if (pairs > 0 && seen.known * 100 >= pairs * percents[reached])
             printf("%u %% of all deaths known: %.2f s\n", percents[reached++], since_crash_s());
@@ -434,12 +436,13 @@ int main(int argc, char **argv)
     prng.state = seed;
     nodes = pieces_map(engine_count * sizeof(*nodes));
     knowers = pieces_map(member_count * sizeof(*knowers));
-    calendar = pieces_map((seconds + 1) * TICKS_PER_S * sizeof(*calendar));
+    calendar = pieces_map((duration_ms / 1000 + 2) * TICKS_PER_S * sizeof(*calendar));
     make_members();
     configure(is_whole);
     create_all(is_whole);
     form();
     if (!play())
-        errx(1, "fewer than 99 %% of the deaths are known after %u s; raise --seconds", seconds);
+        errx(1, "fewer than 99 %% of the deaths are known after %u ms; raise --duration",
+             duration_ms);
     return seen.false_deaths > 0;
 }

@@ -35,7 +35,8 @@ inline Outcome bench(const std::string &arguments)
     return shell(std::string(SL_BENCH_PROGRAM) + " " + arguments);
 }
 
-inline const std::string QUICK = " --no-huge --members 1000 --in-flight 64 --trial-ms 20 --json ";
+inline const std::string QUICK =
+    " --no-huge --members 1000 --in-flight 64 --trial-time 20ms --json ";
 
 inline bool has(const Outcome &run, const std::string &text)
 {

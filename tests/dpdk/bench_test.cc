@@ -42,7 +42,7 @@ TEST(Bench, AReportThatCannotBeWrittenIsExitCode1)
 {
     for (const char *what : {"--version", "packet --help",
                              "packet --repetitions 1 --case ping-ack --no-huge "
-                             "--members 1000 --in-flight 64 --trial-ms 20"}) {
+                             "--members 1000 --in-flight 64 --trial-time 20ms"}) {
         Outcome run = bench(std::string(what) + " 2>&1 >/dev/full #");
         EXPECT_EQ(run.code, 1) << what << run.output;
         EXPECT_TRUE(has(run, "standard output is incomplete")) << run.output;
@@ -53,7 +53,7 @@ TEST(Bench, AReportThatCannotBeWrittenIsExitCode1)
 TEST(Bench, PingsToALargeTableAreAnswered)
 {
     Outcome run = bench("packet --repetitions 1 --no-huge --members 100000 --in-flight 64 "
-                        "--trial-ms 20 --json");
+                        "--trial-time 20ms --json");
     EXPECT_EQ(run.code, 0) << run.output;
     EXPECT_TRUE(has(run, "\"drops\":0,")) << run.output;
 }
@@ -179,7 +179,8 @@ TEST(Bench, UnknownOptionIsRejectedWithPointerToHelp)
 
 TEST(Bench, ComparesWithTheFloorAndAKernelSocketInOneRun)
 {
-    Outcome run = bench("compare --no-huge --members 1000 --trial-ms 20 --repetitions 1 --json");
+    Outcome run =
+        bench("compare --no-huge --members 1000 --trial-time 20ms --repetitions 1 --json");
     EXPECT_EQ(run.code, 0) << run.output;
     EXPECT_TRUE(has(run, "{\"system\":\"kernel_udp\",\"acks_per_s\":")) << run.output;
     EXPECT_TRUE(has(run, "\"sealed\":true")) << run.output;

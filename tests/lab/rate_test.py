@@ -23,7 +23,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
 NODE = "10.77.0.1"
 # Few PINGs, so that none is lost if a process has to wait for a CPU.
-SLOW = ("--members", 100, "--pps", 200, "--trial-ms", 500, "--repetitions", 1)
+SLOW = ("--members", 100, "--pps", 200, "--trial-time", "500ms", "--repetitions", 1)
 
 
 def read_log(path):
@@ -149,7 +149,7 @@ class Rate(unittest.TestCase):
     def test_two_queues_reach_two_workers_in_parts_that_are_sealed_ahead(self):
         self.start(port=f"device = memif:{self.path}/memif,role=server\naddress = {NODE}/24",
                    more="[workers]\ncount = 1\n[protocol]\nbandwidth_limit = none")
-        result = self.generate("--members", 1000, "--queues", 2, "--ahead", 65536, "--trial-ms", 500, "--repetitions", 1,
+        result = self.generate("--members", 1000, "--queues", 2, "--ahead", 65536, "--trial-time", "500ms", "--repetitions", 1,
                                port=f"memif:{self.path}/memif")
         self.assert_answered(result)
         self.assertEqual(sorted(self.statuses()), ["alive"] + 999 * ["left"])
@@ -163,12 +163,12 @@ class Rate(unittest.TestCase):
         self.assertEqual(self.generate(*SLOW, port=f"{port},secret=hush")["port"], port)
 
     def test_the_cap_is_named_only_if_it_limits(self):
-        options = ("--members", 100, "--records", 0, "--trial-ms", 300, "--repetitions", 1)
+        options = ("--members", 100, "--records", 0, "--trial-time", "300ms", "--repetitions", 1)
         # A busy machine does not reach the default cap of a node's first minute.
         self.start(more="[protocol]\njoin_bandwidth_limit = 250000")
         self.assertTrue(self.generate(*options)["capped"])
         self.assertIn("protocol.bandwidth_limit = none", self.said)
-        self.assertTrue(self.generate(*options, "--pps", 50, "--trial-ms", 40, "--search")["capped"])
+        self.assertTrue(self.generate(*options, "--pps", 50, "--trial-time", "40ms", "--search")["capped"])
         self.doCleanups()
         self.setUp()
         self.start(more="[protocol]\nbandwidth_limit = none")
@@ -223,12 +223,12 @@ class Rate(unittest.TestCase):
         answer_bytes = 138
         run("tc", "qdisc", "add", "dev", "eth1", "root", "tbf", "rate", 1000 * answer_bytes * 8, "burst", 1400, "limit", 100000)
         self.addCleanup(run, "tc", "qdisc", "del", "dev", "eth1", "root")
-        result = self.generate("--members", 100, "--records", 0, "--ahead", 65536, "--window", 128, "--trial-ms", 200)
+        result = self.generate("--members", 100, "--records", 0, "--ahead", 65536, "--window", 128, "--trial-time", "200ms")
         self.assertLess(result["answered_max"], 1100)
 
     def test_a_log_has_an_interval_for_each_second_of_each_trial(self):
         self.start(more="[protocol]\nbandwidth_limit = none")
-        result = self.generate(*SLOW, "--trial-ms", 1200, "--repetitions", 2, "--hdr", self.path / "far.hlog")
+        result = self.generate(*SLOW, "--trial-time", "1200ms", "--repetitions", 2, "--hdr", self.path / "far.hlog")
         intervals = read_log(self.path / "far.hlog")["NO TAG"]["intervals"]
         self.assertEqual(len({interval["start_ms"] for interval in intervals}), 4)
         self.assertEqual(sum(interval["count"] for interval in intervals), result["answered"])
@@ -259,7 +259,7 @@ class Rate(unittest.TestCase):
 
     def test_a_search_goes_beyond_the_rate_that_it_starts_from(self):
         self.start(more="[protocol]\nbandwidth_limit = none")
-        result = self.generate(*SLOW, "--search", "--trial-ms", 100, "--records", 0)
+        result = self.generate(*SLOW, "--search", "--trial-time", "100ms", "--records", 0)
         self.assertGreater(result["search"]["pdr_pps"], 2 * 200)
 
     def test_a_table_that_is_too_small_is_named_and_has_no_live_invented_member(self):
@@ -290,7 +290,7 @@ class Rate(unittest.TestCase):
 
     def test_hdrhistogram_reads_the_latency_that_node_and_generator_show(self):
         self.start(more="[protocol]\nbandwidth_limit = none")
-        result = self.generate("--members", 100, "--trial-ms", 200, "--repetitions", 1, "--hdr", self.path / "far.hlog")
+        result = self.generate("--members", 100, "--trial-time", "200ms", "--repetitions", 1, "--hdr", self.path / "far.hlog")
         far = read_log(self.path / "far.hlog")["NO TAG"]
         self.assertEqual(far["count"], result["answered"])
         for name, ns in result["latency_ns"].items():

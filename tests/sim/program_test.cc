@@ -143,8 +143,10 @@ TEST_F(Program, WrongUsageIsNamedInOneLine)
         {"plot", "no scenario file"},
         {"plot " + path + " --json", "--json"},
         {"plot " + path + " --out", "--out"},
-        {"swarm", "--seconds S or --seeds N"},
-        {"swarm --seconds 1 --seeds 2", "--seconds S or --seeds N"},
+        {"swarm --duration 5", "a duration from 1s to 1000h"},
+        {"swarm --duration 999ms", "a duration from 1s to 1000h"},
+        {"swarm", "--duration TIME or --seeds N"},
+        {"swarm --duration 1s --seeds 2", "--duration TIME or --seeds N"},
         {"swarm --secs 3", "--secs"},
         {"swarm --seeds 1 --out /nonexistent", "--out /nonexistent"},
     };
@@ -255,7 +257,7 @@ TEST_F(Program, AnInterruptedSwarmEndsWithItsSummary)
         dup2(ends[1], STDOUT_FILENO);
         dup2(ends[1], STDERR_FILENO);
         close(ends[0]);
-        execl(SL_SIM_PROGRAM, "starling-sim", "swarm", "--seconds", "3600", "--out",
+        execl(SL_SIM_PROGRAM, "starling-sim", "swarm", "--duration", "1h", "--out",
               testing::TempDir().c_str(), nullptr);
         _exit(127);
     }

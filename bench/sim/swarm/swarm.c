@@ -438,7 +438,8 @@ static void report_json(struct sim_swarm *s, FILE *out)
 /* ---- the command ---- */
 
 static const char usage[] =
-    "usage: starling-sim swarm --seconds S | --seeds N [--seed N] [--liar KIND | --operations]\n"
+    "usage: starling-sim swarm --duration TIME | --seeds N [--seed N] [--liar KIND | "
+    "--operations]\n"
     "                          [--out DIR] [--json]\n"
     "\n"
     "  Draws a scenario from each seed: a cluster, its faults, and an end at which everything "
@@ -459,7 +460,7 @@ static const char usage[] =
 #define SHRINK_MS 60000
 
 struct request {
-    uint32_t seconds, seeds;
+    uint32_t duration_ms, seeds;
     struct bench_u64 seed;
     const char *out_dir;
     enum sim_draft_liar liar;
@@ -481,7 +482,7 @@ static void parse(int argc, char **argv, struct request *r)
     static const char *const liars[] = {"none", "signed", "key", "silent", NULL};
     uint32_t liar = SIM_LIAR_NONE;
     const struct bench_option options[] = {
-        {"seconds", BENCH_OPTION_NUMBER, &r->seconds, 1, UINT32_MAX,
+        {"duration", BENCH_OPTION_DURATION, &r->duration_ms, 1000, 1000 * 3600000u,
          .help = "real time in which to start seeds"},
         {"seeds", BENCH_OPTION_NUMBER, &r->seeds, 1, UINT32_MAX, .help = "seeds to run"},
         {"seed", BENCH_OPTION_U64, &r->seed, .help = "the first seed (default: 1)"},
@@ -497,8 +498,8 @@ static void parse(int argc, char **argv, struct request *r)
     r->liar = (enum sim_draft_liar)liar;
     if (r->only_operations && r->liar != SIM_LIAR_NONE)
         errx(2, "--operations and --liar cannot be combined");
-    if ((r->seconds == 0) == (r->seeds == 0))
-        errx(2, "expected either --seconds S or --seeds N");
+    if ((r->duration_ms == 0) == (r->seeds == 0))
+        errx(2, "expected either --duration TIME or --seeds N");
 }
 
 static void write_case(const struct sim_draft *draft, const struct sim_verdict *v, const char *file)
@@ -627,7 +628,7 @@ int sim_swarm_main(int argc, char **argv, const char *program)
     bool watched = isatty(STDERR_FILENO) != 0;
     uint64_t began_ms = sim_wall_ms();
     while (!stopped && !ferror(stdout) && (r.seeds == 0 || swarm.seeds < r.seeds) &&
-           (r.seconds == 0 || sim_wall_ms() - began_ms < r.seconds * 1000ull)) {
+           (r.duration_ms == 0 || sim_wall_ms() - began_ms < r.duration_ms)) {
         try_seed(&swarm, &r, r.seed.value + swarm.seeds);
         if (watched)
             fprintf(stderr, "\r%" PRIu64 " seeds, %" PRIu64 " failed \r", swarm.seeds,
