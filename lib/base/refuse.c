@@ -8,7 +8,8 @@ int sl_refuse(int error, char *why, size_t why_bytes, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(why, why_bytes, format, arguments);
+    if (why != NULL) /* optional in the public API */
+        vsnprintf(why, why_bytes, format, arguments);
     va_end(arguments);
     return -error;
 }
