@@ -45,8 +45,8 @@ def options():
 def commands():
     overview = run("starling", "--help")
     yield f"## starling\n\n```text\n{overview}```"
-    for name in sorted(set(re.findall(r"^  ([a-z][a-z-]*) ", overview, re.M)) - {"help", "starling"}):
-        yield f"### starling {name}\n\n```text\n{run('starling', name, '--help')}```"
+    for name in re.findall(r"^  (?!starling )([a-z][a-z-]*(?: [a-z-]+)?)  ", overview, re.M):
+        yield f"### starling {name}\n\n```text\n{run('starling', *name.split(), '--help')}```"
     for program in ("starlingd", "starling-web"):
         yield f"## {program}\n\n```text\n{run(program, '--help')}```"
 

@@ -91,7 +91,7 @@ for (const [page, source, pattern, prefix] of [
   ["alarms", "ports/monitor/alarms.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
   ["events", "lib/api/event_types.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
   ["metrics", "ports/web/metrics.c", /"(starling_\w+)/g, "<code>"],
-  ["commands", `${SITE}/../dataplane/config/completion/tables.sh`, /'([\w-]+)'\) echo/g, 'id="starling-'],
+  ["commands", `${SITE}/../dataplane/config/completion/tables.sh`, /'([\w -]+)'\) echo/g, '">starling '],
   ["options", "scripts/dist/starlingd.conf.example", /^#? ?(\w+) =/gm, "."],
 ]) {
   test(`the ${page} reference lists every name in ${basename(source)}`, () => {

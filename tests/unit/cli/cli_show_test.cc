@@ -73,7 +73,7 @@ TEST_F(Cli, StatsAreRatesBetweenTwoReads)
     EXPECT_NEAR(json_real_value(json_object_get(worker, "load")), 0.02, 1e-9)
         << "expected the busy time, not the share of nonempty polls";
     json_t *deaths = json_object_get(stats.get(), "deaths");
-    EXPECT_EQ(json_integer_value(json_object_get(deaths, "refuted")), 2);
+    EXPECT_EQ(json_integer_value(json_object_get(deaths, "false_positives")), 2);
 }
 
 TEST_F(Cli, StatsTextShowsOnlyDropsThatHappened)
