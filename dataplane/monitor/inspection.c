@@ -113,7 +113,7 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
     struct sl_identity identity = sl_cold_identity(item->cold);
     sl_census_describe(engine, item, m);
     version_fill(m, &identity);
-    m->tags_are_cut =
+    m->tags_truncated =
         !sl_tags_read(sl_engine_soft(engine), m->id, sl_clock_now(&n->runtime->clock), m->tags);
     if (identity.zone_bytes > 0)
         copy_text(m->zone, sizeof(m->zone), identity.zone, identity.zone_bytes);

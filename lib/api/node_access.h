@@ -33,10 +33,10 @@
 
 /* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new flag is
  * set in dataplane/monitor/inspection.c. All programs that show members then show it. */
-#define SL_MEMBER_FLAGS(X)                                              \
-    X(up, "traffic may go to it; if not, its status says why")          \
-    X(tags_are_cut, "it has more tags: STATE has them all, under tag/") \
-    X(self, "the node that answers")                                    \
+#define SL_MEMBER_FLAGS(X)                                                \
+    X(up, "traffic may go to it; if not, its status says why")            \
+    X(tags_truncated, "it has more tags: STATE has them all, under tag/") \
+    X(self, "the node that answers")                                      \
     X(indirect, "it lives, but only other members reach it from the node that answers")
 
 #define SL_MEMBER_FLAG_FIELD(name, help) uint8_t name;

@@ -63,7 +63,7 @@ static int print_names(const struct sl_member_list *members)
 /* Writes a member's tags into one line, as in the configuration. */
 static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
 {
-    snprintf(out, JOINED_BYTES, "%s%s", m->tags, m->tags_are_cut ? "\n..." : "");
+    snprintf(out, JOINED_BYTES, "%s%s", m->tags, m->tags_truncated ? "\n..." : "");
     for (char *end = out; (end = strchr(end, '\n')) != NULL;)
         *end = ',';
 }

@@ -171,7 +171,7 @@ static int show(struct sl_cli *cli)
     if (code != SL_CLI_OK)
         return code;
     code = print(cli, info.self.tags);
-    if (info.self.tags_are_cut)
+    if (info.self.tags_truncated)
         fprintf(stderr,
                 "starling tags: output truncated; run `starling kv list --prefix %s` to list all "
                 "tags\n",

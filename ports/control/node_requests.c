@@ -232,7 +232,7 @@ static bool has_tag(const struct sl_node_access *node, const struct sl_member_in
         if (strncmp(line, wanted, key_bytes) == 0 && line[key_bytes] == '=')
             return fnmatch(pattern, line + key_bytes + 1, 0) == 0;
     }
-    if (!m->tags_are_cut || key_bytes > SL_TAG_KEY_BYTES_MAX)
+    if (!m->tags_truncated || key_bytes > SL_TAG_KEY_BYTES_MAX)
         return false;
     struct sl_soft_item item = {0};
     snprintf(key, sizeof(key), SL_TAG_PREFIX "%.*s", (int)key_bytes, wanted);
@@ -289,9 +289,9 @@ static int begin_members(struct sl_call *call, const struct filter *filter)
 /* Whether all that a row leaves out has its usual value. */
 static bool fits_row(const struct sl_member_info *m)
 {
-    return m->status == SL_STATUS_ALIVE && m->up && !m->self && !m->indirect && !m->tags_are_cut &&
-           m->refused == 0 && m->second.port == 0 && m->paths[0] == SL_PATH_NONE &&
-           (m->v4.port == 0 || m->v6.port == 0);
+    return m->status == SL_STATUS_ALIVE && m->up && !m->self && !m->indirect &&
+           !m->tags_truncated && m->refused == 0 && m->second.port == 0 &&
+           m->paths[0] == SL_PATH_NONE && (m->v4.port == 0 || m->v6.port == 0);
 }
 
 /* Sends an item with one field. Plain ASCII is written directly, because jansson would take twice

@@ -172,7 +172,7 @@ TEST_F(Cli, MembersAreFoundByTagsThatTheirListHasNoRoomFor)
 {
     for (const char *name : {"a", "b", "c", "d"}) {
         fake_.add_member(name, SL_ALIVE, FakeSoft::owner_id(name));
-        fake_.members.back().tags_are_cut = strcmp(name, "d") != 0;
+        fake_.members.back().tags_truncated = strcmp(name, "d") != 0;
         snprintf(fake_.members.back().tags, SL_TAGS_BYTES_MAX, "note=long");
     }
     fake_.soft.change(FakeSoft::item("a", "tag/role", "cache"));
@@ -220,7 +220,7 @@ TEST_F(Cli, TagsAndAccusersAreColumnsWhereTheyAreWanted)
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("victim", SL_SUSPECT);
     snprintf(fake_.members[1].tags, SL_TAGS_BYTES_MAX, "role=edge\nrack=12");
-    fake_.members[1].tags_are_cut = true;
+    fake_.members[1].tags_truncated = true;
     fake_.members[1].accuser_id = 0x1000;
     snprintf(fake_.members[1].accuser, SL_NAME_BYTES_MAX, "me");
     serve();

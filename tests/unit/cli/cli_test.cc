@@ -77,7 +77,7 @@ TEST_F(Cli, TagsAreShownLineByLine)
     EXPECT_EQ(text_of(json_object_get(tags.get(), "tags"), "rack"), "\0337");
     EXPECT_EQ(err_, "");
     server_.reset();
-    fake_.members[0].tags_are_cut = true;
+    fake_.members[0].tags_truncated = true;
     serve();
     ASSERT_EQ(run({"tags"}), 0);
     EXPECT_EQ(
