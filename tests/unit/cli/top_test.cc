@@ -256,7 +256,7 @@ TEST_F(Figures, LatencyIsTheUsualOneAndThatOfNearlyAll)
     add(node_->after, "probe_rtt_ns.p99", "", 3000000);
     add(node_->after, "convergence_lag_ns.p50", "", 40000000);
     add(node_->after, "convergence_lag_ns.p99", "", 2 * SECOND);
-    EXPECT_EQ(line("latency"), "answers 200.00 us (p99 3.00 ms); news 40.00 ms (p99 2.00 s)");
+    EXPECT_EQ(line("latency"), "RTT 200.00 us (p99 3.00 ms); convergence 40.00 ms (p99 2.00 s)");
 }
 
 TEST_F(Figures, MomentsOfTheLastDayAreTimesAndOthersAreDates)
