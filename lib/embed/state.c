@@ -124,7 +124,8 @@ unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
     const struct sl_engine *engine = sl_node_engine(node);
     struct name_list list = {.names = keys, .capacity = keys != NULL ? count : 0};
     if (engine != NULL && member_id != 0)
-        sl_soft_for_each(sl_engine_soft(engine), member_id, sl_node_now_ns(node), add_name, &list);
+        sl_soft_for_each(sl_engine_soft(engine), member_id, SL_SOFT_ALL_KEYS, sl_node_now_ns(node),
+                         add_name, &list);
     return list.total;
 }
 

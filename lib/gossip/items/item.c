@@ -81,6 +81,8 @@ static enum sl_owned_result add(struct sl_engine *e, struct sl_owned *o, struct 
         sl_owned_fill(sl_cold_at(&o->store.pool, place.cold), r, e->now_ns);
     sl_store_add(&o->store, &place, r->id, word_here(o, at->owner_slot, r->word));
     add_to_owner(o, &o->owners[at->owner_slot], place.slot);
+    if (o->config.is_tag != NULL && o->config.is_tag(r->text, r->key_bytes))
+        __atomic_store_n(&o->owners[at->owner_slot].tags_from, place.slot + 1, __ATOMIC_RELEASE);
     at->slot = place.slot;
     return SL_OWNED_TAKEN;
 }

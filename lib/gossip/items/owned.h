@@ -94,6 +94,8 @@ struct sl_owned_config {
     /* Is the item of this key sent before others, and taken even if there is no room for others?
      * NULL: none is. */
     bool (*is_urgent)(const char *key, uint32_t key_bytes);
+    /* Return whether the key is a tag; see sl_owner.tags_from. May be NULL. */
+    bool (*is_tag)(const char *key, uint32_t key_bytes);
     /* Return whether the key is accepted from a member with an expired certificate. May be NULL. */
     bool (*ignores_cert_expiry)(const char *key, uint32_t key_bytes);
     const struct sl_owned_shared *shared; /* NULL: this node has cold records of its own */
@@ -111,6 +113,9 @@ struct sl_owner {
     bool is_recalled;     /* it is gone, and its last changes are to be named once more */
     uint16_t second, changes; /* rumours about its items in that second */
     uint32_t latest;          /* sl_owned_moment() of its latest change */
+    /* Slot + 1 of the item at which a search for tags starts, or 0. The list is ordered newest
+     * first, so this skips all keys that were added after the last tag. Any thread reads it. */
+    uint32_t tags_from;
 };
 
 /* Progress of the search for dead members, whose items must make room. */

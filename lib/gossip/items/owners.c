@@ -55,6 +55,7 @@ static void part(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot)
     __atomic_store_n(&o->next_of_owner[owner->last - 1], o->forgotten, __ATOMIC_RELAXED);
     o->forgotten = owner->first;
     __atomic_store_n(&owner->first, 0, __ATOMIC_RELAXED);
+    __atomic_store_n(&owner->tags_from, 0, __ATOMIC_RELAXED);
     owner->last = owner->item_count = owner->live_count = owner->bytes = owner->digest = 0;
     if (o->walk.owner_slot == owner_slot)
         o->walk.owner_slot = SL_SLOT_NONE;
@@ -145,6 +146,8 @@ static void unlink_next(struct sl_owned *o, struct sl_owner *owner, uint32_t pre
 {
     uint32_t *link = previous == 0 ? &owner->first : &o->next_of_owner[previous - 1];
     __atomic_store_n(link, o->next_of_owner[slot], __ATOMIC_RELEASE);
+    if (owner->tags_from == slot + 1)
+        __atomic_store_n(&owner->tags_from, o->next_of_owner[slot], __ATOMIC_RELEASE);
     if (owner->last == slot + 1)
         owner->last = previous;
     if (o->floor.next == slot + 1) /* the raising of a floor walks the same list */

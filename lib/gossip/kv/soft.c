@@ -63,13 +63,18 @@ static void report_value(struct sl_engine *e, const struct sl_owned_cold *cold)
     e->host.event(e->host.context, &event);
 }
 
+static bool is_tag_key(const char *key, uint32_t key_bytes)
+{
+    return sl_soft_is_under(key, key_bytes, SL_TAG_PREFIX);
+}
+
 /* The sl_owned_changed_fn of soft state. */
 static void soft_changed(struct sl_engine *e, struct sl_owned *o,
                          const struct sl_owned_change *change)
 {
     (void)o;
     const struct sl_owned_cold *cold = change->cold;
-    const bool is_tag = sl_soft_is_under(cold->text, cold->key_bytes, SL_TAG_PREFIX);
+    const bool is_tag = is_tag_key(cold->text, cold->key_bytes);
     if (sl_service_is_key(cold->text, cold->key_bytes))
         sl_service_note(e, change);
     if (is_tag) {
@@ -152,6 +157,7 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .changed = soft_changed,
         .digest_of = sl_pending_digest,
         .keeps_limits = keeps_limits,
+        .is_tag = is_tag_key,
         .is_urgent = is_urgent, /* else users' endless writes could crowd such keys out */
         /* All nodes drain without the heartbeats of the member that reads the authority's store. */
         .ignores_cert_expiry = is_heartbeat,
@@ -360,7 +366,8 @@ static uint32_t list_of_owner(const struct sl_soft *soft, const struct sl_soft_q
     return copied;
 }
 
-void sl_soft_for_each(const struct sl_soft *soft, uint64_t owner_id, uint64_t now_ns,
+void sl_soft_for_each(const struct sl_soft *soft, uint64_t owner_id, enum sl_soft_scope scope,
+                      uint64_t now_ns,
                       void (*visit)(void *context, const struct sl_soft_item *item), void *context)
 {
     const struct sl_owned *o = owned_of(soft);
@@ -368,7 +375,9 @@ void sl_soft_for_each(const struct sl_soft *soft, uint64_t owner_id, uint64_t no
     struct sl_soft_item item;
     if (slot == SL_SLOT_NONE)
         return;
-    uint32_t next = __atomic_load_n(&o->owners[slot].first, __ATOMIC_ACQUIRE);
+    const struct sl_owner *owner = &o->owners[slot];
+    uint32_t next = __atomic_load_n(scope == SL_SOFT_TAGS ? &owner->tags_from : &owner->first,
+                                    __ATOMIC_ACQUIRE);
     for (; next != 0; next = __atomic_load_n(&o->next_of_owner[next - 1], __ATOMIC_ACQUIRE)) {
         if (sl_soft_get_by_id(soft, sl_store_slot_id(&o->store, next - 1), now_ns, &item) &&
             item.owner_id == owner_id)

@@ -23,12 +23,18 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
 /* sl_soft_set() for any key, also those that users cannot set. */
 int sl_soft_write(struct sl_engine *e, uint64_t now_ns, const struct sl_soft_write *write);
 
+enum sl_soft_scope {
+    SL_SOFT_ALL_KEYS,
+    SL_SOFT_TAGS, /* all tags, and any other keys that were added before the newest tag */
+};
+
 /**
  * Visit each live item of one member, in a single pass and in no particular order. sl_soft_list()
  * instead scans all of the member's items for every page. `soft` may be NULL. Any thread can call
  * this inside a read-side critical section.
  */
-void sl_soft_for_each(const struct sl_soft *soft, uint64_t owner_id, uint64_t now_ns,
+void sl_soft_for_each(const struct sl_soft *soft, uint64_t owner_id, enum sl_soft_scope scope,
+                      uint64_t now_ns,
                       void (*visit)(void *context, const struct sl_soft_item *item), void *context);
 
 /* Keys that begin with this are Starling's own (wire/WIRE.md). Users cannot write them. */

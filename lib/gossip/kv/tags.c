@@ -240,7 +240,7 @@ bool sl_tags_read(const struct sl_soft *soft, uint64_t owner_id, uint64_t now_ns
                   char out[SL_TAGS_BYTES_MAX + 1])
 {
     struct text text = {.lines = out};
-    sl_soft_for_each(soft, owner_id, now_ns, add_tag, &text);
+    sl_soft_for_each(soft, owner_id, SL_SOFT_TAGS, now_ns, add_tag, &text);
     out[text.bytes > 0 ? text.bytes - 1 : 0] = '\0';
     return !text.is_cut;
 }

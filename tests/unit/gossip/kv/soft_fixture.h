@@ -14,10 +14,10 @@ class SoftCluster : public ::testing::Test
 
     Cluster cluster;
 
-    static sl_soft_write write(const std::string &key, const std::string &value,
-                               uint64_t ttl_ns = 0)
+    static struct sl_soft_write write(const std::string &key, const std::string &value,
+                                      uint64_t ttl_ns = 0)
     {
-        sl_soft_write w = {};
+        struct sl_soft_write w = {};
         w.ttl_ns = ttl_ns;
         w.key_bytes = (uint8_t)key.size();
         w.value_bytes = (uint16_t)value.size();
@@ -27,14 +27,14 @@ class SoftCluster : public ::testing::Test
     }
     int set(int number, const std::string &key, const std::string &value, uint64_t ttl_ns = 0)
     {
-        sl_soft_write w = write(key, value, ttl_ns);
+        struct sl_soft_write w = write(key, value, ttl_ns);
         int error = sl_soft_set(cluster.node(number).engine, cluster.now(), &w, sizeof(w));
         cluster.node(number).step(nullptr);
         return error;
     }
     int del(int number, const std::string &key)
     {
-        sl_soft_write w = write(key, "");
+        struct sl_soft_write w = write(key, "");
         int error = sl_soft_delete(cluster.node(number).engine, cluster.now(), &w, sizeof(w));
         cluster.node(number).step(nullptr);
         return error;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "lib/gossip/kv/soft.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
 namespace
@@ -39,6 +40,33 @@ TEST_F(Tags, ReachAllMembersAsKeysOfSoftStateInTheOrderOfTheirKeys)
     EXPECT_TRUE(cluster.run_until([&] { return all_read(1, "tag/empty", ""); }, 2 * kS));
     EXPECT_EQ(read(3, 1), "empty=\nnote=x=y\nrole=cache");
     EXPECT_EQ(read(3, 2), "") << "another member's";
+}
+
+TEST_F(Tags, ReadingThemSkipsNewerKeysEvenAfterTheNewestTagIsPurged)
+{
+    const sl_engine *engine = cluster.start(1, {}).engine;
+    const sl_owner &self = owned(1)->owners[engine->self_slot];
+    const auto count_visits = [&] {
+        int visits = 0;
+        sl_soft_for_each(
+            sl_engine_soft(engine), id_of(1), SL_SOFT_TAGS, cluster.now(),
+            [](void *count, const sl_soft_item *) { ++*static_cast<int *>(count); }, &visits);
+        return visits;
+    };
+    set(1, "tag/a", "1");
+    set(1, "tag/b", "2");
+    for (int i = 0; i < 1000; i++)
+        ASSERT_EQ(set(1, "k" + std::to_string(i), "v"), 0);
+    EXPECT_EQ(count_visits(), 2);
+
+    del(1, "tag/b");
+    for (int i = 10; i < 1000; i++)
+        del(1, "k" + std::to_string(i));
+    ASSERT_TRUE(cluster.run_until([&] { return self.item_count < 500; }, 600 * kS));
+    for (int i = 0; i < 1000; i++)
+        ASSERT_EQ(set(1, "new" + std::to_string(i), "v"), 0);
+    EXPECT_EQ(count_visits(), 1);
+    EXPECT_EQ(read(1, 1), "a=1");
 }
 
 TEST_F(Tags, ChangeWithTheConfigurationOnlyWhereThatHasChanged)
@@ -148,7 +176,7 @@ TEST_F(Tags, OfAnyNumberAreReadInTheOrderOfTheirKeys)
 TEST_F(Tags, WithNumbersAndLineBreaksAreStillOneLineEach)
 {
     cluster.start(1, {});
-    sl_soft_write number = write("tag/rack", "");
+    struct sl_soft_write number = write("tag/rack", "");
     number.type = SL_VALUE_NUMBER;
     number.number = -7;
     ASSERT_EQ(sl_soft_set(cluster.node(1).engine, cluster.now(), &number, sizeof(number)), 0);
