@@ -86,6 +86,18 @@ static bool loop_command(struct sl_engine_loop *l)
     return found;
 }
 
+static bool loop_command_batch(struct sl_engine_loop *l)
+{
+    if (!loop_command(l))
+        return false;
+    const uint64_t end_ns = l->host->now_ns + SL_TURN_COMMANDS_NS;
+    for (unsigned done = 1; done < SL_TURN_COMMANDS_MAX; done++) {
+        if (sl_clock_now(l->clock) >= end_ns || !loop_command(l))
+            break;
+    }
+    return true;
+}
+
 void sl_engine_loop_commands(struct sl_engine_loop *l, uint64_t now_ns)
 {
     loop_time(l, now_ns);
@@ -181,7 +193,7 @@ bool sl_engine_loop_turn(struct sl_engine_loop *l, uint64_t now_ns)
 {
     uint64_t sent_before = l->host->sent;
     loop_time(l, now_ns);
-    bool found = loop_command(l);
+    bool found = loop_command_batch(l);
     found |= loop_packets(l);
     if (l->bfd != NULL)
         found |= loop_bfd(l);

@@ -21,6 +21,10 @@ __BEGIN_DECLS
 #define SL_TURN_INPUTS_ONCE 8   /* inputs per dequeue; urgent ones come first in each */
 #define SL_TURN_BFD_MAX     256 /* BFD packets per turn: some 30 us */
 
+/* Commands in one turn share its system calls. The time limit cuts a batch of slow ones short. */
+#define SL_TURN_COMMANDS_MAX 32
+#define SL_TURN_COMMANDS_NS  50000
+
 struct sl_engine_loop {
     const struct sl_clock *clock;
     struct sl_engine *engine;

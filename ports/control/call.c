@@ -17,6 +17,7 @@
 #include "ports/os/log_event.h"
 
 #define CALL_LINE  "control socket: %s by uid %u, process %u: %s"
+#define OK_LINE    "{\"ok\": true}\n"
 #define KEPT_BYTES 65536u /* a larger buffer for output is freed when it is empty */
 
 #define DECLARE(name) extern const struct sl_request sl_##name##_requests[];
@@ -111,25 +112,32 @@ static const char *refusal_text(int error)
 
 static void put_end(struct sl_control_session *s, int status, const char *why, json_t *result)
 {
+    if (status == 0 && result == NULL) { /* the reply to every write, so skip the encoder */
+        if (append(OK_LINE, strlen(OK_LINE), s) != 0)
+            s->end = SL_CONTROL_END_MEMORY;
+        return;
+    }
     json_t *line = json_pack("{s:b}", "ok", status == 0);
     if (status != 0)
         json_object_update_new(line, json_pack("{s:s?, s:o}", "error", strerrorname_np(-status),
                                                "text", sl_text_json(why)));
-    else if (result != NULL)
+    else
         json_object_update(line, result);
     put(s, line);
 }
 
 static void log_call(const struct sl_call *call, int status, const char *outcome)
 {
-    struct sl_log_event event = {.id = SL_LOG_ID_COMMAND};
     if (call->request == NULL || !call->request->needs_admin)
         return;
+    const enum sl_log_level level = call->request->is_routine ? SL_LOG_DEBUG : SL_LOG_NOTICE;
+    if (!sl_log_shows(level))
+        return;
+    struct sl_log_event event = {.id = SL_LOG_ID_COMMAND};
     sl_log_field(&event, "command", "%s", call->text);
     sl_log_field_number(&event, "uid", call->uid);
     sl_log_field_number(&event, "process", call->pid);
     sl_log_field_number(&event, "error", (uint64_t)-status);
-    const enum sl_log_level level = call->request->is_routine ? SL_LOG_DEBUG : SL_LOG_NOTICE;
     if (call->may_change)
         sl_log_event_line(level, &event, CALL_LINE, call->text, call->uid, call->pid, outcome);
     else
@@ -253,7 +261,7 @@ int sl_call_watch(struct sl_call *call)
 /* No output waits while a function runs for the first time, so the line may be sent directly. */
 int sl_call_hand_over(struct sl_call *call)
 {
-    static char line[] = "{\"ok\": true}\n";
+    static char line[] = OK_LINE;
     _Alignas(struct cmsghdr) char room[CMSG_SPACE(sizeof(int))] = {0};
     struct iovec part = {line, sizeof(line) - 1};
     struct msghdr message = {

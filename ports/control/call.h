@@ -148,6 +148,8 @@ struct sl_control_session {
     struct sl_call *call;          /* under way; further requests wait for it */
     LIST_HEAD(, sl_call) pipeline; /* earlier writes, whose results arrive in order */
     uint32_t *pipelined_count;     /* shared by all sessions of the server */
+    uint64_t recipient_id;         /* of the last message, or 0 */
+    char recipient[SL_NAME_BYTES_MAX + 1];
     char *out;
     size_t out_at, out_end, out_room; /* out_at..out_end waits to be sent */
     size_t in_bytes;

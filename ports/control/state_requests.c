@@ -272,13 +272,30 @@ static int event(struct sl_call *call)
                           offsetof(struct sl_user_event, bytes) + (size_t)(name_bytes + bytes));
 }
 
-static int send_message(struct sl_call *call)
+/* A lookup costs more than sending a message, so the session caches it. A name always has the same
+ * ID, and the engine checks that the member still exists. */
+static int resolve_recipient(struct sl_call *call)
 {
-    const int error =
-        sl_json_text(call->arguments, "member")[0] != '\0' ? take_query(call) : -ENXIO;
+    struct sl_control_session *s = call->session;
+    const char *name = sl_json_text(call->arguments, "member");
+    if (name[0] == '\0')
+        return -ENXIO;
+    if (strcmp(name, s->recipient) == 0)
+        return 0;
+    const int error = take_query(call);
     if (error != 0)
         return error;
-    struct sl_user_message sent = {.to_id = call->query.owner_id};
+    s->recipient_id = call->query.owner_id;
+    SL_JSON_COPY(s->recipient, call->arguments, "member");
+    return 0;
+}
+
+static int send_message(struct sl_call *call)
+{
+    const int error = resolve_recipient(call);
+    if (error != 0)
+        return error;
+    struct sl_user_message sent = {.to_id = call->session->recipient_id};
     const ssize_t bytes =
         sl_json_bytes(call->arguments, "payload", sent.payload, SL_MESSAGE_BYTES_MAX);
     if (bytes < 0)

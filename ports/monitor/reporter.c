@@ -101,6 +101,8 @@ static void report_event(struct sl_reporter *r, const struct sl_feed_event *even
             "%" PRIu64
             " events came too fast to be logged; `starling members` shows the current state",
             r->cursor.lost);
+    if (event->type == SL_EVENT_MESSAGE && !sl_log_shows(SL_LOG_INFO))
+        return; /* messages are too frequent to format a line that is then discarded */
     sl_event_line(&line, event);
     if (event->type == SL_EVENT_SELF_SUSPECTED &&
         sl_alarms_has(&r->alarms, SL_ALARM_INBOUND_BLOCKED))

@@ -17,8 +17,9 @@
 
 __BEGIN_DECLS
 
-/* The size for sl_broadcast_init(): 256 KB, or a few thousand changes of short values. */
-#define SL_WATCH_BITS 15
+/* The size for sl_broadcast_init(): 2 MB, or about 15,000 changes of short values. Gossip arrives
+ * in bursts of thousands, and a reader that overflows must list all keys again. */
+#define SL_WATCH_BITS 18
 
 struct sl_watch {
     struct sl_soft_query query;    /* constant while it is open */

@@ -273,6 +273,20 @@ TEST_F(Worker, APortThatMissesMuchMakesTheEngineDoubtItselfAndOneThatMissesLittl
     free_taken();
 }
 
+TEST_F(Worker, OneTurnRunsABoundedBatchOfCommands)
+{
+    sl_command_ring *ring = node.runtime.loop.commands;
+    sl_command command = {};
+    command.run = [](sl_engine *, uint64_t, const void *, uint32_t) { return 0; };
+    const uint64_t before = ring->finished;
+    for (int i = 0; i <= SL_TURN_COMMANDS_MAX; i++)
+        ASSERT_EQ(sl_command_submit(ring, &command), 0);
+    now = sl_clock_now(node.runtime.loop.clock) + 60000 * MS; /* the time limit cannot expire */
+    turn();
+    EXPECT_EQ(ring->finished - before, (uint64_t)SL_TURN_COMMANDS_MAX);
+    free_taken();
+}
+
 TEST_F(Worker, ALinkThatGoesDownMakesTheEngineDoubtItselfUntilItIsUpAgain)
 {
     const struct sl_engine_stats *stats = sl_engine_stats(node.runtime.loop.engine);
