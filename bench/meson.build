@@ -1,3 +1,4 @@
 subdir('rate')
+subdir('cluster')
 subdir('sim')
 subdir('scale')

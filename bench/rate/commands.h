@@ -17,6 +17,6 @@ struct bench_command {
 };
 
 extern const struct bench_command bench_packet, bench_sealed, bench_generate, bench_compare,
-    bench_crowd;
+    bench_flow_command, bench_crowd;
 
 __END_DECLS

@@ -36,6 +36,7 @@ struct bench_frames {
     uint32_t count;
     uint32_t first, step; /* novel claims are about members first, first + step, ... */
     uint32_t place;       /* of the next sender */
+    bool is_random;       /* draw the next sender at random */
     uint64_t range_ids;   /* ids that a sync request asks for */
     uint8_t starts[SL_FRAME_TYPE_END][BENCH_START_BYTES_MAX];
 };

@@ -5,6 +5,7 @@ bench_sources = files(
   'crowd.c',
   'emulated_members.c',
   'floor.c',
+  'flow.c',
   'frames.c',
   'generate.c',
   'generator.c',

@@ -52,46 +52,71 @@ void bench_progress_end(void)
 
 /* ---- the search ---- */
 
-#define PDR_LOSS   0.001
-#define STEPS_MAX  10
-#define TRIES_MAX  3  /* of one rate, because the machine may have caused a loss */
-#define LOAD_STEPS 12 /* tenths of the PDR, or of the rate in a closed loop */
+#define PDR_LOSS       0.001
+#define LOAD_STEPS     12 /* tenths of the closed-loop rate */
+#define GROW_STEPS_MAX 32 /* further steps, while there is no loss */
+#define BISECTIONS_MAX 10
+#define RESOLUTION     0.03 /* relative to the result */
 
-/* Doubles `most_pps` until it has a loss, then halves the range below it until the step is a
- * hundredth (RFC 2544, 26.1, with RFC 9004's shorter trials). Returns a rate that was answered,
- * because a buffer lets a short trial pass at more than the link carries. */
-static double highest_rate(bench_trial_fn trial, void *context, double most_pps, double most_loss)
+/* Every trial of a search, sorted by offered rate. */
+struct curve {
+    bench_trial_fn trial;
+    void *context;
+    size_t count;
+    struct point {
+        double offered_pps;
+        struct bench_trial_result result;
+    } points[LOAD_STEPS + GROW_STEPS_MAX + 2 * BISECTIONS_MAX];
+};
+
+static void add_point(struct curve *c, double pps)
 {
-    double low = 0, high = most_pps, best = 0;
-    for (int step = 0; step < 3 * STEPS_MAX && trial(context, high).loss <= most_loss; step++)
-        high *= 2;
-    for (int step = 0; step < STEPS_MAX && high - low > high / 100; step++) {
-        const double middle = (low + high) / 2;
-        struct bench_trial_result r = {.loss = 1};
-        bench_progress("searching for the %s: %.0f a second", most_loss > 0 ? "PDR" : "NDR",
-                       middle);
-        for (int tries = 0; tries < TRIES_MAX && r.loss > most_loss; tries++)
-            r = trial(context, middle);
-        *(r.loss <= most_loss ? &low : &high) = middle;
-        if (r.loss <= most_loss)
-            best = fmax(best, fmin(middle, r.answered_pps));
+    bench_progress("search, trial %zu: %.0f packets per second", c->count + 1, pps);
+    size_t i = c->count++;
+    for (; i > 0 && c->points[i - 1].offered_pps > pps; i--)
+        c->points[i] = c->points[i - 1];
+    c->points[i] = (struct point){pps, c->trial(c->context, pps)};
+}
+
+/* Bisect between the highest point that passed and the next one (RFC 2544, 26.1). */
+static void refine(struct curve *c, double max_loss)
+{
+    for (int step = 0; step < BISECTIONS_MAX; step++) {
+        size_t next = c->count;
+        while (next > 0 && c->points[next - 1].result.loss > max_loss)
+            next--;
+        const double low = next > 0 ? c->points[next - 1].offered_pps : 0;
+        if (next == c->count || c->points[next].offered_pps <= low * (1 + RESOLUTION))
+            return;
+        add_point(c, (low + c->points[next].offered_pps) / 2);
+    }
+}
+
+/* Use the answered rate, because a buffer lets a short trial pass above the link's capacity. */
+static double highest_rate(const struct curve *c, double max_loss)
+{
+    double best = 0;
+    for (const struct point *p = c->points; p < c->points + c->count; p++) {
+        if (p->result.loss <= max_loss)
+            best = fmax(best, fmin(p->offered_pps, p->result.answered_pps));
     }
     return best;
 }
 
 json_t *bench_search(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms)
 {
-    const double ndr_pps = highest_rate(trial, context, 1.5 * pps, 0);
-    const double pdr_pps = fmax(ndr_pps, highest_rate(trial, context, 1.5 * pps, PDR_LOSS));
+    struct curve c = {.trial = trial, .context = context};
+    for (int step = 1; step <= LOAD_STEPS; step++)
+        add_point(&c, pps * step / 10);
+    for (int i = 0; i < GROW_STEPS_MAX && c.points[c.count - 1].result.loss <= PDR_LOSS; i++)
+        add_point(&c, c.points[c.count - 1].offered_pps * 2);
+    refine(&c, PDR_LOSS);
+    refine(&c, 0);
     json_t *load = json_array();
-    for (int step = 1; step <= LOAD_STEPS; step++) {
-        const double offered = fmax(pps, pdr_pps) * step / 10;
-        bench_progress("load %d of %d: %.0f a second", step, LOAD_STEPS, offered);
-        json_array_append_new(load,
-                              json_pack("[f, f]", offered, trial(context, offered).answered_pps));
-    }
-    return json_pack("{s:f, s:f, s:o, s:i}", "ndr_pps", ndr_pps, "pdr_pps", pdr_pps, "load", load,
-                     "trial_ms", (int)trial_ms);
+    for (const struct point *p = c.points; p < c.points + c.count; p++)
+        json_array_append_new(load, json_pack("[f, f]", p->offered_pps, p->result.answered_pps));
+    return json_pack("{s:f, s:f, s:o, s:i}", "ndr_pps", highest_rate(&c, 0), "pdr_pps",
+                     highest_rate(&c, PDR_LOSS), "load", load, "trial_ms", (int)trial_ms);
 }
 
 #define NINES          4 /* up to 99.99 % */

@@ -116,7 +116,7 @@ TEST(Bench, ARunBecomesOnePictureWithItsFloorAndMachine)
     unlink(path.c_str());
     ASSERT_EQ(run.code, 0) << run.output;
     for (const char *text : {"Starling: NDR", "floor: NDR", "offered, Mpps", "Starling at",
-                             "floor at", "99.99", "trials of 50 ms", " bytes", "CPUs", "</svg>"})
+                             "floor at", "99.99", "trials of 20 ms", " bytes", "CPUs", "</svg>"})
         EXPECT_NE(picture.find(text), std::string::npos) << text;
 }
 
