@@ -277,6 +277,9 @@ unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *repor
  * #SL_OWNER_NO_GATEWAY and #SL_OWNER_NO_PLANE can affect all candidates at once, so they move the
  * group only to a candidate that has no blocker.
  *
+ * Another candidate's sl_node_drain() completes as soon as this node has the lease. Keep a blocker
+ * set whenever you could not serve immediately, or that drain leaves the group unserved.
+ *
  * @param node
  *   Node handle.
  * @param now_ns

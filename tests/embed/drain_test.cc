@@ -71,12 +71,71 @@ TEST_F(Drain, OwnerRegainsTheGroupIfTheSuccessorCannotAddTheAddress)
     EXPECT_LE(Until([&] { return d.Serves(); }), 50u);
 }
 
-TEST_F(Drain, ImpairedStandbyTakesOver)
+TEST_F(Drain, HealthyOwnerIsRefusedIfTheStandbyIsImpaired)
 {
     Form();
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_PLANE, true), 0);
+    for (uint32_t reason : {SL_OWNER_NO_GATEWAY, SL_OWNER_NO_PLANE}) {
+        ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, reason, true), 0);
+        EXPECT_EQ(Complete(d), -EBUSY);
+        EXPECT_EQ(gap_ms + Run(500), 0u);
+        ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, reason, false), 0);
+    }
+    EXPECT_EQ(Complete(d), 0);
+}
+
+TEST_F(Drain, ImpairedStandbyTakesOverFromImpairedOwner)
+{
+    Form();
+    for (Member *host : {&e, &d})
+        ASSERT_EQ(sl_owner_set_blocker(host->node, network.now_ns, 0, SL_OWNER_NO_PLANE, true), 0);
     EXPECT_EQ(Complete(d), 0);
     EXPECT_TRUE(e.Serves());
+}
+
+TEST_F(Drain, OwnerRegainsTheGroupIfTheSuccessorSetsABlockerOnAcquiringIt)
+{
+    static uint32_t blocker;
+    e.options.event = [](void *context, const sl_node_event *event) {
+        if (event->type == SL_EVENT_VIP_ACQUIRED)
+            sl_owner_set_blocker(static_cast<Host *>(context)->node, 0, 0, blocker, true);
+    };
+    Form();
+    for (uint32_t reason : {SL_OWNER_NO_FENCE, SL_OWNER_NO_GATEWAY}) {
+        blocker = reason;
+        ASSERT_EQ(Complete(d), -EBUSY) << sl_owner_reason_name(reason);
+        Run(400);
+        EXPECT_TRUE(d.Serves());
+        ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, reason, false), 0);
+    }
+}
+
+TEST_F(Drain, RollingRestartWithSigningKeepsTheGroupWhileOnePlaneIsDown)
+{
+    const char *drained[] = {"start_drained=yes", nullptr};
+    for (Member *member : all) {
+        member->options.keys = KEYS;
+        member->credentials.Give(member->options);
+        member->options.second = member->endpoint;
+        member->options.second.ip[12] = 198;
+        member->options.second.plane = 1;
+    }
+    const uint64_t epoch_ns = a.options.unix_time_ns - network.now_ns;
+    const sl_endpoint seeds[] = {a.endpoint, a.options.second};
+    Form();
+    network.is_plane_cut[0] = true;
+    for (Member *member : {&d, &e, &d, &e}) {
+        ASSERT_EQ(Complete(*member), 0);
+        member->Kill();
+        member->options.settings = drained;
+        member->options.unix_time_ns = epoch_ns + network.now_ns;
+        member->Start({&a});
+        ASSERT_EQ(sl_node_join(member->node, network.now_ns, seeds, 2), 0);
+        EXPECT_EQ(Complete(member == &d ? e : d), -EBUSY);
+        ASSERT_EQ(sl_node_drain(member->node, network.now_ns, false), 0);
+        gap_ms += Run(5000);
+        EXPECT_TRUE(a.Sees(*member));
+    }
+    EXPECT_LE(gap_ms, 50u);
 }
 
 TEST_F(Drain, OwnerIsRefusedRightAfterTheStandbyDrained)

@@ -44,6 +44,10 @@ static enum coverage rival_coverage(const struct sl_engine *e, const struct sl_r
                           sl_lease_is_newer(r->number, l->drain.last_stale_number);
     if (!is_fresh)
         return sl_word_is_live(sl_view_word(e->view, r->id)) ? COVERAGE_UNKNOWN : COVERAGE_NONE;
+    /* An impaired rival may be unable to carry traffic. It still counts for an impaired node, or a
+     * fault that all candidates share would prevent every drain. */
+    if (sl_group_bits_has(&r->impaired, group) && !l->groups[group].was_impaired)
+        return COVERAGE_NONE;
     switch (r->roles[group]) {
     case SL_ROLE_NONE:
         return COVERAGE_NONE;
@@ -121,6 +125,7 @@ static bool start_drain(struct sl_engine *e)
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         g->needs_successor =
             g->self != SL_LEASE_NOBODY && sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE;
+        g->was_impaired = sl_group_is_impaired(g);
         is_needed |= g->needs_successor;
     }
     if (is_needed)

@@ -64,8 +64,8 @@ struct sl_rival {
     uint64_t asked_ns;  /* when the ASK that brought `roles` was sent; 0: there is no answer */
     uint32_t number;    /* of that ASK */
     uint64_t round_trip_ns;
-    uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, by group */
-    struct sl_group_bits unconfirmed;   /* as in struct sl_grant */
+    uint8_t roles[SL_OWNER_GROUPS_MAX];         /* enum sl_role, by group */
+    struct sl_group_bits unconfirmed, impaired; /* as in struct sl_grant */
 };
 
 /* What this node knows of one witness. */
@@ -109,6 +109,7 @@ struct sl_group {
     uint64_t offer_ns;      /* when an owner that is impaired invites the others again */
     uint64_t last_owner_id;
     bool needs_successor; /* this node was eligible when the pending drain began */
+    bool was_impaired;    /* at that time */
 
     /* The HANDOVER that is being sent. */
     uint8_t note_step, note_sends;

@@ -4,6 +4,7 @@
 #define NS_PER_MS        1000000u
 #define HAS_ROLES        0x10 /* flag of a GRANT: a count and the roles stand in front of the holders */
 #define ROLE_UNCONFIRMED 0x80 /* flag in a role's byte */
+#define ROLE_IMPAIRED    0x40 /* likewise */
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
 _Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
@@ -86,7 +87,9 @@ bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
         return false;
     for (uint32_t i = 0; i < out->role_count; i++) {
         const uint8_t role = at[SL_GRANT_BYTES + 1 + i];
-        out->roles[i] = role & (ROLE_UNCONFIRMED - 1);
+        out->roles[i] = role & (ROLE_IMPAIRED - 1);
+        if (role & ROLE_IMPAIRED)
+            sl_group_bits_add(&out->impaired, i);
         if (role & ROLE_UNCONFIRMED)
             sl_group_bits_add(&out->unconfirmed, i);
     }
@@ -117,6 +120,7 @@ uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant)
         out[bytes++] = grant->role_count;
         for (uint32_t i = 0; i < grant->role_count; i++)
             out[bytes++] = grant->roles[i] |
+                           (sl_group_bits_has(&grant->impaired, i) ? ROLE_IMPAIRED : 0) |
                            (sl_group_bits_has(&grant->unconfirmed, i) ? ROLE_UNCONFIRMED : 0);
     }
     for (uint32_t i = 0; i < grant->holder_count; i++, bytes += SL_HOLDER_BYTES) {

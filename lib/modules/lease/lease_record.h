@@ -86,6 +86,7 @@ struct sl_grant {
     uint8_t role_count;                 /* the other roles are SL_ROLE_NONE */
     uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, by place in the asker's list */
     struct sl_group_bits unconfirmed;   /* it has the lease, but its host does not serve yet */
+    struct sl_group_bits impaired;      /* its gateway or plane is down, or it is unreachable */
 };
 
 enum sl_handover_step {

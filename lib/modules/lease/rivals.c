@@ -35,6 +35,8 @@ void sl_rivals_write_roles(const struct sl_engine *e, const struct sl_asker *ask
         for (uint32_t place = 0; role != SL_ROLE_NONE && place < asker->count; place++) {
             if (!sl_group_ids_overlap(&g->id, &l->promises.all[asker->promises[place]].group_id))
                 continue;
+            if (sl_group_is_impaired(g))
+                sl_group_bits_add(&grant->impaired, place);
             if (is_unconfirmed)
                 sl_group_bits_add(&grant->unconfirmed, place);
             grant->roles[place] = (uint8_t)sl_lease_most(grant->roles[place], role);
@@ -90,6 +92,7 @@ void sl_rival_take(const struct sl_lease *l, struct sl_rival *r, const struct sl
     r->round_trip_ns = l->now_ns - asked_ns;
     memcpy(r->roles, grant->roles, sizeof(r->roles));
     r->unconfirmed = grant->unconfirmed;
+    r->impaired = grant->impaired;
 }
 
 /* A rival that starts may have another list, and has not been silent in this life. */
