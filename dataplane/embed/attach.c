@@ -573,7 +573,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
         .node_key = d->trust != NULL ? &d->trust->credentials.node_key : NULL,
         .bfd = d->peers.board,
         .bfd_sessions = d->peers.count,
-        .wake = d->control != NULL ? &d->control->loop.wake : NULL,
+        .wake = &d->control->loop.wake,
     };
     if (o->second != NULL)
         runtime.second = (struct sl_runtime_port){.net = &b->net,
@@ -631,7 +631,7 @@ static int build(void *argument)
         rc = sl_runtime_start_checker(&d->runtime);
     if (rc != 0)
         return fail(rc, a->why, "there is no memory or no thread left for the node");
-    return d->control != NULL ? sl_dpdk_control_start(d, &a->options, a->node.profile, a->why) : 0;
+    return sl_dpdk_control_start(d, &a->options, a->node.profile, a->why);
 }
 
 static int build_without_signals(struct attachment *a)

@@ -12,6 +12,7 @@
 #include "dataplane/embed/state.h"
 #include "dataplane/monitor/traffic_event.h"
 #include "lib/api/planes.h"
+#include "lib/crypto/seal/life.h"
 #include "ports/control/server.h"
 #include "ports/device/control_thread.h"
 #include "ports/device/port_fault.h"
@@ -22,6 +23,9 @@
 
 /* For this long after a device fault, the RX counter may still grow from earlier frames. */
 #define FAULT_SETTLE_NS SL_SECOND_NS
+
+/* Smaller changes of the offset between two clocks come from reading one after the other. */
+#define WALL_TOLERANCE_US 1000
 
 /* ---- log and alarms ---- */
 
@@ -73,12 +77,29 @@ static int post(void *changes, const struct sl_command *command)
     return sl_changes_post(changes, command);
 }
 
+/* Certificates and TTLs depend on the wall clock, which NTP may set after the node has started. */
+static void follow_wall_clock(struct sl_dpdk_control *c)
+{
+    struct sl_dpdk *d = c->dpdk;
+    const uint64_t zero_us =
+        sl_node_zero_us(sl_clock_now(&d->runtime.clock), sl_time_ns(CLOCK_REALTIME));
+    const struct sl_command command = {
+        .run = sl_engine_set_wall, .arguments = &zero_us, .bytes = sizeof(zero_us)};
+    if (llabs((int64_t)(zero_us - c->wall_zero_us)) > WALL_TOLERANCE_US &&
+        sl_changes_post(&d->changes, &command) == 0)
+        c->wall_zero_us = zero_us;
+    if (d->sealing != NULL)
+        sl_life_note_wall(&d->sealing->node, zero_us);
+}
+
 static void tick(struct sl_source *source, short ready)
 {
     struct sl_dpdk_control *c = source->context;
     const uint64_t now_ns = sl_loop_now_ns();
     (void)ready;
     source->due_ns = now_ns + TICK_MS * 1000000ull;
+    if (c->follows_wall_clock)
+        follow_wall_clock(c);
     sl_monitor_poll(&c->monitor, now_ns, sl_time_ns(CLOCK_REALTIME));
     sl_monitor_report_pools(&c->reporter.alarms,
                             __atomic_load_n(&c->dpdk->node.outgrown_pools, __ATOMIC_RELAXED));
@@ -96,8 +117,6 @@ static void tick(struct sl_source *source, short ready)
 int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out)
 {
     struct sl_dpdk_control *c = ((struct sl_dpdk *)(void *)node)->control;
-    if (c == NULL)
-        return -ENOTSUP;
     pthread_mutex_lock(&c->published.lock);
     const uint32_t count = c->published.count;
     memcpy(out, c->published.alarms, count * sizeof(*out));
@@ -153,8 +172,6 @@ static bool take_text(char *out, size_t out_bytes, const char *text)
 
 int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_options *o, char *why)
 {
-    if (o->control_socket == NULL && !o->has_telemetry && o->log == NULL)
-        return 0;
     struct sl_dpdk_control *c = *out = calloc(1, sizeof(*c));
     if (c == NULL)
         return -ENOMEM;
@@ -164,6 +181,7 @@ int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_op
     c->guard = (struct sl_guard){false, note_failure, c};
     c->log = o->log;
     c->has_thread = !o->has_control_loop;
+    c->follows_wall_clock = o->node->unix_time_ns == 0;
     const int rc = sl_loop_open(&c->loop);
     if (rc != 0) {
         (void)sl_node_refuse(why, "there is no descriptor left; raise the limit of open files");

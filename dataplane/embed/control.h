@@ -37,12 +37,14 @@ struct sl_dpdk_control {
     pthread_mutex_t lock; /* held by the thread that serves */
     pthread_t thread;
     bool has_thread, runs;
-    bool must_stop; /* any thread stores it, the serving thread loads it */
+    bool follows_wall_clock;
+    uint64_t wall_zero_us; /* as last posted to the engine */
+    bool must_stop;        /* any thread stores it, the serving thread loads it */
     unsigned wait_ms;
     char path[256], group[64], profile[8], port[64], second_port[64];
 };
 
-/* *out stays NULL if the options ask for nothing of this. 0; -EINVAL and others, and a sentence in
+/* 0; -EINVAL and others, and a sentence in
  * `why`; -ENOMEM. */
 int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_options *options,
                            char *why);
@@ -57,7 +59,7 @@ int sl_dpdk_control_turn(struct sl_dpdk_control *control, unsigned wait_ms);
 /* Closes everything, and ends the thread. The caller is no reader. Does nothing the second time. */
 void sl_dpdk_control_stop(struct sl_dpdk_control *control);
 
-/** Copy up to SL_NODE_ALARMS_MAX alarms of a DPDK node. Return their number, or -ENOTSUP. */
+/** Copy up to SL_NODE_ALARMS_MAX alarms of a DPDK node. Return their number. */
 int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out);
 
 /* NULL is ignored. */

@@ -41,7 +41,7 @@ int sl_dpdk_control(struct sl_dpdk *d, unsigned wait_ms)
 {
     if (sl_node_engine(sl_dpdk_node(d)) == NULL)
         return -EBADF;
-    if (d->control == NULL || d->control->has_thread)
+    if (d->control->has_thread)
         return -EINVAL;
     begin_reading(d);
     const bool was_online = sl_dpdk_go_offline();

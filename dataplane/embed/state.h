@@ -41,10 +41,10 @@ struct sl_dpdk {
     struct sl_node node; /* its engine runs in worker 0 */
     struct sl_runtime runtime;
     struct sl_config config;
-    struct sl_key_store *sealing;    /* NULL: frames are in the clear */
-    struct sl_node_trust *trust;     /* NULL: nobody signs anything */
-    struct sl_changes changes;       /* changes that the program makes to the node */
-    struct sl_dpdk_control *control; /* NULL: no operator looks inside */
+    struct sl_key_store *sealing; /* NULL: frames are in the clear */
+    struct sl_node_trust *trust;  /* NULL: nobody signs anything */
+    struct sl_changes changes;    /* changes that the program makes to the node */
+    struct sl_dpdk_control *control;
     struct sl_bfd_peers peers;
     struct sl_wanted_mac wanted;
     struct sl_dpdk_seat seats[SL_DPDK_WORKERS_MAX];

@@ -46,7 +46,6 @@ struct sl_node_alarm {
  *   - -EINVAL: @p out is NULL or has an invalid size.
  *   - -EDEADLK: The caller is a callback, other than `event`, of a node from sl_node_create().
  *   - -ENOMEM: The first call could not allocate memory.
- *   - -ENOTSUP: The DPDK node has none of `log`, `control_socket`, and `has_telemetry`.
  */
 int sl_node_alarms(struct sl_node *node, struct sl_node_alarm *out, unsigned count);
 

@@ -122,8 +122,8 @@ struct sl_dpdk_second_port {
  * Zero-initialize this structure. Then set `size_bytes`, `node`, `workers`, `packets`, and a prefix
  * length. The options are copied, but the mempools and contexts must outlive the node.
  *
- * Setting `has_telemetry`, `control_socket`, or `log` starts a thread on DPDK's control CPUs, which
- * serves operators, evaluates alarms, and reports #SL_EVENT_UP_SET_CHANGED.
+ * Unless `has_control_loop` is set, the node starts a thread on DPDK's control CPUs, which serves
+ * operators, evaluates alarms, follows the system clock, and reports #SL_EVENT_UP_SET_CHANGED.
  */
 struct sl_dpdk_options {
     /** Set to `sizeof(struct sl_dpdk_options)`; see version.h. */

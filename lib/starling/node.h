@@ -345,6 +345,7 @@ uint64_t sl_node_deadline(const struct sl_node *node);
 
 /**
  * Update the node's wall-clock time. Call this function periodically, or after the clock is set.
+ * An agent does so itself, and so does a DPDK node whose sl_node_options::unix_time_ns was 0.
  *
  * While the clock shows 1970, the node rejects other members' values. A jump can mean that a
  * virtual machine was restored from a snapshot, so the node derives new encryption keys.

@@ -2,6 +2,7 @@
 #include "dataplane/modules/bfd/bfd_peers.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +18,23 @@
 #define INTERVAL_NS_MAX (10 * SL_SECOND_NS)
 #define MULTIPLIER      3
 
+/* Without a source address, the session would stay down and nothing would say why. */
+static int check_source(const struct sl_node_options *node, const struct sl_dpdk_bfd_peer *peer,
+                        char *errbuf)
+{
+    char message[SL_ERRBUF_SIZE];
+    const bool is_v4 = sl_endpoint_is_v4(&peer->address);
+    const struct sl_endpoint *source = is_v4 ? &node->v4 : &node->v6;
+    if (peer->address.plane != 0)
+        source = &node->second;
+    if (sl_endpoint_is_set(source) && sl_endpoint_is_v4(source) == is_v4)
+        return 0;
+    snprintf(message, sizeof(message),
+             "BFD peer '%.63s' needs a local IPv%d address in plane %d; add one to options.node",
+             peer->name, is_v4 ? 4 : 6, peer->address.plane != 0);
+    return sl_node_refuse(errbuf, message);
+}
+
 static int load_peers(const struct sl_dpdk_options *o, struct sl_dpdk_bfd_peer *peers, char *why)
 {
     if (o->bfd_peer_count > SL_DPDK_BFD_PEERS_MAX || o->bfd_peers == NULL)
@@ -31,6 +49,8 @@ static int load_peers(const struct sl_dpdk_options *o, struct sl_dpdk_bfd_peer *
             return sl_node_refuse(why, SL_SIZE_ERROR("options.bfd_peers[0].", "sl_dpdk_bfd_peer"));
         if (peers[i].name == NULL)
             return sl_node_refuse(why, "options.bfd_peers has a router without a name");
+        if (check_source(o->node, &peers[i], why) != 0)
+            return -EINVAL;
     }
     return 0;
 }

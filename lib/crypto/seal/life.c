@@ -63,8 +63,7 @@ void sl_life_note_too_late(struct sl_seal_node *node, uint64_t lane_counter, uin
 
 void sl_life_note_wall(struct sl_seal_node *node, uint64_t zero_us)
 {
-    const uint64_t before_us = node->wall_zero_us;
-    node->wall_zero_us = zero_us;
+    const uint64_t before_us = __atomic_exchange_n(&node->wall_zero_us, zero_us, __ATOMIC_RELAXED);
     if (before_us == 0 || zero_us - before_us + WALL_JUMPS_US <= 2 * WALL_JUMPS_US)
         return;
     /* The clock may be wrong, so the counters stay: if they went back, members send the value from

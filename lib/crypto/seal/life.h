@@ -36,7 +36,7 @@ void sl_life_note_too_late(struct sl_seal_node *node, uint64_t lane_counter, uin
                            uint64_t sign);
 
 /* The wall clock showed `zero_us` when the monotonic clock was 0, in microseconds since 1970. A
- * jump since the last call is a sign. One thread at a time. */
+ * jump since the last call is a sign. Any thread. */
 void sl_life_note_wall(struct sl_seal_node *node, uint64_t zero_us);
 
 __END_DECLS

@@ -7,6 +7,7 @@
 #include <map>
 #include <thread>
 
+#include "lib/gossip/node/core.h"
 #include "tests/dpdk/embed/attach_guest_fixture.h"
 
 using namespace attach_test;
@@ -292,6 +293,38 @@ TEST_F(AttachGuest, SaysByTheSameCallWhetherARouterWithBfdIsUp)
     rests[1] = true;
     EXPECT_TRUE(until([&] { return !sees(0, "router"); }));
     EXPECT_GT(sl_node_view_version(sl_dpdk_node(dpdk[0])), before);
+}
+
+TEST_F(AttachGuest, RefusesBfdPeerThatItHasNoAddressFor)
+{
+    const uint8_t ip6[16] = {0xfd, 1};
+    sl_dpdk_bfd_peer peer = {sizeof(peer), "router", sl_endpoint_v6(ip6, 0), {}};
+    char errbuf[SL_ERRBUF_SIZE] = "";
+    options[0].bfd_peers = &peer;
+    options[0].bfd_peer_count = 1;
+    ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -EINVAL);
+    EXPECT_NE(strstr(errbuf, "'router'"), nullptr) << errbuf;
+    peer.address = endpoint[1];
+    peer.address.plane = 1;
+    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -EINVAL);
+}
+
+TEST_F(AttachGuest, FollowsTheSystemClockUnlessTheProgramSuppliesTheTime)
+{
+    const uint64_t wrong_ns = 1000000000 * SL_SECOND_NS;
+    node[1].unix_time_ns = wrong_ns;
+    for (int i = 0; i < 2; i++) {
+        options[i].has_control_loop = true;
+        options[i].log = [](void *, int, const char *) {};
+        start(i);
+        ASSERT_EQ(sl_node_set_unix_time(sl_dpdk_node(dpdk[i]), 0, wrong_ns), 0);
+    }
+    const auto is_corrected = [&](int i) {
+        EXPECT_EQ(sl_dpdk_control(dpdk[i], 0), 0);
+        return sl_dpdk_node(dpdk[i])->engine->wall_us > wrong_ns / 1000;
+    };
+    EXPECT_TRUE(until([&] { return is_corrected(1) || is_corrected(0); }));
+    EXPECT_FALSE(is_corrected(1));
 }
 
 TEST_F(AttachGuest, GivesTelemetryToOneNodeAtATime)

@@ -146,7 +146,9 @@ TEST_P(AttachOperator, SettingsApplyAndAlarmsAreListed)
             sl_dpdk_control(dpdk[0], 0);
         return sees(1, "a") && !AlarmText(sl_dpdk_node(dpdk[0]), "config-mismatch").empty();
     }));
-    EXPECT_EQ(sl_node_alarms(sl_dpdk_node(dpdk[1]), nullptr, 0), -ENOTSUP);
+    ASSERT_GE(sl_node_alarms(sl_dpdk_node(dpdk[1]), nullptr, 0), 0) << "it has no log or socket";
+    EXPECT_TRUE(
+        until([&] { return !AlarmText(sl_dpdk_node(dpdk[1]), "settings-differ").empty(); }));
     EXPECT_EQ(dpdk[0]->runtime.net.dscp, 48);
     EXPECT_EQ(dpdk[1]->runtime.net.dscp, 46);
     EXPECT_FALSE(sees(0, "b"));
