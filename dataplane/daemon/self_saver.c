@@ -24,6 +24,7 @@
 
 #define LINE_BYTES 128
 #define ALL_LEFT   "members none"
+#define SELF_LEFT  "left"
 
 static void read_service(struct sl_self_kept *kept, const char *line)
 {
@@ -69,6 +70,7 @@ static struct sl_self_kept self_text_read(const char *text, size_t bytes, enum s
         read_service(&kept, line);
         read_member(&kept, line);
         kept.had_peers |= kept.member_count > 0 || strcmp(line, ALL_LEFT) == 0;
+        kept.has_left |= strcmp(line, SELF_LEFT) == 0;
     }
     return kept;
 }
@@ -87,6 +89,8 @@ static size_t self_text_write(const struct sl_self_kept *kept, char out[SL_SELF_
                          sl_endpoint_text(&kept->members[i]).text);
     if (kept->had_peers && kept->member_count == 0)
         used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, ALL_LEFT "\n");
+    if (kept->has_left && !kept->had_peers)
+        used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, SELF_LEFT "\n");
     return (size_t)used;
 }
 
@@ -395,6 +399,7 @@ void sl_self_saver_forget_members(struct sl_self_saver *s)
         return;
     s->has_forgotten = true;
     s->kept.had_peers = false;
+    s->kept.has_left = true;
     s->kept.member_count = 0;
     save(s);
 }
@@ -407,7 +412,10 @@ static int recall_members(const struct sl_self_saver *s)
                                        .arguments = s->kept.members,
                                        .bytes = s->kept.member_count *
                                                 (uint32_t)sizeof(s->kept.members[0])};
-    return s->kept.had_peers ? s->node->submit(s->node->context, &command) : 0;
+    const struct sl_command stay_out = {.run = sl_engine_stay_out};
+    if (s->kept.had_peers)
+        return s->node->submit(s->node->context, &command);
+    return s->kept.has_left ? s->node->submit(s->node->context, &stay_out) : 0;
 }
 
 int sl_self_saver_open(struct sl_self_saver *s, const struct sl_options *options,

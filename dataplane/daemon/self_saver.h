@@ -28,12 +28,13 @@ __BEGIN_DECLS
  *     service maintenance 600 1797570824    for 600 seconds, until then (seconds since 1970)
  *     member 192.0.2.1:7947
  *     members none                          in place of the members, if all of them have left
+ *     left                                  likewise, after `starling leave`
  */
 struct sl_self_kept {
     uint32_t service; /* enum sl_service */
     uint64_t for_s;   /* the announced time; 0: without an end */
     uint64_t until_s; /* its end, in seconds since 1970 */
-    bool had_peers;
+    bool had_peers, has_left;
     uint32_t member_count;
     struct sl_endpoint members[SL_FORMER_MAX];
 };

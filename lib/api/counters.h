@@ -83,6 +83,7 @@
     X(LEASE_REJECTED, "lease: unknown or unvalidated sender, or no capacity")                 \
     X(MESSAGE_REJECTED, "message: unknown sender or wrong recipient")                         \
     X(MESSAGE_RATE, "message: bandwidth limit exceeded")                                      \
+    X(LEFT_CLUSTER, "this node left the cluster and has no seeds")                            \
     X(PING_REDUNDANT, "redundant PING from a backlog: its sender already has replies")
 
 enum sl_drop {

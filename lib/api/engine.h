@@ -78,13 +78,18 @@ struct sl_step sl_engine_step(struct sl_engine *engine, uint64_t now_ns,
 void sl_engine_prefetch(const struct sl_engine *engine);
 void sl_engine_prefetch_deep(const struct sl_engine *engine);
 
-/* Passes addresses of members that this node knew in its last life. Call it before
+/* Adds addresses of members that this node knew in its last life. Call it before
  * sl_engine_join(): a node joins by them, too, so that it finds its cluster again even if it has no
  * seeds. A command (command.h) with an array of struct sl_endpoint, SL_FORMER_MAX at most. An empty
  * array means that all members have left; a node that never had any must not call this. 0 or
  * -EINVAL. */
 int sl_engine_recall(struct sl_engine *engine, uint64_t now_ns, const void *endpoints,
                      uint32_t bytes);
+
+/* Report that this node left its cluster in an earlier run. It then ignores all frames until it
+ * gets a seed, or is contacted as one. A command without arguments; run it before sl_engine_join().
+ */
+int sl_engine_stay_out(struct sl_engine *engine, uint64_t now_ns, const void *none, uint32_t bytes);
 
 /* Replaces the seeds and, unless already a member, starts joining. Without seeds and members of a
  * last life, the node is a member at once: the first one of its cluster. 0; -EINVAL: more than

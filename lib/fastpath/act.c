@@ -234,6 +234,11 @@ static inline enum sl_drop accept(struct sl_pass *pass)
     sl_header_take_summary(pass->io->bytes, &pass->frame->header);
     if (!read_body(pass, type))
         return SL_DROP_WIRE_FIELD;
+    if (__builtin_expect(__atomic_load_n(&pass->fast->stays_out, __ATOMIC_RELAXED), 0)) {
+        if (!sl_frame_is_seed_query(type, &pass->body.sync))
+            return SL_DROP_LEFT_CLUSTER;
+        pass->to_engine = true; /* for sl_join_admit() */
+    }
 
     struct sl_counters *counters = pass->lane->counters;
     sl_count(&counters->rx_frames[class_of_type[type]], 1);

@@ -92,7 +92,8 @@ void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, stru
     u->frames = u->received_bytes = u->sent_bytes = u->stale_count = u->settled_count = 0;
     sl_backlog_note_frame(lane, now_ns);
     const uint64_t room_bytes = room_of(u, SL_LOW_LOAD_SIXTEENTHS);
-    u->room_bytes = sl_backlog_is_read(lane, now_ns) ? 0 : room_bytes;
+    const bool stays_out = __atomic_load_n(&fast->stays_out, __ATOMIC_RELAXED);
+    u->room_bytes = stays_out || sl_backlog_is_read(lane, now_ns) ? 0 : room_bytes;
     make_templates(u);
     note_block(u);
 }

@@ -31,7 +31,8 @@ void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
 
 static uint32_t length_limit(struct sl_pass *pass)
 {
-    const uint32_t limit = sl_pass_answer_bytes(pass), asked = pass->body.sync.most_bytes;
+    const uint32_t limit = sl_pass_answer_bytes(pass);
+    const uint32_t asked = pass->body.sync.most_bytes & ~SL_SYNC_FLAGS;
     const uint32_t wanted = asked > SL_FRAME_BYTES_MIN ? asked : SL_FRAME_BYTES_MIN;
     return asked != 0 && wanted < limit ? wanted : limit;
 }
@@ -178,7 +179,6 @@ enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass)
     if ((pass->body.sync.most_bytes & SL_SYNC_SKIP_STANDALONE) != 0 &&
         !__atomic_load_n(&pass->fast->has_cluster, __ATOMIC_RELAXED))
         return SL_VERDICT_DONE;
-    pass->body.sync.most_bytes &= ~SL_SYNC_SKIP_STANDALONE;
 
     bool validated = sl_pass_sender_is_validated(pass);
     uint32_t limit = length_limit(pass);

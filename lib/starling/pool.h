@@ -111,8 +111,8 @@ int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
  * Preload a new pool with the members that it had in the program's previous run.
  *
  * The pool contains them from its first refresh until the node has joined. The node also joins
- * through them if no seed responds. Call this function from the node's thread, before
- * sl_node_join().
+ * through the first 16 members that are restored to its pools, at their addresses in plane 0; with
+ * two planes, list seeds in both. Call this function from the node's thread, before sl_node_join().
  *
  * @param pool
  *   Pool handle.

@@ -115,6 +115,14 @@ struct sl_sync_body {
 
 /* Flag in `most_bytes` of a SYNC_REQUEST: a standalone receiver must not reply. */
 #define SL_SYNC_SKIP_STANDALONE (1u << 31)
+/* Flag in the same field: the receiver is one of the sender's seeds. */
+#define SL_SYNC_TO_SEED         (1u << 30)
+#define SL_SYNC_FLAGS           (SL_SYNC_SKIP_STANDALONE | SL_SYNC_TO_SEED)
+
+static inline bool sl_frame_is_seed_query(uint8_t type, const struct sl_sync_body *body)
+{
+    return type == SL_FRAME_SYNC_REQUEST && (body->most_bytes & SL_SYNC_TO_SEED) != 0;
+}
 
 /* Body of OLD_COUNTER. */
 struct sl_old_counter_body {

@@ -41,6 +41,7 @@ static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
     case SL_DROP_POSSIBLE_REPLAY:
     case SL_DROP_NEIGHBOR_UNRESOLVED:
     case SL_DROP_PLANE_DOWN: /* an alarm says so */
+    case SL_DROP_LEFT_CLUSTER:
     case SL_DROP_PING_REDUNDANT:
     case SL_DROP_TARGET_MISMATCH:
     case SL_DROP_TARGET_UNKNOWN:

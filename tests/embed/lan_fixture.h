@@ -23,6 +23,7 @@ class LanCluster : public testing::TestWithParam<bool>
         {
         }
         Credentials credentials;
+        bool has_left = false; /* as in the daemon's saved state */
     };
 
     Node &At(int number)
@@ -47,6 +48,9 @@ class LanCluster : public testing::TestWithParam<bool>
         host.events.clear();
         host.options.unix_time_ns = kEpochS * kSecondNs + network.now_ns;
         ASSERT_EQ(0, sl_node_create(&host.options, network.now_ns, &host.node, errbuf)) << errbuf;
+        if (host.has_left) {
+            ASSERT_EQ(0, sl_engine_stay_out(host.node->engine, network.now_ns, nullptr, 0));
+        }
         if (!saved.empty()) {
             ASSERT_EQ(0,
                       sl_engine_recall(host.node->engine, network.now_ns, Endpoints(saved).data(),

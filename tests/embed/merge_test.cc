@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "lib/api/service.h"
+#include "lib/gossip/node/core.h"
 #include "lib/modules/authority/fact.h"
 #include "lib/modules/authority/hard_facts.h"
 #include "lib/wire/frame.h"
@@ -111,6 +112,95 @@ TEST_P(Merge, NodeThatWasDownDuringLeaveDoesNotPullSavedMemberBackIn)
 
     Start(2, {1, 3}, {3, 1});
     EXPECT_TRUE(MergesWithin(8000)) << "a seed is always pulled in";
+}
+
+TEST_P(Merge, NodeThatMissedTheLeaveDoesNotPullMemberBackIn)
+{
+    for (int downtime_ms : {0, 20000}) {
+        SCOPED_TRACE(downtime_ms);
+        nodes.clear();
+        Form(3, {1});
+        At(3).Kill(); /* as if every packet of its leave were lost */
+        At(3).has_left = true;
+        network.Run(downtime_ms);
+        Start(3, {});
+        network.Run(30000);
+        EXPECT_EQ(PoolSize(2), 2u);
+        EXPECT_EQ(PoolSize(3), 1u);
+
+        ASSERT_EQ(0, sl_node_join(At(3).node, network.now_ns, &At(1).endpoint, 1));
+        EXPECT_TRUE(MergesWithin(5000));
+    }
+}
+
+TEST_P(Merge, NodeThatLeftCanBeTheSeedOfAnotherNode)
+{
+    At(1).has_left = true;
+    Start(1, {});
+    Start(2, {1});
+    EXPECT_TRUE(MergesWithin(2000));
+
+    ASSERT_EQ(0, sl_node_leave(At(1).node, network.now_ns));
+    network.Run(2000);
+    Start(1, {});
+    EXPECT_TRUE(MergesWithin(8000));
+}
+
+TEST_P(Merge, LateSeedThatOnlyOneMemberOfLargeClusterKnowsIsFound)
+{
+    Form(8, {1});
+    Start(9, {1, 10, 11, 12, 13});
+    /* Taking turns would now leave this node one turn in 50, as in a cluster of 2,000. */
+    At(9).node->engine->config.reconnect_interval_ns = kSecondNs / 50;
+    for (int seed = 10; seed <= 13; seed++) {
+        unsigned packets = 0;
+        network.Run(2000);
+        network.filter = [&](const sl_endpoint &to, const auto &) {
+            packets += sl_endpoint_equal(&to, &At(seed).endpoint);
+            return true;
+        };
+        network.Run(2000);
+        network.filter = nullptr;
+        EXPECT_LE(packets, 110u) << "one per interval, with jitter";
+        Start(seed, {});
+        EXPECT_TRUE(network.Until(
+            [&] { return At(9).Count(SL_EVENT_MEMBER_ALIVE, At(seed).name) > 0; }, 100));
+    }
+}
+
+TEST_P(Merge, JoinerCutsItsBackoffShortWhenAMemberFindsIt)
+{
+    for (int wait_ms = 30000; wait_ms < 40000; wait_ms += 3000) {
+        SCOPED_TRACE(wait_ms);
+        nodes.clear();
+        Start(2, {1});
+        network.Run(wait_ms);
+        Start(3, {});
+        ASSERT_EQ(0, sl_node_join(At(3).node, network.now_ns, &At(2).endpoint, 1));
+        ASSERT_TRUE(network.Until([&] { return At(2).Count(SL_EVENT_MEMBER_ALIVE, "n3") > 0; }));
+        EXPECT_TRUE(
+            network.Until([&] { return At(2).Count(SL_EVENT_SELF_JOINED, "n2") > 0; }, 2000));
+    }
+}
+
+TEST_P(Merge, NodeJoinsThroughTheMembersOfEveryRestoredPool)
+{
+    Start(1, {});
+    Node &host = At(2);
+    host.options.unix_time_ns = At(1).options.unix_time_ns;
+    ASSERT_EQ(0, sl_node_create(&host.options, network.now_ns, &host.node, nullptr));
+    for (int number : {1, 3}) {
+        sl_pool *pool;
+        auto member = Sized<sl_pool_member>();
+        member.id = sl_node_member_id(host.node, At(number).name.c_str());
+        member.v4 = At(number).endpoint;
+        ASSERT_EQ(0, CreatePool(host.node, &pool, nullptr));
+        EXPECT_EQ(0, sl_pool_restore(pool, &member, 1));
+        sl_pool_destroy(pool);
+    }
+    Start(4, {1});
+    ASSERT_EQ(0, sl_node_join(host.node, network.now_ns, nullptr, 0));
+    EXPECT_TRUE(MergesWithin(5000));
 }
 
 TEST_P(Merge, NodeWithDeadSeedsJoinsThroughTheOnlySurvivor)

@@ -151,6 +151,22 @@ TEST_F(Membership, RestartWithoutSeedsRejoinsAfterStopButNotAfterLeave)
     EXPECT_TRUE(node.alive({"n5"}));
 }
 
+TEST_F(Membership, RestartWithoutSeedsStaysOutAfterLeaveThatNobodyReceived)
+{
+    Cluster cluster = five();
+    Node &node = *cluster[4];
+    Flags no_seeds = PATIENT;
+    no_seeds.push_back("--join.seeds=");
+    net().bash("lab_isolate 5");
+    node.ask({"leave"})->ends();
+    node.expect_clean_end();
+    net().bash("lab_heal 5");
+    node.start(no_seeds);
+    ASSERT_TRUE(await("n5 ignores probes", [&] { return node.dropped("LEFT_CLUSTER") > 3; }));
+    EXPECT_TRUE(await("n5 is dead", [&] { return cluster[0]->status_of("n5") == "dead"; }));
+    EXPECT_TRUE(node.alive({"n5"}));
+}
+
 class Split : public Membership, public testing::WithParamInterface<std::set<int>>
 {
 };

@@ -151,7 +151,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     sl_stall_late_step(e);
-    if (input != NULL && e->phase != SL_PHASE_LEFT)
+    if (input != NULL && e->phase != SL_PHASE_LEFT && sl_join_admit(e, input))
         take_input(e, input);
     if (e->evidence.keeps_signatures)
         sl_signing_begin_step(e);

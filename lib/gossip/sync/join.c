@@ -194,6 +194,7 @@ static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uin
         join->seed_count++;
     }
     join->seeds_left = join->seed_count;
+    join->seeds_set_ns = e->now_ns;
     sl_key_mismatch_publish_seeds(e);
     sl_budget_publish(e);
 }
@@ -215,8 +216,17 @@ static void note_former(struct sl_engine *e, struct sl_join *join, uint32_t slot
 
 static void end_standalone(struct sl_engine *e)
 {
-    if (!e->fast.has_cluster) /* workers share the cache line */
-        __atomic_store_n(&e->fast.has_cluster, true, __ATOMIC_RELAXED);
+    if (e->fast.has_cluster) /* workers share the cache line */
+        return;
+    __atomic_store_n(&e->fast.has_cluster, true, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.stays_out, false, __ATOMIC_RELAXED);
+}
+
+bool sl_join_admit(struct sl_engine *e, const struct sl_input *input)
+{
+    if (e->fast.stays_out && sl_frame_is_seed_query(input->header.type, &input->body.sync))
+        end_standalone(e);
+    return !e->fast.stays_out;
 }
 
 /* A member that has just appeared may answer, so cut a long backoff short. */
@@ -241,6 +251,16 @@ void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t
         note_seed_member(e, join, slot);
 }
 
+static bool is_listed(const struct sl_endpoint *list, uint32_t count,
+                      const struct sl_endpoint *endpoint)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (sl_ip_and_port_equal(&list[i], endpoint))
+            return true;
+    }
+    return false;
+}
+
 int sl_engine_recall(struct sl_engine *e, uint64_t now_ns, const void *endpoints, uint32_t bytes)
 {
     const struct sl_endpoint *members = endpoints;
@@ -251,12 +271,21 @@ int sl_engine_recall(struct sl_engine *e, uint64_t now_ns, const void *endpoints
         return -EINVAL;
     end_standalone(e);
     join->had_peers = true;
-    join->former_count = 0;
     join->former_seen = join->former_left = join->next_former = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        if (!sl_self_has_endpoint(e, &members[i]))
+    for (uint32_t i = 0; i < count && join->former_count < SL_FORMER_MAX; i++) {
+        if (!sl_self_has_endpoint(e, &members[i]) &&
+            !is_listed(join->former, join->former_count, &members[i]))
             join->former[join->former_count++] = sl_seed_in_its_plane(e, &members[i]);
     }
+    return 0;
+}
+
+int sl_engine_stay_out(struct sl_engine *e, uint64_t now_ns, const void *none, uint32_t bytes)
+{
+    (void)now_ns;
+    (void)none;
+    (void)bytes;
+    __atomic_store_n(&e->fast.stays_out, !e->fast.has_cluster, __ATOMIC_RELAXED);
     return 0;
 }
 
@@ -305,27 +334,20 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     return 0;
 }
 
-static bool is_listed(const struct sl_endpoint *list, uint32_t count,
-                      const struct sl_endpoint *endpoint)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (sl_ip_and_port_equal(&list[i], endpoint))
-            return true;
-    }
-    return false;
-}
-
 void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t id, uint32_t number,
                    uint32_t pad_to_bytes)
 {
     const struct sl_join *join = &e->sync->join;
-    const bool is_only_saved = is_listed(join->former, join->former_count, to) &&
-                               !is_listed(join->seeds, join->seed_count, to);
+    uint32_t flags = 0;
+    if (is_listed(join->seeds, join->seed_count, to))
+        flags = SL_SYNC_TO_SEED;
+    else if (is_listed(join->former, join->former_count, to))
+        flags = SL_SYNC_SKIP_STANDALONE;
     const struct sl_sync_body body = {
         .first_id = id,
         .last_id = id,
         .live_count = sl_view_summary(e->view)->live_count,
-        .most_bytes = sl_pmtu_least_bytes(e) | (is_only_saved ? SL_SYNC_SKIP_STANDALONE : 0),
+        .most_bytes = sl_pmtu_least_bytes(e) | flags,
     };
     struct sl_buffer buffer;
     const uint32_t length = sl_request_begin(e, &buffer, number, &body, false);

@@ -26,6 +26,7 @@ struct sl_join {
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t seed_ids[SL_SEEDS_MAX]; /* id of the node that answered there last; 0 = none yet */
     uint32_t seed_count;
+    uint64_t seeds_set_ns; /* when the seeds were last replaced */
     uint32_t next_seed;
     uint32_t asked; /* seeds asked since the join or the last session began; one may count twice */
     uint64_t wait_ns;
@@ -66,6 +67,9 @@ bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync);
 
 /* Enter the joining phase, if necessary, and query all contacts again without backoff. */
 void sl_join_restart(struct sl_engine *e);
+
+/* Return false if sl_engine_stay_out() excludes this frame. A query to a seed ends that state. */
+bool sl_join_admit(struct sl_engine *e, const struct sl_input *input);
 
 void sl_join_fire(struct sl_engine *e);
 /* Handles a SYNC. One that is not about the join is passed to the sync session. */

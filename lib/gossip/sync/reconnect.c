@@ -88,11 +88,26 @@ static bool is_seed_monitored(const struct sl_engine *e, uint32_t index)
     return !sl_engine_is_excused(e, sl_view_find(e->view, e->sync->join.seed_ids[index], NULL));
 }
 
+/* Other nodes cannot be relied on to find a seed that is not in the view: this node may be the only
+ * one that lists it. The time limit ends the extra traffic to an obsolete seed that all nodes list.
+ */
+static bool is_seed_undiscovered(const struct sl_engine *e, uint32_t index)
+{
+    const struct sl_join *join = &e->sync->join;
+    const uint64_t id = join->seed_ids[index];
+    return (id == 0 || sl_view_word(e->view, id) == 0) &&
+           e->now_ns - join->seeds_set_ns < e->config.dead_retention_ns;
+}
+
 /* Return the contact at this index, or NULL if it needs no hello. Saved members follow the seeds,
  * and are retried for as long as a dead member would be. */
 static const struct sl_endpoint *missing_contact(const struct sl_engine *e, uint32_t index)
 {
     const struct sl_join *join = &e->sync->join;
+    if (index < join->seed_count && is_seed_undiscovered(e, index))
+        return &join->seeds[index];
+    if (!e->sync->reconnect.tries_all_contacts)
+        return NULL;
     if (index < join->seed_count)
         return is_seed_monitored(e, index) ? NULL : &join->seeds[index];
     index -= join->seed_count;
@@ -149,12 +164,12 @@ static void begin_turn(struct sl_engine *e)
     r->wait_ns *= 2;
     if (e->phase != SL_PHASE_MEMBER)
         return;
-    /* In a large cluster, only a few nodes try the contacts in each interval. Seeds always do: they
+    /* In a large cluster, only a few nodes try all contacts in each interval. Seeds always do: they
      * are few, and a seed with the wrong key can only detect that from their packets. So does a
      * node with new seeds, because it may be the only one that knows them. */
-    if (e->is_seed || e->is_revoked || r->has_new_seeds ||
-        sl_random_next(&e->random) % lap_ns(e) < interval_ns)
-        r->contacts_left = e->sync->join.seed_count + e->sync->join.former_count;
+    r->tries_all_contacts = e->is_seed || e->is_revoked || r->has_new_seeds ||
+                            sl_random_next(&e->random) % lap_ns(e) < interval_ns;
+    r->contacts_left = e->sync->join.seed_count + e->sync->join.former_count;
     r->has_new_seeds &= r->wait_ns < 2 * interval_ns;
     if (e->member->gone_count > 0)
         r->slots_left = slots_per_turn(e);

@@ -15,11 +15,12 @@ struct sl_input;
 struct sl_reconnect {
     struct sl_timer timer;
     uint64_t next_turn_ns;
-    uint32_t cursor;        /* next slot to search for a dead member */
-    uint32_t slots_left;    /* to search in this turn */
-    uint32_t contacts_left; /* seeds and saved members still to be tried in this turn */
-    uint64_t wait_ns;       /* between turns; doubles up to the reconnect interval */
-    bool has_new_seeds;     /* until wait_ns reaches that interval */
+    uint32_t cursor;         /* next slot to search for a dead member */
+    uint32_t slots_left;     /* to search in this turn */
+    uint32_t contacts_left;  /* seeds and saved members still to be tried in this turn */
+    uint64_t wait_ns;        /* between turns; doubles up to the reconnect interval */
+    bool has_new_seeds;      /* until wait_ns reaches that interval */
+    bool tries_all_contacts; /* in this turn; otherwise only undiscovered seeds */
 };
 
 /* Sets the first turn, at a random time and slot. */

@@ -24,7 +24,8 @@ struct sl_paths; /* paths.h */
 
 /* The fast path's knowledge of its node. Written by the engine; everything except `block`,
  * `denied`, `birth_word`, `pmtu_bytes`, `pmtu_bytes_least`, `bandwidth_limit`, `word_most`,
- * `soft_sixteenths`, `seed_*`, `has_cluster` and `unreachable_*` is fixed after creation. */
+ * `soft_sixteenths`, `seed_*`, `has_cluster`, `stays_out` and `unreachable_*` is fixed after
+ * creation. */
 struct sl_fast {
     const struct sl_view *view;
     const struct sl_store
@@ -61,6 +62,7 @@ struct sl_fast {
     /* False while this node is standalone: it has had no seeds, saved members or peers since it
      * started. Load relaxed. */
     bool has_cluster;
+    bool stays_out; /* see sl_engine_stay_out(); load relaxed */
 };
 
 /** Return the time in which the message bandwidth limit pays for a frame of @p bytes. */
