@@ -124,7 +124,8 @@ TEST_F(AttachChange, IsMadeForSeveralThreadsAtATime)
 
 TEST_F(AttachChange, ThatTheFirstWorkerDoesNotAnswerMayBeMadeLater)
 {
-    start(0); /* this thread does not poll meanwhile */
+    options[0].has_control_loop = true; /* a control thread would queue commands too */
+    start(0);                           /* this thread does not poll meanwhile */
     std::atomic<int> late{0}, refused{0};
     std::vector<std::thread> threads;
     for (int i = 0; i < SL_COMMANDS_MAX; i++)

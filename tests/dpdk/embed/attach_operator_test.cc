@@ -148,7 +148,7 @@ TEST_P(AttachOperator, SettingsApplyAndAlarmsAreListed)
     }));
     ASSERT_GE(sl_node_alarms(sl_dpdk_node(dpdk[1]), nullptr, 0), 0) << "it has no log or socket";
     EXPECT_TRUE(
-        until([&] { return !AlarmText(sl_dpdk_node(dpdk[1]), "settings-differ").empty(); }));
+        until([&] { return !AlarmText(sl_dpdk_node(dpdk[1]), "config-mismatch").empty(); }));
     EXPECT_EQ(dpdk[0]->runtime.net.dscp, 48);
     EXPECT_EQ(dpdk[1]->runtime.net.dscp, 46);
     EXPECT_FALSE(sees(0, "b"));

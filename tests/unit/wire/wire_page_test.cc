@@ -273,7 +273,7 @@ TEST_F(WirePage, ShowsTheRecordsOfALease)
     sl_group_bits_add(&first, 0);
     const sl_ask ask = {merlin, 0x1122334455667788, 3, 2, 1000, merlin + hobby, first, groups};
     EXPECT_EQ(written(sl_ask_write(out.data(), &ask)), vector_on_page("ask"));
-    const sl_grant grant = {ask.life, 3, 2, 0, 1, {}, {{hobby, 400, first}}, 0, {}, {}};
+    const sl_grant grant = {ask.life, 3, 2, 0, 1, {}, {{hobby, 400, first}}, 0, {}, {}, {}};
     EXPECT_EQ(written(sl_grant_write(out.data(), &grant)), vector_on_page("grant"));
     const sl_handover handover = {hobby, SL_HANDOVER_REQUEST, groups};
     EXPECT_EQ(written(sl_handover_write(out.data(), &handover)), vector_on_page("handover"));
