@@ -52,8 +52,9 @@ static const struct bench_option known[] = {
     {"rate", BENCH_OPTION_NUMBER, &options.rate, 0, RATE_MAX, NULL,
      "requests per second; by default, as many as the sender accepts"},
     {"keys", BENCH_OPTION_NUMBER, &options.keys, 1, 1000000, NULL, "keys to cycle through"},
-    {"trial-ms", BENCH_OPTION_NUMBER, &options.trial_ms, 20, 600000, NULL, "duration of the load"},
-    {"deadline-ms", BENCH_OPTION_NUMBER, &options.deadline_ms, 1, 60000, NULL,
+    {"trial-time", BENCH_OPTION_DURATION, &options.trial_ms, 20, 600000, NULL,
+     "duration of the load"},
+    {"deadline", BENCH_OPTION_DURATION, &options.deadline_ms, 1, 60000, NULL,
      "latency above which a delivery counts as late"},
     {"hdr", BENCH_OPTION_TEXT, &options.files.hdr, 0, 0, NULL,
      "write the latency histogram to this .hgrm or .hlog file"},
@@ -113,7 +114,7 @@ static void reset(struct flow *f)
     free(f->seen);
     f->seen = calloc((size_t)RATE_MAX / 8000 * options.trial_ms + 1, 1);
     if (f->seen == NULL)
-        errx(1, "out of memory; use a shorter --trial-ms");
+        errx(1, "out of memory; use a shorter --trial-time");
 }
 
 static bool queue_request(struct flow *f, uint64_t due_ns)

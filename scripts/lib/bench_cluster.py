@@ -136,6 +136,13 @@ def positive(text):
     return int(text)
 
 
+def duration(text):
+    """Return seconds."""
+    if not (match := re.fullmatch(r"([0-9.]+)(ms|s|m)", text)):
+        raise argparse.ArgumentTypeError(f"expected a duration such as 500ms or 3s, not {text}")
+    return float(match[1]) * {"ms": 0.001, "s": 1, "m": 60}[match[2]]
+
+
 def make_parser(description, systems, scenarios, nodes, seconds):
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--build", type=Path, default=ROOT / "build", help="build directory")
@@ -144,8 +151,8 @@ def make_parser(description, systems, scenarios, nodes, seconds):
     parser.add_argument("--scenarios", nargs="+", choices=scenarios, default=list(scenarios), help="scenarios to run")
     parser.add_argument("--nodes", type=positive, default=nodes, help="cluster size")
     parser.add_argument("--trials", type=positive, default=3, help="repetitions of each measurement")
-    parser.add_argument("--seconds", type=float, default=seconds, help="duration of a trial")
-    parser.add_argument("--warm-up", type=float, default=62, help="seconds to wait; a node has higher limits in its first minute")
+    parser.add_argument("--trial-time", type=duration, default=f"{seconds}s", help="duration of a trial")
+    parser.add_argument("--warm-up", type=duration, default="62s", help="time to wait; a node has higher limits in its first minute")
     return parser
 
 

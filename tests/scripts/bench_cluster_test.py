@@ -35,14 +35,14 @@ class RealNodes(unittest.TestCase):
 
     def run_script(self, name, system, *flags):
         path = self.directory / f"{name}.json"
-        subprocess.run([SCRIPTS / name, f"--build={BUILD}", f"--json={path}", "--warm-up=0", "--trials=1", *flags,
+        subprocess.run([SCRIPTS / name, f"--build={BUILD}", f"--json={path}", "--warm-up=0s", "--trials=1", *flags,
                         "--systems", system, *PEERS], check=True)
         results = json.loads(path.read_text())["results"]
         self.assertEqual(list(results), [system, *PEERS])
         return results
 
     def test_gossip_delivers_updates_and_messages_and_can_be_plotted(self):
-        results = self.run_script("gossip", "starling-unlimited", "--seconds=0.2", "--rate=100", "--deadline-ms=5000",
+        results = self.run_script("gossip", "starling-unlimited", "--trial-time=0.2s", "--rate=100", "--deadline=5s",
                                   "--scenarios", "updates", "messages", "socket")
         for result in results.values():
             for trial in result["updates"]["trials"] + result["messages"]["trials"]:
@@ -55,8 +55,8 @@ class RealNodes(unittest.TestCase):
         self.assertIn("starling-unlimited at", (self.directory / "gossip.svg").read_text())
 
     def test_detection_reports_usage_and_a_crash_from_every_survivor(self):
-        results = self.run_script("detection", "starling", "--nodes=4", "--seconds=0.5", "--settle=0", "--crashes=1", "--stalls=1",
-                                  "--stall-seconds=0.05")
+        results = self.run_script("detection", "starling", "--nodes=4", "--trial-time=0.5s", "--settle=0s", "--crashes=1", "--stalls=1",
+                                  "--stall-time=50ms")
         for result in results.values():
             self.assertEqual([len(reports) for reports in result["crash"]["trials"]], [3])
             for metric in ("bytes_per_s", "cpu_percent", "memory_mb"):
