@@ -53,8 +53,8 @@ bool sl_kernel_has_address(const char *interface, const uint8_t *v4, const uint8
 
 /* The advice for that case. It never suggests removing the address: somebody may be logged in
  * through it, or the default route may need it. */
-#define SL_OWN_ADDRESS                                                                     \
-    "set port.device = udp, with which a node lives on the machine's address, or give it " \
-    "another free one of that network"
+#define SL_OWN_ADDRESS                                                                          \
+    "set port.device = udp to share the host's address, or give the node an unused address on " \
+    "that network"
 
 __END_DECLS

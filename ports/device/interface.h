@@ -20,9 +20,9 @@ uint32_t sl_interface_receive_queues(const char *name);
 /* Whether frames for an af_xdp port that reads `queues` may come to other receive queues. A card
  * with steering rules is assumed to steer them. SL_UNREAD_QUEUES is the advice. */
 bool sl_interface_has_unread_queues(const char *name, uint32_t queues);
-#define SL_UNREAD_QUEUES                                                                           \
-    "raise workers.count, steer the node's frames to its queues (`ethtool -N`), or give the card " \
-    "fewer (`ethtool -L`, which may interrupt its link)"
+#define SL_UNREAD_QUEUES                                                                         \
+    "raise workers.count, steer the node's packets to its queues (`ethtool -N`), or reduce the " \
+    "NIC's queue count (`ethtool -L`, which may interrupt its link)"
 
 /** Return whether an administrator has put the interface @p name into promiscuous mode. */
 bool sl_interface_is_promiscuous(const char *name);

@@ -45,7 +45,7 @@ test("shows a death when its event comes, and who accused whom", () =>
     assert.match(await page.title(), /node-5 is dead/);
     cluster.change(4, "alive");
     await shows(page, "#title", /All 10/);
-    await shows(page, "#stories", /back after/);
+    await shows(page, "#stories", /recovered after/);
   }));
 
 test("keeps a death that overtook the list of members", () =>

@@ -75,7 +75,7 @@ TEST(Metrics, FiguresOfSeveralSayOfWhichTheyAre)
     EXPECT_EQ(all["view.comparisons "], stats->counters.view_comparisons);
     EXPECT_EQ(all["convergence_lag_ns.p99.9 "], stats->times[SL_HISTOGRAM_CONVERGENCE].p999_ns);
     EXPECT_EQ(all["drops.count CHECKSUM"], stats->counters.drops[SL_DROP_CHECKSUM]);
-    EXPECT_EQ(all["classes.tx_bytes soft"], stats->counters.tx_bytes[SL_CLASS_STATE]);
+    EXPECT_EQ(all["classes.tx_bytes state"], stats->counters.tx_bytes[SL_CLASS_STATE]);
     EXPECT_EQ(all["workers.busy_ns 1"], stats->workers[1].busy_ns);
     EXPECT_EQ(all["probe_rtt_buckets.count 1000"], stats->times[SL_HISTOGRAM_PROBE_RTT].up_to[0]);
     EXPECT_EQ(all["state_age_buckets.count 60000000000"],

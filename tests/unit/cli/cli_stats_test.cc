@@ -141,8 +141,8 @@ TEST_F(Cli, StatsAsTextShowFiguresThatAreNotZeroWithTheirMeaning)
              " 7         0.0  suspicions.raised ",
              "1.50 ms              path.rtt_ns ",
              " 2.0 %              path.loss_permille ",
-             " 2              local_health_score  Lifeguard local health score, from 0 (healthy) "
-             "to 7\n",
+             " 2              local_health_score      Lifeguard local health score, from 0 "
+             "(healthy) to 7\n",
          })
         EXPECT_NE(out_.find(row), std::string::npos) << row << "\n" << out_;
     EXPECT_EQ(out_.find("suspicions.received"), std::string::npos) << out_;
