@@ -56,6 +56,7 @@ packet_sources = files(
   'store/table/table.c',
   'store/view/cold.c',
   'store/view/denied.c',
+  'store/view/key_log.c',
   'store/view/paths.c',
   'store/view/view.c',
   'wire/buckets.c',

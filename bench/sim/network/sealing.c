@@ -106,7 +106,7 @@ static void create(struct sim_node *node, struct sl_arena *arena)
         const uint8_t *key = credentials[node->number].key;
         s->node.pairs = &s->pairs;
         s->pairing =
-            (struct sl_pairing){&s->pairs, sl_engine_view(node->engine), agree, key, key, 0};
+            (struct sl_pairing){&s->pairs, sl_engine_view(node->engine), agree, key, key, 0, 0};
     }
     (void)sl_seal_create(&s->seal, arena, &s->node, members, 0);
 }

@@ -76,6 +76,11 @@ uint64_t sl_pairs_next_wanted(struct sl_pairs *pairs)
     return 0;
 }
 
+bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id)
+{
+    return find(pairs, id, id) != NULL;
+}
+
 bool sl_pairs_lack(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start, bool is_wanted)
 {
     const struct sl_pair *p = find(pairs, id, id);

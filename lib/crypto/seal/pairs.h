@@ -50,6 +50,8 @@ bool sl_pairs_read(struct sl_pairs *pairs, uint64_t id, uint8_t secret[SL_SECRET
 
 /* The next member that a lane waits for; 0: none. */
 uint64_t sl_pairs_next_wanted(struct sl_pairs *pairs);
+/* Return whether there is a secret for the member, from any of its keys. */
+bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id);
 /* Is the secret still to be made? key_start: first 8 bytes of the member's public key. is_wanted:
  * it may take another one's place. */
 bool sl_pairs_lack(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start, bool is_wanted);

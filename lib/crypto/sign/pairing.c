@@ -5,6 +5,7 @@
 
 #include "lib/base/bytes.h"
 #include "lib/base/secret_memory.h"
+#include "lib/store/view/key_log.h"
 #include "lib/store/view/view.h"
 
 /* Members looked at in one call while no lane waits: a thread that calls every millisecond covers
@@ -44,11 +45,26 @@ static bool make(struct sl_pairing *p, uint32_t slot, bool is_wanted)
     return true;
 }
 
+/* A lane cannot tell that a secret was derived from a member's previous key, so it never requests a
+ * replacement. Until there is one, neither member can open the other's frames. */
+static bool replace_stale_secret(struct sl_pairing *p)
+{
+    uint32_t slot;
+    while ((slot = sl_view_next_key_change(p->view, &p->key_cursor)) != SL_SLOT_NONE) {
+        const struct sl_cold *cold = sl_view_cold(p->view, slot);
+        if (cold != NULL && sl_pairs_contain(p->pairs, cold->id) && make(p, slot, false))
+            return true;
+    }
+    return false;
+}
+
 bool sl_pairing_work(struct sl_pairing *p, bool is_idle)
 {
     uint64_t id;
     if (p->pairs == NULL)
         return false;
+    if (replace_stale_secret(p))
+        return true;
     while ((id = sl_pairs_next_wanted(p->pairs)) != 0) {
         const uint32_t slot = sl_view_find(p->view, id, NULL);
         if (slot != SL_SLOT_NONE && make(p, slot, true))

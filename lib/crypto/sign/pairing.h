@@ -27,6 +27,7 @@ struct sl_pairing {
     const void *own;           /* private key */
     const uint8_t *public_key; /* this node's public key */
     uint32_t next_slot;
+    uint32_t key_cursor; /* position in the view's key log */
 };
 
 /* Makes one secret that a lane waits for, or, if the thread is idle, one that may be needed later.

@@ -280,6 +280,20 @@ static void note_families(struct sl_view *view, const struct sl_identity *identi
         __atomic_store_n(&view->summary.some_lack_v6, true, __ATOMIC_RELAXED);
 }
 
+static bool has_new_key(const struct sl_identity *identity, const uint8_t *old_key)
+{
+    return identity->signed_last.tail_bytes != 0 &&
+           (old_key == NULL ||
+            memcmp(old_key, identity->signed_last.tail, SL_PUBLIC_KEY_BYTES) != 0);
+}
+
+/* Call it after readers can see the new key. */
+static void log_key_change(struct sl_key_log *log, uint32_t slot)
+{
+    __atomic_store_n(&log->slots[log->count % SL_KEY_LOG_SIZE], slot, __ATOMIC_RELAXED);
+    __atomic_store_n(&log->count, log->count + 1, __ATOMIC_RELEASE);
+}
+
 int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
                 const struct sl_identity *identity, uint32_t *slot)
 {
@@ -295,6 +309,8 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
     sl_store_add(&view->store, &place, id, word);
     count_status(view, word, 1);
     publish(view);
+    if (!is_shared && has_new_key(identity, NULL)) /* it may have been reaped with another key */
+        log_key_change(&view->key_log, place.slot);
     *slot = place.slot;
     return 0;
 }
@@ -413,7 +429,10 @@ int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identi
             invalidate(view, slot, plane);
     }
     note_families(view, identity);
+    const bool is_new_key = has_new_key(identity, sl_cold_key(held));
     sl_store_cold_put(&view->store, slot, reference);
+    if (is_new_key)
+        log_key_change(&view->key_log, slot);
     publish(view);
     return 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The view's struct, for view.c and tests. */
+#include "lib/store/view/key_log.h"
 #include "lib/store/view/view.h"
 
 __BEGIN_DECLS
@@ -17,6 +18,7 @@ struct sl_view {
     uint64_t *removed; /* a bit per slot, written as its member becomes LEFT, before the word */
     sl_cold_find_fn shared_cold; /* constant; NULL: the store keeps cold records */
     void *shared_cold_host;
+    struct sl_key_log key_log;
 };
 
 __END_DECLS

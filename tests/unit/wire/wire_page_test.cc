@@ -173,7 +173,7 @@ TEST_F(WirePage, ShowsTheSecretOfAPair)
     ASSERT_EQ(sl_view_add(view, merlin, merlin_alive, &claim, &slot), 0);
     seal_test::Pairs pairs(kestrel);
     sl_pairing pairing = {
-        &pairs.all, view, sl_ed25519_agree, &kestrel_key, sl_ed25519_public(&kestrel_key), slot};
+        &pairs.all, view, sl_ed25519_agree, &kestrel_key, sl_ed25519_public(&kestrel_key), slot, 0};
     ASSERT_TRUE(sl_pairing_work(&pairing, true));
     ASSERT_TRUE(sl_pairs_read(&pairs.all, merlin, secret.data()));
     EXPECT_EQ(secret, row("secret of kestrel and merlin"));

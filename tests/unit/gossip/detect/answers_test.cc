@@ -144,7 +144,8 @@ struct Maker {
         sl_arena arena = {(uint8_t *)at, memory.size() - 64, 0};
         EXPECT_TRUE(sl_pairs_create(&pairs, &arena, sl_engine_self_id(node.engine), 100));
         pairing = {&pairs,    sl_engine_view(node.engine), sl_ed25519_agree,
-                   &keys.key, keys.credentials.key,        0};
+                   &keys.key, keys.credentials.key,        0,
+                   0};
     }
 
     std::vector<uint8_t> secret(uint64_t id)
