@@ -111,6 +111,7 @@ struct sl_owner {
     uint32_t refused;     /* records that found no room; any thread reads it */
     bool is_evicted;      /* all of its items are dropped, unless it lives again (owners.h) */
     bool is_recalled;     /* it is gone, and its last changes are to be named once more */
+    bool was_quiet;       /* it had no recent changes when it went */
     uint16_t second, changes; /* rumours about its items in that second */
     uint32_t latest;          /* sl_owned_moment() of its latest change */
     /* Slot + 1 of the item at which a search for tags starts, or 0. The list is ordered newest

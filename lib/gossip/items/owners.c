@@ -70,11 +70,16 @@ static void part(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot)
 /* An owner that has long been quiet has no changes that some members lack. */
 #define QUIET_S 600
 
+/* Whole records of gone owners are queued only while the rumor queue is less than 1/RECALL_SHARE
+ * full. This bounds the traffic after a mass failure, and leaves room for live members' changes. */
+#define RECALL_SHARE 4
+
 static void note_gone(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot)
 {
     struct sl_owner *owner = &o->owners[owner_slot];
-    if (owner->first == 0 || (uint16_t)(e->now_ns / SL_SECOND_NS - owner->second) > QUIET_S)
+    if (owner->first == 0)
         return;
+    owner->was_quiet = (uint16_t)(e->now_ns / SL_SECOND_NS - owner->second) > QUIET_S;
     owner->is_recalled = true;
     o->gone.bits[owner_slot / 64] |= 1ull << owner_slot % 64;
     o->gone.last_ns = e->now_ns;
@@ -111,6 +116,20 @@ static bool take_recall(struct sl_owned *o, uint32_t owner_slot)
         return false;
     owner->is_recalled = false;
     return true;
+}
+
+/* A HAVE carries only the version, so it takes the whole record to reveal conflicting contents. */
+static void recall_item(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place,
+                        const struct sl_owned_cold *cold)
+{
+    const bool is_deleted = (place->held & SL_ITEM_DELETED) != 0;
+    const struct sl_owner *owner = &o->owners[place->owner_slot];
+    const bool is_recent =
+        !owner->was_quiet && owner->latest - sl_owned_moment(place->held) <= SL_LAST_CHANGES_S;
+    if (!is_deleted && sl_rumours_count(&o->rumours) < o->config.max_rumours / RECALL_SHARE)
+        sl_news_pass_on(e, o, place, cold->hops, true);
+    else if (is_recent && !(is_deleted && cold->has_ttl))
+        sl_news_name(e, o, place);
 }
 
 void sl_owners_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
@@ -176,10 +195,8 @@ static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     if (wanted != word)
         sl_store_mark(&o->store, slot, wanted);
     const struct sl_owned_place place = {o->walk.owner_slot, slot, wanted};
-    const bool is_expired = word & SL_ITEM_DELETED && cold->has_ttl;
-    if (o->walk.names && !is_live && !is_expired &&
-        owner->latest - sl_owned_moment(word) <= SL_LAST_CHANGES_S)
-        sl_news_name(e, o, &place);
+    if (o->walk.names && !is_live)
+        recall_item(e, o, &place, cold);
     o->walk.previous = slot + 1;
 }
 

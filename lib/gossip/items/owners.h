@@ -28,8 +28,8 @@ bool sl_owners_is_due(const struct sl_owned *o, uint32_t owner_slot);
 /* One of sl_member_life_observers, for all kinds of owned items. */
 void sl_owners_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 /* Comparisons leave out the items of gone owners, so a change that only some members got would stay
- * with these. Each node therefore names a gone owner's last changes once more. Call it in each
- * round. */
+ * with these, and so would conflicting contents. Each node therefore gossips a gone owner's keys
+ * once more, or under load only names its last changes. Call it in each round. */
 void sl_owners_recall_gone(struct sl_engine *e, struct sl_owned *o);
 /* Looks through items, at most *items of them, and subtracts them from *items. true: some owners
  * are left. */

@@ -22,8 +22,13 @@ class ContentConflict : public SoftCluster, public testing::WithParamInterface<b
     // value.
     std::string forge_value()
     {
-        sl_engine *e = cluster.node(kVictim).engine;
         EXPECT_EQ(set(kOriginator, "k", "real", 600 * kS), 0);
+        return forge_existing_value();
+    }
+
+    std::string forge_existing_value()
+    {
+        sl_engine *e = cluster.node(kVictim).engine;
         uint64_t word;
         const struct sl_owned_cold *cold = sl_owned_read(
             owned(kOriginator), sl_item_id(&e->cluster, id_of(kOriginator), "k", 1), &word);
@@ -109,6 +114,22 @@ TEST_P(ContentConflict, StoreHashesConvergeAfterOriginatorDies)
     EXPECT_TRUE(stores_are_equal());
 }
 
+TEST_P(ContentConflict, ConflictThatOutlivesOriginatorIsResolved)
+{
+    // The key is not one of the originator's last changes.
+    ASSERT_EQ(set(kOriginator, "k", "real"), 0);
+    cluster.run(700 * kS);
+    cluster.pause(kOriginator);
+    const sl_view *view = cluster.node(kVictim).engine->view;
+    ASSERT_TRUE(cluster.run_until(
+        [&] { return !sl_word_is_live(sl_view_word(view, id_of(kOriginator))); }, 30 * kS));
+    const std::string forged = forge_existing_value();
+    cluster.run(30 * kS);
+    const std::string winner = GetParam() ? forged : "real";
+    for (int number = kOriginator + 1; number <= kNodes; number++)
+        EXPECT_EQ(get(number, kOriginator, "k"), winner + " (orphan)") << number;
+}
+
 TEST_P(ContentConflict, ValuesForgedAfterOriginatorDiesConverge)
 {
     ASSERT_EQ(set(kOriginator, "k", "real"), 0);
@@ -127,7 +148,7 @@ TEST_P(ContentConflict, ValuesForgedAfterOriginatorDiesConverge)
         sl_owned_merge(cluster.node(number).engine, record, bytes, {});
     }
     cluster.run(10 * kS);
-    EXPECT_NE(get(1, kOriginator, "k"), "real");
+    EXPECT_NE(get(1, kOriginator, "k"), "real (orphan)");
     for (int number = kOriginator + 1; number <= kNodes; number++)
         EXPECT_EQ(get(number, kOriginator, "k"), get(1, kOriginator, "k")) << number;
 }
