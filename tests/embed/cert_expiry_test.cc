@@ -4,7 +4,10 @@
 
 #include "lib/api/certificates.h"
 #include "lib/api/message.h"
+#include "lib/gossip/detect/detect_state.h"
 #include "lib/gossip/member/self.h"
+#include "lib/gossip/member/signing.h"
+#include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/freshness.h"
 #include "tests/embed/owner_fixture.h"
 #include "tests/embed/pools.h"
@@ -49,16 +52,48 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
         member.Start({&a});
     }
 
-    void StartWithOldKeyOfC(Member &thief)
+    void StartWithOldKeyOfC(Member &thief, uint64_t start_s = START_S + 1)
     {
         thief.name = "c";
         thief.options.name = "c";
         thief.options.keys = KEYS;
         thief.options.ownership = nullptr;
-        thief.options.unix_time_ns += 1000 * MS;
+        thief.options.unix_time_ns = start_s * 1000 * MS;
         thief.credentials = Credentials("c", 'x', START_S, 2);
         thief.credentials.Give(thief.options);
         thief.Start({&a});
+    }
+
+    /* Restarts e, and gives it a claim under c's expired key before it learns the real one. */
+    void ExpectRecoveryFromPlantedKey(uint64_t generation)
+    {
+        e.options.max_members = 16384;
+        Form();
+        Member thief(network, 'x');
+        Cut(thief);
+        StartWithOldKeyOfC(thief, generation);
+        uint8_t claim[SL_FRAME_BYTES];
+        sl_engine *stolen = thief.node->engine;
+        const uint32_t bytes =
+            sl_claim_write(stolen, claim, sizeof(claim), stolen->self_slot, SL_RECORD_ALIVE, 0);
+        thief.Kill();
+        Cut(e);
+        Restart(e);
+        Give(e, thief, claim, bytes);
+        Run(300);
+        const uint64_t id = c.node->engine->self_id;
+        ASSERT_TRUE(sl_engine_id_is_expired(e.node->engine, id));
+        network.cut.clear();
+        EXPECT_TRUE(network.Until([&] { return e.Sees(c) && c.Sees(e); }, 5000));
+        EXPECT_TRUE(network.Until([&] { return IsPaired(e, c) && IsPaired(c, e); }, 2000));
+    }
+
+    /* Returns whether the peer has answered a probe under the pair key. */
+    static bool IsPaired(const Member &member, const Member &peer)
+    {
+        const sl_engine *engine = member.node->engine;
+        return !sl_answers_lack_pair(
+            engine, sl_view_find(engine->view, peer.node->engine->self_id, nullptr));
     }
 
     /* The number of nodes that give the member traffic, itself included. */
@@ -240,5 +275,85 @@ TEST_P(CertificateExpiry, KeepsAnOldKeyFromRaisingTheGenerationOfItsName)
     Run(100);
     EXPECT_GT(c.node->engine->counters.drops[SL_DROP_CERT_EXPIRED], 0u);
     EXPECT_EQ(sl_word_generation(c.node->engine->self_word), START_S);
+}
+
+TEST_P(CertificateExpiry, JoinerRecoversFromOldKeyWithEarlierGeneration)
+{
+    ExpectRecoveryFromPlantedKey(START_S - 1);
+}
+
+TEST_P(CertificateExpiry, JoinerRecoversFromOldKeyWithLaterGeneration)
+{
+    ExpectRecoveryFromPlantedKey(START_S + 1);
+}
+
+TEST_P(CertificateExpiry, MemberThatRestartsWithNewKeyIsReachableAtOnce)
+{
+    a.options.max_members = 16384;
+    Form();
+    Until([&] { return IsPaired(a, c); });
+    c.credentials = Credentials("c", 'x', START_S);
+    c.credentials.Give(c.options);
+    Restart(c);
+    Until([&] { return c.Sees(a); });
+    EXPECT_TRUE(network.Until([&] { return IsPaired(a, c) && IsPaired(c, a); }, 2000));
+}
+
+TEST_P(CertificateExpiry, RefusesAccusations)
+{
+    Certify(c, SHORT_S);
+    Form();
+    const auto accuse = [&] {
+        const sl_engine *target = b.node->engine;
+        const uint64_t word = sl_word_with_status(target->self_word, SL_SUSPECT);
+        uint8_t record[SL_FRAME_BYTES], signature[SL_SIGNATURE_BYTES];
+        ASSERT_TRUE(sl_signing_accuse(c.node->engine, target->self_id, word, signature));
+        Give(a, c, record,
+             sl_record_write_signed_accusation(record, sizeof(record), target->self_id, word,
+                                               c.node->engine->self_id, signature));
+        Run(500);
+    };
+    accuse();
+    ASSERT_EQ(a.Count(SL_EVENT_MEMBER_SUSPECT, "b"), 1u);
+    Until([&] { return UpAt(c) == 0; });
+    accuse();
+    EXPECT_EQ(a.Count(SL_EVENT_MEMBER_SUSPECT, "b"), 1u);
+}
+
+TEST_P(CertificateExpiry, ExcludesTheMemberFromIndirectProbes)
+{
+    Certify(c, SHORT_S);
+    Form();
+    Until([&] { return UpAt(c) == 0; });
+    unsigned requests = 0, to_expired = 0;
+    network.filter = [&](const sl_endpoint &to, const std::vector<uint8_t> &frame) {
+        const bool is_request = frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING_REQ;
+        requests += is_request;
+        to_expired += is_request && sl_endpoint_equal(&to, &c.endpoint);
+        return true;
+    };
+    e.Kill();
+    Until([&] { return UpAt(e) == 0; });
+    EXPECT_GT(requests, 0u);
+    EXPECT_EQ(to_expired, 0u);
+}
+
+TEST_P(CertificateExpiry, ExcludesTheMemberFromAggregatesUntilItRenews)
+{
+    Certify(c, SHORT_S);
+    Form();
+    for (Member *member : all)
+        ASSERT_EQ(
+            0, sl_node_set_number(member->node, network.now_ns, "load", member == &c ? 100 : 1, 0));
+    ASSERT_EQ(0, sl_aggregate_ask(a.node->engine, network.now_ns, "load", 4));
+    const auto reads = [](const Member &member, uint32_t count, double sum) {
+        sl_aggregate result;
+        return sl_aggregate_read(member.node->engine, "load", 4, nullptr, &result) &&
+               result.member_count == count && result.sum == sum;
+    };
+    Until([&] { return reads(a, 5, 104); });
+    Until([&] { return reads(a, 4, 4) && reads(c, 4, 4); });
+    ASSERT_EQ(0, Renew(c));
+    Until([&] { return reads(a, 5, 104); });
 }
 } // namespace owner_test

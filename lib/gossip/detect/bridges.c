@@ -20,7 +20,8 @@ static uint8_t networks_of(const struct sl_engine *e, uint32_t slot)
 
 static bool is_bridge(const struct sl_engine *e, const struct sl_bridge_search *s, uint32_t slot)
 {
-    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies_slot(e, slot))
+    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies_slot(e, slot) ||
+        sl_engine_slot_is_expired(e, slot))
         return false;
     const uint8_t its = networks_of(e, slot);
     return (its & s->own_networks) != 0 && (its & s->target_networks) != 0;

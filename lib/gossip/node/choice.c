@@ -136,6 +136,14 @@ uint32_t sl_choice_responder(struct sl_engine *e)
     return slot_of(e, sl_responders_pick(&e->responders, &e->random));
 }
 
+/* An ACK that an expired member relays is refused, so it cannot help to probe a target. It remains
+ * a peer for anti-entropy, which has no target, because that is how its renewal may arrive. */
+static bool is_eligible(const struct sl_engine *e, uint32_t slot, uint32_t target)
+{
+    return sl_view_is_validated(e->view, slot) &&
+           (target == SL_SLOT_NONE || !sl_engine_slot_is_expired(e, slot));
+}
+
 static uint32_t stand_in(struct sl_engine *e, uint32_t zone, uint32_t except, const uint32_t *taken,
                          uint32_t count)
 {
@@ -143,7 +151,8 @@ static uint32_t stand_in(struct sl_engine *e, uint32_t zone, uint32_t except, co
     uint32_t start = sl_random_below(&e->random, r->count + (r->count == 0)), other = SL_SLOT_NONE;
     for (uint32_t i = 0; i < r->count; i++) {
         uint32_t slot = slot_of(e, &r->all[(start + i) % r->count]);
-        if (slot == SL_SLOT_NONE || slot == except || contains(taken, count, slot))
+        if (slot == SL_SLOT_NONE || slot == except || contains(taken, count, slot) ||
+            !is_eligible(e, slot, except))
             continue;
         if (sl_zones_of(&e->zones, slot) == zone)
             return slot;
@@ -157,7 +166,7 @@ uint32_t sl_choice_validated(struct sl_engine *e, uint32_t except, uint32_t *slo
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = slots[i];
-        if (!sl_view_is_validated(e->view, slot))
+        if (!is_eligible(e, slot, except))
             slot = stand_in(e, sl_zones_of(&e->zones, slot), except, slots, count);
         kept = add(slots, kept, slot);
     }

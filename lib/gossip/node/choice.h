@@ -19,7 +19,8 @@ uint32_t sl_choice_outsiders(struct sl_engine *e, uint32_t target, uint32_t *out
 /* A live member that answered this node lately; SL_SLOT_NONE if there is none. */
 uint32_t sl_choice_responder(struct sl_engine *e);
 /* Replaces each of these members that is not validated by one that answered lately, of the same
- * zone if possible, or else takes it out. Returns how many are left. */
+ * zone if possible, or else takes it out. Returns how many are left. `except` is the target of a
+ * probe, or SL_SLOT_NONE. With a target, members with expired certificates are replaced too. */
 uint32_t sl_choice_validated(struct sl_engine *e, uint32_t except, uint32_t *slots, uint32_t count);
 /* A random member of a zone; SL_SLOT_NONE if none is found. */
 uint32_t sl_choice_member(struct sl_engine *e, uint32_t zone, uint32_t except);

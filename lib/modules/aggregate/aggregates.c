@@ -175,7 +175,7 @@ static void samples_take_record(struct sl_engine *e, struct sl_samples *s,
     take_outline(s, cursor);
     for (uint32_t i = 0; i < 2 * SAMPLES_SENT_MAX && sl_samples_next(cursor, &sample); i++) {
         uint32_t slot = find_member(e, sample.member);
-        if (slot == SL_SLOT_NONE || slot == e->self_slot)
+        if (slot == SL_SLOT_NONE || slot == e->self_slot || sl_engine_slot_is_expired(e, slot))
             continue;
         const struct sl_sample one = {
             .value = sample.value,
@@ -394,6 +394,26 @@ static void count_members(const struct sl_engine *e, struct sl_samples *s)
     s->zone_members[SL_ZONE_NONE] = e->peers.count + 1 - others;
 }
 
+/* Removes members with expired certificates from the samples and from the counts that weight them.
+ */
+static void exclude_expired(const struct sl_engine *e, struct sl_samples *s)
+{
+    if (e->is_expired == NULL)
+        return;
+    const bool *end = e->is_expired + sl_view_store(e->view)->used_slots;
+    for (const bool *at = e->is_expired; (at = memchr(at, true, (size_t)(end - at))) != NULL;
+         at++) {
+        const uint32_t slot = (uint32_t)(at - e->is_expired);
+        uint32_t *members = &s->zone_members[sl_sample_zone(sl_zones_of(&e->zones, slot))];
+        if (*members > 0 && sl_word_is_live(sl_view_slot_word(e->view, slot)))
+            --*members;
+    }
+    for (uint32_t i = s->count; i-- > 0;) {
+        if (sl_engine_slot_is_expired(e, s->all[i].slot))
+            sl_samples_remove(s, s->all[i].slot);
+    }
+}
+
 /* Removes the published samples of keys that nobody asks for any more. */
 static void end_old(struct sl_engine *e)
 {
@@ -438,6 +458,7 @@ static uint32_t piggyback(struct sl_engine *e, uint8_t *frame, uint32_t length_b
     sl_samples_expire(s, now_ms(e));
     add_own(e, s);
     count_members(e, s);
+    exclude_expired(e, s);
     correct_outline(s);
     published_write(&a->published[a->turn], s);
 
@@ -471,6 +492,8 @@ static void after_frame(struct sl_engine *e, const struct sl_input *input)
     if (cursor.head.key_bytes != 0)
         add_interest(e, cursor.head.key, cursor.head.key_bytes, cursor.head.left_s * SL_SECOND_NS);
     const uint32_t by_slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (sl_engine_slot_is_expired(e, by_slot))
+        return;
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX && by_slot != SL_SLOT_NONE; i++) {
         if (is_asked(e, i) && e->aggregates->interests[i].key_hash == cursor.head.key_hash)
             samples_take_record(e, samples_of(e, i), &cursor, by_slot);
