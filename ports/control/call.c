@@ -447,6 +447,8 @@ bool sl_control_session_serve(struct sl_control_session *s, short ready, uint32_
     const enum turn turn = take_turn(s);
     if (turn == TURN_CLOSE || (sl_control_session_is_busy(s) && (ready & (POLLHUP | POLLERR)) != 0))
         return false;
+    if (turn == TURN_WRITE && s->call != NULL)
+        s->call->is_lagging = true;
     const bool is_unread = turn == TURN_WRITE && (s->call == NULL || !s->call->is_endless);
     if (s->has_asked && !is_unread)
         s->deadline_ns = UINT64_MAX;

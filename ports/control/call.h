@@ -42,7 +42,10 @@ struct sl_call {
     uint64_t after;
     void *memory; /* is freed with the call */
     struct sl_event_cursor cursor;
-    bool has_event; /* an event was put, so a later gap shows that the client is too slow */
+    bool has_event;  /* an event was put, so a later gap shows that the client is too slow */
+    bool is_lagging; /* set when the client's socket is full; the function clears it */
+    struct sl_event_cursor lookahead;
+    uint64_t skip_messages_before; /* a sequence number */
     struct sl_soft_query query;
     struct sl_node_watch *watch; /* ends with the call */
     struct sl_capture *capture;  /* ends with the call */

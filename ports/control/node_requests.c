@@ -442,6 +442,24 @@ static int keyring(struct sl_call *call)
 
 /* ---- streams ---- */
 
+/* Feed entries that one run looks ahead, which bounds the time for which other clients wait. */
+#define LOOKAHEAD_ENTRIES 4096
+
+/* Clients resume by sequence number, so events cannot overtake messages. Instead, a follower that
+ * does not keep up loses the messages that would delay an event about the cluster. */
+static void look_past_messages(struct sl_call *call)
+{
+    const struct sl_node_access *node = call->node;
+    struct sl_feed_event event;
+    if (call->lookahead.sequence < call->cursor.sequence)
+        call->lookahead = call->cursor;
+    for (int i = 0;
+         i < LOOKAHEAD_ENTRIES && node->event(node->context, &call->lookahead, &event) > 0; i++) {
+        if (event.type != SL_EVENT_MESSAGE && event.type != SL_EVENT_USER)
+            call->skip_messages_before = event.sequence;
+    }
+}
+
 static int events(struct sl_call *call)
 {
     json_int_t after = 0;
@@ -452,15 +470,21 @@ static int events(struct sl_call *call)
         return error;
     if (call->is_first)
         call->cursor.sequence = (uint64_t)after;
+    if (follows && call->is_lagging)
+        look_past_messages(call);
     for (int i = 0; i < SL_CALL_ITEMS; i++) {
         struct sl_feed_event event = {0};
         const int found = call->node->event(call->node->context, &call->cursor, &event);
-        if (found <= 0)
+        if (found <= 0) {
+            call->is_lagging = false;
             return found == 0 && follows ? SL_CALL_WAIT : found;
+        }
         if (call->has_event && call->cursor.lost > 0)
             break; /* the session sees the gap, and ends */
         call->cursor.lost = 0;
         call->has_event = true;
+        if (event.type == SL_EVENT_MESSAGE && event.sequence < call->skip_messages_before)
+            continue;
         json_t *line = sl_event_json(&event, sl_control_life());
         if (!call->may_change)
             sl_event_json_redact(line);

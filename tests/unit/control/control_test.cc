@@ -320,6 +320,35 @@ TEST_F(Control, OnlyAdministratorsReadMessagePayloads)
     }
 }
 
+TEST_F(Control, LaggingFollowerSkipsMessagesOnlyToReachMembershipEvent)
+{
+    constexpr unsigned kMessages = 2000; // several socket buffers
+    fake_.event_room = kMessages + 1;
+    const int fd = connect_client();
+    ask(fd, "events", FOLLOW);
+    const auto count_messages_before = [&](sl_event_type type, bool is_lagging) {
+        sl_feed_event event = {};
+        event.type = SL_EVENT_MESSAGE;
+        event.payload_bytes = 512;
+        memset(event.payload, 'x', event.payload_bytes);
+        for (unsigned i = 0; i < kMessages; i++)
+            fake_.add_event(event);
+        for (unsigned i = 0; is_lagging && i < kMessages; i++)
+            run(0);
+        event.type = type;
+        fake_.add_event(event);
+        unsigned count = 0;
+        Answer line;
+        while ((line = answer(fd)).text("type") == "message")
+            count++;
+        EXPECT_EQ(line.text("type"), sl_event_name(type));
+        return count;
+    };
+    EXPECT_EQ(count_messages_before(SL_EVENT_USER, true), kMessages);
+    EXPECT_LT(count_messages_before(SL_EVENT_MEMBER_DEAD, true), kMessages / 2);
+    EXPECT_EQ(count_messages_before(SL_EVENT_MEMBER_DEAD, false), kMessages);
+}
+
 TEST_F(Control, ManyLingeringDescriptorsDoNotBlockNewClients)
 {
     const int pass_rights = 83, yes = 1; // as before Linux 6.16
