@@ -510,6 +510,16 @@ uint8_t KeyByte(int index)
     return (uint8_t)(201 + index * step);
 }
 
+std::string KeyHex()
+{
+    std::string text;
+    for (int i = 0; i < 32; i++) {
+        text += "0123456789abcdef"[KeyByte(i) >> 4];
+        text += "0123456789abcdef"[KeyByte(i) & 15];
+    }
+    return text;
+}
+
 /* Counts the key in the writable mappings that the kernel would write to a core dump. */
 int CountDumpableKeys()
 {
@@ -536,11 +546,7 @@ TEST(Agent, ClusterKeyIsNotInDumpableMemory)
     if (dlsym(RTLD_DEFAULT, "__sanitizer_print_stack_trace") != nullptr)
         GTEST_SKIP() << "sanitizers do not allow reading all memory";
     TempDir dir;
-    std::string text = "AES-128-GCM ";
-    for (int i = 0; i < 32; i++) {
-        text += "0123456789abcdef"[KeyByte(i) >> 4];
-        text += "0123456789abcdef"[KeyByte(i) & 15];
-    }
+    const std::string text = "AES-128-GCM " + KeyHex();
     const std::string path = dir.write("keys", text);
     chmod(path.c_str(), 0600);
     Agent a("a"), b("b");
@@ -554,6 +560,23 @@ TEST(Agent, ClusterKeyIsNotInDumpableMemory)
     sl_agent_stop(b.agent, 0);
     /* The key file's reader may still be parsing it, so one clean scan is enough. */
     EXPECT_TRUE(CountDumpableKeys() == 0 || CountDumpableKeys() == 0);
+}
+
+TEST(Agent, NodeKeyIsNotInDumpableMemory)
+{
+    if (dlsym(RTLD_DEFAULT, "__sanitizer_print_stack_trace") != nullptr)
+        GTEST_SKIP() << "sanitizers do not allow reading all memory";
+    const std::string head = "starling node key 1\nprivate ";
+    const std::string key = head + KeyHex(), other_key = head + std::string(64, '3');
+    Agent a("a"), b("b");
+    a.node.node_key = key.c_str();
+    b.node.node_key = other_key.c_str();
+    ASSERT_EQ(b.Start(), 0) << b.why;
+    ASSERT_EQ(a.Start(b.At()), 0) << a.why;
+    ASSERT_EQ(a.Wait(), 0);
+    sl_agent_stop(a.agent, 0);
+    sl_agent_stop(b.agent, 0);
+    EXPECT_EQ(CountDumpableKeys(), 0);
 }
 
 long Entries(const char *folder)

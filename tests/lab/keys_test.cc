@@ -395,6 +395,28 @@ TEST_F(Keys, MembersThatSignChangeOneByOneAndLoseNoFrame)
     }
 }
 
+TEST_F(Keys, AppearNeitherInJsonNorInTheLog)
+{
+    ASSERT_NO_FATAL_FAILURE(start(2, 2, true));
+    std::string node_key;
+    std::ifstream file(n(1).keys + ".own");
+    for (std::string line; std::getline(file, line);) {
+        if (line.rfind("private ", 0) == 0)
+            node_key = line.substr(line.find(' ') + 1);
+    }
+    ASSERT_EQ(node_key.size(), 64u);
+    std::string output;
+    for (const char *command : {"info", "members", "keyring", "stats", "events", "reload"}) {
+        const auto asked = n(1).ask({"--json", command});
+        EXPECT_EQ(asked->ends(), 0) << command << ": " << asked->err();
+        EXPECT_NE(asked->out().find('{'), std::string::npos) << command;
+        output += asked->out() + asked->err();
+    }
+    output += n(1).process().out() + n(1).process().err();
+    for (const std::string &key : {node_key, old_key.line.substr(old_key.line.find(' ') + 1)})
+        EXPECT_EQ(output.find(key.substr(0, 16)), std::string::npos);
+}
+
 TEST_F(Keys, AMemberThatMissedTheChangeIsNamedAndIsBackOnceItsFileIsRight)
 {
     ASSERT_NO_FATAL_FAILURE(start(3, 3));
