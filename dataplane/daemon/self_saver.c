@@ -31,7 +31,7 @@ static void read_service(struct sl_self_kept *kept, const char *line)
     char name[16];
     uint64_t for_s = 0, until_s = 0;
     int fields = sscanf(line, "service %15s %" SCNu64 " %" SCNu64, name, &for_s, &until_s);
-    for (uint32_t s = 0; s < SL_SERVICE_COUNT && (fields == 1 || fields == 3); s++) {
+    for (uint32_t s = 0; s < SL_SERVICE_UNHEALTHY && (fields == 1 || fields == 3); s++) {
         bool needs_end = s == SL_SERVICE_MAINTENANCE;
         if (strcmp(name, sl_service_name((enum sl_service)s)) != 0 || (needs_end && for_s == 0))
             continue;

@@ -123,6 +123,7 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
     m->indirect = (is_of_other_family(n, m) && has_bridge(n)) ||
                   (sl_word_is_live(m->word) && sl_indirect_is_needed(engine, m->id));
     m->service = (uint8_t)sl_service_of(engine, m->id);
+    sl_service_get_failed_checks(engine, m->id, sl_clock_now(&n->runtime->clock), m->failed_checks);
     m->refused = sl_engine_refused(engine, m->id);
     accuser_fill(n, m, item->slot);
 }

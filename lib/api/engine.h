@@ -193,6 +193,8 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
  * view.
  */
 bool sl_engine_member_is_up(const struct sl_engine *engine, uint64_t id);
+/** Return true if only a failed health check keeps the member from being up. Same threads. */
+bool sl_engine_member_is_unhealthy(const struct sl_engine *engine, uint64_t id);
 /* Return true if the member reports that probes do not reach it. Any thread that may read the view.
  */
 bool sl_engine_reports_unreachable(const struct sl_engine *engine, uint64_t id);

@@ -54,7 +54,8 @@
     X(PENDING, "pending")         /* it lives, but its tags have not arrived yet */  \
     X(MAINTENANCE, "maintenance") /* announced by the member */                      \
     X(DRAINING, "draining")       /* announced by the member */                      \
-    X(EXPIRED, "expired")         /* its certificate is not valid now */
+    X(EXPIRED, "expired")         /* its certificate is not valid now */             \
+    X(UNHEALTHY, "unhealthy")     /* it would be up, but a health check fails */
 
 enum sl_member_status {
 #define SL_MEMBER_STATUS_ENUM(name, text) SL_STATUS_##name,
@@ -62,7 +63,7 @@ enum sl_member_status {
 #undef SL_MEMBER_STATUS_ENUM
         SL_STATUS_COUNT
 };
-#define SL_NODE_STATUSES 11 /* SL_STATUS_COUNT */
+#define SL_NODE_STATUSES 12 /* SL_STATUS_COUNT */
 
 static inline const char *sl_member_status_name(uint32_t status)
 {
@@ -89,9 +90,10 @@ struct sl_member_info {
     uint8_t paths[SL_PLANES]; /* enum sl_path_state: from the node that answers, in each plane */
     char version[12];         /* of its program, such as 1.0.2; empty: not known */
     char name[SL_NAME_BYTES_MAX + 1];
-    char zone[SL_ZONE_BYTES_MAX + 1];    /* never empty: "default" */
-    char accuser[SL_NAME_BYTES_MAX + 1]; /* empty: none, or its name was not known */
-    char tags[SL_TAGS_BYTES_MAX + 1];    /* lines key=value */
+    char zone[SL_ZONE_BYTES_MAX + 1];          /* never empty: "default" */
+    char accuser[SL_NAME_BYTES_MAX + 1];       /* empty: none, or its name was not known */
+    char tags[SL_TAGS_BYTES_MAX + 1];          /* lines key=value */
+    char failed_checks[SL_FAILED_CHECKS_SIZE]; /* comma-separated names */
 };
 
 /* Which members a caller needs, so that the node may skip the others. All zero: all members. */

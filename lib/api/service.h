@@ -13,10 +13,11 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-#define SL_SERVICES(X)      \
-    X(SERVING, "serving")   \
-    X(DRAINING, "draining") \
-    X(MAINTENANCE, "maintenance")
+#define SL_SERVICES(X)            \
+    X(SERVING, "serving")         \
+    X(DRAINING, "draining")       \
+    X(MAINTENANCE, "maintenance") \
+    X(UNHEALTHY, "unhealthy") /* only through sl_service_set_failed_checks() */
 
 enum sl_service {
 #define SL_SERVICE_ENUM(name, text) SL_SERVICE_##name,
@@ -47,6 +48,27 @@ struct sl_service_command {
  * for sl_node_drain(). */
 int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *command,
                         uint32_t bytes);
+
+/** Buffer size for a comma-separated list of failed health checks. */
+#define SL_FAILED_CHECKS_SIZE 128
+
+/**
+ * Announce which of this node's health checks fail. This is a command (command.h).
+ *
+ * While any check fails, the node is UNHEALTHY whenever it would otherwise be SERVING. A drain or
+ * maintenance takes precedence, and keeps its deadline.
+ *
+ * @param names
+ *   Comma-separated names, without a terminator. Empty if all checks pass.
+ * @return
+ *   0 on success, -EINVAL if the list is too long, or -EOPNOTSUPP if the node keeps no soft state.
+ */
+int sl_service_set_failed_checks(struct sl_engine *engine, uint64_t now_ns, const void *names,
+                                 uint32_t bytes);
+
+/** Copy a member's list of failed checks. Any thread inside a read-side critical section. */
+void sl_service_get_failed_checks(const struct sl_engine *engine, uint64_t id, uint64_t now_ns,
+                                  char names[SL_FAILED_CHECKS_SIZE]);
 
 /* What the member of this id has announced. Any thread inside a read-side critical section. */
 enum sl_service sl_service_of(const struct sl_engine *engine, uint64_t id);

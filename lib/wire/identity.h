@@ -48,6 +48,8 @@ struct sl_signed {
 #define SL_FIELD_SETUP       6
 /* An empty field: other members' probes do not reach the member. */
 #define SL_FIELD_UNREACHABLE 7
+/* An empty field: a health check fails. SL_FIELD_NOT_SERVING takes its place during a drain. */
+#define SL_FIELD_UNHEALTHY   8
 
 /* The tags without which a member is not up. */
 struct sl_tag_note {

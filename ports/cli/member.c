@@ -23,7 +23,7 @@ enum sl_text_colour sl_member_colour(const struct sl_member_info *m)
         [SL_STATUS_REMOVED] = SL_TEXT_FAINT,     [SL_STATUS_REVOKED] = SL_TEXT_RED,
         [SL_STATUS_UNREACHABLE] = SL_TEXT_RED,   [SL_STATUS_PENDING] = SL_TEXT_YELLOW,
         [SL_STATUS_MAINTENANCE] = SL_TEXT_FAINT, [SL_STATUS_DRAINING] = SL_TEXT_FAINT,
-        [SL_STATUS_EXPIRED] = SL_TEXT_RED,
+        [SL_STATUS_EXPIRED] = SL_TEXT_RED,       [SL_STATUS_UNHEALTHY] = SL_TEXT_RED,
     };
     return colours[m->status];
 }

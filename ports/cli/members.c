@@ -70,7 +70,7 @@ static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
 
 /* Columns that are shown only if they have content. */
 struct rare {
-    bool versions, accusers, refusals, tags, paths;
+    bool versions, accusers, refusals, checks, tags, paths;
 };
 
 static void add_path(struct sl_cli_table *table, const struct sl_endpoint *at, uint8_t state)
@@ -109,6 +109,8 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
         sl_cli_table_add(table, NULL, "%s", m->accuser);
     if (rare->refusals)
         sl_cli_table_add(table, NULL, "%" PRIu32, m->refused);
+    if (rare->checks)
+        sl_cli_table_add(table, NULL, "%s", m->failed_checks);
     join_tags(joined, m);
     if (rare->tags)
         sl_cli_table_add(table, NULL, "%s", joined);
@@ -128,6 +130,7 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
         rare.versions |= strcmp(members->all[i].version, members->all[0].version) != 0;
         rare.accusers |= members->all[i].accuser_id != 0;
         rare.refusals |= members->all[i].refused > 0;
+        rare.checks |= members->all[i].failed_checks[0] != '\0';
     }
     if (rare.versions)
         headings[columns++] = "VERSION";
@@ -135,6 +138,8 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
         headings[columns++] = "ACCUSED BY";
     if (rare.refusals)
         headings[columns++] = "REFUSED";
+    if (rare.checks)
+        headings[columns++] = "FAILED CHECKS";
     if (tags)
         headings[columns] = "TAGS";
     struct sl_cli_table *table = sl_cli_table_create(headings, 0);
@@ -158,10 +163,11 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
     switch (letter) {
     case 'S':
         if (sl_member_status_of(optarg) == SL_STATUS_COUNT)
-            sl_cli_usage(cli,
-                         "invalid --status '%s': expected alive, suspect, dead, left, removed, "
-                         "revoked, unreachable, pending, maintenance, draining, or expired",
-                         optarg);
+            sl_cli_usage(
+                cli,
+                "invalid --status '%s': expected alive, suspect, dead, left, removed, "
+                "revoked, unreachable, pending, maintenance, draining, expired, or unhealthy",
+                optarg);
         json_object_set_new(filter, "status", sl_text_json(optarg));
         break;
     case 'u':
@@ -253,9 +259,9 @@ const struct sl_cli_command sl_cli_members = {
             "                       suspect). Fails until this node has joined.\n"
             "  --unresponsive       List only suspect, unreachable, and dead members.\n"
             "  --status STATUS      Filter by status: alive, suspect, dead, left, removed,\n"
-            "                       revoked, unreachable, pending, maintenance, draining, or\n"
-            "                       expired. Removed members are listed only with --status\n"
-            "                       removed.\n"
+            "                       revoked, unreachable, pending, maintenance, draining,\n"
+            "                       expired, or unhealthy. Removed members are listed only\n"
+            "                       with --status removed.\n"
             "  --zone ZONE          Filter by zone.\n"
             "  --name GLOB          Filter by name.\n"
             "  --tag KEY[=GLOB]     Filter by tag. If repeated, all tags must match.\n"

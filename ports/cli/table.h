@@ -3,7 +3,7 @@
 /* Columns on a terminal. */
 #include "ports/cli/cli.h"
 
-#define SL_CLI_TABLE_COLUMNS_MAX 10
+#define SL_CLI_TABLE_COLUMNS_MAX 11
 
 struct sl_cli_table; /* opaque */
 

@@ -102,7 +102,7 @@ static int health(struct sl_call *call)
                        &force) != 0)
         return -EBADMSG;
     const struct sl_service_command service = {(uint64_t)for_ns, sl_service_named(name), !force};
-    if (service.service == SL_SERVICE_COUNT || service.for_ns > SL_MAINTENANCE_NS_MAX ||
+    if (service.service >= SL_SERVICE_UNHEALTHY || service.for_ns > SL_MAINTENANCE_NS_MAX ||
         (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
         return sl_call_refuse(call, EINVAL,
                               "there is no such service, or for_ns is too long or missing");

@@ -108,6 +108,8 @@ json_t *sl_member_json(const struct sl_member_info *m)
         (json_int_t)m->refused);
     if (m->second.port != 0)
         json_object_set_new(member, "address_b", sl_text_json_endpoint(&m->second));
+    if (m->failed_checks[0] != '\0')
+        json_object_set_new(member, "failed_checks", sl_text_json(m->failed_checks));
     json_object_set_new(member, "paths", paths_json(m));
     json_object_set_new(member, "version", sl_text_json(m->version));
 #define ADD_FLAG(name, help) json_object_set_new(member, #name, json_boolean(m->name));
@@ -161,6 +163,7 @@ void sl_member_read(const json_t *json, struct sl_member_info *m)
     SL_JSON_COPY(m->version, json, "version");
     SL_JSON_COPY(m->accuser, json, "accuser_name");
     SL_JSON_COPY(m->tags, json, "tags_text");
+    SL_JSON_COPY(m->failed_checks, json, "failed_checks");
     read_paths(json, m);
 }
 

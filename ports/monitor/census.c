@@ -37,6 +37,8 @@ enum sl_member_status sl_census_status(const struct sl_engine *engine,
     case SL_SERVICE_DRAINING:
         return SL_STATUS_DRAINING;
     default:
+        if (sl_engine_member_is_unhealthy(engine, member->id))
+            return SL_STATUS_UNHEALTHY;
         if (sl_engine_is_pending(engine, member->slot))
             return SL_STATUS_PENDING;
         /* While this node joins, no member is up, but that says nothing about the member. */

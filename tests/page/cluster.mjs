@@ -131,7 +131,7 @@ export class Cluster {
   }
 
   #info() {
-    const words = "alive suspect dead left removed revoked unreachable pending maintenance draining expired".split(" ");
+    const words = "alive suspect dead left removed revoked unreachable pending maintenance draining expired unhealthy".split(" ");
     const members = Object.fromEntries(["up", ...words].map((word) => [word, 0]));
     for (const one of this.members) members[one.status]++;
     members.up = members.alive + members.suspect;

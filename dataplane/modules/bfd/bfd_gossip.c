@@ -232,14 +232,16 @@ static void search(struct sl_bfd_gossip *g, uint64_t now_ns)
 /* ---- the verdict ---- */
 
 /* Whether the member has left in order, or announces that it takes no traffic. The router itself
- * may still run. */
+ * may still run. A failed health check is a real failure, which must withdraw the routes. */
 static bool is_off_there(const struct sl_engine *engine, uint64_t member_id)
 {
+    const enum sl_service service = sl_service_of(engine, member_id);
     uint64_t word;
     return member_id != 0 &&
            sl_view_find(sl_engine_view(engine), member_id, &word) != SL_SLOT_NONE &&
            (sl_word_status(word) == SL_LEFT ||
-            (sl_word_is_live(word) && sl_service_of(engine, member_id) != SL_SERVICE_SERVING));
+            (sl_word_is_live(word) && service != SL_SERVICE_SERVING &&
+             service != SL_SERVICE_UNHEALTHY));
 }
 
 /* Members contact a restarted node even before it asks its seeds, so it knows some of them early.

@@ -55,9 +55,9 @@ static __attribute__((noinline)) bool is_well(const struct sl_engine *e, uint64_
            is_in_reachable_zone(e, cold);
 }
 
-static bool is_serving(const struct sl_engine *e, uint32_t slot)
+static uint8_t service_at(const struct sl_engine *e, uint32_t slot)
 {
-    return __atomic_load_n(&e->services[slot], __ATOMIC_RELAXED) == SL_SERVICE_SERVING;
+    return __atomic_load_n(&e->services[slot], __ATOMIC_RELAXED);
 }
 
 /* A joining node learns of members before it learns which of them drain. */
@@ -88,12 +88,27 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *e)
     return __atomic_load_n(&e->pending.tag_changes, __ATOMIC_RELAXED);
 }
 
-static inline bool is_up(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
+/* Every condition for being up, except the announced service. */
+static inline bool is_usable(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
 {
-    return sl_word_is_live(word) && is_serving(e, slot) && knows_enough(e, slot) &&
+    return sl_word_is_live(word) && knows_enough(e, slot) &&
            !sl_reachability_is_lost(&e->detect->reachability, slot) &&
            !sl_engine_is_pending(e, slot) && !sl_engine_denies(e, id) &&
            !sl_engine_slot_is_expired(e, slot) && (is_all_well(e) || is_well(e, id, slot));
+}
+
+static inline bool is_up(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
+{
+    return service_at(e, slot) == SL_SERVICE_SERVING && is_usable(e, id, slot, word);
+}
+
+bool sl_engine_member_is_unhealthy(const struct sl_engine *e, uint64_t id)
+{
+    uint64_t word;
+    const uint32_t slot = sl_view_find(e->view, id, &word);
+    return slot != SL_SLOT_NONE &&
+           (service_at(e, slot) & ~SL_SERVICE_BY_CLAIM) == SL_SERVICE_UNHEALTHY &&
+           is_usable(e, id, slot, word);
 }
 
 bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)

@@ -6,6 +6,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
+#include "lib/gossip/kv/services.h"
 
 /* The greatest word that workers let pass grows with the clock, so each round publishes it. */
 static void gossip(struct sl_engine *e)
@@ -37,7 +38,7 @@ static const struct {
     {AT(signing_change.timer), sl_signing_change_fire},
     {AT(detect.zone_timer), sl_zone_rule_fire},
     {AT(head.pending.timer), sl_pending_fire},
-    {AT(head.pending.claim_timer), sl_pending_claim_fire},
+    {AT(head.pending.claim_timer), sl_service_refresh},
     {AT(detect.tests.timer), sl_path_tests_fire},
     {AT(detect.tests.turn_timer), sl_path_turns_fire},
 };

@@ -63,9 +63,12 @@ static bool claim_tags(struct sl_engine *e)
 
 void sl_pending_claim_fire(struct sl_engine *e)
 {
-    const bool is_not_serving = e->services[e->self_slot] != SL_SERVICE_SERVING;
+    static const uint8_t fields[SL_SERVICE_COUNT] = {[SL_SERVICE_DRAINING] = SL_FIELD_NOT_SERVING,
+                                                     [SL_SERVICE_MAINTENANCE] =
+                                                         SL_FIELD_NOT_SERVING,
+                                                     [SL_SERVICE_UNHEALTHY] = SL_FIELD_UNHEALTHY};
     if (e->phase < SL_PHASE_LEAVING &&
-        !(claim_tags(e) && sl_self_claim_not_serving(e, is_not_serving)))
+        !(claim_tags(e) && sl_self_claim_service(e, fields[e->services[e->self_slot]])))
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + CLAIM_AFTER_NS);
 }
 

@@ -2,6 +2,7 @@
 #include "lib/gossip/kv/services.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 #include "lib/api/macros.h"
 #include "lib/gossip/items/owned_state.h"
@@ -9,13 +10,19 @@
 #include "lib/gossip/kv/soft.h"
 #include "lib/gossip/member/merge.h"
 
+#define WRITE_RETRY_NS (SL_SECOND_NS / 10) /* while the store has no space for the key */
+
 bool sl_service_is_key(const char *key, uint32_t key_bytes)
 {
     return key_bytes == sizeof(SL_SERVICE_KEY) - 1 && memcmp(key, SL_SERVICE_KEY, key_bytes) == 0;
 }
 
+/* The value is the name of a service, optionally followed by a space and the failed checks. */
 static enum sl_service read(const char *value, uint32_t value_bytes)
 {
+    const char *space = memchr(value, ' ', value_bytes);
+    if (space != NULL)
+        value_bytes = (uint32_t)(space - value);
     for (int s = 0; s < SL_SERVICE_COUNT; s++) {
         const char *name = sl_service_name((enum sl_service)s);
         if (strlen(name) == value_bytes && memcmp(name, value, value_bytes) == 0)
@@ -49,14 +56,36 @@ static void report(struct sl_engine *e, uint32_t slot, enum sl_service service)
     e->host.event(e->host.context, &event);
 }
 
+static enum sl_service apply_checks(const struct sl_engine *e, enum sl_service service)
+{
+    if (service != SL_SERVICE_SERVING && service != SL_SERVICE_UNHEALTHY)
+        return service;
+    return e->failed_checks[0] != '\0' ? SL_SERVICE_UNHEALTHY : SL_SERVICE_SERVING;
+}
+
+/* The claim can arrive before the key. BFD must tell a failure from a drain right away, so the
+ * claim distinguishes the two. */
+static uint8_t entry_from_claim(const struct sl_engine *e, uint32_t slot)
+{
+    const bool was_in_maintenance =
+        (e->services[slot] & ~SL_SERVICE_BY_CLAIM) == SL_SERVICE_MAINTENANCE;
+    if (sl_member_has_field(e, slot, SL_FIELD_NOT_SERVING))
+        return SL_SERVICE_BY_CLAIM |
+               (was_in_maintenance ? SL_SERVICE_MAINTENANCE : SL_SERVICE_DRAINING);
+    if (sl_member_has_field(e, slot, SL_FIELD_UNHEALTHY))
+        return SL_SERVICE_BY_CLAIM | SL_SERVICE_UNHEALTHY;
+    return SL_SERVICE_SERVING;
+}
+
 /* by_key: what the member's key says; SERVING if this node has none. */
 static void update(struct sl_engine *e, uint32_t slot, enum sl_service by_key)
 {
     const uint8_t held = e->services[slot];
+    if (slot == e->self_slot)
+        by_key = apply_checks(e, by_key);
     uint8_t entry = (uint8_t)by_key;
-    if (by_key == SL_SERVICE_SERVING && slot != e->self_slot &&
-        sl_member_has_field(e, slot, SL_FIELD_NOT_SERVING))
-        entry = SL_SERVICE_BY_CLAIM | (held == SL_SERVICE_SERVING ? SL_SERVICE_DRAINING : held);
+    if (by_key == SL_SERVICE_SERVING && slot != e->self_slot)
+        entry = entry_from_claim(e, slot);
     if (entry == held)
         return;
     __atomic_store_n(&e->services[slot], entry, __ATOMIC_RELAXED);
@@ -71,10 +100,16 @@ void sl_service_note(struct sl_engine *e, const struct sl_owned_change *news)
 {
     const char *value = news->cold->text + news->cold->key_bytes;
     const uint32_t slot = sl_view_find(e->view, news->cold->owner_id, NULL);
+    sl_engine_note_change(e, news->cold->owner_id); /* only the list of checks may differ */
     if (slot != SL_SLOT_NONE)
         update(e, slot,
                news->type == SL_OWNED_SET ? read(value, news->cold->value_bytes)
                                           : SL_SERVICE_SERVING);
+    /* A timed drain has expired. The store cannot be written from its own callback. */
+    if (slot == e->self_slot && news->type != SL_OWNED_SET && e->failed_checks[0] != '\0') {
+        e->is_service_key_stale = true;
+        sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns);
+    }
 }
 
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
@@ -86,17 +121,70 @@ void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
         update(e, slot, SL_SERVICE_SERVING);
 }
 
+static int write_key(struct sl_engine *e, uint64_t now_ns, enum sl_service service, uint64_t ttl_ns)
+{
+    struct sl_soft_write write = {.ttl_ns = ttl_ns, .key_bytes = sizeof(SL_SERVICE_KEY) - 1};
+    const int bytes = snprintf(write.bytes, sizeof(write.bytes), SL_SERVICE_KEY "%s%s%s",
+                               sl_service_name(apply_checks(e, service)),
+                               e->failed_checks[0] != '\0' ? " " : "", e->failed_checks);
+    write.value_bytes = (uint16_t)(bytes - write.key_bytes);
+    return sl_soft_write(e, now_ns, &write);
+}
+
+static bool get_key(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
+                    struct sl_soft_item *item)
+{
+    return sl_engine_soft(e) != NULL && sl_soft_get(sl_engine_soft(e), id, SL_SERVICE_KEY,
+                                                    sizeof(SL_SERVICE_KEY) - 1, now_ns, item);
+}
+
+void sl_service_refresh(struct sl_engine *e)
+{
+    sl_pending_claim_fire(e);
+    if (!e->is_service_key_stale || e->phase >= SL_PHASE_LEAVING)
+        return;
+    struct sl_soft_item item;
+    const bool has_key = get_key(e, e->self_id, e->now_ns, &item);
+    const enum sl_service service =
+        has_key ? read((const char *)item.value, item.value_bytes) : SL_SERVICE_SERVING;
+    e->is_service_key_stale = write_key(e, e->now_ns, service, has_key ? item.left_ns : 0) != 0;
+    if (e->is_service_key_stale) {
+        update(e, e->self_slot, service); /* the claim alone takes the node out of rotation */
+        sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + WRITE_RETRY_NS);
+    }
+}
+
+int sl_service_set_failed_checks(struct sl_engine *e, uint64_t now_ns, const void *names,
+                                 uint32_t bytes)
+{
+    if (bytes >= sizeof(e->failed_checks))
+        return -EINVAL;
+    if (sl_engine_soft(e) == NULL)
+        return -EOPNOTSUPP;
+    memcpy(e->failed_checks, names, bytes);
+    e->failed_checks[bytes] = '\0';
+    e->is_service_key_stale = true;
+    e->now_ns = now_ns;
+    sl_service_refresh(e);
+    return 0;
+}
+
+void sl_service_get_failed_checks(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
+                                  char names[SL_FAILED_CHECKS_SIZE])
+{
+    struct sl_soft_item item;
+    names[0] = '\0';
+    if (sl_service_of(e, id) == SL_SERVICE_SERVING || !get_key(e, id, now_ns, &item))
+        return;
+    item.value[item.value_bytes] = '\0';
+    const char *space = strchr((const char *)item.value, ' ');
+    if (space != NULL)
+        snprintf(names, SL_FAILED_CHECKS_SIZE, "%s", space + 1);
+}
+
 int sl_service_write(struct sl_engine *e, uint64_t now_ns, const struct sl_service_command *command)
 {
-    const char *name = sl_service_name((enum sl_service)command->service);
-    struct sl_soft_write write = {
-        .ttl_ns = command->for_ns,
-        .key_bytes = sizeof(SL_SERVICE_KEY) - 1,
-        .value_bytes = (uint16_t)strlen(name),
-    };
-    memcpy(write.bytes, SL_SERVICE_KEY, write.key_bytes);
-    memcpy(write.bytes + write.key_bytes, name, write.value_bytes);
-    int error = sl_soft_write(e, now_ns, &write);
+    int error = write_key(e, now_ns, (enum sl_service)command->service, command->for_ns);
     if (error == 0)
         e->is_drained = false; /* a new announcement ends the automatic draining */
     return error;
@@ -105,7 +193,7 @@ int sl_service_write(struct sl_engine *e, uint64_t now_ns, const struct sl_servi
 int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_service_command *command = arguments;
-    if (bytes != sizeof(*command) || command->service >= SL_SERVICE_COUNT ||
+    if (bytes != sizeof(*command) || command->service >= SL_SERVICE_UNHEALTHY ||
         !is_valid(command->service, command->for_ns != 0, command->for_ns))
         return -EINVAL;
     SL_MODULES_WITH (sl_modules, prepare_service, m) {

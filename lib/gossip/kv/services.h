@@ -28,6 +28,9 @@ void sl_service_note(struct sl_engine *e, const struct sl_owned_change *change);
 int sl_service_write(struct sl_engine *e, uint64_t now_ns,
                      const struct sl_service_command *command);
 
+/* Handler of the claim timer: bring this node's service key and its claim up to date. */
+void sl_service_refresh(struct sl_engine *e);
+
 /* One of sl_member_observers. */
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 

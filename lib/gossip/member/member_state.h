@@ -15,9 +15,8 @@
 
 struct sl_member_state {
     struct sl_identity identity;      /* this node's own */
-    char fields[SL_FIELDS_BYTES_MAX]; /* its fields; the last one, SL_FIELD_NOT_SERVING, may be left
-                                         out */
-    bool is_not_serving;
+    char fields[SL_FIELDS_BYTES_MAX]; /* its fields */
+    uint8_t service_field;            /* SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or 0 */
     bool is_unreachable;
     struct sl_tag_note tags;
     uint64_t wall_s; /* the clock's time at the start, or the epoch */

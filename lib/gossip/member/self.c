@@ -21,7 +21,7 @@ bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *e
 }
 
 /* Returns the bytes of this node's fields. */
-static uint8_t write_fields(struct sl_engine *e, bool is_not_serving)
+static uint8_t write_fields(struct sl_engine *e, uint8_t service_field)
 {
     char *fields = e->member->fields;
     uint8_t bytes = sl_fields_write_second(fields, &e->config.second);
@@ -37,9 +37,9 @@ static uint8_t write_fields(struct sl_engine *e, bool is_not_serving)
         fields[bytes++] = SL_FIELD_UNREACHABLE;
         fields[bytes++] = 0;
     }
-    fields[bytes] = SL_FIELD_NOT_SERVING;
+    fields[bytes] = (char)service_field;
     fields[bytes + 1] = 0;
-    return (uint8_t)(bytes + (is_not_serving ? 2 : 0));
+    return (uint8_t)(bytes + (service_field != 0 ? 2 : 0));
 }
 
 static void describe_self(struct sl_engine *e)
@@ -53,7 +53,7 @@ static void describe_self(struct sl_engine *e)
         .fields = e->member->fields,
         .name_bytes = (uint8_t)strlen(c->name),
         .zone_bytes = (uint8_t)strlen(c->zone),
-        .fields_bytes = write_fields(e, e->member->is_not_serving),
+        .fields_bytes = write_fields(e, e->member->service_field),
     };
 }
 
@@ -194,38 +194,38 @@ int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
 }
 
 /* Claims the fields in a new incarnation. false: there is no room for the new record. */
-static bool claim_fields(struct sl_engine *e, bool is_not_serving)
+static bool claim_fields(struct sl_engine *e, uint8_t service_field)
 {
     struct sl_identity changed = e->member->identity;
-    changed.fields_bytes = write_fields(e, is_not_serving);
+    changed.fields_bytes = write_fields(e, service_field);
     /* Workers may send the record at any time, so a signed one changes with its signature. */
     if (!e->evidence.keeps_signatures && sl_view_describe(e->view, e->self_slot, &changed) != 0)
         return false;
     e->member->identity = changed;
-    e->member->is_not_serving = is_not_serving;
+    e->member->service_field = service_field;
     if (sl_engine_announce(e, e->now_ns) == 0 && e->evidence.keeps_signatures)
         sl_signing_renew(e);
     return true;
 }
 
-bool sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
+bool sl_self_claim_service(struct sl_engine *e, uint8_t service_field)
 {
-    if (is_not_serving == e->member->is_not_serving)
+    if (service_field == e->member->service_field)
         return true;
     /* The claim must not leave later than the key, because the machine may be switched off at once.
      */
     sl_timer_set(&e->timers, &e->spread->gossip_timer, e->now_ns);
-    return claim_fields(e, is_not_serving);
+    return claim_fields(e, service_field);
 }
 
 bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable)
 {
     const bool before = e->member->is_unreachable;
     e->member->is_unreachable = is_unreachable;
-    if (claim_fields(e, e->member->is_not_serving))
+    if (claim_fields(e, e->member->service_field))
         return true;
     e->member->is_unreachable = before;
-    (void)write_fields(e, e->member->is_not_serving);
+    (void)write_fields(e, e->member->service_field);
     return false;
 }
 
@@ -233,10 +233,10 @@ bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note)
 {
     const struct sl_key_note before = e->config.keys;
     e->config.keys = *note;
-    if (claim_fields(e, e->member->is_not_serving))
+    if (claim_fields(e, e->member->service_field))
         return true;
     e->config.keys = before;
-    (void)write_fields(e, e->member->is_not_serving); /* the identity points to them */
+    (void)write_fields(e, e->member->service_field); /* the identity points to them */
     return false;
 }
 
@@ -244,10 +244,10 @@ bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *note)
 {
     const struct sl_tag_note before = e->member->tags;
     e->member->tags = *note;
-    if (claim_fields(e, e->member->is_not_serving))
+    if (claim_fields(e, e->member->service_field))
         return true;
     e->member->tags = before;
-    (void)write_fields(e, e->member->is_not_serving);
+    (void)write_fields(e, e->member->service_field);
     return false;
 }
 

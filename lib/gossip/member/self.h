@@ -29,9 +29,9 @@ void sl_self_publish_most(struct sl_engine *e);
 void sl_self_heard_dead(struct sl_engine *e, uint64_t word);
 /* Sets this node's word, and publishes it for the workers. */
 void sl_self_publish_word(struct sl_engine *e, uint64_t word);
-/* Adds SL_FIELD_NOT_SERVING to this node's claim or takes it out, in a new incarnation. false:
+/* Claims SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or neither (0), in a new incarnation. false:
  * there is no room for the new record now. */
-bool sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving);
+bool sl_self_claim_service(struct sl_engine *e, uint8_t service_field);
 /* Publish a new incarnation with or without SL_FIELD_UNREACHABLE. Return false if there is no space
  * for the record. */
 bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable);

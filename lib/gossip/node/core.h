@@ -84,6 +84,9 @@ struct sl_engine {
     uint64_t generation;      /* sl_engine_generation(); others load it */
     struct sl_slices *slices; /* NULL: the host wants none */
 
+    char failed_checks[SL_FAILED_CHECKS_SIZE]; /* of this node */
+    bool is_service_key_stale;                 /* the key does not reflect failed_checks yet */
+
     /* Workers read it for each frame, so it shares no cache line with what each step writes. */
     struct sl_fast fast __attribute__((aligned(SL_CACHE_LINE)));
 

@@ -73,7 +73,9 @@ static bool announce_service(struct sl_engine *e, bool is_closed)
 {
     const struct sl_service_command command = {.service = is_closed ? SL_SERVICE_DRAINING
                                                                     : SL_SERVICE_SERVING};
-    bool is_due = is_closed ? sl_service_of(e, e->self_id) == SL_SERVICE_SERVING : e->is_drained;
+    const enum sl_service service = sl_service_of(e, e->self_id);
+    bool is_due = is_closed ? service == SL_SERVICE_SERVING || service == SL_SERVICE_UNHEALTHY
+                            : e->is_drained;
     if (!is_due)
         return true;
     if (sl_service_write(e, e->now_ns, &command) != 0)

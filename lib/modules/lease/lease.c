@@ -172,6 +172,8 @@ enum sl_owner_reason sl_group_obstacle(const struct sl_engine *e, const struct s
         return SL_OWNER_CERT_EXPIRED;
     if (e->stats.key_mismatch != 0)
         return SL_OWNER_KEY_MISMATCH;
+    if (e->services[e->self_slot] == SL_SERVICE_UNHEALTHY)
+        return SL_OWNER_CHECK_FAILED;
     if (e->services[e->self_slot] != SL_SERVICE_SERVING ||
         e->lease->drain.phase == SL_DRAIN_RELEASED)
         return SL_OWNER_NOT_SERVING;

@@ -113,7 +113,7 @@ static int rank(const struct sl_member_info *m)
         [SL_STATUS_SUSPECT] = 0, [SL_STATUS_UNREACHABLE] = 1, [SL_STATUS_DEAD] = 2,
         [SL_STATUS_REVOKED] = 3, [SL_STATUS_LEFT] = 4,        [SL_STATUS_REMOVED] = 4,
         [SL_STATUS_PENDING] = 5, [SL_STATUS_MAINTENANCE] = 6, [SL_STATUS_DRAINING] = 7,
-        [SL_STATUS_EXPIRED] = 3, [SL_STATUS_ALIVE] = 8};
+        [SL_STATUS_EXPIRED] = 3, [SL_STATUS_UNHEALTHY] = 3,   [SL_STATUS_ALIVE] = 8};
     return ranks[m->status];
 }
 

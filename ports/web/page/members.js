@@ -13,7 +13,7 @@ const NEEDS_LIST = new Set([
 ]);
 
 // These statuses say why a live member gets no traffic. A member's own events do not know of them.
-const REASONS = new Set(["unreachable", "pending", "maintenance", "draining", "expired"]);
+const REASONS = new Set(["unreachable", "pending", "maintenance", "draining", "expired", "unhealthy"]);
 
 // The node counts these, but no member of a list has such a status.
 const UNLISTED = new Set(["up", "removed"]);

@@ -19,7 +19,7 @@ export const textOf = (status) => STATUSES[status].text ?? status;
 /** Statuses that need an operator's attention. */
 export const FAILING = ["dead", "unreachable", "suspect"];
 
-const IDLE = new Set(["pending", "maintenance", "draining", "expired"]);
+const IDLE = new Set(["pending", "maintenance", "draining", "expired", "unhealthy"]);
 
 /** A member that is alive, but gets no traffic for a reason of its own, is drawn as idle. */
 export const drawnStatus = (member) => (IDLE.has(member.status) ? "idle" : member.status);

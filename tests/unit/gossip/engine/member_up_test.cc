@@ -62,6 +62,88 @@ class MemberUpByService : public testing::Test
     Cluster cluster;
 };
 
+class MemberUpByChecks : public MemberUpByService
+{
+  protected:
+    void fail(const std::string &names)
+    {
+        ASSERT_EQ(0, sl_service_set_failed_checks(cluster.node(3).engine, cluster.now(),
+                                                  names.data(), (uint32_t)names.size()));
+    }
+    std::string seen_by(int at)
+    {
+        const ClusterNode &node = cluster.node(at);
+        char names[SL_FAILED_CHECKS_SIZE];
+        sl_service_get_failed_checks(node.engine, node.id_of("n3"), cluster.now(), names);
+        return sl_service_name(sl_service_of(node.engine, node.id_of("n3"))) + std::string(":") +
+               names;
+    }
+    bool comes_up_within(uint64_t ns)
+    {
+        return cluster.run_until([&] { return n3_is_up(1) || n3_is_up(3); }, ns);
+    }
+};
+
+TEST_F(MemberUpByChecks, MembersAndJoinersSeeWhichChecksFail)
+{
+    fail("web,db");
+    cluster.run(2 * kS);
+    cluster.start(4, {1});
+    EXPECT_FALSE(cluster.run_until([&] { return n3_is_up(1) || n3_is_up(4); }, 5 * kS));
+    EXPECT_EQ(seen_by(1), "unhealthy:web,db");
+    EXPECT_EQ(seen_by(4), "unhealthy:web,db");
+    fail("");
+    EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(4); }, 2 * kS));
+}
+
+TEST_F(MemberUpByChecks, ClaimAloneDistinguishesFailureFromDrain)
+{
+    cluster.configure = [](sl_config &config) { config.max_keys = 0; };
+    cluster.start(4, {1});
+    fail("web");
+    cluster.run(5 * kS);
+    EXPECT_EQ(seen_by(4), "unhealthy:");
+    announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+    cluster.run(5 * kS);
+    EXPECT_EQ(seen_by(4), "draining:");
+}
+
+TEST_F(MemberUpByChecks, ChecksAndDrainDoNotCancelEachOther)
+{
+    announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+    fail("web");
+    cluster.run(2 * kS);
+    EXPECT_EQ(seen_by(1), "draining:web");
+    fail("");
+    EXPECT_FALSE(comes_up_within(2 * kS));
+    fail("web");
+    announce(cluster, 3, SL_SERVICE_SERVING, 0);
+    EXPECT_FALSE(comes_up_within(2 * kS));
+    EXPECT_EQ(seen_by(1), "unhealthy:web");
+}
+
+TEST_F(MemberUpByChecks, MaintenanceKeepsItsDeadlineAndExpiresToUnhealthy)
+{
+    announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
+    cluster.run(15 * kS);
+    fail("web");
+    EXPECT_FALSE(comes_up_within(2 * kS));
+    EXPECT_EQ(seen_by(1), "maintenance:web");
+    EXPECT_FALSE(comes_up_within(10 * kS));
+    EXPECT_EQ(seen_by(1), "unhealthy:web");
+}
+
+TEST_F(MemberUpByChecks, UnhealthyMemberThatCrashesIsDeclaredDead)
+{
+    fail("web");
+    cluster.run(2 * kS);
+    EXPECT_TRUE(sl_engine_member_is_unhealthy(cluster.node(1).engine, cluster.node(1).id_of("n3")));
+    cluster.kill(3);
+    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 30 * kS));
+    EXPECT_FALSE(
+        sl_engine_member_is_unhealthy(cluster.node(1).engine, cluster.node(1).id_of("n3")));
+}
+
 TEST_F(MemberUpByService, AMemberThatDrainsIsNotUntilItServesAgain)
 {
     ASSERT_TRUE(n3_is_up(1));
