@@ -13,7 +13,7 @@ struct sl_option_check;
 __BEGIN_DECLS
 
 /* The one list: X(name). The module defines `sl_NAME_config_module`. */
-#define SL_CONFIG_MODULES(X) X(fastprobe) X(lease) X(authority) X(bfd)
+#define SL_CONFIG_MODULES(X) X(fastprobe) X(checks) X(lease) X(authority) X(bfd)
 
 /* Any function may be NULL. */
 struct sl_config_module {
@@ -25,7 +25,7 @@ struct sl_config_module {
 
     /* Sections that a file may have many of, such as [vip NAME]. Their keys have no flags. */
     bool (*has_section)(const char *section);
-    /* 0, or -EINVAL and one line in `why`. */
+    /* 0, or -EINVAL and a message in `why`, to which the caller adds the location. */
     int (*take_entry)(struct sl_options *options, const struct sl_config_entry *entry, char *why,
                       size_t why_bytes);
     void (*print_section)(FILE *out); /* for the example file */

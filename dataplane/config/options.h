@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 #include "dataplane/modules/bfd/prefixes.h"
+#include "dataplane/modules/checks/check_options.h"
 #include "lib/api/config.h"
 #include "lib/api/tags.h"
 #include "lib/modules/authority/node_authority.h"
@@ -167,6 +168,7 @@ struct sl_options {
     char facts_file[256];            /* empty: none */
     uint32_t on_revoked;             /* enum sl_on_revoked */
     struct sl_options_bfd bfd;
+    struct sl_check_options checks;
     struct sl_ownership_config ownership; /* config points to it if there are witnesses */
     struct sl_owner_group leases[SL_OWNER_GROUPS_MAX];
     struct sl_options_group groups[SL_OWNER_GROUPS_MAX]; /* in the order of `leases` */

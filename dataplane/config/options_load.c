@@ -236,8 +236,12 @@ static int take_entry(void *argument, const struct sl_config_entry *entry, char 
 {
     struct loader *l = argument;
     SL_MODULES_WITH (sl_config_modules, has_section, m) {
-        if (m->has_section(entry->section))
-            return m->take_entry(l->options, entry, why, why_bytes);
+        char reason[256];
+        if (!m->has_section(entry->section))
+            continue;
+        if (m->take_entry(l->options, entry, reason, sizeof(reason)) == 0)
+            return 0;
+        return refuse(l, "%s:%u: [%s] %s", l->config, entry->line, entry->section, reason);
     }
     int row = sl_option_find(entry->section, entry->key);
     if (row < 0) {

@@ -8,8 +8,9 @@
 
 __BEGIN_DECLS
 
-/* The one list: X(name). The module defines `sl_NAME_daemon_module`. */
-#define SL_DAEMON_MODULES(X) X(bfd) X(authority) X(lease)
+/* The one list: X(name). The module defines `sl_NAME_daemon_module`. The check runner
+ * forks before `lease` maps the fence's deadlines, so that no check can write to them. */
+#define SL_DAEMON_MODULES(X) X(bfd) X(authority) X(checks) X(lease)
 
 struct sl_daemon;
 struct sl_node_access;

@@ -86,6 +86,7 @@ __BEGIN_DECLS
       "The policy cache cannot be written, so a restart could lose revocations.")                  \
     X(DRAIN_SAVE_FAILED, "drain-save-failed", WARNING,                                             \
       "The drain or maintenance state cannot be saved and would not survive a restart.")           \
+    X(CHECK_FAILED, "check-failed", ERROR, "A health check of this node is failing.")              \
     X(HOOK_FAILED, "hook-failed", WARNING, "The hook program cannot be started or keeps failing.") \
     X(BFD_REJECTED, "bfd-rejected", WARNING,                                                       \
       "The node cannot run a BFD session that FRR requested.")                                     \

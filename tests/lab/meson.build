@@ -14,6 +14,7 @@ lab_sources = files(
   'link_test.cc',
   'machine_test.cc',
   'membership_test.cc',
+  'modules/checks/health_check_test.cc',
   'modules/fastprobe/neighbour_test.cc',
   'nic_test.cc',
   'operator_test.cc',

@@ -287,16 +287,6 @@ static int take(struct sl_options *o, const struct sl_config_entry *entry, char 
     return sl_option_refuse(why, why_bytes, "%s = %.60s: %s", entry->key, entry->value, reason);
 }
 
-static int take_entry(struct sl_options *o, const struct sl_config_entry *entry, char *why,
-                      size_t why_bytes)
-{
-    char sentence[256];
-    if (take(o, entry, sentence, sizeof(sentence)) == 0)
-        return 0;
-    return sl_option_refuse(why, why_bytes, "%s:%u: [%s] %s", o->file, entry->line, entry->section,
-                            sentence);
-}
-
 bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
 {
     bool are_equal = a->ownership.group_count == b->ownership.group_count;
@@ -459,6 +449,6 @@ const struct sl_config_module sl_lease_config_module = {
     .option_count = SL_COUNT_OF(options),
     .check = check,
     .has_section = has_section,
-    .take_entry = take_entry,
+    .take_entry = take,
     .print_section = print_section,
 };

@@ -37,6 +37,7 @@ struct sl_http {
     X(easy_cleanup)        \
     X(easy_setopt)         \
     X(easy_getinfo)        \
+    X(easy_perform)        \
     X(easy_pause)          \
     X(easy_strerror)       \
     X(multi_init)          \
@@ -54,7 +55,7 @@ static struct {
 #define FIELD(name) __typeof__(&curl_##name) name;
     FUNCTIONS(FIELD)
 #undef FIELD
-} libcurl; /* valid after load_once() has succeeded */
+} libcurl; /* valid after sl_http_load() has succeeded */
 static bool is_loaded;
 
 /* The library's name depends on the TLS library that it was built with. */
@@ -85,11 +86,31 @@ static void load(void)
 /* Returns false if libcurl is not installed. Any thread. libcurl pulls in thirty other libraries,
  * and loading them takes twice as long as a `starling` command takes to run. Commands that do not
  * use etcd avoid that cost. */
-static bool load_once(void)
+bool sl_http_load(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, load);
     return is_loaded;
+}
+
+static size_t discard_data(char *bytes, size_t size, size_t count, void *context)
+{
+    (void)bytes, (void)context;
+    return size * count;
+}
+
+const char *sl_http_get_status(const char *url, long *status)
+{
+    CURL *handle = sl_http_load() ? libcurl.easy_init() : NULL;
+    if (handle == NULL)
+        return "cannot load libcurl";
+    libcurl.easy_setopt(handle, CURLOPT_URL, url);
+    libcurl.easy_setopt(handle, CURLOPT_PROXY, "");
+    libcurl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, discard_data);
+    const CURLcode result = libcurl.easy_perform(handle);
+    libcurl.easy_getinfo(handle, CURLINFO_RESPONSE_CODE, status);
+    libcurl.easy_cleanup(handle);
+    return result == CURLE_OK ? NULL : libcurl.easy_strerror(result);
 }
 
 /* ---- between libcurl and the loop ---- */
@@ -187,7 +208,7 @@ static int watch_socket(CURL *handle, curl_socket_t fd, int what, void *context,
 
 int sl_http_open(struct sl_http **out, struct sl_loop *loop, const struct sl_http_identity *by)
 {
-    if (!load_once())
+    if (!sl_http_load())
         return -ELIBACC;
     struct sl_http *http = calloc(1, sizeof(*http));
     if (http == NULL)

@@ -66,4 +66,10 @@ bool sl_http_send(struct sl_http_request *request, const char *text);
 /* Must not be called from within `data`. Does nothing if the request is not under way. */
 void sl_http_cancel(struct sl_http_request *request);
 
+/** Load libcurl ahead of its first use. Return false if it is not installed. */
+bool sl_http_load(void);
+
+/** Send a GET without a proxy. Unlike the calls above, it blocks. Return NULL or an error text. */
+const char *sl_http_get_status(const char *url, long *status);
+
 __END_DECLS

@@ -10,6 +10,7 @@
 
 #include "lib/api/tags.h"
 #include "lib/gossip/engine/preload.h"
+#include "lib/gossip/node/core.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"
 
@@ -209,6 +210,18 @@ TEST_F(BfdKeeper, WhatGossipSaysIsAnEvent)
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "") << "it is no news";
     becomes(9, SL_DEAD);
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
+    EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
+}
+
+TEST_F(BfdKeeper, FailedHealthCheckIsNotAnAdministrativeShutdown)
+{
+    know(9, SL_ALIVE);
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_UP);
+    EXPECT_EQ(event(), "bfd-up m9 9 ");
+    sl_engine *engine = node->runtime.loop.engine;
+    engine->services[sl_view_find(engine->view, 9, nullptr)] = SL_SERVICE_UNHEALTHY;
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
 }

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/config/named_section.h"
+
+#include <string.h>
+
+#include "dataplane/config/option_value.h"
+#include "dataplane/config/options_load.h"
+#include "lib/base/assert.h"
+#include "ports/os/plain_text.h"
+
+const char *sl_section_name(const char *section, const char *kind)
+{
+    const size_t length = strcspn(section, " \t");
+    if (length != strlen(kind) || strncmp(section, kind, length) != 0)
+        return NULL;
+    return section + length + strspn(section + length, " \t");
+}
+
+void sl_section_set_defaults(const struct sl_named_section *s, struct sl_options *o, uint32_t index)
+{
+    char errbuf[SL_OPTIONS_WHY];
+    for (uint32_t i = 0; i < s->key_count; i++) {
+        const struct sl_option row = s->option_at(i, index);
+        int rc = row.fallback ? sl_option_parse(&row, row.fallback, o, errbuf, sizeof(errbuf)) : 0;
+        SL_ASSERT(rc == 0);
+    }
+}
+
+static int refuse_key(const struct sl_named_section *s, const char *key, char *errbuf, size_t size)
+{
+    uint32_t best = sl_typo_tolerance(key) + 1;
+    const char *near = NULL;
+    for (uint32_t i = 0; i < s->key_count; i++) {
+        const uint32_t distance = sl_typo_distance(key, s->option_at(i, 0).key);
+        if (distance < best) {
+            best = distance;
+            near = s->option_at(i, 0).key;
+        }
+    }
+    if (near != NULL)
+        return sl_option_refuse(errbuf, size, "unknown key '%.60s'; did you mean '%s'?", key, near);
+    return sl_option_refuse(errbuf, size, "unknown key '%.60s'" SL_OPTIONS_FIND_KEY, key);
+}
+
+int sl_section_parse(const struct sl_named_section *s, struct sl_options *o, uint32_t index,
+                     uint32_t *lines, const struct sl_config_entry *entry, char *errbuf,
+                     size_t size)
+{
+    char reason[160];
+    for (uint32_t i = 0; i < s->key_count; i++) {
+        const struct sl_option row = s->option_at(i, index);
+        if (strcmp(row.key, entry->key) != 0)
+            continue;
+        if (lines[i] != 0)
+            return sl_option_refuse(errbuf, size,
+                                    "duplicate key '%s': line %u sets it already; keep one",
+                                    row.key, lines[i]);
+        lines[i] = entry->line;
+        if (sl_option_parse(&row, entry->value, o, reason, sizeof(reason)) == 0)
+            return 0;
+        return sl_option_refuse(errbuf, size, "%s = %.60s: %s", row.key, entry->value, reason);
+    }
+    return refuse_key(s, entry->key, errbuf, size);
+}
+
+void sl_section_print(const struct sl_named_section *s, FILE *out)
+{
+    for (uint32_t i = 0; i < s->key_count; i++) {
+        const struct sl_option o = s->option_at(i, 0);
+        const char *value = o.example != NULL ? o.example : o.fallback;
+        sl_option_print_help(&o, out);
+        fprintf(out, "%s\n#   %s =%s%s\n", o.fallback == NULL ? " Required." : "", o.key,
+                value[0] != '\0' ? " " : "", value);
+    }
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/checks/check_options.h"
+
+#include <string.h>
+
+#include "dataplane/config/config_module.h"
+#include "dataplane/config/named_section.h"
+#include "dataplane/config/option_value.h"
+#include "dataplane/config/options_check.h"
+#include "lib/api/macros.h"
+
+#define DURATION_NS_MIN (SL_SECOND_NS / 20)
+#define DURATION_NS_MAX (3600 * SL_SECOND_NS)
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+
+#define OPTION(key, type, field, min, max, choices, fallback, help) \
+    SL_OPTION("check", key, type, checks.all[0].field, min, max, choices, fallback, NULL, help)
+
+static const struct sl_option keys[SL_CHECK_KEYS] = {
+    OPTION("pid_file", STRING, pid_file, 0, 255, NULL, "",
+           "PID file of a process that must be running. Its exit fails the check immediately."),
+    OPTION("tcp", STRING, tcp, 0, 255, NULL, "", "HOST:PORT that must accept a TCP connection."),
+    OPTION("http", STRING, http, 0, 255, NULL, "", "URL that must return a 2xx or 3xx status."),
+    OPTION("command", STRING, command, 0, 255, NULL, "", "Shell command that must exit with 0."),
+    OPTION("user", STRING, user, 0, 63, NULL, "",
+           "User who runs the check. See CHECKS in starlingd(8) for the default."),
+    OPTION("interval", DURATION, interval_ns, 0, UINT64_MAX, NULL, "1s",
+           "Time between two runs, from 50ms to 1h."),
+    OPTION("timeout", DURATION, timeout_ns, 0, UINT64_MAX, NULL, "1s",
+           "Time after which a run is killed and counts as failed, from 50ms to 1h."),
+    OPTION("rise", NUMBER, rise, 1, 100, NULL, "2", "Consecutive successes needed to recover."),
+    OPTION("fall", NUMBER, fall, 1, 100, NULL, "3", "Consecutive failures that fail the check."),
+    OPTION("scope", CHOICE, is_vip_only, 0, 0, "node|vip", "node",
+           "What a failure affects: the whole node, or only the VIP groups that list the check."),
+};
+
+static struct sl_option option_at(uint32_t key, uint32_t index)
+{
+    struct sl_option option = keys[key];
+    option.offset += index * sizeof(struct sl_check_config);
+    return option;
+}
+
+static const struct sl_named_section section = {SL_CHECK_KEYS, option_at};
+
+int sl_check_find(const struct sl_check_options *checks, const char *name)
+{
+    for (uint32_t i = 0; i < checks->count; i++) {
+        if (strcmp(checks->all[i].name, name) == 0)
+            return (int)i;
+    }
+    return -1;
+}
+
+static bool has_section(const char *name)
+{
+    return sl_section_name(name, "check") != NULL;
+}
+
+static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry, char *errbuf,
+                       size_t size)
+{
+    const char *name = sl_section_name(entry->section, "check");
+    const size_t length = strspn(name, NAME_CHARACTERS);
+    if (length == 0 || length >= SL_CHECK_NAME_SIZE || name[length] != '\0')
+        return sl_option_refuse(errbuf, size, "invalid name: use 1 to %d letters, digits, or -_.",
+                                SL_CHECK_NAME_SIZE - 1);
+    if (sl_check_find(&o->checks, name) < 0) {
+        if (o->checks.count == SL_CHECKS_MAX)
+            return sl_option_refuse(errbuf, size, "too many checks: at most %d", SL_CHECKS_MAX);
+        strcpy(o->checks.all[o->checks.count].name, name);
+        sl_section_set_defaults(&section, o, o->checks.count++);
+    }
+    const uint32_t index = (uint32_t)sl_check_find(&o->checks, name);
+    return sl_section_parse(&section, o, index, o->checks.lines[index], entry, errbuf, size);
+}
+
+static const char *find_error(const struct sl_options *o, const struct sl_check_config *c)
+{
+    struct sl_seed target;
+    char unused[SL_OPTIONS_WHY];
+    if (!!c->pid_file[0] + !!c->tcp[0] + !!c->http[0] + !!c->command[0] != 1)
+        return "set exactly one of pid_file, tcp, http, and command";
+    if (c->pid_file[0] != '\0' && c->pid_file[0] != '/')
+        return "pid_file: expected an absolute path, such as /run/nginx.pid";
+    if (c->tcp[0] != '\0' &&
+        (sl_seed_parse(c->tcp, 0, &target, unused, sizeof(unused)) != 0 || target.port == 0))
+        return "tcp: expected HOST:PORT, such as 127.0.0.1:80 or [::1]:80";
+    if (c->http[0] != '\0' && strncmp(c->http, "http://", 7) != 0 &&
+        strncmp(c->http, "https://", 8) != 0)
+        return "http: expected a URL, such as http://127.0.0.1/health";
+    if (c->interval_ns < DURATION_NS_MIN || c->interval_ns > DURATION_NS_MAX)
+        return "interval: must be between 50ms and 1h";
+    if (c->timeout_ns < DURATION_NS_MIN || c->timeout_ns > DURATION_NS_MAX)
+        return "timeout: must be between 50ms and 1h";
+    if (!c->is_vip_only && o->config.max_keys == 0)
+        return "cannot announce the result with protocol.max_keys = 0; raise it";
+    return NULL;
+}
+
+static int validate(const struct sl_option_check *all)
+{
+    const struct sl_options *o = all->options;
+    for (uint32_t i = 0; i < o->checks.count; i++) {
+        const char *error = find_error(o, &o->checks.all[i]);
+        if (error != NULL)
+            return sl_option_refuse(all->why, all->why_bytes, "%s: [check %s] %s", o->file,
+                                    o->checks.all[i].name, error);
+    }
+    return 0;
+}
+
+static void print_section(FILE *out)
+{
+    fputs("\n# A node gets no traffic while a health check fails. Add a section for each check,\n"
+          "# with exactly one of pid_file, tcp, http, and command.\n#   [check NAME]\n",
+          out);
+    sl_section_print(&section, out);
+}
+
+const struct sl_config_module sl_checks_config_module = {
+    .check = validate,
+    .has_section = has_section,
+    .take_entry = parse_entry,
+    .print_section = print_section,
+};

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The [check NAME] sections of the configuration. */
+#include <stdint.h>
+#include <sys/cdefs.h>
+
+__BEGIN_DECLS
+
+#define SL_CHECKS_MAX      90 /* one for each VIP group */
+#define SL_CHECK_NAME_SIZE 32
+#define SL_CHECK_KEYS      10
+
+/* Unused bytes are zero, so memcmp() can compare two checks. */
+struct sl_check_config {
+    char name[SL_CHECK_NAME_SIZE];
+    char pid_file[256], tcp[256], http[256], command[256]; /* exactly one is set */
+    char user[64];
+    uint64_t interval_ns, timeout_ns;
+    uint32_t rise, fall;
+    uint32_t is_vip_only;
+};
+
+struct sl_check_options {
+    uint32_t count;
+    struct sl_check_config all[SL_CHECKS_MAX];
+    uint32_t lines[SL_CHECKS_MAX][SL_CHECK_KEYS]; /* where each option is set, or 0 */
+};
+
+/** Return the index of the check with this name, or -1. */
+int sl_check_find(const struct sl_check_options *checks, const char *name);
+
+__END_DECLS

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The four types of health check. Only the runner and its children call these functions. */
+#include <linux/capability.h>
+
+#include "dataplane/modules/checks/check_options.h"
+#include "ports/os/process.h"
+
+/* A command may ping, use a service's files, signal its processes, and become its user. */
+#define SL_CHECK_CAPABILITIES \
+    (SL_CAN(NET_RAW) | SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL) | SL_CAN(SETUID) | SL_CAN(SETGID))
+
+/** Return a pidfd for the running process that a PID file names, or -1 and set *reason. */
+int sl_check_open_process(const char *pid_file, const char **reason);
+
+/** Run a TCP, HTTP, or command check in a new child process, which exits with 0 on success. */
+_Noreturn void sl_check_exec(const struct sl_check_config *config, int output_fd);

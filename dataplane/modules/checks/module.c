@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Health checks in starlingd: turns the runner's reports into announcements and alarms. */
+#include <errno.h>
+#include <pwd.h>
+#include <string.h>
+
+#include "dataplane/daemon/daemon_private.h"
+#include "dataplane/modules/checks/runner.h"
+#include "lib/api/macros.h"
+#include "ports/modules/authority/http.h"
+#include "ports/os/plain_text.h"
+
+/* Silence is counted in timer ticks, so that a pause of the whole machine fails no check. */
+#define MISSED_HEARTBEATS_MAX 4
+#define ALARMS_MAX            8 /* leaves space in the alarm table for other kinds */
+
+static struct sl_source source = {.fd = -1, .events = POLLIN};
+static struct sl_check_report report;
+static char announced[SL_FAILED_CHECKS_SIZE];
+static uint32_t missed_heartbeats;
+
+static int validate(struct sl_daemon *d)
+{
+    const struct sl_check_options *checks = &d->options->checks;
+    for (const struct sl_check_config *c = checks->all; c < checks->all + checks->count; c++) {
+        if (c->user[0] != '\0' && getpwnam(c->user) == NULL) {
+            SL_LOG(SL_LOG_ERROR, "[check %s]: no user '%s'; create it with useradd --system",
+                   c->name, c->user);
+            return -EINVAL;
+        }
+        if (c->http[0] != '\0' && !sl_http_load()) {
+            SL_LOG(SL_LOG_ERROR, "[check %s]: cannot load libcurl; install it", c->name);
+            return -ELIBACC;
+        }
+    }
+    return 0;
+}
+
+static int prepare(struct sl_daemon *d)
+{
+    const struct sl_check_options *checks = &d->options->checks;
+    if (checks->count == 0)
+        return 0;
+    report.count = (int32_t)checks->count;
+    for (uint32_t i = 0; i < checks->count; i++) {
+        strcpy(report.checks[i].name, checks->all[i].name);
+        report.checks[i].is_vip_only = checks->all[i].is_vip_only;
+    }
+    source.fd = sl_check_runner_start(checks, d->reload.argc, d->reload.argv);
+    if (source.fd >= 0)
+        return 0;
+    SL_LOG(SL_LOG_ERROR, "cannot start the check runner: %s; raise the limits of this process",
+           strerror(-source.fd));
+    return source.fd;
+}
+
+static void fail_all(const char *reason)
+{
+    for (int i = 0; i < report.count; i++) {
+        report.checks[i].is_passing = false;
+        strcpy(report.checks[i].output, reason);
+    }
+}
+
+static void receive_report(void)
+{
+    const int32_t count = report.count;
+    const ssize_t bytes = recv(source.fd, &report, sizeof(report), MSG_DONTWAIT);
+    missed_heartbeats = 0;
+    if (bytes == 0) {
+        source.fd = -1;
+        fail_all("the check runner and its supervisor have died; restart starlingd");
+    } else if (report.count < 0) {
+        report.count = count;
+        fail_all("the check runner has died");
+    }
+}
+
+/* Names that do not fit are left out. */
+static int announce(const struct sl_daemon *d)
+{
+    char names[SL_FAILED_CHECKS_SIZE] = "";
+    uint32_t bytes = 0;
+    for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
+        if (!c->is_passing && !c->is_vip_only && bytes + 1 + strlen(c->name) < sizeof(names))
+            bytes += (uint32_t)sprintf(names + bytes, "%s%s", bytes > 0 ? "," : "", c->name);
+    }
+    const struct sl_command command = {
+        .run = sl_service_set_failed_checks, .arguments = names, .bytes = bytes};
+    const int rc = strcmp(names, announced) != 0 ? d->node.submit(d->node.context, &command) : 0;
+    if (rc == 0)
+        strcpy(announced, names);
+    return rc;
+}
+
+/* The alarm of a check that a reload has removed expires by itself. */
+static void update_alarms(struct sl_alarms *alarms)
+{
+    uint32_t raised = 0;
+    for (struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
+        sl_character_clean(c->output, sizeof(c->output), c->output);
+        if (c->is_passing)
+            sl_alarms_clear(alarms, SL_ALARM_CHECK_FAILED, c->name);
+        else if (c->output[0] != '\0' && raised++ < ALARMS_MAX)
+            sl_alarms_raise(alarms, SL_ALARM_CHECK_FAILED, c->name,
+                            MISSED_HEARTBEATS_MAX * SL_SECOND_NS,
+                            "repair the service; if it works, see CHECKS in starlingd(8)",
+                            "check '%s' failed: %s", c->name, c->output);
+    }
+}
+
+static void run(struct sl_source *s, short ready)
+{
+    struct sl_daemon *d = s->context;
+    if (ready != 0)
+        receive_report();
+    else if (s->fd >= 0 && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
+        fail_all("the check runner does not respond");
+    s->due_ns = sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * 1000000ull;
+    announce(d); /* if the command ring is full, the next run retries */
+    update_alarms(&d->reporter.alarms);
+}
+
+/* The engine runs this first announcement before it sends or answers any packet. */
+static int start(struct sl_daemon *d)
+{
+    if (source.fd < 0)
+        return 0;
+    source.run = run;
+    source.context = d;
+    const int rc = announce(d);
+    return rc != 0 ? rc : sl_loop_add(&d->loop, &source);
+}
+
+/* A rolling restart should wait for the first results, but a slow check must not fail the start. */
+static void describe(const struct sl_node_context *node, struct sl_node_info *info)
+{
+    (void)node;
+    if (info->phase == SL_PHASE_JOINING || info->uptime_ns > SL_SERVICE_REPORT_PATIENCE_NS)
+        return;
+    for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
+        if (!c->is_passing && c->output[0] == '\0')
+            snprintf(info->waits_for, sizeof(info->waits_for), "check '%s' has no result", c->name);
+    }
+}
+
+/* A daemon that started without checks has no runner, and its sandbox forbids starting one. */
+static void reload(struct sl_reload *r)
+{
+    struct sl_check_options *checks = &r->options->checks;
+    const bool is_applied =
+        source.fd >= 0 && send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
+    if (memcmp(checks->all, r->fresh->checks.all, sizeof(checks->all)) != 0)
+        sl_reload_name_key(is_applied ? r->result.taken : r->result.waiting, "check", "*");
+    if (is_applied)
+        memcpy(checks, &r->fresh->checks, sizeof(*checks));
+    sl_reload_continue(r);
+}
+
+static const struct sl_task tasks[] = {{.open = start}};
+
+const struct sl_daemon_module sl_checks_daemon_module = {
+    .check = validate,
+    .prepare = prepare,
+    .tasks = tasks,
+    .task_count = SL_COUNT_OF(tasks),
+    .describe = describe,
+    .reload = reload,
+};

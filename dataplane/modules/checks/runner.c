@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/checks/runner.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "dataplane/config/options_load.h"
+#include "dataplane/modules/checks/check_types.h"
+#include "dataplane/modules/checks/verdict.h"
+#include "ports/modules/authority/http.h"
+#include "ports/os/log.h"
+#include "ports/os/opener.h"
+
+#define MS_NS            1000000ull
+#define RESTART_DELAY_MS 1000
+
+struct check {
+    struct sl_check_config config;
+    struct sl_check_verdict verdict;
+    struct sl_check_status status;
+    uint64_t started_ns, due_ns;
+    pid_t child;   /* the current run, or 0 */
+    int pidfd;     /* of the child or of the watched process, or -1 */
+    int output_fd; /* pipe from the child, or -1 */
+    uint32_t column;
+    char line[120]; /* the child's last nonempty line of output */
+};
+
+static struct {
+    int socket, argc;
+    char *const *argv;
+    uint64_t now_ns, report_due_ns;
+    uint32_t count;
+    struct check checks[SL_CHECKS_MAX];
+} runner;
+
+static void record(struct check *c, bool has_passed, const char *summary, const char *detail)
+{
+    sl_check_record(&c->verdict, &c->config, has_passed, runner.now_ns);
+    if (!has_passed)
+        snprintf(c->status.output, sizeof(c->status.output), "%s%s%s", summary,
+                 summary[0] != '\0' && detail[0] != '\0' ? ": " : "", detail);
+    if (c->status.is_passing != c->verdict.is_passing)
+        runner.report_due_ns = 0;
+    c->status.is_passing = c->verdict.is_passing;
+}
+
+static void close_fd(int *fd)
+{
+    if (*fd >= 0)
+        close(*fd);
+    *fd = -1;
+}
+
+static void kill_child(const struct check *c)
+{
+    if (c->child > 0) {
+        kill(c->child, SIGKILL); /* it may not have a process group yet */
+        kill(-c->child, SIGKILL);
+    }
+}
+
+static void stop(struct check *c)
+{
+    close_fd(&c->pidfd);
+    close_fd(&c->output_fd);
+    c->child = 0;
+}
+
+/* After an exit, the PID file may already name a successor, as after a binary upgrade. */
+static void poll_process(struct check *c, bool has_exited)
+{
+    const char *reason = NULL;
+    if (has_exited)
+        stop(c);
+    else if (runner.now_ns < c->due_ns)
+        return;
+    if (c->pidfd < 0)
+        c->pidfd = sl_check_open_process(c->config.pid_file, &reason);
+    record(c, c->pidfd >= 0, c->config.pid_file, reason);
+    c->due_ns = runner.now_ns + c->config.interval_ns;
+}
+
+static void spawn(struct check *c)
+{
+    int ends[2] = {-1, -1};
+    c->column = 0;
+    c->line[0] = '\0';
+    c->started_ns = runner.now_ns;
+    c->due_ns = runner.now_ns + c->config.timeout_ns;
+    c->child = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+    if (c->child == 0)
+        sl_check_exec(&c->config, ends[1]);
+    c->output_fd = ends[0];
+    c->pidfd = c->child > 0 ? (int)syscall(SYS_pidfd_open, c->child, 0) : -1;
+    if (c->pidfd < 0 || fcntl(c->output_fd, F_SETFL, O_NONBLOCK) != 0) {
+        record(c, false, "cannot start", strerror(errno));
+        kill_child(c);
+        stop(c);
+    }
+    close_fd(&ends[1]);
+}
+
+/* One read empties a pipe, and endless output cannot starve the other checks. */
+static void read_output(struct check *c)
+{
+    static char bytes[65536];
+    const ssize_t count = c->output_fd >= 0 ? read(c->output_fd, bytes, sizeof(bytes)) : -1;
+    if (count == 0)
+        close_fd(&c->output_fd);
+    for (ssize_t i = 0; i < count; i++) {
+        if (bytes[i] == '\n' || bytes[i] == '\r') {
+            c->column = 0;
+        } else if (c->column + 1 < sizeof(c->line)) {
+            c->line[c->column++] = bytes[i];
+            c->line[c->column] = '\0';
+        }
+    }
+}
+
+/* A child that survives SIGKILL, as on a hung disk, keeps timing out and gets no successor. */
+static void poll_child(struct check *c)
+{
+    char summary[40];
+    read_output(c);
+    if (runner.now_ns < c->due_ns)
+        return;
+    if (c->child == 0)
+        return spawn(c);
+    kill_child(c);
+    snprintf(summary, sizeof(summary), "timed out after %llu ms", c->config.timeout_ns / MS_NS);
+    record(c, false, summary, c->line);
+    c->due_ns = runner.now_ns + c->config.timeout_ns;
+}
+
+static void finish_run(struct check *c, int status)
+{
+    const bool has_timed_out = c->due_ns != c->started_ns + c->config.timeout_ns;
+    char summary[40] = "";
+    read_output(c);
+    if (WIFSIGNALED(status))
+        snprintf(summary, sizeof(summary), "signal %d", WTERMSIG(status));
+    else if (c->config.command[0] != '\0')
+        snprintf(summary, sizeof(summary), "exit code %d", WEXITSTATUS(status));
+    if (!has_timed_out)
+        record(c, status == 0, summary, c->line);
+    stop(c);
+    c->due_ns = c->started_ns + c->config.interval_ns;
+}
+
+static void reap_children(void)
+{
+    int status;
+    for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+        for (uint32_t i = 0; i < runner.count; i++) {
+            if (runner.checks[i].child == pid)
+                finish_run(&runner.checks[i], status);
+        }
+    }
+}
+
+/* A reload must not interrupt a healthy node: a new check passes until its first result, a
+ * modified one keeps its verdict, and an unmodified one is not disturbed. */
+static void configure(const struct sl_check_options *options, bool is_reload)
+{
+    static struct check next[SL_CHECKS_MAX];
+    for (uint32_t i = 0; i < options->count; i++) {
+        next[i] = (struct check){.pidfd = -1, .output_fd = -1, .status.is_passing = is_reload};
+        memcpy(&next[i].config, &options->all[i], sizeof(next[i].config));
+        strcpy(next[i].status.name, options->all[i].name);
+        if (options->all[i].http[0] != '\0')
+            sl_http_load(); /* once, rather than in every child */
+    }
+    for (struct check *c = runner.checks; c < runner.checks + runner.count; c++) {
+        const int i = sl_check_find(options, c->config.name);
+        if (i < 0 || memcmp(&c->config, &options->all[i], sizeof(c->config)) != 0) {
+            kill_child(c);
+            stop(c);
+            c->due_ns = 0;
+        }
+        if (i >= 0) {
+            memcpy(&c->config, &options->all[i], sizeof(c->config));
+            memcpy(&next[i], c, sizeof(*c));
+        }
+    }
+    runner.count = options->count;
+    runner.report_due_ns = 0;
+    memcpy(runner.checks, next, runner.count * sizeof(next[0]));
+}
+
+static const struct sl_check_options *read_options(void)
+{
+    static struct sl_options fresh; /* too large for the stack */
+    char errbuf[SL_OPTIONS_WHY];
+    if (sl_options_load(&fresh, runner.argc, runner.argv, stderr, errbuf, sizeof(errbuf)) >= 0)
+        return &fresh.checks;
+    SL_LOG(SL_LOG_ERROR, "cannot load the health checks: %s", errbuf);
+    return NULL;
+}
+
+static void send_report(void)
+{
+    static struct sl_check_report report;
+    report.count = (int32_t)runner.count;
+    for (uint32_t i = 0; i < runner.count; i++) {
+        report.checks[i] = runner.checks[i].status;
+        report.checks[i].is_vip_only = runner.checks[i].config.is_vip_only;
+    }
+    send(runner.socket, &report, offsetof(struct sl_check_report, checks[runner.count]),
+         MSG_NOSIGNAL);
+    runner.report_due_ns = runner.now_ns + SL_CHECK_HEARTBEAT_MS * MS_NS;
+}
+
+/* Wait for one round of events and handle it. Return true if the daemon's socket is readable. */
+static bool poll_checks(void)
+{
+    struct pollfd fds[1 + 2 * SL_CHECKS_MAX] = {{runner.socket, POLLIN, 0}};
+    uint64_t due_ns = runner.report_due_ns;
+    for (uint32_t i = 0; i < runner.count; i++) {
+        fds[1 + 2 * i] = (struct pollfd){runner.checks[i].pidfd, POLLIN, 0};
+        fds[2 + 2 * i] = (struct pollfd){runner.checks[i].output_fd, POLLIN, 0};
+        due_ns = MIN(due_ns, runner.checks[i].due_ns);
+    }
+    const uint64_t wait_ns = due_ns - MIN(due_ns, runner.now_ns);
+    poll(fds, 1 + 2 * runner.count, (int)howmany(wait_ns, MS_NS));
+    runner.now_ns = sl_loop_now_ns();
+    reap_children();
+    for (uint32_t i = 0; i < runner.count; i++) {
+        if (runner.checks[i].config.pid_file[0] != '\0')
+            poll_process(&runner.checks[i], fds[1 + 2 * i].revents != 0);
+        else
+            poll_child(&runner.checks[i]);
+    }
+    if (runner.now_ns >= runner.report_due_ns)
+        send_report();
+    return fds[0].revents != 0;
+}
+
+static _Noreturn void run(const struct sl_check_options *options)
+{
+    char request;
+    if (options == NULL)
+        _exit(1);
+    configure(options, false);
+    for (;;) {
+        if (!poll_checks())
+            continue;
+        if (recv(runner.socket, &request, 1, 0) != 1)
+            break;
+        if ((options = read_options()) != NULL)
+            configure(options, true);
+    }
+    for (uint32_t i = 0; i < runner.count; i++)
+        kill_child(&runner.checks[i]);
+    _exit(0);
+}
+
+/* The daemon's signals stay blocked. Both processes exit when it closes the socket. */
+static _Noreturn void supervise(const struct sl_check_options *options)
+{
+    const int32_t died = -1;
+    struct pollfd hangup = {.fd = runner.socket};
+    sl_opener_stop();
+    sl_privilege_close_others(runner.socket, -1);
+    signal(SIGCHLD, SIG_DFL);
+    prctl(PR_SET_NAME, "starling-check");
+    prctl(PR_SET_DUMPABLE, 0);
+    (void)sl_privilege_reserve(SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL), SL_CHECK_CAPABILITIES);
+    do {
+        if (fork() == 0)
+            run(options != NULL ? options : read_options());
+        wait(NULL);
+        send(runner.socket, &died, sizeof(died), MSG_NOSIGNAL);
+        options = NULL; /* a reload may have replaced them */
+    } while (poll(&hangup, 1, RESTART_DELAY_MS) <= 0);
+    _exit(0);
+}
+
+int sl_check_runner_start(const struct sl_check_options *checks, int argc, char *const argv[])
+{
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+        return -errno;
+    runner.socket = ends[1];
+    runner.argc = argc;
+    runner.argv = argv;
+    const pid_t child = fork();
+    if (child == 0)
+        supervise(checks);
+    const int rc = child < 0 ? -errno : ends[0];
+    close(ends[1]);
+    if (rc < 0)
+        close(ends[0]);
+    return rc;
+}

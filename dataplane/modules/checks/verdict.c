@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/checks/verdict.h"
+
+#include <sys/param.h>
+
+#include "lib/api/macros.h"
+
+/* Every change is gossiped to all members. The hold-down time doubles with each failure that
+ * follows less than STABLE_NS of health, so a crash loop settles at two changes per maximum
+ * hold-down time. Only recoveries are delayed. */
+#define HOLD_DOWN_NS_MIN (SL_SECOND_NS / 2)
+#define HOLD_DOWN_NS_MAX (30 * SL_SECOND_NS)
+#define STABLE_NS        (60 * SL_SECOND_NS)
+
+void sl_check_record(struct sl_check_verdict *v, const struct sl_check_config *config,
+                     bool has_passed, uint64_t now_ns)
+{
+    const uint64_t age_ns = now_ns - v->changed_ns;
+    const uint32_t fall = config->pid_file[0] != '\0' ? 1 : config->fall; /* an exit is final */
+    v->streak = has_passed == v->is_passing ? 0 : v->streak + 1;
+    if (v->has_result &&
+        (has_passed ? v->streak < config->rise || age_ns < v->hold_down_ns : v->streak < fall))
+        return;
+    if (!has_passed) {
+        const uint64_t doubled_ns = age_ns < STABLE_NS ? 2 * v->hold_down_ns : 0;
+        v->hold_down_ns = MIN(MAX(doubled_ns, HOLD_DOWN_NS_MIN), HOLD_DOWN_NS_MAX);
+    }
+    v->is_passing = has_passed;
+    v->has_result = true;
+    v->streak = 0;
+    v->changed_ns = now_ns;
+}

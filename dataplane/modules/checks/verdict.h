@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Turns the results of a check's runs into a verdict, with hysteresis and flap damping. */
+#include <stdbool.h>
+
+#include "dataplane/modules/checks/check_options.h"
+
+__BEGIN_DECLS
+
+struct sl_check_verdict {
+    bool is_passing, has_result;
+    uint32_t streak; /* consecutive results that contradict the verdict */
+    uint64_t changed_ns;
+    uint64_t hold_down_ns; /* minimum time from a failure to the recovery */
+};
+
+/** Record the result of one run. The first result decides by itself. */
+void sl_check_record(struct sl_check_verdict *verdict, const struct sl_check_config *config,
+                     bool has_passed, uint64_t now_ns);
+
+__END_DECLS

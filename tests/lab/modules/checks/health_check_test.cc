@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Health checks on n2, as n1 sees them. */
+#include <signal.h>
+
+#include <fstream>
+
+#include "tests/lab/fixture/node.h"
+#include "tests/unit/service_manager.h"
+
+namespace lab
+{
+namespace
+{
+class HealthChecks : public LabTest
+{
+  protected:
+    void prepare() override
+    {
+        build(2);
+        for (int number : {1, 2})
+            cluster.push_back(std::make_unique<Node>(net(), number, "udp"));
+        cluster[0]->start(SLOW_TRIES);
+        base_config = run({"cat", node().config});
+        file = folder() + "/service";
+    }
+    void TearDown() override
+    {
+        if (IsSkipped())
+            return;
+        cluster.clear();
+        unlink(file.c_str());
+        EXPECT_TRUE(await("no check outlives the daemon",
+                          [&] { return net().bash("ip netns pids \"${LAB}2\"").empty(); }));
+    }
+    Node &node()
+    {
+        return *cluster[1];
+    }
+    void start(const std::string &checks, const Process::Command &wrapper = {})
+    {
+        std::ofstream(node().config) << base_config << checks;
+        node().start(SLOW_TRIES, wrapper);
+    }
+    std::string reload(const std::string &checks)
+    {
+        std::ofstream(node().config) << base_config << checks;
+        const auto reply = node().ask({"reload"});
+        return reply->out() + reply->err();
+    }
+    testing::AssertionResult becomes(const std::string &status)
+    {
+        return await("n2 is " + status, [&] { return cluster[0]->status_of("n2") == status; })
+               << node().process().err();
+    }
+    testing::AssertionResult shows(const std::string &output)
+    {
+        return node().says({"info"}, output);
+    }
+    static pid_t child_of(pid_t parent)
+    {
+        return std::stoi(run({"pgrep", "-P", std::to_string(parent), "starling-check"}));
+    }
+
+    Cluster cluster;
+    std::string base_config, file;
+};
+
+TEST_F(HealthChecks, ProcessExitIsReportedWithoutPolling)
+{
+    Process service({"setpriv", "--reuid=1", "sleep", "600"});
+    std::ofstream(file) << service.pid();
+    /* As under the shipped unit, with ProtectProc=invisible. */
+    start("[check web]\ninterval = 1h\nfall = 100\npid_file = " + file,
+          {"unshare", "-m", "sh", "-c",
+           "mount -t proc -o hidepid=invisible proc /proc && exec \"$@\"", "sh"});
+    ASSERT_TRUE(becomes("alive"));
+    service.signal(SIGKILL);
+    EXPECT_TRUE(becomes("unhealthy"));
+    EXPECT_TRUE(cluster[0]->reported("down", "n2"));
+    EXPECT_TRUE(cluster[0]->says({"members"}, "web"));
+    EXPECT_TRUE(shows("No such process"));
+}
+
+TEST_F(HealthChecks, NodeWithStalePidFileIsNeverUpEvenAcrossRestart)
+{
+    Process unrelated({"sleep", "600"});
+    std::ofstream(file) << unrelated.pid();
+    run({"touch", "-d", "1 minute ago", file});
+    start("[check web]\npid_file = " + file);
+    ASSERT_TRUE(becomes("unhealthy"));
+    const long long generation = cluster[0]->incarnation_of("n2").first;
+    node().crash();
+    node().start(SLOW_TRIES);
+    EXPECT_TRUE(
+        await("n2 is back", [&] { return cluster[0]->incarnation_of("n2").first > generation; }));
+    EXPECT_TRUE(shows("newer than the file"));
+    EXPECT_FALSE(cluster[0]->reported("up", "n2"));
+    run({"touch", file});
+    EXPECT_TRUE(becomes("alive"));
+}
+
+TEST_F(HealthChecks, TcpAndHttpFollowTheServerWithoutPrivileges)
+{
+    start("[check port]\ntcp = 127.0.0.1:80\n[check page]\ntimeout = 1h\nhttp = "
+          "http://127.0.0.1/service");
+    EXPECT_TRUE(shows("Connection refused"));
+    EXPECT_TRUE(cluster[0]->says({"members"}, "port,page"));
+    Process server(net().inside(
+        "2", {"python3", "-m", "http.server", "-b", "127.0.0.1", "-d", folder(), "80"}));
+    EXPECT_TRUE(shows("HTTP status 404"));
+    std::ofstream(file) << "ok";
+    EXPECT_TRUE(becomes("alive"));
+    server.signal(SIGSTOP);
+    const std::string runner = std::to_string(child_of(child_of(node().process().pid())));
+    EXPECT_TRUE(await("the request runs as nobody", [&] {
+        return Process({"pgrep", "-P", runner, "-u", "65534"}).ends() == 0;
+    }));
+    EXPECT_EQ(
+        run({"cat", "/proc/" + std::to_string(node().process().pid()) + "/maps"}).find("libcurl"),
+        std::string::npos);
+}
+
+TEST_F(HealthChecks, FailedCommandShowsItsOutput)
+{
+    start("[check a]\nuser = nobody\ntimeout = 1m\n"
+          "command = seq 99999 && echo $(id -un) $(grep CapPrm /proc/self/status) >&2 && exit 7\n"
+          "[check b]\nuser = nobody\ntimeout = 300ms\ncommand = echo slow && sleep 999\n"
+          "[check c]\nuser = no-such\ncommand = true\n");
+    EXPECT_TRUE(shows("exit code 7: nobody CapPrm: 0000000000000000"));
+    EXPECT_TRUE(shows("timed out after 300 ms: slow"));
+    EXPECT_TRUE(shows("no-such: no such user"));
+}
+
+TEST_F(HealthChecks, UnhealthyNodeCompletesItsStart)
+{
+    const ServiceManager manager(file);
+    run({"chmod", "777", file});
+    start("[check a]\ncommand = false\n");
+    EXPECT_TRUE(await("n2 is ready", [&] { return manager.heard().find("READY=1") == 0; }));
+    EXPECT_EQ(node().ask({"health", "--check"})->ends(), 1);
+}
+
+TEST_F(HealthChecks, HungOrDeadRunnerFailsTheChecks)
+{
+    start("[check a]\ncommand = true\n");
+    ASSERT_TRUE(becomes("alive"));
+    const pid_t supervisor = child_of(node().process().pid());
+    kill(child_of(supervisor), SIGSTOP);
+    EXPECT_TRUE(becomes("unhealthy"));
+    kill(child_of(supervisor), SIGKILL);
+    ASSERT_TRUE(becomes("alive"));
+    const pid_t runner = child_of(supervisor);
+    kill(supervisor, SIGKILL);
+    kill(runner, SIGKILL);
+    EXPECT_TRUE(becomes("unhealthy"));
+    EXPECT_TRUE(shows("restart starlingd"));
+}
+
+TEST_F(HealthChecks, ReloadAddsChangesAndRemovesChecks)
+{
+    const std::string first = "[check a]\ntimeout = 1m\ncommand = true\n";
+    start(first);
+    ASSERT_TRUE(becomes("alive"));
+    EXPECT_NE(
+        reload("[check b]\ntimeout = 1m\ncommand = touch " + file + "\n" + first).find("check.*"),
+        std::string::npos);
+    EXPECT_TRUE(await("the new check runs", [&] { return access(file.c_str(), F_OK) == 0; }));
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+    reload(first + "[check b]\ncommand = false\n");
+    EXPECT_TRUE(becomes("unhealthy"));
+    reload("");
+    EXPECT_TRUE(becomes("alive"));
+    EXPECT_TRUE(node().recovers("check-failed"));
+}
+} // namespace
+} // namespace lab

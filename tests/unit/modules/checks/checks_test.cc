@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/checks/verdict.h"
+#include "tests/unit/config/options_fixture.h"
+
+namespace options_test
+{
+namespace
+{
+TEST_F(Options, InvalidCheckIsRejectedWithItsName)
+{
+    EXPECT_EQ(load(kLeast + std::string("[check a]\ntcp = [::1]:80\n[check b]\ntcp = db:5432\n")),
+              0)
+        << why();
+    const std::pair<std::string, std::string> cases[] = {
+        {"rise = 1", "FILE: [check x] set exactly one of"},
+        {"command = true\ntcp = a:1", "FILE: [check x] set exactly one of"},
+        {"tcp = 127.0.0.1", "FILE: [check x] tcp: expected HOST:PORT"},
+        {"http = file:///etc/shadow", "FILE: [check x] http: expected a URL"},
+        {"pid_file = x.pid", "FILE: [check x] pid_file: expected an absolute"},
+        {"command = true\ninterval = 1ms", "FILE: [check x] interval: must be"},
+        {"command = true\ntimeout = 0", "FILE: [check x] timeout: must be"},
+        {"fall = 0", "FILE:9: [check x] fall = 0"},
+        {"commanz = true", "FILE:9: [check x] unknown"},
+        {"[check a,b]\ncommand = true", "FILE:10: [check a,b] invalid name"},
+    };
+    for (const auto &[keys, message] : cases)
+        EXPECT_EQ(complaint("[check x]\n" + keys + "\n").substr(0, message.size()), message);
+}
+
+class CheckVerdict : public testing::Test
+{
+  protected:
+    // Record one result per second, and return the verdict after each. '+' is a pass.
+    std::string play(std::string results)
+    {
+        for (char &result : results) {
+            sl_check_record(&verdict, &config, result == '+', now_ns += 1000000000);
+            result = verdict.is_passing ? '+' : '-';
+        }
+        return results;
+    }
+    sl_check_config config = {};
+    sl_check_verdict verdict = {};
+    uint64_t now_ns = 0;
+};
+
+TEST_F(CheckVerdict, RiseAndFallCountConsecutiveResults)
+{
+    config.rise = 2;
+    config.fall = 3;
+    EXPECT_EQ(play("+--+---+-++"), "++++++----+");
+    strcpy(config.pid_file, "/pid");
+    EXPECT_EQ(play("-"), "-") << "an exit bypasses fall";
+}
+
+TEST_F(CheckVerdict, CrashLoopIsDampedUntilTheServiceIsStable)
+{
+    config.rise = config.fall = 1;
+    int recoveries = 0;
+    for (int i = 0; i < 300; i++) {
+        recoveries += play("+") == "+";
+        ASSERT_EQ(play("-"), "-");
+    }
+    EXPECT_LE(recoveries, 600 / 30 + 6);
+    EXPECT_EQ(play(std::string(30, '+')).back(), '+');
+    play(std::string(60, '+'));
+    EXPECT_EQ(play("-+"), "-+");
+}
+} // namespace
+} // namespace options_test
