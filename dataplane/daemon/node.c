@@ -54,6 +54,7 @@ static int node_stats(void *context, struct sl_node_stats *stats)
 {
     struct sl_node_context *n = context;
     sl_inspection_stats(&n->inspection, stats);
+    stats->daemon = n->stats;
     stats->keys = sl_key_keeper_stats(n->keys);
     for (uint32_t i = 0; i < n->runtime->host.port_count; i++)
         stats->counters.drops[SL_DROP_RX_MISSED] +=

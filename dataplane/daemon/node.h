@@ -23,7 +23,8 @@ struct sl_node_context {
     struct sl_key_keeper *keys;
     struct sl_reload *reload;
     struct sl_self_saver *saver;
-    uint64_t started_ns; /* CLOCK_MONOTONIC; the runtime's clock starts at it */
+    uint64_t started_ns;          /* CLOCK_MONOTONIC; the runtime's clock starts at it */
+    struct sl_daemon_stats stats; /* written by the modules */
 };
 
 struct sl_node_access sl_node_of(struct sl_node_context *context);

@@ -126,6 +126,14 @@
       "ID of the key that encrypts outgoing packets, or 0 if there is none") \
     X(held, "keys.installed", GAUGE, "", "keys accepted for incoming packets")
 
+/* Metrics of starlingd's modules: struct sl_daemon_stats. They are 0 in the libraries. */
+#define SL_DAEMON_METRICS(X)                                                                   \
+    X(checks, "checks.configured", GAUGE, "", "health checks of this node")                    \
+    X(checks_failing, "checks.failing", GAUGE, "", "health checks that are not passing")       \
+    X(check_failures, "checks.failures", COUNTER, "", "times that a passing check has failed") \
+    X(bfd_up, "bfd.sessions_up", GAUGE, "", "BFD sessions of starlingd that are up")           \
+    X(bfd_down, "bfd.sessions_down", GAUGE, "", "enabled BFD sessions of starlingd that are down")
+
 /* Metrics that both workers and the engine count: struct sl_counters. */
 #define SL_TRAFFIC_METRICS(X)                                                                  \
     X(records_stale, "records.stale", COUNTER, "", "received records that were already known") \

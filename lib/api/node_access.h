@@ -182,11 +182,16 @@ struct sl_key_stats {
     SL_KEY_METRICS(SL_METRIC_FIELD)
 };
 
+struct sl_daemon_stats {
+    SL_DAEMON_METRICS(SL_METRIC_FIELD)
+};
+
 struct sl_node_stats {
     uint64_t time_ns; /* monotonic, when this was read: rates are differences of two reads */
     struct sl_counters counters; /* engine and workers added up */
     struct sl_engine_stats engine;
     struct sl_key_stats keys;
+    struct sl_daemon_stats daemon;
     struct sl_times times[SL_HISTOGRAM_COUNT];
     uint32_t worker_count;
     struct sl_worker_load workers[SL_WORKERS_MAX];

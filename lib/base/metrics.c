@@ -19,11 +19,13 @@ struct line {
     {name, unit, help, SL_METRIC_##kind, offsetof(struct type, field)},
 #define ENGINE_LINE(...)  LINE(sl_engine_stats, __VA_ARGS__)
 #define KEY_LINE(...)     LINE(sl_key_stats, __VA_ARGS__)
+#define DAEMON_LINE(...)  LINE(sl_daemon_stats, __VA_ARGS__)
 #define COUNTER_LINE(...) LINE(sl_counters, __VA_ARGS__)
 #define WORKER_LINE(...)  LINE(sl_worker_load, __VA_ARGS__)
 
 static const struct line engine_lines[] = {SL_ENGINE_METRICS(ENGINE_LINE)};
 static const struct line key_lines[] = {SL_KEY_METRICS(KEY_LINE)};
+static const struct line daemon_lines[] = {SL_DAEMON_METRICS(DAEMON_LINE)};
 static const struct line traffic_lines[] = {SL_TRAFFIC_METRICS(COUNTER_LINE)};
 static const struct line class_lines[] = {SL_CLASS_METRICS(COUNTER_LINE)};
 static const struct line worker_lines[] = {SL_WORKER_METRICS(WORKER_LINE)};
@@ -98,6 +100,7 @@ void sl_metrics_show(const struct sl_node_stats *stats, sl_metric_fn show, void 
     struct showing to = {.show = show, .context = context, .label = "", .item = ""};
     SHOW(&to, engine_lines, &stats->engine);
     SHOW(&to, key_lines, &stats->keys);
+    SHOW(&to, daemon_lines, &stats->daemon);
     SHOW(&to, traffic_lines, &stats->counters);
     for (uint32_t i = 0; i < SL_HISTOGRAM_COUNT; i++)
         show_times(&to, &histograms[i], &stats->times[i]);

@@ -87,6 +87,8 @@ __BEGIN_DECLS
     X(DRAIN_SAVE_FAILED, "drain-save-failed", WARNING,                                             \
       "The drain or maintenance state cannot be saved and would not survive a restart.")           \
     X(CHECK_FAILED, "check-failed", ERROR, "A health check of this node is failing.")              \
+    X(BFD_SESSION_DOWN, "bfd-session-down", WARNING,                                               \
+      "A BFD session has been down for three seconds.")                                            \
     X(HOOK_FAILED, "hook-failed", WARNING, "The hook program cannot be started or keeps failing.") \
     X(BFD_REJECTED, "bfd-rejected", WARNING,                                                       \
       "The node cannot run a BFD session that FRR requested.")                                     \

@@ -117,6 +117,7 @@ __BEGIN_DECLS
     X(ALARM_POLICY_SAVE_FAILED, 228, "alarm-policy-save-failed")                            \
     X(ALARM_DRAIN_SAVE_FAILED, 242, "alarm-drain-save-failed")                              \
     X(ALARM_CHECK_FAILED, 300, "alarm-check-failed")                                        \
+    X(ALARM_BFD_SESSION_DOWN, 301, "alarm-bfd-session-down")                                \
     X(ALARM_HOOK_FAILED, 229, "alarm-hook-failed")                                          \
     X(ALARM_PLANE_DOWN, 280, "alarm-plane-down")                                            \
     X(ALARM_PLANES_SWAPPED, 281, "alarm-planes-swapped")                                    \

@@ -9,6 +9,9 @@
 #include "dataplane/modules/bfd/bfd_keeper.h"
 #include "lib/api/macros.h"
 #include "ports/os/opener.h"
+#include "ports/os/plain_text.h"
+
+#define ALARM_DELAY_NS (3 * SL_SECOND_NS) /* a new session needs this long for its handshake */
 
 struct sl_bfd_keeper sl_daemon_bfd = {.dialled = -1};
 
@@ -62,6 +65,27 @@ static void poll_sessions(struct sl_daemon *d)
     sl_bfd_refusals_report(&sl_daemon_bfd.refusals, d->options, &d->reporter.alarms);
 }
 
+/* The alarm names one session, because thousands may go down together. */
+static void monitor_sessions(struct sl_daemon *d)
+{
+    struct sl_daemon_stats *stats = &d->context.stats;
+    struct sl_node_bfd session, named = {.state_ns = 0};
+    stats->bfd_up = stats->bfd_down = 0;
+    for (uint64_t after = 0; list(NULL, &after, &session, 1) == 1;) {
+        const bool is_down = session.state != SL_BFD_UP && session.state != SL_BFD_ADMIN_DOWN;
+        stats->bfd_up += session.state == SL_BFD_UP;
+        stats->bfd_down += is_down;
+        if (is_down && named.state_ns < ALARM_DELAY_NS)
+            named = session;
+    }
+    if (named.state_ns < ALARM_DELAY_NS)
+        sl_alarms_clear(&d->reporter.alarms, SL_ALARM_BFD_SESSION_DOWN, "");
+    else
+        sl_alarms_raise(&d->reporter.alarms, SL_ALARM_BFD_SESSION_DOWN, "", 0,
+                        "check the peer and the link; `starling bfd peers` lists all sessions",
+                        "the BFD session with %s is down", sl_endpoint_text(&named.remote).text);
+}
+
 static int serve_bfdd(struct sl_daemon *d)
 {
     return sl_bfd_keeper_serve(&sl_daemon_bfd, &d->loop);
@@ -70,6 +94,7 @@ static int serve_bfdd(struct sl_daemon *d)
 static const struct sl_task tasks[] = {
     {.open = start, .every_ms = 1000, .wants_news = true, .run = poll_sessions},
     {.open = serve_bfdd},
+    {.every_ms = 1000, .run = monitor_sessions},
 };
 
 static bool can_reload(const struct sl_reload *r, const struct sl_option *o)

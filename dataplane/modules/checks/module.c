@@ -109,6 +109,17 @@ static void update_alarms(struct sl_alarms *alarms)
     }
 }
 
+static void update_stats(struct sl_daemon_stats *stats)
+{
+    uint64_t failing = 0;
+    for (int i = 0; i < report.count; i++)
+        failing += !report.checks[i].is_passing;
+    if (stats->checks > 0 && failing > stats->checks_failing)
+        stats->check_failures += failing - stats->checks_failing;
+    stats->checks = (uint64_t)report.count;
+    stats->checks_failing = failing;
+}
+
 static void run(struct sl_source *s, short ready)
 {
     struct sl_daemon *d = s->context;
@@ -119,6 +130,7 @@ static void run(struct sl_source *s, short ready)
     s->due_ns = sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * 1000000ull;
     announce(d); /* if the command ring is full, the next run retries */
     update_alarms(&d->reporter.alarms);
+    update_stats(&d->context.stats);
 }
 
 /* The engine runs this first announcement before it sends or answers any packet. */

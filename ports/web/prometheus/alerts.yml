@@ -30,6 +30,26 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires within 30 days, or has expired"
           description: "Issue a new certificate with starling cert sign, install it, and run starling reload."
+      - alert: StarlingCheckFailing
+        expr: starling_checks_failing > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "a health check fails on {{ $labels.instance }}"
+          advice: "starling info, on that machine, shows the check and its output"
+      - alert: StarlingCheckFlapping
+        expr: increase(starling_checks_failures_total[10m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "a health check keeps failing and recovering on {{ $labels.instance }}"
+          advice: "look for a service in a crash loop; the log of starlingd names the check"
+      - alert: StarlingBfdSessionDown
+        expr: starling_bfd_sessions_down > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "a BFD session of {{ $labels.instance }} is down"
+          advice: "starling bfd peers, on that machine, names the peer"
       - alert: StarlingMassExpiry
         expr: starling_alarms{kind="mass-expiry"} > 0
         labels: {severity: critical}

@@ -135,3 +135,18 @@ tests:
       - expr: 'count by (cluster) (ALERTS{alertname="StarlingMemberFailed", alertstate="firing"})'
         eval_time: 5m
         exp_samples: [{labels: '{cluster="n"}', value: 1}]
+  - interval: 1m
+    name: failed checks and BFD sessions
+    input_series:
+      - {series: 'starling_checks_failing{instance="n1"}', values: '1x30'}
+      - {series: 'starling_checks_failing{instance="n2"}', values: '0x30'}
+      - {series: 'starling_checks_failures_total{instance="n1"}', values: '0 1x29'}
+      - {series: 'starling_checks_failures_total{instance="n2"}', values: '0+2x30'}
+      - {series: 'starling_bfd_sessions_down{instance="n3"}', values: '1x30'}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="StarlingCheckFailing", instance="n1"}', value: 1}
+          - {labels: '{alertname="StarlingCheckFlapping", instance="n2"}', value: 1}
+          - {labels: '{alertname="StarlingBfdSessionDown", instance="n3"}', value: 1}

@@ -56,6 +56,7 @@ TEST(Metrics, EveryFigureOfANodeIsShownOnce)
     };
     expect(&stats->engine, sizeof(stats->engine));
     expect(&stats->keys, sizeof(stats->keys));
+    expect(&stats->daemon, sizeof(stats->daemon));
     expect(&stats->counters, sizeof(stats->counters));
     expect(stats->times, sizeof(stats->times));
     expect(stats->workers, sizeof(stats->workers));

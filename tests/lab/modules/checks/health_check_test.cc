@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include <fstream>
+#include <regex>
 
 #include "tests/lab/fixture/node.h"
 #include "tests/unit/service_manager.h"
@@ -56,6 +57,11 @@ class HealthChecks : public LabTest
     {
         return node().says({"info"}, output);
     }
+    bool has_metric(const std::string &name_and_value)
+    {
+        return std::regex_search(node().ask({"--json", "stats"})->out(),
+                                 std::regex(name_and_value));
+    }
     static pid_t child_of(pid_t parent)
     {
         return std::stoi(run({"pgrep", "-P", std::to_string(parent), "starling-check"}));
@@ -79,6 +85,21 @@ TEST_F(HealthChecks, ProcessExitIsReportedWithoutPolling)
     EXPECT_TRUE(cluster[0]->reported("down", "n2"));
     EXPECT_TRUE(cluster[0]->says({"members"}, "web"));
     EXPECT_TRUE(shows("No such process"));
+    EXPECT_TRUE(has_metric("failing\": 1\\b"));
+    EXPECT_TRUE(has_metric("\"failures\": 1\\b"));
+}
+
+TEST_F(HealthChecks, BfdSessionThatIsDownHasAlarmAndMetric)
+{
+    cluster[1].reset();
+    run(net().inside("2", {"ip", "address", "flush", "dev", "eth0"}));
+    cluster[1] = std::make_unique<Node>(net(), 2, "af_packet");
+    base_config = run({"cat", node().config});
+    start("[bfd]\npeers = 10.77.0.9\n");
+    EXPECT_TRUE(node().suffers("bfd-session-down"));
+    EXPECT_TRUE(has_metric("sessions_down\": 1\\b"));
+    reload("");
+    EXPECT_TRUE(node().recovers("bfd-session-down"));
 }
 
 TEST_F(HealthChecks, NodeWithStalePidFileIsNeverUpEvenAcrossRestart)
@@ -101,6 +122,7 @@ TEST_F(HealthChecks, NodeWithStalePidFileIsNeverUpEvenAcrossRestart)
 
 TEST_F(HealthChecks, TcpAndHttpFollowTheServerWithoutPrivileges)
 {
+    run(net().inside("2", {"ip", "link", "set", "lo", "up"}));
     start("[check port]\ntcp = 127.0.0.1:80\n[check page]\ntimeout = 1h\nhttp = "
           "http://127.0.0.1/service");
     EXPECT_TRUE(shows("Connection refused"));
