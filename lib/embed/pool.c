@@ -73,6 +73,7 @@ struct sl_pool_work {
     uint32_t at;       /* position in the settled list, or in the table that the stage writes */
     uint32_t silent, up;
     bool has_self;
+    bool is_fallback;  /* second pass, which also accepts unhealthy members */
     bool differs;      /* `list` is not the published list */
     bool is_too_small; /* members were left out */
     struct sl_maglev maglev;
@@ -93,6 +94,7 @@ struct sl_pool {
     struct sl_pool *next;           /* in the list of an agent's pools */
     struct sl_retire_ticket ticket; /* retires the view that is not `now` */
     bool has_self;                  /* this node may be in it */
+    bool has_fallback;
     bool was_refreshed;
     uint64_t generation; /* sl_node_view_version() when the last refresh began */
     const struct sl_pool_list
@@ -185,6 +187,7 @@ static int parse_options(struct sl_pool *pool, const struct sl_pool_options *opt
     if (options != NULL && !SL_SIZED_LOAD(&o, options, 0, include_self))
         return -EINVAL;
     pool->has_self = o.include_self;
+    pool->has_fallback = o.fallback;
     pool->table_size = o.table_size != 0 ? o.table_size : SL_POOL_TABLE_SIZE_DEFAULT;
     if (pool->table_size > SL_POOL_TABLE_SIZE_MAX || !sl_maglev_is_valid_size(pool->table_size))
         return -EINVAL;
@@ -544,16 +547,23 @@ static bool wants_self(const struct sl_pool *pool)
 
 static bool is_wanted(const struct sl_pool *pool, const struct sl_member *member)
 {
-    return member->is_up && (!member->is_self || wants_self(pool)) &&
+    const bool is_eligible =
+        member->is_up ||
+        (pool->work.is_fallback && sl_engine_member_is_unhealthy(pool->node->engine, member->id));
+    return is_eligible && (!member->is_self || wants_self(pool)) &&
            (pool->zone[0] == 0 || strcmp(pool->zone, member->zone) == 0) &&
            has_tag(pool, member->id);
 }
 
 /* The member is not up, although neither it nor the authority has said so. */
-static bool is_silent(const struct sl_engine *engine, const struct sl_member *member)
+static bool is_silent(const struct sl_pool *pool, const struct sl_engine *engine,
+                      const struct sl_member *member)
 {
+    const enum sl_service service = sl_service_of(engine, member->id);
+    const bool is_lost_fallback = pool->work.is_fallback && service == SL_SERVICE_UNHEALTHY &&
+                                  !sl_engine_member_is_unhealthy(engine, member->id);
     return !member->is_up && !member->is_revoked && member->status != SL_MEMBER_LEFT &&
-           sl_service_of(engine, member->id) == SL_SERVICE_SERVING &&
+           (service == SL_SERVICE_SERVING || is_lost_fallback) &&
            !sl_engine_reports_unreachable(engine, member->id) &&
            !sl_engine_is_expired(engine, sl_view_find(sl_engine_view(engine), member->id, NULL));
 }
@@ -592,7 +602,7 @@ static void look_at(struct sl_pool *pool, const struct sl_engine *engine, const 
             (struct sl_pool_member){.id = m->id, .v4 = m->v4, .v6 = m->v6, .is_self = m->is_self});
         w->up++;
         w->has_self |= m->is_self;
-    } else if (settled != NULL && is_silent(engine, m)) {
+    } else if (settled != NULL && is_silent(pool, engine, m)) {
         note_silent(pool, settled);
     }
 }
@@ -676,6 +686,11 @@ static int collect(struct sl_pool *pool, const struct sl_engine *engine)
     const bool was_held = s->verdict == SL_POOL_HOLD;
     if (!pool_collect(pool, engine))
         return -EINPROGRESS;
+    if (w->up == 0 && pool->has_fallback && !w->is_fallback) {
+        w->list->count = 0;
+        *w = (struct sl_pool_work){.stage = SL_POOL_COLLECT, .list = w->list, .is_fallback = true};
+        return -EINPROGRESS;
+    }
     const uint64_t now_ns = w->silent > 0 ? sl_node_now_ns(pool->node) : 0;
     if (w->silent > s->count)
         s->grown_ns = now_ns;

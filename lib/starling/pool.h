@@ -65,8 +65,13 @@ struct sl_pool_options {
      * last survivor must take over.
      */
     bool include_self;
+    /**
+     * If no matching member is up, use those that are down only because a health check fails. This
+     * keeps the failure of a shared dependency from emptying the pool. Drained members stay out.
+     */
+    bool fallback;
     /** Padding. */
-    uint8_t reserved[3];
+    uint8_t reserved[2];
 };
 
 /** A member of a pool. Pass its ID to sl_node_member() for its name or its address in plane 1. */

@@ -154,7 +154,7 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
 struct wishes {
     json_t *filter;
     sl_member_order order;
-    bool tags, names, paths;
+    bool tags, names, paths, fallback;
 };
 
 static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
@@ -175,6 +175,10 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
         break;
     case 'L':
         json_object_set_new(filter, "unresponsive", json_true());
+        break;
+    case 'F':
+        json_object_set_new(filter, "or_unhealthy", json_true());
+        wishes->fallback = true;
         break;
     case 'z':
         json_object_set_new(filter, "zone", sl_text_json(optarg));
@@ -205,17 +209,13 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
     }
 }
 
-static const struct option options[] = {{"up", no_argument, NULL, 'u'},
-                                        {"status", required_argument, NULL, 'S'},
-                                        {"zone", required_argument, NULL, 'z'},
-                                        {"name", required_argument, NULL, 'n'},
-                                        {"tag", required_argument, NULL, 'T'},
-                                        {"sort", required_argument, NULL, 'o'},
-                                        {"tags", no_argument, NULL, 'a'},
-                                        {"paths", no_argument, NULL, 'P'},
-                                        {"names", no_argument, NULL, 'N'},
-                                        {"unresponsive", no_argument, NULL, 'L'},
-                                        SL_CLI_OPTIONS};
+static const struct option options[] = {
+    {"up", no_argument, NULL, 'u'},           {"fallback", no_argument, NULL, 'F'},
+    {"status", required_argument, NULL, 'S'}, {"zone", required_argument, NULL, 'z'},
+    {"name", required_argument, NULL, 'n'},   {"tag", required_argument, NULL, 'T'},
+    {"sort", required_argument, NULL, 'o'},   {"tags", no_argument, NULL, 'a'},
+    {"paths", no_argument, NULL, 'P'},        {"names", no_argument, NULL, 'N'},
+    {"unresponsive", no_argument, NULL, 'L'}, SL_CLI_OPTIONS};
 
 static struct wishes take_options(struct sl_cli *cli, int argc, char **argv)
 {
@@ -226,16 +226,35 @@ static struct wishes take_options(struct sl_cli *cli, int argc, char **argv)
         take_option(cli, letter, &wishes);
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    if (wishes.fallback && !sl_json_flag(wishes.filter, "up"))
+        sl_cli_usage(cli, "--fallback requires --up");
     return wishes;
+}
+
+/* Both kinds of member come in one reply, because two queries could both miss one that recovers. */
+static void drop_unhealthy_if_any_up(struct sl_member_list *members)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < members->count; i++) {
+        if (!members->all[i].up)
+            continue;
+        json_array_set(members->lines, count, json_array_get(members->lines, i));
+        members->all[count++] = members->all[i];
+    }
+    if (count > 0)
+        members->count = count;
 }
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     const struct wishes wishes = take_options(cli, argc, argv);
     struct sl_member_list members = {.lines = cli->json ? json_array() : NULL};
-    if (wishes.names && !cli->json && wishes.order == sl_member_order_of("name"))
+    if (wishes.names && !cli->json && !wishes.fallback &&
+        wishes.order == sl_member_order_of("name"))
         json_object_set_new(wishes.filter, "form", json_string("name"));
     int code = sl_member_list_fetch(cli, wishes.filter, &members);
+    if (wishes.fallback)
+        drop_unhealthy_if_any_up(&members);
     if (code == SL_CLI_OK && !cli->json && members.count > 0)
         qsort(members.all, members.count, sizeof(*members.all), wishes.order);
     if (code == SL_CLI_OK)
@@ -257,6 +276,8 @@ const struct sl_cli_command sl_cli_members = {
             "Options:\n"
             "  --up                 List only members that can receive traffic (alive or\n"
             "                       suspect). Fails until this node has joined.\n"
+            "  --fallback           With --up, list the unhealthy members if no matching\n"
+            "                       member is up.\n"
             "  --unresponsive       List only suspect, unreachable, and dead members.\n"
             "  --status STATUS      Filter by status: alive, suspect, dead, left, removed,\n"
             "                       revoked, unreachable, pending, maintenance, draining,\n"

@@ -196,6 +196,7 @@ static int remove_member(struct sl_call *call)
 
 struct filter {
     const char *id, *name, *status, *zone; /* NULL: any */
+    bool or_unhealthy;                     /* widens is_up */
     json_t *tags;                          /* texts "key" or "key=pattern" */
     int is_up, is_silent;
 };
@@ -206,6 +207,7 @@ static int take_filter(struct sl_call *call, struct filter *f)
                        "status", &f->status, "zone", &f->zone, "tags", &f->tags, "up", &f->is_up,
                        "unresponsive", &f->is_silent) != 0)
         return -EBADMSG;
+    f->or_unhealthy = sl_json_flag(call->arguments, "or_unhealthy");
     if (f->status != NULL && sl_member_status_of(f->status) == SL_STATUS_COUNT)
         return sl_call_refuse(call, EINVAL, "no member can have the status '%.40s'", f->status);
     bool fits = (f->name == NULL || strlen(f->name) <= PATTERN_BYTES_MAX) &&
@@ -248,7 +250,8 @@ static bool matches(const struct sl_node_access *node, const struct filter *f,
 {
     bool is_match = (f->status != NULL ? strcmp(f->status, sl_member_status_name(m->status)) == 0
                                        : m->status != SL_STATUS_REMOVED) &&
-                    (!f->is_up || m->up) && (f->zone == NULL || strcmp(f->zone, m->zone) == 0) &&
+                    (!f->is_up || m->up || (f->or_unhealthy && m->status == SL_STATUS_UNHEALTHY)) &&
+                    (f->zone == NULL || strcmp(f->zone, m->zone) == 0) &&
                     (f->name == NULL || fnmatch(f->name, m->name, 0) == 0);
     if (f->is_silent)
         is_match &= m->status == SL_STATUS_SUSPECT || m->status == SL_STATUS_UNREACHABLE ||

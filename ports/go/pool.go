@@ -20,6 +20,7 @@ type PoolConfig struct {
 	Zone        string // include only members in this zone
 	Tag         string // include only members with this tag, such as "role=cache"
 	ExcludeSelf bool   // never pick the local node
+	Fallback    bool   // if no member is up, use those whose health checks fail
 	// TableSize is the size of the lookup table: a prime that is the same on all nodes, and at least
 	// four times the number of members. The default is 65,537.
 	TableSize uint32
@@ -46,6 +47,7 @@ func (n *Node) NewPool(config PoolConfig) (*Pool, error) {
 		tag:          memory.optional([]byte(config.Tag)),
 		table_size:   C.uint32_t(config.TableSize),
 		include_self: C.bool(!config.ExcludeSelf),
+		fallback:     C.bool(config.Fallback),
 	}
 	var handle *C.struct_sl_pool
 	err := n.call(op, func(*C.char) C.int { return C.sl_pool_create(n.node, &options, &handle) })

@@ -120,11 +120,13 @@ static void count_slice(struct sl_census *c, const struct sl_engine_reader *read
         }
         if (sl_word_is_live(item.word))
             s->has_alarm |= sl_setup_watch_compare(&c->setup, &reader->config->setup, &identity);
-        if (status > SL_STATUS_SUSPECT)
+        /* Unhealthy members count separately, for hooks that fall back to them. */
+        if (status > SL_STATUS_SUSPECT && status != SL_STATUS_UNHEALTHY)
             continue;
+        const uint64_t seed = status == SL_STATUS_UNHEALTHY ? ~item.id : item.id;
         const struct sl_endpoint second = sl_cold_second(item.cold);
         s->up +=
-            mix_endpoint(mix_endpoint(mix_endpoint(item.id, &identity.v4), &identity.v6), &second);
+            mix_endpoint(mix_endpoint(mix_endpoint(seed, &identity.v4), &identity.v6), &second);
     }
 }
 

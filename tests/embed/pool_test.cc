@@ -402,6 +402,39 @@ TEST(Pool, HasItsOwnNodeOnlyOnceThatHasJoinedAndWhileItDoesNotDrain)
     }
 }
 
+TEST(Pool, FallsBackToUndrainedMembersOnlyWhileAllChecksFail)
+{
+    Network network;
+    Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
+    a.Start();
+    b.Start({&a});
+    c.Start({&a});
+    auto options = Sized<sl_pool_options>();
+    options.fallback = true;
+    Pool strict(a), lenient(a, options);
+    auto sizes_become = [&](unsigned without_fallback, unsigned with_fallback) {
+        return network.Until([&] {
+            Refresh(strict.pool), Refresh(lenient.pool);
+            return strict.Count() == without_fallback && lenient.Count() == with_fallback;
+        });
+    };
+    auto fail = [&](Host &host, const char *names) {
+        ASSERT_EQ(0, sl_service_set_failed_checks(host.node->engine, network.now_ns, names,
+                                                  (uint32_t)strlen(names)));
+    };
+    ASSERT_TRUE(sizes_become(2, 2));
+    fail(b, "db");
+    EXPECT_TRUE(sizes_become(1, 1));
+    fail(c, "db");
+    EXPECT_TRUE(sizes_become(0, 2));
+    fail(b, "");
+    EXPECT_TRUE(sizes_become(1, 1));
+    ASSERT_EQ(0, sl_node_drain(b.node, network.now_ns, true));
+    EXPECT_TRUE(sizes_become(0, 1));
+    ASSERT_EQ(0, sl_node_drain(c.node, network.now_ns, true));
+    EXPECT_TRUE(sizes_become(0, 0));
+}
+
 TEST(Pool, ChangesInStepsAndKeepsItsMembersUntilTheLast)
 {
     Network network;

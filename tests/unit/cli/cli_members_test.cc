@@ -370,6 +370,23 @@ TEST_F(Cli, MembersThatAreUpAreNotListedByANodeThatStillJoins)
     EXPECT_EQ(out_, "well\n");
 }
 
+TEST_F(Cli, FallbackListsUnhealthyMembersOnlyIfNoMatchIsUp)
+{
+    fake_.add_member("web1", SL_ALIVE);
+    fake_.members.back().status = SL_STATUS_UNHEALTHY;
+    fake_.add_member("web2", SL_ALIVE);
+    fake_.members.back().status = SL_STATUS_DRAINING;
+    fake_.add_member("proxy", SL_ALIVE);
+    serve();
+    ASSERT_EQ(run({"members", "--up", "--fallback", "--names", "--name", "web*"}), 0) << err_;
+    EXPECT_EQ(out_, "web1\n");
+    ASSERT_EQ(run({"members", "--up", "--names", "--name", "web*"}), 0) << err_;
+    EXPECT_EQ(out_, "");
+    ASSERT_EQ(run({"members", "--up", "--fallback", "--json"}), 0) << err_;
+    EXPECT_NE(out_.find("proxy"), std::string::npos);
+    EXPECT_EQ(out_.find("web"), std::string::npos);
+}
+
 TEST_F(Cli, MembersOfAnUnreachableZoneAreShownAsThat)
 {
     fake_.add_member("far", SL_ALIVE);
