@@ -133,10 +133,13 @@ static void node_remove(struct sim_node *node, uint32_t number)
 }
 
 /* Claims its identity anew, with a higher incarnation. */
-static void node_update(struct sim_node *node)
+static void node_update(struct sim_node *node, bool fails_check)
 {
     struct sim_world *w = node->world;
-    if (sl_engine_announce(node->engine, sim_node_now_ns(node)) != 0)
+    const uint64_t now_ns = sim_node_now_ns(node), before = sl_engine_self_word(node->engine);
+    const int rc = fails_check ? sl_service_set_failed_checks(node->engine, now_ns, "web", 3)
+                               : sl_engine_announce(node->engine, now_ns);
+    if (rc != 0 || (fails_check && sl_engine_self_word(node->engine) == before))
         return;
     struct sim_news news = {
         .at_ns = sim_world_ns(w),
@@ -269,7 +272,7 @@ static void change_claim(struct sim_node *node, const struct sim_action *a, stru
     if (a->verb == SIM_MOVE)
         sim_node_move(node, a->number);
     else
-        node_update(node);
+        node_update(node, a->verb == SIM_FAIL_CHECK);
 }
 
 static void misadvertise(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
@@ -371,6 +374,7 @@ static void act_on_node(struct sim_node *node, const struct sim_action *a, struc
         [SIM_CLOCK] = change_clock,
         [SIM_DRIFT] = drift,
         [SIM_UPDATE] = change_claim,
+        [SIM_FAIL_CHECK] = change_claim,
         [SIM_MOVE] = change_claim,
         [SIM_CLOG] = clog_links,
         [SIM_STARVE] = starve,

@@ -45,6 +45,7 @@ enum sim_verb {
     SIM_CLOCK,
     SIM_DRIFT,
     SIM_UPDATE,
+    SIM_FAIL_CHECK,
     SIM_MOVE,
     SIM_MISADVERTISE,
     SIM_DRAIN,

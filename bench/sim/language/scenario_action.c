@@ -287,8 +287,8 @@ uint32_t sim_state_keys(const struct sim_scenario *s)
     uint64_t keys = (uint64_t)s->tag_count * s->node_count;
     for (uint32_t i = 0; i < s->action_count; i++) {
         const struct sim_action *a = &s->actions[i];
-        if (a->verb == SIM_ASK || a->verb == SIM_DRAIN || a->verb == SIM_MAINTAIN ||
-            (a->verb == SIM_SET && !is_again(s, i)))
+        if (a->verb == SIM_ASK || a->verb == SIM_DRAIN || a->verb == SIM_FAIL_CHECK ||
+            a->verb == SIM_MAINTAIN || (a->verb == SIM_SET && !is_again(s, i)))
             keys += (uint64_t)count_owners(s, &a->who) * (a->keys == 0 ? 1 : a->keys);
     }
     keys += keys == 0 ? 0 : s->node_count;
@@ -520,6 +520,7 @@ static const struct {
     {"clock", SIM_CLOCK, clock_step},
     {"drift", SIM_DRIFT, drift},
     {"update", SIM_UPDATE, who_only},
+    {"fail_check", SIM_FAIL_CHECK, who_only},
     {"drain", SIM_DRAIN, service},
     {"maintain", SIM_MAINTAIN, service},
     {"clog", SIM_CLOG, pause},
