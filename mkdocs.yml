@@ -53,6 +53,7 @@ nav:
       - Integrate:
           - State and events: state-and-events.md
           - Hooks: hooks.md
+          - Health checks: health-checks.md
           - Embedding: embedding.md
           - DPDK l3fwd: l3fwd.md
           - Migrate from memberlist: from-memberlist.md
