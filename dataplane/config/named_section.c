@@ -38,8 +38,9 @@ static int refuse_key(const struct sl_named_section *s, const char *key, char *e
         }
     }
     if (near != NULL)
-        return sl_option_refuse(errbuf, size, "unknown key '%.60s'; did you mean '%s'?", key, near);
-    return sl_option_refuse(errbuf, size, "unknown key '%.60s'" SL_OPTIONS_FIND_KEY, key);
+        return sl_option_refuse(errbuf, size, "unknown option '%.60s'; did you mean '%s'?", key,
+                                near);
+    return sl_option_refuse(errbuf, size, "unknown option '%.60s'" SL_OPTIONS_FIND_KEY, key);
 }
 
 int sl_section_parse(const struct sl_named_section *s, struct sl_options *o, uint32_t index,
@@ -53,7 +54,7 @@ int sl_section_parse(const struct sl_named_section *s, struct sl_options *o, uin
             continue;
         if (lines[i] != 0)
             return sl_option_refuse(errbuf, size,
-                                    "duplicate key '%s': line %u sets it already; keep one",
+                                    "duplicate option '%s': line %u already sets it; remove one",
                                     row.key, lines[i]);
         lines[i] = entry->line;
         if (sl_option_parse(&row, entry->value, o, reason, sizeof(reason)) == 0)

@@ -81,7 +81,7 @@ struct sl_options_second {
     uint32_t mtu, vlan;
 };
 
-#define SL_GROUP_KEYS    16 /* keys of a group */
+#define SL_GROUP_KEYS    14 /* keys of a group */
 #define SL_GROUP_UPLINKS 4
 
 struct sl_options_uplinks {
@@ -97,11 +97,9 @@ struct sl_options_group {
     struct sl_options_uplinks uplinks;
     uint32_t assign; /* 0: another program puts the addresses on the interface */
     char file[108];  /* empty: none */
-    char check[256]; /* a command of the shell; empty: none */
-    uint64_t check_interval_ns;
-    uint64_t check_timeout_ns; /* 0: check_interval_ns */
-    char check_user[64];       /* empty: the user who started the node */
-    uint32_t check_failures;
+    struct sl_check_list checks;
+    uint64_t track_interval_ns;
+    uint32_t track_fall;
     uint32_t lines[SL_GROUP_KEYS]; /* where the file sets each key; 0: nowhere */
 };
 

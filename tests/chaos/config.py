@@ -29,8 +29,8 @@ def failover_sections(node):
     for name, vip in VIPS.items():
         sections[f"vip {name}"] = {"candidates": ", ".join(vip.candidates), "address": f"{vip.address}/24",
                                      "interface": f"eth{vip.plane}"}
-    sections["vip vipb"].update(preempt_delay="10s", track_ip=address(ROUTER, "b"),
-                                  check=f"test ! -e {node.directory}/unhealthy")
+    sections["vip vipb"].update(preempt_delay="10s", track_ip=address(ROUTER, "b"), checks="vip")
+    sections["check vip"] = {"command": f"test ! -e {node.directory}/unhealthy", "scope": "vip"}
     return sections
 
 

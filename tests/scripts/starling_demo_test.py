@@ -128,7 +128,7 @@ class FirstMinutes(unittest.TestCase):
                 ("", "--security.key_file=./unread", "run as root"),
                 ("", f"{store} --authority.ca_file=/no/such/file", "/no/such/file"),
                 ("[bfd]\npeers = 192.0.2.2\nauth = sha1\npassword_file = /no/such/file\n", POLLED, "/no/such/file"),
-                (OWNER + "check = true\ncheck_user = no-such-user\n", "", "no user 'no-such-user'"),
+                (OWNER + "[check c]\ncommand = true\nuser = no-such-user\n", "", "no user 'no-such-user'"),
                 ("", "--control.group=no-such-group", "no group"),
                 ("", "--control.admin_group=no-such-group", "no group"),
                 ("", "--control.socket=/no/such/socket", "cannot make its directory"),

@@ -52,6 +52,16 @@ int sl_check_find(const struct sl_check_options *checks, const char *name)
     return -1;
 }
 
+const char *sl_check_find_undefined(const struct sl_check_options *checks,
+                                    const struct sl_check_list *list)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (sl_check_find(checks, list->names[i]) < 0)
+            return list->names[i];
+    }
+    return NULL;
+}
+
 static bool has_section(const char *name)
 {
     return sl_section_name(name, "check") != NULL;

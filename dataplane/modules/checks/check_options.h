@@ -2,12 +2,14 @@
 #pragma once
 /* The [check NAME] sections of the configuration. */
 #include <stdint.h>
-#include <sys/cdefs.h>
+
+#include "lib/api/limits.h"
 
 __BEGIN_DECLS
 
 #define SL_CHECKS_MAX      90 /* one for each VIP group */
 #define SL_CHECK_NAME_SIZE 32
+#define SL_CHECK_LIST_MAX  8
 #define SL_CHECK_KEYS      10
 
 /* Unused bytes are zero, so memcmp() can compare two checks. */
@@ -25,6 +27,16 @@ struct sl_check_options {
     struct sl_check_config all[SL_CHECKS_MAX];
     uint32_t lines[SL_CHECKS_MAX][SL_CHECK_KEYS]; /* where each option is set, or 0 */
 };
+
+/* The checks that a VIP group depends on. */
+struct sl_check_list {
+    uint32_t count;
+    char names[SL_CHECK_LIST_MAX][SL_NAME_BYTES_MAX + 1];
+};
+
+/** Return the first name in the list that is not a defined check, or NULL. */
+const char *sl_check_find_undefined(const struct sl_check_options *checks,
+                                    const struct sl_check_list *list);
 
 /** Return the index of the check with this name, or -1. */
 int sl_check_find(const struct sl_check_options *checks, const char *name);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "dataplane/daemon/daemon_private.h"
+#include "dataplane/modules/checks/results.h"
 #include "dataplane/modules/checks/runner.h"
 #include "lib/api/macros.h"
 #include "ports/modules/authority/http.h"
@@ -18,6 +19,24 @@ static struct sl_source source = {.fd = -1, .events = POLLIN};
 static struct sl_check_report report;
 static char announced[SL_FAILED_CHECKS_SIZE];
 static uint32_t missed_heartbeats;
+static struct sl_source *subscriber;
+
+const char *sl_checks_first_failing(const struct sl_check_list *list)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        int at = 0;
+        while (at < report.count && strcmp(report.checks[at].name, list->names[i]) != 0)
+            at++;
+        if (at == report.count || !report.checks[at].is_passing)
+            return list->names[i];
+    }
+    return NULL;
+}
+
+void sl_checks_subscribe(struct sl_source *s)
+{
+    subscriber = s;
+}
 
 static int validate(struct sl_daemon *d)
 {
@@ -131,6 +150,8 @@ static void run(struct sl_source *s, short ready)
     announce(d); /* if the command ring is full, the next run retries */
     update_alarms(&d->reporter.alarms);
     update_stats(&d->context.stats);
+    if (subscriber != NULL)
+        subscriber->due_ns = 0;
 }
 
 /* The engine runs this first announcement before it sends or answers any packet. */
@@ -156,12 +177,22 @@ static void describe(const struct sl_node_context *node, struct sl_node_info *in
     }
 }
 
+/* Groups change only with a restart, so the checks that they list must stay until then. */
+static bool removes_listed_check(const struct sl_reload *r)
+{
+    for (uint32_t i = 0; i < r->options->ownership.group_count; i++) {
+        if (sl_check_find_undefined(&r->fresh->checks, &r->options->groups[i].checks) != NULL)
+            return true;
+    }
+    return false;
+}
+
 /* A daemon that started without checks has no runner, and its sandbox forbids starting one. */
 static void reload(struct sl_reload *r)
 {
     struct sl_check_options *checks = &r->options->checks;
-    const bool is_applied =
-        source.fd >= 0 && send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
+    const bool is_applied = source.fd >= 0 && !removes_listed_check(r) &&
+                            send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
     if (memcmp(checks->all, r->fresh->checks.all, sizeof(checks->all)) != 0)
         sl_reload_name_key(is_applied ? r->result.taken : r->result.waiting, "check", "*");
     if (is_applied)

@@ -2,17 +2,16 @@
 /* The sections [failover] and [vip NAME] of the configuration. */
 #include "dataplane/modules/lease/groups.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
+#include "dataplane/config/named_section.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
 #include "dataplane/config/options_load.h"
 #include "lib/api/macros.h"
-#include "lib/base/assert.h"
 #include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 #include "ports/os/plain_text.h"
@@ -85,6 +84,19 @@ static bool are_witnesses_equal(const void *one, const void *other)
     return memcmp(a->names, b->names, sizeof(a->names)) == 0;
 }
 
+static int parse_checks(const char *text, void *field, char *why, size_t why_bytes)
+{
+    struct sl_check_list *list = field;
+    return sl_option_parse_names(text, list->names, &list->count, SL_CHECK_LIST_MAX, why,
+                                 why_bytes);
+}
+
+static bool are_checks_equal(const void *one, const void *other)
+{
+    return memcmp(one, other, sizeof(struct sl_check_list)) == 0;
+}
+
+static const struct sl_option_list checks = {parse_checks, are_checks_equal};
 static const struct sl_option_list candidates = {parse_candidates, are_candidates_equal};
 static const struct sl_option_list uplinks = {parse_uplinks, are_uplinks_equal};
 static const struct sl_option_list witnesses = {parse_witnesses, are_witnesses_equal};
@@ -145,22 +157,13 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
               "to a candidate that can reach its own tracked address."),
     SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].v6, 0, 0, NULL, "", NULL,
               "IPv6 address to ping; see track_ip."),
-    SL_OPTION("vip", "check", STRING, groups[0].check, 0, 255, NULL, "", NULL,
-              "Shell command that must exit with 0, or the node gives the group up, even if no "
-              "other candidate can take it. See CHECKS in starlingd(8). Empty: none."),
-    SL_OPTION(
-        "vip", "check_user", STRING, groups[0].check_user, 0, 63, NULL, "", NULL,
-        "User who runs `check`. Empty: the user who started the node, with few capabilities."),
-    SL_OPTION("vip", "check_timeout", DURATION, groups[0].check_timeout_ns, 0, UINT64_MAX, NULL,
-              "0", NULL,
-              "Time after which `check` is killed and has failed; at most 1h. 0: check_interval."),
-    SL_OPTION("vip", "check_interval", DURATION, groups[0].check_interval_ns, 0, UINT64_MAX, NULL,
-              "1s", NULL,
-              "Time between two runs of `check`, and between two pings to a gateway; 50ms to 1h."),
-    SL_OPTION(
-        "vip", "check_failures", NUMBER, groups[0].check_failures, 1, 100, NULL, "3", NULL,
-        "Number of failed checks, or lost pings, in a row after which the node gives the group "
-        "up."),
+    SL_OPTION("vip", "track_interval", DURATION, groups[0].track_interval_ns, 0, UINT64_MAX, NULL,
+              "1s", NULL, "Time between two pings to a tracked address, from 50ms to 1h."),
+    SL_OPTION("vip", "track_fall", NUMBER, groups[0].track_fall, 3, 100, NULL, "3", NULL,
+              "Consecutive lost pings after which the owner considers a tracked address down."),
+    SL_OPTION_OF_LIST("vip", "checks", checks, groups[0].checks, "", NULL,
+                      "Names of [check NAME] sections. If one fails, the node releases the group, "
+                      "even if no other candidate can take it."),
 };
 
 /* Returns the key's row, or -1. */
@@ -183,6 +186,8 @@ static struct sl_option group_row(uint32_t row, uint32_t group)
     return o;
 }
 
+static const struct sl_named_section group_section = {SL_GROUP_KEYS, group_row};
+
 static void print_section(FILE *out)
 {
     fprintf(out,
@@ -190,13 +195,7 @@ static void print_section(FILE *out)
             "Add one section\n# per group, up to %d. These options cannot be set with flags.\n#   "
             "[vip NAME]\n",
             SL_OWNER_GROUPS_MAX);
-    for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
-        const struct sl_option *o = &group_keys[i];
-        const char *value = o->example != NULL ? o->example : o->fallback;
-        sl_option_print_help(o, out);
-        fprintf(out, "%s\n#   %s =%s%s\n", o->fallback == NULL ? " Required." : "", o->key,
-                value[0] != '\0' ? " " : "", value);
-    }
+    sl_section_print(&group_section, out);
 }
 
 /* ---- reading the sections of groups ---- */
@@ -205,25 +204,13 @@ static void print_section(FILE *out)
 
 static bool has_section(const char *section)
 {
-    const size_t length = strlen(WORD);
-    return strncmp(section, WORD, length) == 0 &&
-           (section[length] == '\0' || isspace((unsigned char)section[length]));
-}
-
-static void set_defaults(struct sl_options *o, uint32_t group)
-{
-    char why[SL_OPTIONS_WHY];
-    for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
-        const struct sl_option row = group_row(i, group);
-        int error = row.fallback ? sl_option_parse(&row, row.fallback, o, why, sizeof(why)) : 0;
-        SL_ASSERT(error == 0);
-    }
+    return sl_section_name(section, WORD) != NULL;
 }
 
 /* Returns the index of the entry's group, which may be a new one; or -EINVAL. */
 static int find_group(struct sl_options *o, const char *section, char *why, size_t why_bytes)
 {
-    const char *name = section + strlen(WORD) + strspn(section + strlen(WORD), " \t");
+    const char *name = sl_section_name(section, WORD);
     uint32_t *count = &o->ownership.group_count;
     if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
         return sl_option_refuse(why, why_bytes,
@@ -237,54 +224,25 @@ static int find_group(struct sl_options *o, const char *section, char *why, size
         return sl_option_refuse(why, why_bytes, "a node can have at most %d groups",
                                 SL_OWNER_GROUPS_MAX);
     strcpy(o->leases[*count].name, name);
-    set_defaults(o, *count);
+    sl_section_set_defaults(&group_section, o, *count);
     return (int)(*count)++;
-}
-
-static int refuse_key(const char *key, char *why, size_t why_bytes)
-{
-    uint32_t best = sl_typo_tolerance(key) + 1;
-    const char *near = NULL;
-    const struct sl_rename *renamed = sl_renamed_option(WORD, key);
-    if (renamed != NULL)
-        return sl_option_refuse(why, why_bytes, "unknown option '%s'; it was renamed to '%s'", key,
-                                renamed->new_name);
-    if (sl_option_find("failover", key) >= 0)
-        return sl_option_refuse(why, why_bytes,
-                                "'%s' belongs in [failover], which applies to all groups", key);
-    for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
-        const uint32_t distance = sl_typo_distance(key, group_keys[i].key);
-        if (distance < best) {
-            best = distance;
-            near = group_keys[i].key;
-        }
-    }
-    if (near != NULL)
-        return sl_option_refuse(why, why_bytes, "unknown option '%.60s'; did you mean '%s'?", key,
-                                near);
-    return sl_option_refuse(why, why_bytes, "unknown option '%.60s'" SL_OPTIONS_FIND_KEY, key);
 }
 
 static int take(struct sl_options *o, const struct sl_config_entry *entry, char *why,
                 size_t why_bytes)
 {
-    char reason[160];
     const int group = find_group(o, entry->section, why, why_bytes);
-    const int found = find_group_key(entry->key);
     if (group < 0)
         return group;
-    if (found < 0)
-        return refuse_key(entry->key, why, why_bytes);
-    uint32_t *line = &o->groups[group].lines[found];
-    if (*line != 0)
-        return sl_option_refuse(why, why_bytes,
-                                "duplicate option '%s': line %u already sets it; remove one",
-                                entry->key, *line);
-    *line = entry->line;
-    const struct sl_option row = group_row((uint32_t)found, (uint32_t)group);
-    if (sl_option_parse(&row, entry->value, o, reason, sizeof(reason)) == 0)
-        return 0;
-    return sl_option_refuse(why, why_bytes, "%s = %.60s: %s", entry->key, entry->value, reason);
+    const struct sl_rename *renamed = sl_renamed_option(WORD, entry->key);
+    if (renamed != NULL)
+        return sl_option_refuse(why, why_bytes, "unknown option '%s'; it was renamed to '%s'",
+                                entry->key, renamed->new_name);
+    if (sl_option_find("failover", entry->key) >= 0)
+        return sl_option_refuse(
+            why, why_bytes, "'%s' belongs in [failover], which applies to all groups", entry->key);
+    return sl_section_parse(&group_section, o, (uint32_t)group, o->groups[group].lines, entry, why,
+                            why_bytes);
 }
 
 bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
@@ -302,8 +260,8 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
 
 /* ---- which keys do not go together ---- */
 
-#define CHECK_INTERVAL_NS_MIN 50000000ull
-#define CHECK_INTERVAL_NS_MAX 3600000000000ull
+#define TRACK_INTERVAL_NS_MIN 50000000ull
+#define TRACK_INTERVAL_NS_MAX 3600000000000ull
 
 struct check {
     const struct sl_options *options;
@@ -389,11 +347,12 @@ static int check_group(const struct check *c)
     if (o->ownership.voters.count == 0)
         return refuse(c, "candidates",
                       "a group requires voters; list three or five members in [failover] voters");
-    if (g->check_interval_ns < CHECK_INTERVAL_NS_MIN ||
-        g->check_interval_ns > CHECK_INTERVAL_NS_MAX)
-        return refuse(c, "check_interval", "must be between 50ms and 1h");
-    if (g->check_timeout_ns > CHECK_INTERVAL_NS_MAX)
-        return refuse(c, "check_timeout", "must be at most 1h");
+    if (g->track_interval_ns < TRACK_INTERVAL_NS_MIN ||
+        g->track_interval_ns > TRACK_INTERVAL_NS_MAX)
+        return refuse(c, "track_interval", "must be between 50ms and 1h");
+    const char *undefined = sl_check_find_undefined(&o->checks, &g->checks);
+    if (undefined != NULL)
+        return refuse(c, "checks", "unknown check; add a section [check %s]", undefined);
     if (g->file[0] != '\0' && g->file[0] != '/')
         return refuse(c, "state_file", "expected an absolute path, such as /run/vip-a.owner");
     for (uint32_t i = 0; i < c->group && g->file[0] != '\0'; i++) {

@@ -2,7 +2,6 @@
 /* Leases in starlingd. */
 #include <errno.h>
 #include <net/if.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +15,7 @@
 
 static struct sl_owner_keeper keeper = {.lock.fd = -1, .mover.socket = -1, .vm_clock = -1};
 
-/* A node starts without these, but cannot hold the group. An interface may still appear. */
+/* A node starts without the interface, which may still appear. */
 static int check(struct sl_daemon *d)
 {
     const struct sl_options *o = d->options;
@@ -29,13 +28,6 @@ static int check(struct sl_daemon *d)
                    "[vip %s]: this node cannot hold the group until the machine has an "
                    "interface '%s'; see `ip link`",
                    o->leases[i].name, g->interface);
-        if (g->check_user[0] != '\0' && getpwnam(g->check_user) == NULL) {
-            SL_LOG(SL_LOG_ERROR,
-                   "[vip %s]: no user '%s' on this machine; make it (useradd --system), or "
-                   "change check_user",
-                   o->leases[i].name, g->check_user);
-            return -EINVAL;
-        }
     }
     return 0;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "dataplane/modules/checks/results.h"
 #include "dataplane/modules/lease/mover/spawn.h"
 #include "dataplane/platform/machine.h"
 #include "lib/api/macros.h"
@@ -14,7 +15,6 @@
 #include "ports/net/mld.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
-#include "ports/os/plain_text.h"
 
 #define TICK_NS        200000000ull
 #define MOVER_HANGS_NS (3 * SL_MOVER_TICK_NS)
@@ -99,7 +99,10 @@ static uint32_t obstacles_of(const struct sl_owner_keeper *k, uint32_t group, bo
     const union sl_mover_state state = {
         .word = __atomic_load_n(&k->mover.board->groups[group].word, __ATOMIC_ACQUIRE)};
     const bool is_stranded = lacks_mover && sl_mover_has_group(k->options, group);
-    return state.obstacles | (is_stranded ? 1u << SL_OWNER_NO_FENCE : 0) |
+    const bool is_unhealthy = sl_mover_is_candidate(k->options, group) &&
+                              sl_checks_first_failing(&k->options->groups[group].checks) != NULL;
+    return state.obstacles | (is_unhealthy ? 1u << SL_OWNER_CHECK_FAILED : 0) |
+           (is_stranded ? 1u << SL_OWNER_NO_FENCE : 0) |
            (is_on_dead_port(k, group) ? 1u << SL_OWNER_NO_CARRIER : 0);
 }
 
@@ -299,6 +302,7 @@ int sl_owner_keeper_serve(struct sl_owner_keeper *k, struct sl_runtime *runtime,
     runtime->net.served = k->served.count > 0 ? &k->served : NULL;
     k->source =
         (struct sl_source){.fd = k->mover.socket, .events = POLLIN, .run = run, .context = k};
+    sl_checks_subscribe(&k->source);
     return sl_loop_add(loop, &k->source);
 }
 
@@ -376,11 +380,6 @@ void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info
         return;
     if (is_witness(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_LEASE_NS_MAX)
         strcpy(info->waits_for, "a voter does not vote during its first 4 s");
-    for (uint32_t i = 0; i < count; i++) {
-        if ((obstacles_of(k, i, false) & 1u << SL_OWNER_CHECK_FAILED) != 0 &&
-            k->mover.board->failures[i][0] == '\0')
-            strcpy(info->waits_for, "a group's check has no result yet");
-    }
 }
 
 int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_move *wanted,
@@ -460,19 +459,18 @@ static const struct {
      "no other program has added the VIP to the interface (manage_address = no)",
      "check the log of the program that manages the VIP, such as keepalived; the node retries "
      "automatically"},
-    {SL_OWNER_CHECK_FAILED, "its check fails: ",
+    {SL_OWNER_CHECK_FAILED, "this check is not passing: ",
      "fix the service that it checks; if the check passes when run manually, see CHECKS in "
      "starlingd(8)"},
 };
 
-/* A check that has no result yet raises no alarm, nor does a standby's single lost ping. */
+/* A standby's single lost ping raises no alarm. */
 static bool suffers(const struct sl_owner_keeper *k, uint32_t group, enum sl_owner_reason why)
 {
     const struct sl_mover_board *board = k->mover.board;
     if (why == SL_OWNER_NO_GATEWAY)
         return __atomic_load_n(&board->lacks_gateway[group], __ATOMIC_RELAXED);
-    return (k->obstacles[group] & 1u << why) != 0 &&
-           (why != SL_OWNER_CHECK_FAILED || board->failures[group][0] != '\0');
+    return (k->obstacles[group] & 1u << why) != 0;
 }
 
 static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
@@ -481,7 +479,6 @@ static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
     for (size_t i = 0; i < SL_COUNT_OF(OBSTACLES); i++) {
         const enum sl_owner_reason why = OBSTACLES[i].why;
         const char *subject = sl_owner_reason_name(why);
-        char failure[SL_MOVER_FAILURE_BYTES] = "";
         uint32_t group = 0;
         while (group < count && !suffers(k, group, why))
             group++;
@@ -489,13 +486,12 @@ static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
             sl_alarms_clear(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
             continue;
         }
-        if (why == SL_OWNER_CHECK_FAILED)
-            memcpy(failure, k->mover.board->failures[group], sizeof(failure) - 1);
-        sl_character_clean(failure, sizeof(failure), failure);
+        const char *check = sl_checks_first_failing(&k->options->groups[group].checks);
         sl_alarms_raise(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, OBSTACLES[i].advice,
                         "this node %s group '%s', because %s%s",
                         why == SL_OWNER_NO_GATEWAY ? "is the last choice for" : "cannot own",
-                        k->options->leases[group].name, OBSTACLES[i].text, failure);
+                        k->options->leases[group].name, OBSTACLES[i].text,
+                        why == SL_OWNER_CHECK_FAILED && check != NULL ? check : "");
     }
 }
 

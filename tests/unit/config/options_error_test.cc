@@ -80,7 +80,7 @@ TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
     EXPECT_EQ(c->groups[1].quorum, SL_QUORUM_OPTIONAL);
     EXPECT_FALSE(o_->groups[0].v6.set);
     EXPECT_TRUE(o_->groups[1].v6.set);
-    EXPECT_EQ(o_->groups[1].check_failures, 3u);
+    EXPECT_EQ(o_->groups[1].track_fall, 3u);
     auto before = std::make_unique<sl_options>(*o_);
     EXPECT_TRUE(sl_groups_are_equal(before.get(), o_.get()));
     ASSERT_EQ(load(groups + "preempt_delay = 1m\n"), 0) << why();
@@ -96,7 +96,8 @@ TEST_F(Options, AWrongGroupIsNamedWithItsLine)
         {"candidates = b", "FILE:12: [vip x] duplicate option 'candidates': line 11"},
         {"lease_duration = 1s", "FILE:12: [vip x] 'lease_duration' belongs in [failover]"},
         {"manage_address = no", "FILE:12: [vip x] manage_address: fencing requires an address"},
-        {"check_interval = 1ms", "FILE:12: [vip x] check_interval: must be between"},
+        {"checks = web", "FILE:12: [vip x] checks: unknown check; add a section [check web]"},
+        {"track_interval = 1ms", "FILE:12: [vip x] track_interval: must be between"},
         {"interface = lo\naddress = 10.0.0.9/24", "FILE:13: [vip x] address: an address on lo"},
         {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [vip x] uplinks: list the"},
         {"[vip y]\nrequire_quorum = no", "FILE:13: [vip y] candidates: list the members"},

@@ -75,13 +75,11 @@ static void read_group(struct sl_mover_process *p, struct sl_mover_group *g)
     for (uint32_t i = 0; o->interface[0] != '\0' && i <= o->uplinks.count; i++)
         g->links[g->link_count++] = sl_mover_links_add(
             p, i == 0 ? o->interface : o->uplinks.names[i - 1], sl_group_is_fenced(o));
-    if (o->check[0] != '\0')
-        g->checks[g->check_count++] = sl_mover_checks_add(p, g, o->check, NULL);
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
         const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
         const struct sl_endpoint gateway = sl_options_endpoint(f->gateway, is_v6);
         if (f->has_gateway)
-            g->checks[g->check_count++] = sl_mover_checks_add(p, g, NULL, &gateway);
+            g->checks[g->check_count++] = sl_mover_checks_add(p, g, &gateway);
     }
 }
 
@@ -319,7 +317,7 @@ union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
     for (uint32_t i = 0; i < g->check_count; i++) {
         const struct sl_mover_check *c = g->checks[i];
         if (sl_mover_check_fails(c, g->serves))
-            state.obstacles |= 1u << (c->command ? SL_OWNER_CHECK_FAILED : SL_OWNER_NO_GATEWAY);
+            state.obstacles |= 1u << SL_OWNER_NO_GATEWAY;
     }
     return state;
 }

@@ -34,9 +34,8 @@ bool sl_mover_names_candidate(const struct sl_owner_group *g, const char *name)
 bool sl_mover_has_group(const struct sl_options *o, uint32_t group)
 {
     const struct sl_options_group *g = &o->groups[group];
-    return sl_mover_is_candidate(o, group) &&
-           (g->interface[0] != '\0' || g->file[0] != '\0' || g->check[0] != '\0' ||
-            g->v4.has_gateway || g->v6.has_gateway);
+    return sl_mover_is_candidate(o, group) && (g->interface[0] != '\0' || g->file[0] != '\0' ||
+                                               g->v4.has_gateway || g->v6.has_gateway);
 }
 
 bool sl_mover_has_fence(const struct sl_options *o)

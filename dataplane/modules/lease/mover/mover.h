@@ -3,7 +3,7 @@
 /*
  * The mover: a small process that makes the machine follow the node's leases. It puts the fence on
  * the interfaces, adds and removes the groups' addresses, announces them, writes the groups' files,
- * and runs their checks. The node forks it before it enters the sandbox.
+ * and pings their tracked addresses. The node forks it before it enters the sandbox.
  *
  * The node can only write deadlines. What they stand for is in the mover's own copy of the
  * configuration, so a node that was taken over moves no other address, and keeps none for longer
@@ -15,9 +15,8 @@
 
 __BEGIN_DECLS
 
-#define SL_MOVER_TICK_NS       SL_SECOND_NS  /* longest time between two signs of life */
-#define SL_MOVER_SEARCH_NS     4000000000ull /* between two searches for other hosts */
-#define SL_MOVER_FAILURE_BYTES 160
+#define SL_MOVER_TICK_NS   SL_SECOND_NS  /* longest time between two signs of life */
+#define SL_MOVER_SEARCH_NS 4000000000ull /* between two searches for other hosts */
 
 /* Why a group has the obstacle SL_OWNER_NO_FENCE; only BEHIND is no obstacle. */
 enum sl_mover_problem {
@@ -49,8 +48,6 @@ struct sl_mover_board {
     uint64_t conflicts[SL_OWNER_GROUPS_MAX];    /* MAC address of another host that answers, or 0 */
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a lost address was put back */
     bool lacks_gateway[SL_OWNER_GROUPS_MAX];    /* by the rule for an owner, also at a standby */
-    /* How each group's check has failed last. A reader may get parts of two texts. */
-    char failures[SL_OWNER_GROUPS_MAX][SL_MOVER_FAILURE_BYTES];
     /* The node writes these. */
     uint64_t is_ending;                     /* the node ends on purpose */
     uint64_t openings[SL_OWNER_GROUPS_MAX]; /* times that each group has opened */

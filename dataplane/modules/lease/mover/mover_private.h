@@ -13,14 +13,9 @@
 #include "ports/os/process.h"
 
 #define SL_MOVER_GROUP_LINKS  (1 + SL_GROUP_UPLINKS)
-#define SL_MOVER_GROUP_CHECKS 3 /* a command and two gateways */
+#define SL_MOVER_GROUP_CHECKS 2 /* one tracked address per family */
 #define SL_MOVER_LINKS_MAX    (SL_OWNER_GROUPS_MAX * SL_MOVER_GROUP_LINKS)
 #define SL_MOVER_CHECKS_MAX   (SL_OWNER_GROUPS_MAX * SL_MOVER_GROUP_CHECKS)
-
-/* A check may ping, use a service's sockets and files, look for its processes, and become its user.
- */
-#define SL_MOVER_CHECK_RIGHTS \
-    (SL_CAN(NET_RAW) | SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL) | SL_CAN(SETUID) | SL_CAN(SETGID))
 
 struct sl_mover_link {
     struct sl_served_link is;
@@ -35,20 +30,12 @@ struct sl_mover_link {
 
 /* Groups with equal settings share a check. */
 struct sl_mover_check {
-    const char *command; /* NULL: it pings `gateway` */
-    const char *user;    /* empty: the mover's */
     struct sl_endpoint gateway;
     const struct sl_mover_link *link; /* where a link-local gateway is; or NULL */
     uint64_t interval_ns, due_ns;
-    uint64_t timeout_ns, late_ns;
     uint32_t owed;                   /* answers of the gateway that a standby still waits for */
     uint32_t failures, failures_max; /* in a row */
-    bool is_open;                    /* the last run or ping has no result yet */
-    pid_t child;                     /* 0: no command runs */
-    bool is_killed;                  /* `child` has run for too long */
-    int output;                      /* a pipe from the command; -1: none */
-    uint32_t column;                 /* where the next character goes in `line` */
-    char line[120];                  /* the last line of output that is not empty */
+    bool is_open;                    /* the last ping has no result yet */
     struct sl_ping ping;
 };
 
@@ -75,7 +62,6 @@ struct sl_mover_process {
     const struct sl_options *options;
     struct sl_fence fence;
     int netlink, news, announcer;
-    int children; /* a signalfd */
     uint64_t now_ns;
     uint64_t next_ns; /* the earliest time at which a part of this turn wants the next */
     struct {
@@ -117,15 +103,14 @@ void sl_mover_links_turn(struct sl_mover_process *p);
 /** Undo the changes that @p p made to interface settings. The VIPs must have been removed. */
 void sl_mover_links_restore(const struct sl_mover_process *p);
 
-/* checks.c. Exactly one of `command` and `gateway` is not NULL. */
+/* checks.c */
 struct sl_mover_check *sl_mover_checks_add(struct sl_mover_process *p,
-                                           const struct sl_mover_group *group, const char *command,
+                                           const struct sl_mover_group *group,
                                            const struct sl_endpoint *gateway);
-/* Writes the descriptors on which output or answers are awaited, and returns how many. */
+/* Writes the descriptors on which replies are awaited, and returns how many. */
 uint32_t sl_mover_checks_fds(const struct sl_mover_process *p, struct pollfd *fds);
 void sl_mover_checks_turn(struct sl_mover_process *p);
 bool sl_mover_check_fails(const struct sl_mover_check *check, bool is_owner);
-void sl_mover_checks_stop(struct sl_mover_process *p);
 
 /* conflicts.c */
 int sl_mover_conflicts_open(struct sl_mover_process *p); /* 0 or -errno */

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include "lib/api/macros.h"
@@ -18,14 +17,6 @@
 /* The signals that end the node stay blocked: the mover ends after the node, never before it. */
 static int open_descriptors(struct sl_mover_process *p, int deadlines)
 {
-    sigset_t child;
-    sigemptyset(&child);
-    sigaddset(&child, SIGCHLD);
-    sigprocmask(SIG_BLOCK, &child, NULL);
-    signal(SIGCHLD, SIG_DFL);
-    p->children = signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK);
-    if (p->children < 0)
-        return -errno;
     p->netlink = sl_netlink_open(0);
     p->news = sl_netlink_open(RTMGRP_LINK | RTMGRP_TC | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
     if (p->netlink < 0 || p->news < 0)
@@ -36,19 +27,15 @@ static int open_descriptors(struct sl_mover_process *p, int deadlines)
     return p->announcer < 0 ? p->announcer : sl_fence_load(&p->fence, deadlines);
 }
 
-/* The mover itself uses only one right of checks: KILL, to end one that is late. */
 static void limit_rights(const struct sl_mover_process *p)
 {
-    uint64_t lent = 0;
     uint64_t needed = sl_mover_has_fence(p->options) ? SL_CAN(NET_ADMIN) : 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         const struct sl_options_group *o = p->groups[i].options;
         if (o != NULL && o->file[0] != '\0')
             needed |= SL_CAN(DAC_OVERRIDE);
-        if (o != NULL && o->check[0] != '\0')
-            lent = SL_MOVER_CHECK_RIGHTS;
     }
-    (void)sl_privilege_reserve(needed | (lent & SL_CAN(KILL)), lent);
+    (void)sl_privilege_keep(needed);
 }
 
 static void begin_turn(struct sl_mover_process *p)
@@ -75,8 +62,7 @@ static bool publish(const struct sl_mover_process *p)
         const struct sl_mover_group *g = &p->groups[i];
         bool lacks_gateway = false;
         for (uint32_t n = 0; n < g->check_count; n++)
-            lacks_gateway |=
-                g->checks[n]->command == NULL && sl_mover_check_fails(g->checks[n], true);
+            lacks_gateway |= sl_mover_check_fails(g->checks[n], true);
         __atomic_store_n(&board->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
         __atomic_store_n(&board->confirmed[i], is_set_up(p, g) ? g->openings : 0, __ATOMIC_RELEASE);
         const uint64_t word = sl_mover_group_state(p, g).word;
@@ -110,8 +96,8 @@ static void sleep_until_next(const struct sl_mover_process *p, struct pollfd *fd
 /* The node's end is noticed first, because its next life may have put another fence in place. */
 static void follow_node(struct sl_mover_process *p)
 {
-    struct pollfd fds[3 + SL_MOVER_CHECKS_MAX] = {
-        {p->node.socket, POLLIN, 0}, {p->news, POLLIN, 0}, {p->children, POLLIN, 0}};
+    struct pollfd fds[2 + SL_MOVER_CHECKS_MAX] = {{p->node.socket, POLLIN, 0},
+                                                  {p->news, POLLIN, 0}};
     while (sl_mover_take_news(&p->node)) {
         begin_turn(p);
         sl_mover_links_take_news(p);
@@ -121,7 +107,7 @@ static void follow_node(struct sl_mover_process *p)
         sl_mover_conflicts_turn(p);
         if (publish(p))
             sl_mover_ring(&p->node);
-        sleep_until_next(p, fds, 3 + sl_mover_checks_fds(p, fds + 3));
+        sleep_until_next(p, fds, 2 + sl_mover_checks_fds(p, fds + 2));
     }
 }
 
@@ -138,7 +124,6 @@ static bool may_remove_fence(const struct sl_mover_process *p)
 /* After a crash the addresses stay until their leases end, because nobody else may serve before. */
 static void outlive_node(struct sl_mover_process *p)
 {
-    sl_mover_checks_stop(p);
     for (begin_turn(p); sl_mover_groups_turn(p, false) > 0; begin_turn(p))
         sleep_until_next(p, NULL, 0);
     if (may_remove_fence(p))

@@ -17,6 +17,7 @@ const std::string V4 = "10.77.0.100", V6 = "fd77::100";
 const std::string GROUP = "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n"
                           "[vip vip]\ncandidates = n1, n2\n"
                           "address = 10.77.0.100/24\naddress6 = fd77::100/64\n";
+const std::string CHECK = "checks = c\n[check c]\nscope = vip\ncommand = ";
 constexpr int CLIENT = 4;
 
 class Owners : public LabTest
@@ -153,8 +154,9 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
 TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
 {
     const mode_t mask = umask(077); /* as in the unit */
-    start("udp", "interface = eth0\nstate_file = @.owner\ncheck = test ! -e @.sick\n"
-                 "check_interval = 300ms\ncheck_failures = 2\n");
+    start("udp", "interface = eth0\nstate_file = @.owner\n" + CHECK +
+                     "test ! -e @.sick\n"
+                     "interval = 300ms\nfall = 2\n");
     umask(mask);
     ASSERT_FALSE(HasFatalFailure());
     EXPECT_EQ(net().bash("stat -c %a \"$RUN/n1.owner\""), "644\n");
@@ -196,7 +198,7 @@ TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
     EXPECT_TRUE(node.suffers("no-quorum"));
     EXPECT_TRUE(node.suffers("unknown-member"));
     net().bash("rm -r \"$RUN/n1.state\"");
-    add_node("udp", "interface = eth0\ncheck = false\n");
+    add_node("udp", "interface = eth0\n" + CHECK + "false\n");
     add_node("udp", "interface = eth0\n");
     EXPECT_TRUE(node.suffers("fence-failed"));
     net().bash("mkdir \"$RUN/n1.state\"");
@@ -293,7 +295,7 @@ TEST_F(Owners, TheFenceSparesTheMachinesOwnAddressAndGoesWithItsGroup)
     EXPECT_NE(weak.err().find("CAP_BPF"), std::string::npos) << weak.err();
 
     node.start();
-    ASSERT_TRUE(node.says({"vip"}, "vip"));
+    ASSERT_TRUE(node.says({"--json", "vip"}, "\"candidates\""));
     EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "vip", "remove-fence"})).ends(), 1);
     node.crash();
     EXPECT_NE(filters(1).find("starling_fence"), std::string::npos);
@@ -301,7 +303,7 @@ TEST_F(Owners, TheFenceSparesTheMachinesOwnAddressAndGoesWithItsGroup)
           "/scripts/debian/starling.prerm remove");
     EXPECT_EQ(filters(1), "") << "the package takes the fence along";
     node.start();
-    ASSERT_TRUE(node.says({"vip"}, "vip"));
+    ASSERT_TRUE(node.says({"--json", "vip"}, "\"candidates\""));
     node.crash();
     Node other(net(), 2, "udp");
     other.start({"--port.address=10.77.0.1/24"}, {"ip", "netns", "exec", net().name_of("1")});
@@ -338,7 +340,7 @@ TEST_F(Owners, TheFileSurvivesASecondStartAndIsRepaired)
 TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
 {
     group = GROUP_WITHOUT_ADDRESS;
-    add_node("udp", "state_file = @.tree/service/vip/state\ncheck = true\n", {"--help"});
+    add_node("udp", "state_file = @.tree/service/vip/state\n" + CHECK + "true\n", {"--help"});
     Node &node = *cluster[0];
     const std::string in_tree = "cd \"$RUN/n1.tree\"; ";
     for (const char *trap :
@@ -356,9 +358,8 @@ TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
     node.start();
     ASSERT_TRUE(node.logs("is up on"));
     EXPECT_EQ(net().bash(in_tree + "cat roots/state; rm -r \"$RUN/n1.tree\""), "0\n");
-    EXPECT_EQ(status_of(mover_of(node), "CapEff"), "0000000000000022") << "KILL, DAC_OVERRIDE";
-    EXPECT_EQ(status_of(mover_of(node), "CapPrm"), "00000000000020e2")
-        << "and for checks NET_RAW, SETUID, SETGID";
+    EXPECT_EQ(status_of(mover_of(node), "CapEff"), "0000000000000002") << "DAC_OVERRIDE";
+    EXPECT_EQ(status_of(mover_of(node), "CapPrm"), "0000000000000002");
 }
 
 TEST_F(Owners, AFenceIsRefusedInATimeNamespaceWithAnotherClock)
@@ -379,7 +380,7 @@ TEST_F(Owners, AFalseDeadlineOpensNeitherTheFenceNorTheFile)
     Inside inside;
     add_node("udp", "interface = eth0\nstate_file = @.owner\n", {}, inside.wrapper);
     for (int i = 0; i < 2; i++)
-        add_node("udp", "interface = eth0\ncheck = false\n");
+        add_node("udp", "interface = eth0\n" + CHECK + "false\n");
     ASSERT_TRUE(serves(1));
     const pid_t mover = mover_of(*cluster[0]);
     kill(mover, SIGSTOP);
@@ -393,7 +394,7 @@ TEST_F(Owners, AFalseDeadlineOpensNeitherTheFenceNorTheFile)
 
 TEST_F(Owners, AGroupWithoutAnOwnerIsAnOutageAtEachNode)
 {
-    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\ncheck = test ! -e @.sick\n"));
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n" + CHECK + "test ! -e @.sick\n"));
     Process doctor(net().inside("1", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "doctor"}));
     doctor.ends();
     EXPECT_EQ(doctor.out().find("has the fence"), std::string::npos) << "that is no finding";
@@ -468,7 +469,7 @@ TEST_F(Owners, AWitnessIsReadyOnlyWhenItPromises)
 
 TEST_F(Owners, ACandidateIsReadyOnlyWhenItsCheckHasAResult)
 {
-    add_node("udp", "interface = eth0\ncheck = sleep 12; exit 1\ncheck_timeout = 20s\n");
+    add_node("udp", "interface = eth0\n" + CHECK + "sleep 12; exit 1\ntimeout = 20s\n");
     EXPECT_TRUE(await("n1 is ready", [&] {
         return cluster[0]->ask({"health", "--check"})->ends() == 0;
     }));
@@ -515,22 +516,27 @@ TEST_F(Owners, ANodeThatStopsWaitsForItsHook)
     net().bash("rm " + hook + "*");
 }
 
-TEST_F(Owners, ACheckThatFailsSaysWhy)
+TEST_F(Owners, GroupFollowsEachListedCheckAndTheNodeWideChecks)
 {
-    group = "[failover]\nvoters = n1\n[vip g]\nrequire_quorum = no\ncandidates = n1, n2, n3\n";
-    add_node("udp", "check_user = nobody\ncheck_timeout = 1m\ncheck = seq 99999 && echo $(id -un) "
-                    "$(grep CapPrm /proc/self/status) >&2 && exit 7\n");
-    add_node("udp", "check_user = nobody\ncheck_timeout = 300ms\ncheck = echo slow && sleep 999\n");
-    add_node("udp", "check_user = no-such\ncheck = true\n");
-    EXPECT_TRUE(cluster[0]->logs("exit code 7: nobody CapPrm: 0000000000000000"));
-    EXPECT_TRUE(cluster[1]->logs("timed out after 300 ms: slow"));
-    EXPECT_TRUE(cluster[2]->logs("check_user no-such: no such user"));
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\nchecks = a, b\n"
+                                         "[check a]\nscope = vip\ncommand = true\n"
+                                         "[check b]\nscope = vip\ncommand = ! grep group @.sick\n"
+                                         "[check unlisted]\nscope = vip\ncommand = false\n"
+                                         "[check c]\ncommand = ! grep node @.sick\n"));
+    net().bash("echo group >\"$RUN/n1.sick\"");
+    EXPECT_TRUE(serves(2));
+    EXPECT_TRUE(cluster[2]->says({"members", "--up", "--names"}, "n1"));
+    /* n1 needs the vote of an unhealthy node. */
+    net().bash("cd \"$RUN\"; rm n1.sick; echo node | tee n2.sick n3.sick");
+    EXPECT_TRUE(serves(1));
+    EXPECT_TRUE(cluster[0]->says({"members", "--status", "unhealthy", "--names"}, "n2\nn3"));
+    EXPECT_TRUE(serves(1));
 }
 
 TEST_F(Owners, ASilentGatewayMovesAGroupOnlyToACandidateWhoseGatewayAnswers)
 {
     for (const std::string gateway : {"10.77.0.51", "10.77.0.52", "10.77.0.53"})
-        add_node("udp", "interface = eth0\ncheck_interval = 300ms\ntrack_ip = " + gateway + "\n");
+        add_node("udp", "interface = eth0\ntrack_interval = 300ms\ntrack_ip = " + gateway + "\n");
     ASSERT_TRUE(await("a candidate serves without a gateway", [&] { return answerer(V4) != 0; }));
     const int standby = has_address(1) ? 2 : 1;
     EXPECT_TRUE(cluster[0]->suffers("not-eligible"));
