@@ -49,6 +49,7 @@ def daemon_config(node):
         "control": {"socket": directory / "sock"},
         "hook": {"program": directory / "hook", "events": node.hook_style},
         "log": {"level": "info"},
+        "check service": {"pid_file": directory / "service.pid", "interval": "200ms"},
     }
     if node.name == BFD_NODE:
         sections["port"] = {"device": "af_packet:etha", "address": f"{BFD_ADDRESS}/24"}

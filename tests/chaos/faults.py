@@ -246,8 +246,32 @@ class Injector:
 
     @fault(VIPS["vipb"].candidates)
     def fail_check(self, seconds, node):
-        with self.declared("fail_check"):
+        with self.locks["check", node], self.declared("fail_check"):
             shell(f"cd {RUN}/{node}; touch unhealthy; sleep {seconds}; rm -f unhealthy")
+            self.await_checks(node)
+
+    def await_checks(self, node):
+        """Flap damping delays a recovery by up to 30 s, which counts as part of the fault."""
+        def have_passed():
+            return any(item["name"] == "checks.failing" and item["value"] == 0 for item in self.nodes[node].items("stats"))
+        self.retry(node, "pass checks", have_passed)
+
+    @fault(DAEMONS)
+    def crash_service(self, seconds, node, crashes=1):
+        with self.locks["check", node], self.declared("crash_service", [node]):
+            for _ in range(crashes):
+                self.nodes[node].service.kill()
+                self.nodes[node].service.wait()
+                self.history.record("exclude", node=node, reason="unhealthy")
+                time.sleep(seconds / crashes)
+                self.history.record("include", node=node, reason="unhealthy")
+                self.nodes[node].start_service()
+                time.sleep(1)
+            self.await_checks(node)
+
+    @fault(DAEMONS)
+    def service_crash_loop(self, seconds, node):
+        self.crash_service(seconds, node, crashes=4)
 
     @fault(DAEMONS)
     def fill_disk(self, seconds, node):

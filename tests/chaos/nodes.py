@@ -128,6 +128,12 @@ class Daemon(Node):
         (self.directory / "hook").chmod(0o755)
         (self.directory / "hook.out").touch()
         self.write_config()
+        self.start_service()
+
+    def start_service(self):
+        """Start the process that the health check watches. It is outside the node's namespace, so power_off spares it."""
+        self.service = subprocess.Popen(["sleep", "infinity"])
+        (self.directory / "service.pid").write_text(str(self.service.pid))
 
     def write_config(self):
         with self.request_lock:

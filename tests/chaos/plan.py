@@ -10,9 +10,9 @@ DURATIONS_S = [0.3, 1, 2, 3, 5, 8, 12, 20]
 MAX_START_S = 6
 
 FIXED_PLAN = """
-0 5 maintenance n1; 0 5 maintenance n2; 2 1 kill_seeds /
+0 5 maintenance n1; 0 5 maintenance n2; 2 1 kill_seeds; 1 6 crash_service n2 /
 0 5 partition n1 n4 e7; 1 0 reload n2; 1 3 fill_disk n3; 2 3 kill_etcd /
-0 5 pause n3; 0 0 rotate_key; 1 4 loss n5; 2 2 stop n6 /
+0 5 pause n3; 0 0 rotate_key; 1 4 loss n5; 2 2 stop n6; 0 1 service_crash_loop n4 /
 0 4 drain_candidates vipa; 1 3 fail_check n4; 5 0 move_vips n2; 0 9 misadvertise /
 0 4 block_plane b; 5 3 link_down n2 a; 1 4 block_one_way n4 n5; 1 4 crash_loop n1 /
 0 8 revoke e7; 3 2 blackout e7
