@@ -250,7 +250,7 @@ static void answer(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t by
     fast.self_id = c->members.ids[member];
     fast.word_most = UINT64_MAX;
     if (member == 1)
-        fast.byte_cap = c->engine->config.byte_cap_seed;
+        fast.bandwidth_limit = c->engine->config.seed_bandwidth_limit;
     io.from.ip[15] ^= !m->has_validated; /* the shared view has validated only the true address */
     c->lane.meter = m->meter;
     c->lane.unvalidated_syncs = m->unvalidated_syncs;

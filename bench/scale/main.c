@@ -314,7 +314,7 @@ static void configure(bool is_whole)
     strcpy(config.cluster_name, "bench");
     config.max_members = member_count;
     sl_config_scale(&config);
-    config.max_keys = config.max_events = 0;
+    config.kv_max_keys = config.max_events = 0;
     config.join_grace_ns = 0;
     if (is_whole) /* larger tables would stay empty, and take minutes to set up */
         config.max_rumours = config.max_suspicions = 64 + crash_count;

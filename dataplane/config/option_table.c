@@ -68,7 +68,7 @@ static const struct sl_option core[] = {
     SL_OPTION("port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
               "First UDP port for gossip on both planes. The node uses one UDP port per worker, or "
               "up to 8 per worker if the NIC reports its RSS configuration."),
-    SL_OPTION("port", "ecmp_ports", NUMBER, spare_ports, 0, 15, NULL, "2", NULL,
+    SL_OPTION("port", "ecmp_ports", NUMBER, ecmp_ports, 0, 15, NULL, "2", NULL,
               "Number of extra UDP source ports on each plane. Probe retries are also sent from "
               "these ports, so that ECMP can hash them onto other paths and avoid a failed link. "
               "They need no firewall rules. With udp, the kernel assigns them; otherwise they "
@@ -110,7 +110,7 @@ static const struct sl_option core[] = {
               "Encrypt and authenticate packets. If this is off, anyone who can reach the UDP port "
               "can modify the cluster. Must be the same on all nodes."),
     SL_OPTION(
-        "security", "permissive_for", DURATION, change_for_ns, SL_SECOND_NS, UINT64_MAX, NULL,
+        "security", "permissive_for", DURATION, permissive_for_ns, SL_SECOND_NS, UINT64_MAX, NULL,
         "24h", NULL,
         "How long after startup the node accepts unsigned claims when signing is permissive."),
     SL_OPTION(
@@ -123,7 +123,7 @@ static const struct sl_option core[] = {
     SL_OPTION("security", "user", STRING, user, 0, 63, NULL, "", NULL,
               "User name or ID to switch to after startup. By default, a node started as root "
               "switches to `starling`, or to `nobody` if that user does not exist."),
-    SL_OPTION("security", "signing", CHOICE, sign_policy, 0, 0, "off|on|permissive", "off", NULL,
+    SL_OPTION("security", "signing", CHOICE, signing_mode, 0, 0, "off|on|permissive", "off", NULL,
               "Require each member to sign its own claims, so that members cannot impersonate each "
               "other. Must be the same on all nodes. Use permissive to enable signing in a running "
               "cluster, one node at a time; see starlingd(8)."),

@@ -346,7 +346,7 @@ void sl_option_format(const struct sl_option *o, const struct sl_options *option
         format_choice(o, (uint32_t)value, out, out_bytes);
     else if (o->type == SL_OPTION_NUMBER)
         snprintf(out, out_bytes, "%" PRIu64, value);
-    else if (o->type == SL_OPTION_RATE_LIMIT && value == SL_BYTE_CAP_NONE)
+    else if (o->type == SL_OPTION_RATE_LIMIT && value == SL_BANDWIDTH_UNLIMITED)
         snprintf(out, out_bytes, "none");
     else if (o->type == SL_OPTION_RATE || o->type == SL_OPTION_RATE_LIMIT)
         sl_quantity_format(out, out_bytes, value, sl_rate_units);

@@ -37,26 +37,26 @@ enum sl_huge {
 #define SL_FACTS_FILE    "/var/lib/starling/facts.saved"
 
 enum sl_security {
-    SL_SECURITY_SEALED,
+    SL_SECURITY_ENCRYPTED,
     SL_SECURITY_OFF, /* frames are in the clear */
 };
 
-enum sl_sign_policy {
-    SL_SIGN_POLICY_OFF,
-    SL_SIGN_POLICY_ON,     /* members sign their claims */
-    SL_SIGN_POLICY_CHANGE, /* changes from off to signed, node by node */
+enum sl_signing_mode {
+    SL_SIGNING_MODE_OFF,
+    SL_SIGNING_MODE_ON,     /* members sign their claims */
+    SL_SIGNING_MODE_PERMISSIVE, /* changes from off to signed, node by node */
 };
 
 enum sl_hook_events {
     SL_HOOK_MEMBERS, /* all events except users' events */
-    SL_HOOK_USERS,
+    SL_HOOK_USER,
     SL_HOOK_ALL,
-    SL_HOOK_TRAFFIC, /* only when traffic may go to other members than before */
+    SL_HOOK_UP_SET, /* only when traffic may go to other members than before */
 };
 
 enum sl_on_revoked {
     SL_REVOKED_DRAIN,
-    SL_REVOKED_STOP,
+    SL_REVOKED_EXIT,
 };
 
 enum sl_idle {
@@ -133,14 +133,14 @@ struct sl_options {
     uint32_t vlan; /* 0 = untagged */
     uint32_t dscp;
     uint32_t udp_port; /* first of the node's ports: see struct sl_net */
-    uint32_t spare_ports;
+    uint32_t ecmp_ports;
     uint32_t rx_descriptors, tx_descriptors;
     struct sl_options_second second;
     uint32_t plane; /* the one that `port` and the fields up to `vlan` describe */
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1]; /* each has passed sl_seed_parse() */
     uint32_t security;                               /* enum sl_security */
-    uint64_t change_for_ns; /* SL_SIGN_POLICY_CHANGE: how long unsigned claims are accepted */
+    uint64_t permissive_for_ns; /* SL_SIGNING_MODE_PERMISSIVE: how long unsigned claims are accepted */
     char key_file[256];     /* an absolute path */
     char user[64];
     char control_socket[108];
@@ -160,7 +160,7 @@ struct sl_options {
     uint32_t log_form;                    /* enum sl_log_form */
     uint32_t telemetry;                   /* 0 or 1 */
     uint32_t sandbox;                     /* 0 or 1 */
-    uint32_t sign_policy;                 /* enum sl_sign_policy */
+    uint32_t signing_mode;                 /* enum sl_signing_mode */
     char node_key[256], authority[256], certificate[256]; /* paths */
     struct sl_authority_store store; /* the strings of [authority]; the daemon sets the rest */
     char facts_file[256];            /* empty: none */

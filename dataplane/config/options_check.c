@@ -166,11 +166,11 @@ static int check_port(const struct sl_option_check *c)
                                "a shared device does not support VLAN tags; specify the VLAN "
                                "interface, such as %s.%u, in port.device",
                                o->port.device, o->vlan);
-    if (o->udp_port + o->workers + o->spare_ports > UINT16_MAX)
+    if (o->udp_port + o->workers + o->ecmp_ports > UINT16_MAX)
         return sl_check_refuse(c, "port", "udp_port",
                                "the UDP port range for the engine, %u workers, and ecmp_ports "
                                "exceeds 65535; use at most %u",
-                               o->workers, UINT16_MAX - o->workers - o->spare_ports);
+                               o->workers, UINT16_MAX - o->workers - o->ecmp_ports);
     if (o->cpu_count != 0 && o->cpu_count != o->workers + 1)
         return sl_check_refuse(c, "workers", "cpus",
                                "%u CPUs are listed, but the engine and %u workers need %u",
@@ -405,11 +405,11 @@ static int check_tags(const struct sl_option_check *c)
                                "%u tags exceed the limit of %u; add more at runtime with `starling "
                                "kv set tag/KEY VALUE`",
                                count, SL_TAGS_NAMED_MAX);
-    if (o->start_drained && o->config.max_keys == 0)
+    if (o->start_drained && o->config.kv_max_keys == 0)
         return sl_check_refuse(
             c, "node", "start_drained",
             "draining requires the key-value store; set protocol.kv_max_keys above 0");
-    if (o->tags[0] == '\0' || o->config.max_keys != 0)
+    if (o->tags[0] == '\0' || o->config.kv_max_keys != 0)
         return 0;
     return sl_check_refuse(
         c, "node", "tags",

@@ -41,7 +41,7 @@ static int daemon_credentials(struct sl_daemon *d)
         return -ENOMEM;
     }
     d->credentials = d->credentials_memory.at;
-    if (o->sign_policy == SL_SIGN_POLICY_OFF)
+    if (o->signing_mode == SL_SIGNING_MODE_OFF)
         return 0;
     int error = sl_node_credentials_load(&paths, &o->config, sl_daemon_realtime_ns() / SL_SECOND_NS,
                                          d->credentials, why, sizeof(why));
@@ -49,8 +49,8 @@ static int daemon_credentials(struct sl_daemon *d)
         SL_LOG(SL_LOG_ERROR, "%s", why);
     else
         o->config.credentials = &d->credentials->known;
-    if (o->sign_policy == SL_SIGN_POLICY_CHANGE)
-        o->config.unsigned_for_ns = o->change_for_ns;
+    if (o->signing_mode == SL_SIGNING_MODE_PERMISSIVE)
+        o->config.unsigned_for_ns = o->permissive_for_ns;
     return error;
 }
 

@@ -78,7 +78,7 @@ static bool host_lend(void *context, struct sl_buffer *buffer)
 static uint8_t source_of(const struct sl_engine_port *p, uint32_t flow)
 {
     const struct sl_lane *lane = p->host->lane;
-    return flow == 0 ? lane->id : (uint8_t)(lane->lane_count + (flow - 1) % p->net->spare_ports);
+    return flow == 0 ? lane->id : (uint8_t)(lane->lane_count + (flow - 1) % p->net->ecmp_ports);
 }
 
 void sl_engine_host_send(struct sl_engine_host *h, struct rte_mbuf *m, const struct sl_endpoint *to,
@@ -112,7 +112,7 @@ static struct rte_mbuf *copy_for_spare(struct sl_engine_host *h, const struct sl
                                        uint32_t length_bytes, const struct sl_endpoint *to,
                                        uint64_t to_id)
 {
-    if (to->plane >= h->port_count || h->ports[to->plane].net->spare_ports == 0 ||
+    if (to->plane >= h->port_count || h->ports[to->plane].net->ecmp_ports == 0 ||
         !sl_spare_is_wanted(h->view, buffer, length_bytes, to, to_id))
         return NULL;
     struct rte_mbuf *copy = port_allocate(&h->ports[to->plane]);

@@ -413,7 +413,7 @@ void sl_check_credentials(const struct sl_doctor *d, struct sl_findings *f)
     const struct sl_credential_names paths = {o->node_key, o->authority, o->certificate};
     struct sl_node_credentials credentials;
     char why[SL_CREDENTIAL_WHY];
-    if (o->sign_policy != SL_SIGN_POLICY_OFF &&
+    if (o->signing_mode != SL_SIGNING_MODE_OFF &&
         sl_node_credentials_load(&paths, &o->config, (uint64_t)time(NULL), &credentials, why,
                                  sizeof(why)) != 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", why);

@@ -239,7 +239,7 @@ static struct sl_port_config platform_port_config(const struct sl_platform *s,
         .queues = (uint16_t)s->workers,
         .mtu = (uint16_t)o->mtu,
         .udp_port = (uint16_t)o->udp_port,
-        .spare_ports = (uint16_t)o->spare_ports,
+        .ecmp_ports = (uint16_t)o->ecmp_ports,
     };
     if (o->port.kind != SL_PORT_UDP && o->port.kind != SL_PORT_RING) {
         config.rx_descriptors = (uint16_t)o->rx_descriptors;
@@ -279,8 +279,8 @@ static void platform_net(struct sl_platform *s, const struct sl_options *o)
         .hop_limit = 64,
         .udp_port = (uint16_t)o->udp_port,
         .udp_ports = (uint16_t)RTE_MAX(s->port.spread.known ? s->port.spread.ports : 0u,
-                                       s->workers + o->spare_ports),
-        .spare_ports = (uint8_t)o->spare_ports,
+                                       s->workers + o->ecmp_ports),
+        .ecmp_ports = (uint8_t)o->ecmp_ports,
         .spread = s->port.spread.known ? &s->port.spread : NULL,
         .mtu = s->port.mtu,
         .rx_checksum = s->port.rx_checksum,

@@ -23,13 +23,13 @@ enum sl_gossip_mode {
 /* What a node does while its hard facts are stale. It enforces those that it has in any case. */
 enum sl_on_stale {
     SL_STALE_GRACE, /* serves on for a limited time */
-    SL_STALE_STOP,  /* stops serving at once */
+    SL_STALE_DRAIN,  /* stops serving at once */
     SL_STALE_SERVE, /* serves on */
 };
 
 /* The greatest bandwidth_limit means none: the node answers all that it can, also while it joins.
  * What it sends unasked is still a share of this number. */
-#define SL_BYTE_CAP_NONE (1u << 31)
+#define SL_BANDWIDTH_UNLIMITED (1u << 31)
 
 struct sl_config {
     /* Identity. Strings are zero-terminated copies. */
@@ -65,15 +65,15 @@ struct sl_config {
     uint32_t frame_bytes;         /* UDP payload limit of frames sent */
 
     /* Soft state (soft_state.h). All members should have the same limits. */
-    uint32_t max_keys;        /* keys of all members together; 0: this node keeps no soft state */
-    uint32_t max_member_keys; /* keys of one member */
-    uint32_t state_bytes;     /* keys and values of all members, with 32 bytes for each key */
-    uint32_t member_state_bytes; /* keys and values of one member */
+    uint32_t kv_max_keys;        /* keys of all members together; 0: this node keeps no soft state */
+    uint32_t kv_max_member_keys; /* keys of one member */
+    uint32_t kv_max_bytes;     /* keys and values of all members, with 32 bytes for each key */
+    uint32_t kv_max_member_bytes; /* keys and values of one member */
 
     /* Hard facts (hard_facts.h). */
     const struct sl_authority_keys *authority; /* constant, and outlives the engine. NULL: this node
                                                   knows no authority, and keeps no facts */
-    uint32_t max_facts;
+    uint32_t max_policy_records;
     uint64_t fresh_ns; /* how long facts stay fresh after the authority's store was reached */
     uint64_t stale_ns; /* how long after that store was reached facts become stale */
     uint32_t on_stale; /* enum sl_on_stale */
@@ -95,7 +95,7 @@ struct sl_config {
     uint64_t suspicion_max_ns; /* suspicion time of a lone accuser */
     uint32_t suspicion_confirmations; /* distinct further accusers that shorten max to min */
 
-    uint64_t zone_patience_ns; /* how long members of an unreachable zone are not declared dead: the
+    uint64_t zone_timeout_ns; /* how long members of an unreachable zone are not declared dead: the
                                   longest partition tolerated, plus a margin */
 
     /* Fast neighbours (fast_neighbours.h). Constant, and outlives the engine; NULL: none. */
@@ -115,12 +115,12 @@ struct sl_config {
     uint32_t gossip_near_percent; /* share of these peers from this node's zone, if it has a name;
                                      the others are from any zone */
     uint32_t transmit_multiplier; /* sends per rumour and node: multiplier * ceil(log10(n + 1)) */
-    uint32_t byte_cap;            /* bytes sent and received in any 1 s, or SL_BYTE_CAP_NONE;
+    uint32_t bandwidth_limit;            /* bytes sent and received in any 1 s, or SL_BANDWIDTH_UNLIMITED;
                                      gossip/node/budget.c            says which traffic waits at which load */
-    uint32_t byte_cap_joining;    /* the byte cap while joining, and for join_grace_ns after */
+    uint32_t join_bandwidth_limit;    /* the byte cap while joining, and for join_grace_ns after */
     uint64_t join_grace_ns;
-    uint32_t byte_cap_seed; /* the byte cap of a seed, because joiners need its answers */
-    /* Bytes per second of messages that this node sends, or SL_BYTE_CAP_NONE. */
+    uint32_t seed_bandwidth_limit; /* the byte cap of a seed, because joiners need its answers */
+    /* Bytes per second of messages that this node sends, or SL_BANDWIDTH_UNLIMITED. */
     uint32_t message_bandwidth_limit;
 
     /* Joining, retention, repair. */
@@ -131,6 +131,6 @@ struct sl_config {
     uint64_t left_retention_ns;
     uint64_t reconnect_interval_ns; /* between attempts to reach dead members and seeds, so that a
                                        healed partition merges */
-    uint64_t repair_patience_ns; /* how long a settled view hash may differ before repair starts; at
+    uint64_t repair_delay_ns; /* how long a settled view hash may differ before repair starts; at
                                     least spread */
 };

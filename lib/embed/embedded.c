@@ -49,7 +49,7 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
         return;
     sl_lane_seal(&node->own->lane, copy, length_bytes, to_id);
     node->own->spare_bytes += length_bytes;
-    o->send_ecmp(o->context, copy, length_bytes, to, (buffer->flow - 1) % SL_SPARE_PORTS);
+    o->send_ecmp(o->context, copy, length_bytes, to, (buffer->flow - 1) % SL_ECMP_PORTS);
 }
 
 static void host_event(void *context, const struct sl_event *event)

@@ -91,7 +91,7 @@ static int apply_host_values(const struct values *values, const struct sl_config
         return refuse_value("dscp", dscp, reason, errbuf);
     if (sl_value_parse(flag, drained, &host->start_drained, reason, sizeof(reason)) != 0)
         return refuse_value("start_drained", drained, reason, errbuf);
-    if (host->start_drained && config->max_keys == 0)
+    if (host->start_drained && config->kv_max_keys == 0)
         return refuse_value("start_drained", drained, "requires kv_max_keys above 0", errbuf);
     return 0;
 }

@@ -291,7 +291,7 @@ static inline void count_records(struct sl_pass *pass)
 static __attribute__((noinline)) bool is_beyond_share(struct sl_pass *pass)
 {
     const struct sl_header *header = &pass->frame->header;
-    uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
+    uint64_t cap = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED);
     return header->type > SL_FRAME_PING_REQ && sl_pass_sender_is_validated(pass) &&
            sl_share_take(&pass->lane->shares, header->sender_id, pass->now_ns, pass->received_bytes,
                          cap);

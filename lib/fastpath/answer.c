@@ -38,7 +38,7 @@ bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traff
         return true;
     struct sl_meter *meter = is_ack ? &lane->unvalidated_acks : &lane->unvalidated_syncs;
     uint64_t share = is_ack ? UNVALIDATED_ACKS_SIXTEENTHS : UNVALIDATED_SYNCS_SIXTEENTHS;
-    uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
+    uint64_t cap = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED);
     uint64_t sum = sl_meter_sum(meter, pass->now_ns) + bytes;
     if (sum * lane->lane_count * 16 > cap * share) {
         sl_count(&lane->counters->drops[SL_DROP_UNVALIDATED_LIMIT], 1);
@@ -137,7 +137,7 @@ static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
     const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
     const struct sl_probe_body *body = &pass->body.probe;
     struct sl_lane *lane = pass->lane;
-    uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
+    uint64_t cap = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED);
     const enum sl_ping_rank rank = rank_ping(pass, bytes, cap);
     uint64_t acks_bytes = sl_meter_sum(&lane->acks[rank], pass->now_ns) + bytes;
     bool scarce = acks_bytes * lane->lane_count * 16 > cap * ACK_SIXTEENTHS;

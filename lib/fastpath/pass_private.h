@@ -162,7 +162,7 @@ static inline enum sl_verdict sl_pass_answer(struct sl_pass *pass, uint8_t type,
 static inline bool sl_pass_has_room(struct sl_pass *pass, uint32_t bytes, uint32_t sixteenths)
 {
     struct sl_lane *lane = pass->lane;
-    uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
+    uint64_t cap = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED);
     uint64_t sum = sl_meter_sum(&lane->meter, pass->now_ns) + pass->received_bytes + bytes;
     return sum * lane->lane_count * 16 <= cap * sixteenths;
 }

@@ -66,7 +66,7 @@ static void make_templates(struct sl_predicted *u)
 /* Bytes that this lane may still use of a share of the byte cap. */
 static uint64_t room_of(const struct sl_predicted *u, uint32_t sixteenths)
 {
-    uint64_t cap = __atomic_load_n(&u->fast->byte_cap, __ATOMIC_RELAXED);
+    uint64_t cap = __atomic_load_n(&u->fast->bandwidth_limit, __ATOMIC_RELAXED);
     uint64_t share = cap * sixteenths / (16u * u->lane->lane_count);
     uint64_t sum = sl_meter_sum(&u->lane->meter, u->now_ns);
     return sum < share ? share - sum : 0;

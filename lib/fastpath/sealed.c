@@ -89,7 +89,7 @@ static inline bool is_over_share(const struct sl_fast *fast, struct sl_lane *lan
 {
     return header->type > SL_FRAME_PING_REQ && header->type != SL_FRAME_OLD_COUNTER &&
            sl_share_is_over(&lane->shares, sl_share_id(header), now_ns,
-                            __atomic_load_n(&fast->byte_cap, __ATOMIC_RELAXED));
+                            __atomic_load_n(&fast->bandwidth_limit, __ATOMIC_RELAXED));
 }
 
 __attribute__((noinline)) void sl_sealed_count_unknown_key(const struct sl_fast *fast,

@@ -2,7 +2,7 @@
 #include "lib/fastpath/share.h"
 
 bool sl_share_take(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
-                   uint64_t byte_cap)
+                   uint64_t bandwidth_limit)
 {
     const uint32_t second = sl_share_second(now_ns);
     struct sl_share *share = sl_share_place(shares, id);
@@ -13,7 +13,7 @@ bool sl_share_take(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint3
     if (share->second != second || share->id != id)
         *share = (struct sl_share){.id = id, .second = second};
     share->bytes += bytes;
-    if (share->bytes * 16ull <= byte_cap * SL_SHARE_SIXTEENTHS)
+    if (share->bytes * 16ull <= bandwidth_limit * SL_SHARE_SIXTEENTHS)
         return false;
     shares->over_second = second;
     return true;

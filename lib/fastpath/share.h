@@ -51,18 +51,18 @@ static inline struct sl_share *sl_share_place(struct sl_shares *shares, uint64_t
 
 /* Counts a frame of a member that proved genuine. true: it is beyond the member's share. */
 bool sl_share_take(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
-                   uint64_t byte_cap);
+                   uint64_t bandwidth_limit);
 
 /* Has this member used up its share of the running second? Costs nothing while no member has. */
 static inline bool sl_share_is_over(struct sl_shares *shares, uint64_t id, uint64_t now_ns,
-                                    uint64_t byte_cap)
+                                    uint64_t bandwidth_limit)
 {
     const uint32_t second = sl_share_second(now_ns);
     if (__builtin_expect(shares->over_second != second, 1))
         return false;
     const struct sl_share *share = sl_share_place(shares, id);
     return share->id == id && share->second == second &&
-           share->bytes * 16ull > byte_cap * SL_SHARE_SIXTEENTHS;
+           share->bytes * 16ull > bandwidth_limit * SL_SHARE_SIXTEENTHS;
 }
 
 __END_DECLS

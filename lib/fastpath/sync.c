@@ -125,7 +125,7 @@ static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *st
 static uint32_t served_bytes(struct sl_pass *pass)
 {
     struct sl_lane *lane = pass->lane;
-    uint64_t most = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED) /
+    uint64_t most = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED) /
                     (2 * SL_SERVED_SHARE) / lane->lane_count;
     uint64_t served = 2 * (sl_meter_sum(&lane->unvalidated_acks, pass->now_ns) +
                            sl_meter_sum(&lane->unvalidated_syncs, pass->now_ns));

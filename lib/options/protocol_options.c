@@ -36,13 +36,13 @@ int sl_protocol_options_apply(struct sl_config *c,
             sl_config_derive(c);
     }
     /* The default may exceed kv_max_keys, in which case the lower limit applies. */
-    if (values[SL_PROTOCOL_kv_max_member_keys] != NULL && c->max_keys != 0 &&
-        c->max_member_keys > c->max_keys) {
+    if (values[SL_PROTOCOL_kv_max_member_keys] != NULL && c->kv_max_keys != 0 &&
+        c->kv_max_member_keys > c->kv_max_keys) {
         *failed = SL_PROTOCOL_kv_max_member_keys;
         return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "exceeds kv_max_keys (%u), the cluster-wide limit; lower this value or "
                          "raise that limit",
-                         c->max_keys);
+                         c->kv_max_keys);
     }
     c->left_retention_ns = c->dead_retention_ns; /* a partition can revive either kind */
     sl_config_note_setup(c);

@@ -72,7 +72,7 @@ static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_
     const uint64_t max = syntax.max < UINT32_MAX ? syntax.max : UINT32_MAX;
     uint64_t value;
     if (syntax.type == SL_SYNTAX_RATE_LIMIT && strcmp(text, "none") == 0) {
-        value = SL_BYTE_CAP_NONE;
+        value = SL_BANDWIDTH_UNLIMITED;
     } else if (syntax.type == SL_SYNTAX_RATE || syntax.type == SL_SYNTAX_RATE_LIMIT) {
         if (!sl_quantity_parse(text, sl_rate_units, &value) || value > UINT32_MAX)
             return sl_refuse(EINVAL, errbuf, errbuf_size,

@@ -32,7 +32,7 @@ enum sl_syntax_type {
     SL_SYNTAX_NUMBER,     /**< uint32_t */
     SL_SYNTAX_SIZE,       /**< uint32_t bytes */
     SL_SYNTAX_RATE,       /**< uint32_t bytes per second */
-    SL_SYNTAX_RATE_LIMIT, /**< uint32_t bytes per second, or SL_BYTE_CAP_NONE */
+    SL_SYNTAX_RATE_LIMIT, /**< uint32_t bytes per second, or SL_BANDWIDTH_UNLIMITED */
     SL_SYNTAX_DURATION,   /**< uint64_t nanoseconds */
     SL_SYNTAX_CHOICE,     /**< uint32_t index into `choices` */
 };

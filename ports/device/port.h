@@ -32,7 +32,7 @@ struct sl_port_config {
     uint16_t tx_descriptors;
     uint16_t mtu;                             /* 0 = leave the device's */
     uint16_t udp_port;                        /* first gossip port (struct sl_net) */
-    uint16_t spare_ports;                     /* they follow those of the queues */
+    uint16_t ecmp_ports;                     /* they follow those of the queues */
     struct rte_mempool *pool[SL_WORKERS_MAX]; /* per queue, on the worker's NUMA node */
     struct sl_own_address v4, v6;             /* the node's addresses */
     const uint8_t *vips6[SL_PORT_VIPS_MAX];   /* further IPv6 addresses that it may serve */

@@ -51,7 +51,7 @@ static int open_sockets(struct sl_port *port, const struct sl_port_config *confi
     udp.pool = config->pool[0];
     udp.is_spare = true;
     port->first_spare = (uint16_t)(config->udp_port + port->queues);
-    while (port->spare_count < config->spare_ports) {
+    while (port->spare_count < config->ecmp_ports) {
         struct sl_udp_socket **spare = &port->udp_spares[port->spare_count];
         udp.port = (uint16_t)(port->first_spare + port->spare_count);
         int error = sl_udp_socket_open(spare, &udp);

@@ -52,7 +52,7 @@ struct sl_net {
     bool shares_address;
     bool takes_bfd; /* BFD packets to my MAC, whatever their IP address: the kernel may have it */
     bool rx_checksum, tx_checksum_ipv4, tx_checksum_udp; /* copied from struct sl_port */
-    uint8_t spare_ports; /* UDP ports for copies of later tries (lib/embed/spare.h) */
+    uint8_t ecmp_ports; /* UDP ports for copies of later tries (lib/embed/spare.h) */
 };
 
 enum sl_net_kind {

@@ -28,7 +28,7 @@ class CpuBudget : public Owner
         }
         Form();
         engine = a.node->engine;
-        engine->config.byte_cap = SL_BYTE_CAP_NONE;
+        engine->config.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
         sl_budget_publish(engine);
     }
 

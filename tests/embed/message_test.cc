@@ -214,7 +214,7 @@ TEST(Message, DefaultRateIsLosslessAndIndependentOfGossipAndUptime)
         total += sent;
         EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), total);
         for (sl_engine *e : {a.node->engine, b.node->engine})
-            EXPECT_LT(sl_meter_sum(&e->meter, e->now_ns), e->config.byte_cap / 10);
+            EXPECT_LT(sl_meter_sum(&e->meter, e->now_ns), e->config.bandwidth_limit / 10);
     }
 }
 

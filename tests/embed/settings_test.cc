@@ -36,11 +36,11 @@ TEST(Settings, OverrideFieldsAndDerivedDefaultsInAnyOrder)
     a.options.settings = settings;
     ASSERT_NO_FATAL_FAILURE(a.Start());
     const sl_config &config = a.node->engine->config;
-    EXPECT_EQ(config.zone_patience_ns, 7000000000u);
+    EXPECT_EQ(config.zone_timeout_ns, 7000000000u);
     EXPECT_EQ(config.suspicion_min_ns, 2000000000u + config.spread_ns);
     EXPECT_EQ(config.max_members, 100u);
     EXPECT_EQ(config.gossip_mode, SL_GOSSIP_PULL);
-    EXPECT_EQ(config.byte_cap, SL_BYTE_CAP_NONE);
+    EXPECT_EQ(config.bandwidth_limit, SL_BANDWIDTH_UNLIMITED);
     EXPECT_EQ(config.left_retention_ns, 7200000000000u);
 }
 

@@ -103,7 +103,7 @@ struct merlin *merlin_create(void)
     node->fast.word_most = sl_word_most(SL_GENERATION_EPOCH_S);
     node->fast.frame_bytes = SL_MERLIN_FRAME_BYTES;
     node->fast.pmtu_bytes_least = SL_MERLIN_FRAME_BYTES;
-    node->fast.byte_cap = UINT32_MAX;
+    node->fast.bandwidth_limit = UINT32_MAX;
     node->fast.piggyback_bytes_per_second = UINT32_MAX;
     node->fast.unreachable_zones = node->unreachable_zones;
     node->fast.unreachable_end = 2;

@@ -31,7 +31,7 @@ TEST(Readings, Refusals)
 TEST(Readings, AChangeOfAllNodesKeysTakesNoFurtherRoom)
 {
     Played run(std::string(kQuiet) + "at 2s set 20% load to skewed 1000\nat 3s ask n1 load\n", 1);
-    EXPECT_EQ(run.scenario->options.config.max_keys, 9u + 1 + 9) << "a question, and the floors";
+    EXPECT_EQ(run.scenario->options.config.kv_max_keys, 9u + 1 + 9) << "a question, and the floors";
 }
 
 TEST(Readings, ASmallClustersAreExact)

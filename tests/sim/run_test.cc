@@ -278,11 +278,11 @@ TEST(SimRun, TheByteCapCountsWhatANodeTakesAndNotWhatItRefuses)
     Flooded run;
     run.world.nodes[0].is_seed = false;
     run.world.nodes[0].young_until_ns = 0;
-    uint32_t frames = run.scenario->options.config.byte_cap * 5 / 4 / SL_HEADER_BYTES + 1;
+    uint32_t frames = run.scenario->options.config.bandwidth_limit * 5 / 4 / SL_HEADER_BYTES + 1;
     for (uint32_t i = 0; i < frames; i++)
         run.receive(SL_WIRE_VERSION + 1);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
-    EXPECT_GT(run.metric(SIM_METRIC_bytes_per_node_1s), run.scenario->options.config.byte_cap);
+    EXPECT_GT(run.metric(SIM_METRIC_bytes_per_node_1s), run.scenario->options.config.bandwidth_limit);
     for (uint32_t i = 0; i < frames; i++)
         run.receive(SL_WIRE_VERSION);
     EXPECT_GT(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
@@ -293,7 +293,7 @@ TEST(SimRun, ANodeThatStaysALittleAboveItsCapBreaksTheRule)
     Flooded run;
     run.world.nodes[0].is_seed = false;
     run.world.nodes[0].young_until_ns = 0;
-    const uint32_t tenth_bytes = run.scenario->options.config.byte_cap * 102 / 1000;
+    const uint32_t tenth_bytes = run.scenario->options.config.bandwidth_limit * 102 / 1000;
     for (uint32_t tenth = 0; tenth < 30; tenth++) {
         EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u) << tenth;
         run.world.now_ns += 100000000;

@@ -42,10 +42,10 @@ TEST_F(StateLanguage, KeysTakeTurnsAndExpire)
 TEST_F(StateLanguage, MemoryForStateIsTakenOnlyWhereItIsUsed)
 {
     ASSERT_EQ(parse(""), 0) << why;
-    EXPECT_EQ(s->options.config.max_keys, 0u);
+    EXPECT_EQ(s->options.config.kv_max_keys, 0u);
     EXPECT_EQ(s->options.config.max_events, 0u);
     ASSERT_EQ(parse("at 1s set n1 load*100\nat 1s set 2 nodes record"), 0) << why;
-    EXPECT_EQ(s->options.config.max_keys, 100u + 5 + 5) << "and a floor for each owner";
+    EXPECT_EQ(s->options.config.kv_max_keys, 100u + 5 + 5) << "and a floor for each owner";
     EXPECT_EQ(s->options.config.max_events, 0u);
     ASSERT_EQ(parse("at 1s event n1 deploy"), 0) << why;
     EXPECT_GT(s->options.config.max_events, 0u);

@@ -45,7 +45,7 @@ class Speaker : public ::testing::Test
         strcpy(config.name, "self");
         config.v4 = address(0);
         config.max_members = kMembers + 1;
-        config.max_keys = config.max_events = 0; // members alone
+        config.kv_max_keys = config.max_events = 0; // members alone
         config.join_grace_ns = 0;
         hash_ = sl_cluster_from_name("test");
     }

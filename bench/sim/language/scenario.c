@@ -55,7 +55,7 @@ static bool parse_planes(struct sim_words *w, struct sim_scenario *s)
 
 static bool parse_spare(struct sim_words *w, struct sim_scenario *s)
 {
-    s->has_spare_ports = true;
+    s->has_ecmp_ports = true;
     return sim_accept(w, "ports") || sim_refuse(w, "'spare', expected 'spare ports'");
 }
 

@@ -249,7 +249,7 @@ struct sim_scenario {
     struct sim_pick formed;  /* RANGES */
     struct sim_pick planes;  /* RANGES: nodes that have two planes */
     uint32_t tag_count;      /* tags of each node that starts */
-    bool has_spare_ports;    /* later tries of a probe also leave from another UDP port */
+    bool has_ecmp_ports;    /* later tries of a probe also leave from another UDP port */
     bool is_sealed;          /* frames are sealed */
     bool is_formed;          /* else no node runs at first */
     bool changes_identities; /* addresses, zones or names: views keep cold records of their

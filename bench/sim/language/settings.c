@@ -41,12 +41,12 @@ static const struct sl_option knobs[] = {
     DURATION(gossip_idle_interval),
     NUMBER(gossip_near_percent),
     NUMBER(transmit_multiplier),
-    SIZE(byte_cap_seed),
+    SIZE(seed_bandwidth_limit),
     DURATION(join_grace),
     DURATION(join_retry_min),
     DURATION(left_retention),
     DURATION(reconnect_interval),
-    DURATION(repair_patience),
+    DURATION(repair_delay),
 };
 #define KNOB_COUNT SL_COUNT_OF(knobs)
 
@@ -96,7 +96,7 @@ static bool may_differ(const char *key)
         "max_members",     "table_load_percent",   "member_record_bytes", "max_rumours",
         "max_suspicions",  "max_udp_payload",      "max_events",          "max_policy_records",
         "kv_max_keys",     "kv_max_member_keys",   "kv_max_bytes",        "kv_max_member_bytes",
-        "bandwidth_limit", "join_bandwidth_limit", "byte_cap_seed"};
+        "bandwidth_limit", "join_bandwidth_limit", "seed_bandwidth_limit"};
     for (size_t i = 0; i < SL_COUNT_OF(same); i++) {
         if (strcmp(key, same[i]) == 0)
             return false;
@@ -189,10 +189,10 @@ static bool sends_events(const struct sim_scenario *s)
  * of them as in the profiles. */
 static void size_private_stores(struct sl_config *c)
 {
-    c->max_member_keys = c->max_keys + 256;
-    c->max_keys = 2 * c->max_member_keys;
-    c->member_state_bytes = 128 * c->max_member_keys;
-    c->state_bytes = 2 * c->member_state_bytes;
+    c->kv_max_member_keys = c->kv_max_keys + 256;
+    c->kv_max_keys = 2 * c->kv_max_member_keys;
+    c->kv_max_member_bytes = 128 * c->kv_max_member_keys;
+    c->kv_max_bytes = 2 * c->kv_max_member_bytes;
     c->max_events = 256;
 }
 
@@ -209,14 +209,14 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t bu
     apply(s, node, but, true, options);
     sl_config_scale(c);
     sl_config_derive(c);
-    c->max_keys = sim_state_keys(s);
-    c->state_bytes = UINT32_MAX; /* takes no memory, because all nodes share the values */
+    c->kv_max_keys = sim_state_keys(s);
+    c->kv_max_bytes = UINT32_MAX; /* takes no memory, because all nodes share the values */
     static const struct sl_credentials any;
     c->credentials = s->signs_claims ? &any : NULL;
     if (!sends_events(s))
         c->max_events = 0; /* takes no memory then */
     c->authority = s->decides_facts ? &sim_authority_keys : NULL;
-    c->max_facts = FACTS;
+    c->max_policy_records = FACTS;
     if (s->has_private_records)
         size_private_stores(c);
     apply(s, node, but, false, options);
@@ -327,6 +327,6 @@ uint64_t sim_settle_ns(const struct sim_scenario *s)
     uint64_t joined_ns = c->join_retry_max_ns;
     /* Repair fixes what spreading has missed: a difference, a refutation, and news that these
      * bring. */
-    uint64_t repaired_ns = 3 * (c->repair_patience_ns + c->spread_ns);
+    uint64_t repaired_ns = 3 * (c->repair_delay_ns + c->spread_ns);
     return accused_ns + decided_ns + met_ns + joined_ns + repaired_ns;
 }

@@ -118,16 +118,16 @@ static uint64_t cap_of(const struct sim_node *node)
 {
     const struct sl_config *c = &node->world->scenario->options.config;
     if (node->is_seed)
-        return c->byte_cap > SIM_SEED_CAP_BYTES ? c->byte_cap : SIM_SEED_CAP_BYTES;
-    return node->world->now_ns < node->young_until_ns && c->byte_cap != SL_BYTE_CAP_NONE
-               ? c->byte_cap_joining
-               : c->byte_cap;
+        return c->bandwidth_limit > SIM_SEED_CAP_BYTES ? c->bandwidth_limit : SIM_SEED_CAP_BYTES;
+    return node->world->now_ns < node->young_until_ns && c->bandwidth_limit != SL_BANDWIDTH_UNLIMITED
+               ? c->join_bandwidth_limit
+               : c->bandwidth_limit;
 }
 
 static void check_mean(struct sim_node *node, uint32_t bytes)
 {
     struct sim_world *w = node->world;
-    const uint64_t usual = w->scenario->options.config.byte_cap, cap = cap_of(node);
+    const uint64_t usual = w->scenario->options.config.bandwidth_limit, cap = cap_of(node);
     const uint32_t counted = cap > usual ? (uint32_t)(bytes * usual / cap) : bytes;
     const uint64_t sum = sim_second_add(&node->mean, w->now_ns / SIM_MEAN_SECONDS, counted);
     sim_check_mean_bytes(&w->invariants, sim_world_ns(w), node->number, sum / SIM_MEAN_SECONDS,

@@ -18,7 +18,7 @@
 uint64_t sim_footprint_bytes(const struct sim_scenario *s)
 {
     const uint64_t nodes = s->node_count;
-    const uint64_t keys = MIN(sim_state_keys(s), s->options.config.max_keys);
+    const uint64_t keys = MIN(sim_state_keys(s), s->options.config.kv_max_keys);
     const bool shares_views = s->is_formed && !s->changes_identities;
     const uint64_t view_bytes = shares_views ? 0 : nodes * MEMBER_BYTES;
     const uint64_t state_bytes = keys * KEY_BYTES + MIN(keys, nodes) * sizeof(struct sl_owner);

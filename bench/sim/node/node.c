@@ -49,7 +49,7 @@ static void send_copy(struct sim_node *node, const struct sl_buffer *buffer, uin
     _Alignas(8) uint8_t copy[SL_SPARE_BYTES_MAX];
     memcpy(copy, buffer->bytes, length_bytes);
     sl_lane_seal(node->lane, copy, length_bytes, to_id);
-    node->world->flow = (buffer->flow - 1) % SL_SPARE_PORTS + 1;
+    node->world->flow = (buffer->flow - 1) % SL_ECMP_PORTS + 1;
     node->spare_bytes += length_bytes;
     sim_world_send(node->world, node->number, to, copy, length_bytes);
 }
@@ -64,7 +64,7 @@ static void send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
     if (traffic == SL_CLASS_STATE)
         node->world->sample_bytes += (uint64_t)to_count * sample_bytes(buffer->bytes, length_bytes);
     const bool is_of_lease = sim_leases_count(node, buffer->bytes, length_bytes, false);
-    if (node->world->scenario->has_spare_ports &&
+    if (node->world->scenario->has_ecmp_ports &&
         sl_spare_is_wanted(sl_engine_view(node->engine), buffer, length_bytes, to, to_id))
         send_copy(node, buffer, length_bytes, to, to_id);
     sl_lane_seal(node->lane, buffer->bytes, length_bytes, to_id);
@@ -163,7 +163,7 @@ static void note_zone(const struct sim_node *node, int more)
         return;
     struct sim_silence silence = {
         .from_ns = w->now_ns,
-        .until_ns = w->now_ns + w->scenario->options.config.zone_patience_ns,
+        .until_ns = w->now_ns + w->scenario->options.config.zone_timeout_ns,
         .kind = SIM_SILENCE_EMPTY,
         .a = zone,
         .b = zone,

@@ -64,7 +64,7 @@ uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
 static uint64_t patience_ns(const struct sim_world *w)
 {
     const struct sl_config *c = &w->scenario->options.config;
-    return 3 * (c->repair_patience_ns + c->spread_ns);
+    return 3 * (c->repair_delay_ns + c->spread_ns);
 }
 
 /* Whether the node has had time to receive what `owner` wrote at `at_ns`. */

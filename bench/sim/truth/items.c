@@ -168,7 +168,7 @@ static void carry(struct sim_world *w, struct sim_version *v)
     const struct sl_config *c = &w->scenario->options.config;
     struct sim_items *items = &w->items;
     uint64_t bytes = (uint32_t)SL_STATE_HEAD_BYTES + v->cold->key_bytes + v->cold->value_bytes;
-    uint64_t takes_ns = bytes * c->gossip_fanout * SL_SECOND_NS / (c->byte_cap / 4);
+    uint64_t takes_ns = bytes * c->gossip_fanout * SL_SECOND_NS / (c->bandwidth_limit / 4);
     uint64_t from_ns = items->carried_at_ns > v->at_ns ? items->carried_at_ns : v->at_ns;
     items->carrying_ns += takes_ns;
     items->carried_at_ns = from_ns + takes_ns;

@@ -85,7 +85,7 @@ static void check_last_crash(struct sim_world *w)
         sim_node_namesake(&w->nodes[crash->node]) != NULL ||
         (crashes->count > FEW_CRASHES &&
          crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_world_echo_ns(w)) ||
-        sim_world_ns(w) - crash->sights[0].at_ns < c->repair_patience_ns + 2 * c->spread_ns ||
+        sim_world_ns(w) - crash->sights[0].at_ns < c->repair_delay_ns + 2 * c->spread_ns ||
         w->disturbed_ns + sim_world_echo_ns(w) + since_ns > w->now_ns)
         return;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {

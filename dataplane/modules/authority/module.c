@@ -151,7 +151,7 @@ static void close_authority(struct sl_daemon *d)
 static void look_at_revocation(struct sl_daemon *d)
 {
     static const struct sl_log_event event = {.id = SL_LOG_ID_REVOKED_EXIT};
-    if (d->options->on_revoked != SL_REVOKED_STOP)
+    if (d->options->on_revoked != SL_REVOKED_EXIT)
         return;
     const struct sl_engine *engine = d->runtime.loop.engine;
     uint64_t now_ns = sl_loop_now_ns();

@@ -103,8 +103,8 @@ static const char *find_error(const struct sl_options *o, const struct sl_check_
         return "interval: must be between 50ms and 1h";
     if (c->timeout_ns < DURATION_NS_MIN || c->timeout_ns > DURATION_NS_MAX)
         return "timeout: must be between 50ms and 1h";
-    if (!c->is_vip_only && o->config.max_keys == 0)
-        return "cannot announce the result with protocol.max_keys = 0; raise it";
+    if (!c->is_vip_only && o->config.kv_max_keys == 0)
+        return "cannot announce the result with protocol.kv_max_keys = 0; raise it";
     return NULL;
 }
 

@@ -26,7 +26,7 @@ static const struct sl_option options[] = {
     SL_OPTION_OF_LIST("fast_probe", "members", names, fastprobe, "", NULL,
                       "Members to probe every few milliseconds, so that this node detects their "
                       "failure within tens of milliseconds."),
-    SL_OPTION("fast_probe", "same_zone", CHOICE, fastprobe.own_zone, 0, 0, "no|yes", "no", NULL,
+    SL_OPTION("fast_probe", "same_zone", CHOICE, fastprobe.same_zone, 0, 0, "no|yes", "no", NULL,
               "Also send fast probes to all members in this node's zone."),
     SL_OPTION("fast_probe", "tag", STRING, fastprobe.tag, 0, SL_FASTPROBE_TAG_BYTES_MAX, NULL, "",
               NULL, "Also send fast probes to members with this tag, such as role=router."),
@@ -46,7 +46,7 @@ static int check(const struct sl_option_check *c)
     if (tag[0] != '\0' && (equals == NULL || equals == tag || equals - tag > SL_TAG_KEY_BYTES_MAX))
         return sl_check_refuse(c, "fast_probe", "tag",
                                "'%s' is not a valid tag; expected key=value", tag);
-    if (o->fastprobe.name_count > 0 || o->fastprobe.own_zone != 0 || tag[0] != '\0')
+    if (o->fastprobe.name_count > 0 || o->fastprobe.same_zone != 0 || tag[0] != '\0')
         o->config.fastprobe = &o->fastprobe;
     o->fastprobe.lanes = o->workers + 1;
     return 0;

@@ -157,7 +157,7 @@ static void compare_with(struct comparison *c, const char *name)
 void sl_owner_compare(const struct sl_owner_keeper *k, const struct sl_node_access *node)
 {
     const struct sl_options *o = k->options;
-    if (o->config.ownership == NULL || o->config.max_keys == 0)
+    if (o->config.ownership == NULL || o->config.kv_max_keys == 0)
         return;
     struct comparison c = {
         .keeper = k, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};

@@ -4,7 +4,7 @@
  *
  * Each node decides for itself that a member is dead, on one of three grounds: its own final probe
  * failed (sl_suspicion_final), another node says so and the rules below let that count, or the
- * member's whole zone was silent for zone_patience_ns (zone.c). README.md shows the whole way.
+ * member's whole zone was silent for zone_timeout_ns (zone.c). README.md shows the whole way.
  */
 #include "lib/gossip/detect/detect_state.h"
 
@@ -53,7 +53,7 @@ static const struct {
     /* After a cut, each side has declared the other's live members dead. After a mass death there
      * is no time for a probe of each. */
     {.when = BY_SYNC | OPEN, .unless = MASS_DEATH, .then = PROBE},
-    /* A probe would fail. The accuser is in the zone, or has waited for it for zone_patience_ns.
+    /* A probe would fail. The accuser is in the zone, or has waited for it for zone_timeout_ns.
      * Where members sign, it is only one accuser of several. */
     {.when = BY_SYNC, .unless = OPEN | SIGNED, .then = DEAD_QUIETLY},
     {.unless = OPEN | SIGNED, .then = DEAD},
@@ -105,7 +105,7 @@ static uint32_t verifier_count(const struct sl_engine *e, const struct sl_member
 {
     const struct sl_settle *s = &e->member->settle;
     uint64_t since_ns = s->agreed_ns < s->differed_ns ? s->agreed_ns : s->differed_ns;
-    uint64_t doublings = (e->now_ns - since_ns) / (e->config.repair_patience_ns / 2);
+    uint64_t doublings = (e->now_ns - since_ns) / (e->config.repair_delay_ns / 2);
     if (source->input->header.unsettled > 0 || sl_view_summary(e->view)->unsettled > 0)
         return SL_VERIFIERS;
     return doublings < 24 ? SL_VERIFIERS << doublings : UINT32_MAX; /* SL_MEMBERS_MAX is 2^24 */

@@ -73,7 +73,7 @@ bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot)
 uint64_t sl_zone_pause_ns(const struct sl_engine *e, uint32_t zone, uint32_t pings)
 {
     uint64_t per_second =
-        (uint64_t)e->config.byte_cap / CHECK_SHARE / PING_BYTES * e->zones.all[zone].live_count;
+        (uint64_t)e->config.bandwidth_limit / CHECK_SHARE / PING_BYTES * e->zones.all[zone].live_count;
     return per_second > 0 ? (uint64_t)e->peers.count * pings * SL_SECOND_NS / per_second : 0;
 }
 
@@ -290,7 +290,7 @@ void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
 
 /* Behind a cut, members may have begun to drain, or changed their tags. So a zone that answers
  * again gets traffic only once one of its members has this node's view. Under churn no two views
- * are equal, but after this many times repair_patience a repair has brought the zone's claims. */
+ * are equal, but after this many times repair_delay a repair has brought the zone's claims. */
 #define REPAIR_PATIENCES 4
 
 void sl_zone_note_hash(struct sl_engine *e, const struct sl_input *input)
@@ -316,7 +316,7 @@ void sl_zone_reopen(struct sl_engine *e, uint32_t zone)
         publish(e, zone, false);
         return;
     }
-    w->repaired_ns = e->now_ns + REPAIR_PATIENCES * e->config.repair_patience_ns;
+    w->repaired_ns = e->now_ns + REPAIR_PATIENCES * e->config.repair_delay_ns;
     notify(e, SL_EVENT_ZONE_REACHABLE, zone);
     sl_suspicion_restart(e, zone);
 }
@@ -363,7 +363,7 @@ static bool is_dying(const struct sl_engine *e, uint32_t zone)
 {
     const struct sl_zone_watch *w = &e->detect->zone_watches[zone];
     return w->state == SL_ZONE_UNREACHABLE &&
-           e->now_ns - w->silent_ns >= e->config.zone_patience_ns;
+           e->now_ns - w->silent_ns >= e->config.zone_timeout_ns;
 }
 
 /* zone_timeout has passed. Every node to which the zones are still unreachable declares the same

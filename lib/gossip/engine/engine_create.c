@@ -34,7 +34,7 @@ static uint32_t member_record_bytes(const struct sl_engine *e)
     const struct sl_config *c = &e->config;
     const uint32_t more_bytes = (e->evidence.keeps_signatures ? SL_COLD_SIGNED_BYTES : 0) +
                                 (c->keys.count > 0 ? KEY_NOTE_BYTES : 0) +
-                                (c->max_keys > 0 ? TAG_NOTE_BYTES : 0) +
+                                (c->kv_max_keys > 0 ? TAG_NOTE_BYTES : 0) +
                                 (c->setup.digests[SL_SETUP_PROFILE] != 0 ? SETUP_NOTE_BYTES : 0);
     return (c->member_record_bytes != 0 ? c->member_record_bytes : RECORD_BYTES) + more_bytes;
 }

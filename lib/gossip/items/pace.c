@@ -51,7 +51,7 @@ uint32_t sl_pace_count(const struct sl_engine *e, struct sl_pace *pace, uint32_t
 
 bool sl_pace_is_busy(const struct sl_engine *e, struct sl_pace *pace)
 {
-    return sl_meter_sum(&pace->cost, e->now_ns) > e->config.byte_cap / BUSY_SHARE;
+    return sl_meter_sum(&pace->cost, e->now_ns) > e->config.bandwidth_limit / BUSY_SHARE;
 }
 
 static uint64_t less(uint64_t value, uint64_t by)
@@ -81,7 +81,7 @@ static uint64_t backlog_most(struct sl_engine *e, uint32_t item_count, uint64_t 
         bytes = bytes * (e->peers.count + 1) / item_count;
     const uint64_t gap_us = (bytes + bytes / SPARE_SHARE) * SECOND_US / sl_budget_soft_carried(e);
     const uint64_t takes_us = gap_us / GAIN + SLACK_ROUNDS * e->config.gossip_interval_ns / 1000;
-    return takes_us * (e->config.byte_cap / USUAL_SHARE) / SECOND_US;
+    return takes_us * (e->config.bandwidth_limit / USUAL_SHARE) / SECOND_US;
 }
 
 void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_count,
@@ -97,7 +97,7 @@ void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_coun
     if (pace->backlog_bytes > most)
         pace->backlog_bytes = most;
     const uint64_t takes_ns =
-        pace->backlog_bytes * SECOND_US / (e->config.byte_cap / USUAL_SHARE) * 1000;
+        pace->backlog_bytes * SECOND_US / (e->config.bandwidth_limit / USUAL_SHARE) * 1000;
     pace->gap_ns = GAIN * less(takes_ns, SLACK_ROUNDS * e->config.gossip_interval_ns);
     __atomic_store_n(&e->stats.state_throttle_delay_ns, pace->gap_ns, __ATOMIC_RELAXED);
 }

@@ -25,7 +25,7 @@ static void validate(struct sl_engine *e, struct sl_ring *ring, uint32_t slot)
 {
     if (e->now_ns < ring->ping_ns)
         return;
-    ring->ping_ns = e->now_ns + e->config.repair_patience_ns;
+    ring->ping_ns = e->now_ns + e->config.repair_delay_ns;
     sl_owned_validate(e, slot);
 }
 

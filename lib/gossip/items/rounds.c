@@ -21,7 +21,7 @@ static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_owne
                                  uint64_t frame_bytes)
 {
     const uint64_t send_ns =
-        ROUNDS_SHARE * BUSY_PEERS * frame_bytes * SL_SECOND_NS / e->config.byte_cap;
+        ROUNDS_SHARE * BUSY_PEERS * frame_bytes * SL_SECOND_NS / e->config.bandwidth_limit;
     const uint64_t signatures =
         o->keeps_signatures ? frame_bytes / sl_state_record_bytes(0, 0, true) : 0;
     const uint64_t verify_ns =
@@ -233,7 +233,7 @@ void sl_news_release(struct sl_engine *e, struct sl_owned *o)
         const struct sl_owned_place place = {.owner_slot = e->self_slot,
                                              .slot = sl_rumour_item(&o->rumours, held->tail)};
         o->pace.turn_bytes += begin(e, o, &place);
-        if (o->pace.turn_bytes >= e->config.byte_cap / TURN_SHARE)
+        if (o->pace.turn_bytes >= e->config.bandwidth_limit / TURN_SHARE)
             return;
     }
     o->pace.is_turn_open = held->tail != SL_ENTRY_NONE && sl_rounds_allow_extra(e, o);

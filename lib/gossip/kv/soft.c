@@ -148,10 +148,10 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
     const struct sl_owned_config config = {
         .kind = SL_STORE_SOFT,
         .record_type = SL_RECORD_STATE,
-        .max_items = c->max_keys,
-        .max_items_each = c->max_member_keys,
-        .bytes = c->state_bytes,
-        .bytes_each = c->member_state_bytes,
+        .max_items = c->kv_max_keys,
+        .max_items_each = c->kv_max_member_keys,
+        .bytes = c->kv_max_bytes,
+        .bytes_each = c->kv_max_member_bytes,
         .spare_bytes = SPARE_BYTES,
         .max_rumours = c->max_rumours,
         .changed = soft_changed,
@@ -161,11 +161,11 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .is_urgent = is_urgent, /* else users' endless writes could crowd such keys out */
         /* All nodes drain without the heartbeats of the member that reads the authority's store. */
         .ignores_cert_expiry = is_heartbeat,
-        .urgent_items = URGENT_ITEMS + c->max_keys / URGENT_SHARE,
+        .urgent_items = URGENT_ITEMS + c->kv_max_keys / URGENT_SHARE,
         .shared = shared,
     };
     e->services = sl_arena_take(arena, c->max_members, sizeof(*e->services));
-    if (c->max_keys != 0)
+    if (c->kv_max_keys != 0)
         e->pending.states = sl_arena_take(arena, c->max_members, sizeof(*e->pending.states));
     bool whole = sl_owned_create(e, arena, &config);
     if (config.max_items != 0 && shared == NULL) {

@@ -134,10 +134,10 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .unreachable_zones = e->fast.unreachable_zones,
         .pmtu_bytes = e->fast.pmtu_bytes,
         .zone_of_slot = e->zones.of_slot,
-        .byte_cap = sl_budget_cap(e),
+        .bandwidth_limit = sl_budget_cap(e),
         .word_most = sl_self_word_most(e),
-        .piggyback_bytes_per_second = e->config.byte_cap / 16,
-        .message_bandwidth_limit = e->config.message_bandwidth_limit != SL_BYTE_CAP_NONE
+        .piggyback_bytes_per_second = e->config.bandwidth_limit / 16,
+        .message_bandwidth_limit = e->config.message_bandwidth_limit != SL_BANDWIDTH_UNLIMITED
                                        ? e->config.message_bandwidth_limit
                                        : 0,
     };

@@ -77,15 +77,15 @@ static bool is_young(const struct sl_engine *e)
 
 static uint64_t usual_cap(const struct sl_engine *e)
 {
-    return e->config.byte_cap == SL_BYTE_CAP_NONE ? UNREACHABLE_BYTES : e->config.byte_cap;
+    return e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED ? UNREACHABLE_BYTES : e->config.bandwidth_limit;
 }
 
 uint64_t sl_budget_cap(const struct sl_engine *e)
 {
-    if (e->config.byte_cap == SL_BYTE_CAP_NONE)
+    if (e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
         return UNREACHABLE_BYTES;
-    uint32_t cap = is_young(e) ? e->config.byte_cap_joining : e->config.byte_cap;
-    return e->is_seed && e->config.byte_cap_seed > cap ? e->config.byte_cap_seed : cap;
+    uint32_t cap = is_young(e) ? e->config.join_bandwidth_limit : e->config.bandwidth_limit;
+    return e->is_seed && e->config.seed_bandwidth_limit > cap ? e->config.seed_bandwidth_limit : cap;
 }
 
 /* Lanes answer repairs of members only under a low load, and much soft state is a high load for as
@@ -96,7 +96,7 @@ uint64_t sl_budget_cap(const struct sl_engine *e)
 static uint32_t soft_sixteenths(struct sl_engine *e)
 {
     const uint64_t sent = sl_meter_sum(&e->soft_meter, e->now_ns);
-    if (sent < sixteenths(e->config.byte_cap, 2))
+    if (sent < sixteenths(e->config.bandwidth_limit, 2))
         return 0;
     const uint64_t share = 2 * sent * 16 / sl_budget_cap(e);
     return share < SOFT_SIXTEENTHS_MAX ? (uint32_t)share : SOFT_SIXTEENTHS_MAX;
@@ -105,7 +105,7 @@ static uint32_t soft_sixteenths(struct sl_engine *e)
 void sl_budget_publish(struct sl_engine *e)
 {
     __atomic_store_n(&e->fast.soft_sixteenths, soft_sixteenths(e), __ATOMIC_RELAXED);
-    __atomic_store_n(&e->fast.byte_cap, sl_budget_cap(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.bandwidth_limit, sl_budget_cap(e), __ATOMIC_RELAXED);
 }
 
 /* More young changes of the view than this may be the beginning of a storm. */
@@ -116,7 +116,7 @@ void sl_budget_publish(struct sl_engine *e)
 static uint8_t lent(struct sl_engine *e, enum traffic kind)
 {
     const bool is_storm = sl_view_summary(e->view)->unsettled > FEW_CHANGES ||
-                          sl_meter_sum(&e->rumour_meter, e->now_ns) >= e->config.byte_cap / 8;
+                          sl_meter_sum(&e->rumour_meter, e->now_ns) >= e->config.bandwidth_limit / 8;
     return is_storm ? 0 : rules[kind].borrows;
 }
 
@@ -125,7 +125,7 @@ static uint8_t lent(struct sl_engine *e, enum traffic kind)
  * all that joined with it. */
 static uint8_t borrowed(struct sl_engine *e, enum traffic kind)
 {
-    const bool is_much = sl_meter_sum(&e->soft_meter, e->now_ns) >= e->config.byte_cap / 16;
+    const bool is_much = sl_meter_sum(&e->soft_meter, e->now_ns) >= e->config.bandwidth_limit / 16;
     return is_much && !is_young(e) ? lent(e, kind) : 0;
 }
 
@@ -141,7 +141,7 @@ static uint64_t room_under(struct sl_engine *e, enum traffic kind, uint64_t cap)
     if (rules[kind].displaces_soft) {
         uint64_t sent = sl_meter_sum(&e->soft_meter, e->now_ns);
         uint64_t soft = 2 * (sent + sl_meter_sum(&e->repair_meter, e->now_ns));
-        most = sixteenths(e->config.byte_cap, rules[SOFT].share);
+        most = sixteenths(e->config.bandwidth_limit, rules[SOFT].share);
         limit += soft < most ? soft : most;
     }
     return sum < limit ? limit - sum : 0;
@@ -180,9 +180,9 @@ void sl_budget_answered(struct sl_engine *e, const struct sl_input *input)
 static uint32_t round_of(struct sl_engine *e, enum traffic kind, uint64_t used,
                          uint64_t least_bytes)
 {
-    uint64_t share = sixteenths(e->config.byte_cap, rules[kind].share), room = room_for(e, kind);
+    uint64_t share = sixteenths(e->config.bandwidth_limit, rules[kind].share), room = room_for(e, kind);
     if (kind == SOFT || kind == SOFT_FIRST)
-        share += sixteenths(e->config.byte_cap, borrowed(e, kind));
+        share += sixteenths(e->config.bandwidth_limit, borrowed(e, kind));
     uint64_t left = used < share ? share - used : 0;
     uint64_t round = share * e->config.gossip_interval_ns / SL_SECOND_NS;
     round = rules[kind].rounds * (round > SL_FRAME_BYTES_MIN ? round : SL_FRAME_BYTES_MIN);
@@ -194,7 +194,7 @@ static uint32_t round_of(struct sl_engine *e, enum traffic kind, uint64_t used,
 uint32_t sl_budget_rumours(struct sl_engine *e, bool is_urgent)
 {
     const uint64_t used = sl_meter_sum(&e->rumour_meter, e->now_ns);
-    const uint64_t always = sixteenths(e->config.byte_cap, rules[RUMOURS].always);
+    const uint64_t always = sixteenths(e->config.bandwidth_limit, rules[RUMOURS].always);
     const uint32_t usual = round_of(e, RUMOURS, used, 0);
     const uint64_t kept = is_urgent && used < always ? always - used : 0;
     if (usual >= SL_FRAME_BYTES_MIN || kept <= usual)
@@ -222,7 +222,7 @@ uint32_t sl_budget_soft_first(struct sl_engine *e)
 uint32_t sl_budget_soft_asked(struct sl_engine *e)
 {
     const uint64_t room = room_for(e, SOFT_ASKED);
-    return room < SL_BYTE_CAP_NONE ? (uint32_t)room : SL_BYTE_CAP_NONE;
+    return room < SL_BANDWIDTH_UNLIMITED ? (uint32_t)room : SL_BANDWIDTH_UNLIMITED;
 }
 
 bool sl_budget_soft_answer(struct sl_engine *e)
@@ -236,7 +236,7 @@ bool sl_budget_soft_answer(struct sl_engine *e)
  */
 uint32_t sl_budget_soft_carried(struct sl_engine *e)
 {
-    const uint64_t cap = e->config.byte_cap, least = sixteenths(cap, 1);
+    const uint64_t cap = e->config.bandwidth_limit, least = sixteenths(cap, 1);
     const uint64_t limit = sixteenths(cap, rules[SOFT].load + lent(e, SOFT));
     const uint64_t others =
         3 * (sl_meter_sum(&e->rumour_meter, e->now_ns) + sl_meter_sum(&e->ping_meter, e->now_ns));

@@ -23,14 +23,14 @@ static void load_common(struct sl_config *c)
     c->max_suspicions = 1024;
     c->frame_bytes = SL_FRAME_BYTES;
     c->max_events = 8192; /* senders use half of them */
-    c->max_facts = 4096;
+    c->max_policy_records = 4096;
     c->fresh_ns = 5 * S;
     c->stale_ns = 60 * S;
     c->grace_ns = 300 * S;
-    c->max_keys = 32768; /* two per member, or many for a few busy members */
-    c->max_member_keys = 16384;
-    c->state_bytes = 4 << 20;
-    c->member_state_bytes = 2 << 20;
+    c->kv_max_keys = 32768; /* two per member, or many for a few busy members */
+    c->kv_max_member_keys = 16384;
+    c->kv_max_bytes = 4 << 20;
+    c->kv_max_member_bytes = 2 << 20;
     c->probe_tries = 3;
     c->probe_helpers = 3;
     c->probe_helper_rounds = 1;
@@ -43,7 +43,7 @@ static void load_common(struct sl_config *c)
      * rumour. */
     c->transmit_multiplier = 2;
     c->join_grace_ns = 60 * S;
-    c->byte_cap_seed = 5000000; /* three seeds serve 2,000 joiners in a few seconds */
+    c->seed_bandwidth_limit = 5000000; /* three seeds serve 2,000 joiners in a few seconds */
     c->join_retry_min_ns = 200 * MS;
     c->join_retry_max_ns = 10 * S;
     c->dead_retention_ns = 3600 * S;
@@ -61,11 +61,11 @@ static void load_lan(struct sl_config *c)
     c->max_pause_ns = 500 * MS;
     c->spread_ns = 300 * MS;
     c->gossip_interval_ns = 100 * MS;
-    c->byte_cap = 100000;
+    c->bandwidth_limit = 100000;
     c->message_bandwidth_limit = 200000;
-    c->byte_cap_joining = 250000;
+    c->join_bandwidth_limit = 250000;
     c->reconnect_interval_ns = 5 * S;
-    c->repair_patience_ns = 1 * S;
+    c->repair_delay_ns = 1 * S;
 }
 
 static void load_wan(struct sl_config *c)
@@ -78,11 +78,11 @@ static void load_wan(struct sl_config *c)
     c->max_pause_ns = 2 * S;
     c->spread_ns = 900 * MS;
     c->gossip_interval_ns = 200 * MS;
-    c->byte_cap = 50000;
+    c->bandwidth_limit = 50000;
     c->message_bandwidth_limit = 50000;
-    c->byte_cap_joining = 250000;
+    c->join_bandwidth_limit = 250000;
     c->reconnect_interval_ns = 10 * S;
-    c->repair_patience_ns = 3 * S;
+    c->repair_delay_ns = 3 * S;
 }
 
 static void load_fast(struct sl_config *c)
@@ -93,11 +93,11 @@ static void load_fast(struct sl_config *c)
     c->max_pause_ns = 50 * MS;
     c->spread_ns = 60 * MS;
     c->gossip_interval_ns = 10 * MS;
-    c->byte_cap = 1000000;
+    c->bandwidth_limit = 1000000;
     c->message_bandwidth_limit = 1000000;
-    c->byte_cap_joining = 1000000;
+    c->join_bandwidth_limit = 1000000;
     c->reconnect_interval_ns = 1 * S;
-    c->repair_patience_ns = 500 * MS;
+    c->repair_delay_ns = 500 * MS;
 }
 
 /* This profile is for links that are paid by the byte. A node that has nothing to say sends and
@@ -112,7 +112,7 @@ static void load_metered(struct sl_config *c)
 
 /* A profile's join_bandwidth_limit brings the view of this many members in about a second. */
 #define JOINED_MEMBERS    1024
-/* Caps stay below SL_BYTE_CAP_NONE, and so does the room for state. */
+/* Caps stay below SL_BANDWIDTH_UNLIMITED, and so does the room for state. */
 #define SCALED_BYTES_MAX  (1u << 30)
 #define TABLE_ENTRIES_MAX (1u << 20)
 
@@ -130,11 +130,11 @@ void sl_config_scale(struct sl_config *c)
 {
     scale(c, &c->max_rumours, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
     scale(c, &c->max_suspicions, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
-    scale(c, &c->max_keys, SL_MEMBERS_DEFAULT, SL_KEYS_MAX);
-    scale(c, &c->state_bytes, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
-    scale(c, &c->byte_cap, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
-    scale(c, &c->byte_cap_seed, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
-    scale(c, &c->byte_cap_joining, JOINED_MEMBERS, SCALED_BYTES_MAX);
+    scale(c, &c->kv_max_keys, SL_MEMBERS_DEFAULT, SL_KEYS_MAX);
+    scale(c, &c->kv_max_bytes, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    scale(c, &c->bandwidth_limit, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    scale(c, &c->seed_bandwidth_limit, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    scale(c, &c->join_bandwidth_limit, JOINED_MEMBERS, SCALED_BYTES_MAX);
 }
 
 void sl_config_derive(struct sl_config *c)
@@ -147,7 +147,7 @@ void sl_config_derive(struct sl_config *c)
      * permitted detection time allows. */
     c->suspicion_max_ns = 2 * c->suspicion_min_ns;
     /* A cut of five minutes is tolerated, after the suspicions from before it are decided. */
-    c->zone_patience_ns = 300 * S + c->suspicion_max_ns + c->spread_ns;
+    c->zone_timeout_ns = 300 * S + c->suspicion_max_ns + c->spread_ns;
 }
 
 int sl_profile_load(struct sl_config *c, const char *profile)
@@ -196,9 +196,9 @@ void sl_config_note_setup(struct sl_config *c)
 
 static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
 {
-    const uint64_t state_bytes = (uint64_t)c->max_keys * KEY_ROOM_BYTES;
-    const uint64_t member_state_bytes =
-        c->max_keys != 0 ? (uint64_t)c->max_member_keys * KEY_ROOM_BYTES : 0;
+    const uint64_t kv_max_bytes = (uint64_t)c->kv_max_keys * KEY_ROOM_BYTES;
+    const uint64_t kv_max_member_bytes =
+        c->kv_max_keys != 0 ? (uint64_t)c->kv_max_member_keys * KEY_ROOM_BYTES : 0;
     const struct sl_bound bounds[] = {
         {"max_members", c->max_members, 2, SL_MEMBERS_MAX, COUNT, NULL},
         {"table_load_percent", c->table_load_percent, 0, 95, COUNT, NULL},
@@ -207,12 +207,12 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"max_suspicions", c->max_suspicions, 4, TABLE_ENTRIES_MAX, COUNT, NULL},
         {"max_udp_payload", c->frame_bytes, SL_FRAME_BYTES_MIN, SL_FRAME_BYTES_MAX, COUNT, NULL},
         {"max_events", c->max_events, 0, SL_KEYS_MAX, COUNT, NULL},
-        {"max_policy_records", c->max_facts, 1, SL_FACTS_MAX, COUNT, NULL},
-        {"kv_max_keys", c->max_keys, 0, SL_KEYS_MAX, COUNT, NULL},
-        {"kv_max_member_keys", c->max_member_keys, 0, SL_KEYS_MAX, COUNT, NULL},
-        {"kv_max_bytes", c->state_bytes, state_bytes, UINT32_MAX, COUNT,
+        {"max_policy_records", c->max_policy_records, 1, SL_FACTS_MAX, COUNT, NULL},
+        {"kv_max_keys", c->kv_max_keys, 0, SL_KEYS_MAX, COUNT, NULL},
+        {"kv_max_member_keys", c->kv_max_member_keys, 0, SL_KEYS_MAX, COUNT, NULL},
+        {"kv_max_bytes", c->kv_max_bytes, kv_max_bytes, UINT32_MAX, COUNT,
          "at least 64 bytes for each of kv_max_keys; raise it, or lower kv_max_keys"},
-        {"kv_max_member_bytes", c->member_state_bytes, member_state_bytes, UINT32_MAX, COUNT,
+        {"kv_max_member_bytes", c->kv_max_member_bytes, kv_max_member_bytes, UINT32_MAX, COUNT,
          "at least 64 bytes for each of kv_max_member_keys; raise it, or lower kv_max_member_keys"},
         {"probe_tries", c->probe_tries, 1, SL_TRIES_MAX, COUNT, NULL},
         {"probe_helpers", c->probe_helpers, 0, SL_HELPERS_MAX, COUNT, NULL},
@@ -223,12 +223,12 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"gossip_near_percent", c->gossip_near_percent, 0, 90, COUNT, NULL},
         {"gossip_mode", c->gossip_mode, SL_GOSSIP_PUSH, SL_GOSSIP_PUSH_PULL, COUNT, NULL},
         {"transmit_multiplier", c->transmit_multiplier, 1, 64, COUNT, NULL},
-        {"bandwidth_limit", c->byte_cap, 4 * SL_FRAME_BYTES_MIN, SL_BYTE_CAP_NONE, COUNT, NULL},
-        {"join_bandwidth_limit", c->byte_cap_joining, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT,
+        {"bandwidth_limit", c->bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, SL_BANDWIDTH_UNLIMITED, COUNT, NULL},
+        {"join_bandwidth_limit", c->join_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT,
          NULL},
         {"message_bandwidth_limit", c->message_bandwidth_limit, SL_FRAME_BYTES_MIN,
-         SL_BYTE_CAP_NONE, COUNT, NULL},
-        {"byte_cap_seed", c->byte_cap_seed, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
+         SL_BANDWIDTH_UNLIMITED, COUNT, NULL},
+        {"seed_bandwidth_limit", c->seed_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
     };
     if (c->table_load_percent > 0 && c->table_load_percent < SL_LOAD_PERCENT_MIN) {
         snprintf(why, why_bytes, "table_load_percent is %" PRIu32 ", must be 0 or at least %d",
@@ -241,7 +241,7 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
 static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
 {
     const uint64_t day = 86400 * S;
-    const uint64_t longest_cut_ns = c->zone_patience_ns + c->suspicion_max_ns;
+    const uint64_t longest_cut_ns = c->zone_timeout_ns + c->suspicion_max_ns;
     static const char outlives[] = "at least zone_timeout and one suspicion, so that dead and "
                                    "left members are kept beyond the longest cut";
     const struct sl_bound bounds[] = {
@@ -254,7 +254,7 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
         {"suspicion_min", c->suspicion_min_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_max", c->suspicion_max_ns, c->suspicion_min_ns, day, TIME,
          "at least suspicion_min"},
-        {"zone_timeout", c->zone_patience_ns, 1 * S, day, TIME, NULL},
+        {"zone_timeout", c->zone_timeout_ns, 1 * S, day, TIME, NULL},
         {"gossip_interval", c->gossip_interval_ns, 1 * MS, day, TIME, NULL},
         {"gossip_idle_interval", c->gossip_idle_interval_ns, c->gossip_interval_ns, day, TIME,
          "at least gossip_interval"},
@@ -268,7 +268,7 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
         {"dead_retention", c->dead_retention_ns, longest_cut_ns, 365 * day, TIME, outlives},
         {"left_retention", c->left_retention_ns, longest_cut_ns, 365 * day, TIME, outlives},
         {"reconnect_interval", c->reconnect_interval_ns, 10 * MS, day, TIME, NULL},
-        {"repair_patience", c->repair_patience_ns, c->spread_ns, day, TIME, "at least spread"},
+        {"repair_delay", c->repair_delay_ns, c->spread_ns, day, TIME, "at least spread"},
     };
     return sl_bounds_check(bounds, SL_COUNT_OF(bounds), why, why_bytes);
 }

@@ -219,7 +219,7 @@ void sl_gossip_spread(struct sl_engine *e, uint32_t item, uint8_t record_type,
     }
     /* A leaving node cannot wait until others pull. */
     if (e->config.gossip_mode == SL_GOSSIP_PULL && e->phase < SL_PHASE_LEAVING)
-        sl_rumours_make_pull_only(rumours, item, e->now_ns + e->config.repair_patience_ns);
+        sl_rumours_make_pull_only(rumours, item, e->now_ns + e->config.repair_delay_ns);
     __atomic_store_n(&e->stats.rumors_queued, sl_rumours_count(rumours), __ATOMIC_RELAXED);
     sl_gossip_hasten(e);
 }
@@ -278,7 +278,7 @@ void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uin
 {
     struct sl_spread_state *s = e->spread;
     /* Answers carry the rumour until repair takes over. */
-    uint64_t pull_only_until_ns = e->now_ns + e->config.repair_patience_ns;
+    uint64_t pull_only_until_ns = e->now_ns + e->config.repair_delay_ns;
     for (uint32_t i = 0; i < payload->count; i++) {
         if (e->phase == SL_PHASE_LEAVING &&
             sl_rumour_item(&s->rumours, payload->entries[i]) == s->own_item)

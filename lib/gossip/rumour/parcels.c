@@ -6,7 +6,7 @@
 #include "lib/gossip/rumour/spread_state.h"
 #include "lib/wire/record_prefix.h"
 
-/* A word is sent for SENT_PATIENCES times repair_patience, and remembered for KNOWN_PATIENCES
+/* A word is sent for SENT_PATIENCES times repair_delay, and remembered for KNOWN_PATIENCES
  * times. By then, all nodes that got it later have stopped sending as well, so it never counts as
  * new again. */
 #define SENT_PATIENCES  4
@@ -73,7 +73,7 @@ void sl_parcels_put(struct sl_engine *e, const uint8_t *record, uint32_t length_
 /* Has its word been sent for long enough? */
 static bool is_over(const struct sl_engine *e, const struct sl_parcel *parcel)
 {
-    return e->now_ns - parcel->taken_ns >= SENT_PATIENCES * e->config.repair_patience_ns;
+    return e->now_ns - parcel->taken_ns >= SENT_PATIENCES * e->config.repair_delay_ns;
 }
 
 void sl_parcels_expire(struct sl_engine *e)
@@ -83,7 +83,7 @@ void sl_parcels_expire(struct sl_engine *e)
         if (p->ids[i] == 0 || !is_over(e, &p->all[i]))
             continue;
         sl_rumours_remove(&e->spread->rumours, sl_item(SL_ITEM_PARCEL, i));
-        if (e->now_ns - p->all[i].taken_ns < KNOWN_PATIENCES * e->config.repair_patience_ns)
+        if (e->now_ns - p->all[i].taken_ns < KNOWN_PATIENCES * e->config.repair_delay_ns)
             continue;
         p->ids[i] = 0;
         p->count--;
@@ -95,7 +95,7 @@ void sl_parcels_expire(struct sl_engine *e)
 uint32_t sl_parcels_budget(struct sl_engine *e)
 {
     struct sl_parcels *p = &e->spread->parcels;
-    uint64_t most = e->config.byte_cap / 4 / SL_PARCEL_SHARE;
+    uint64_t most = e->config.bandwidth_limit / 4 / SL_PARCEL_SHARE;
     uint64_t sent = sl_meter_sum(&p->meter, e->now_ns);
     return sent < most ? (uint32_t)(most - sent) / e->config.gossip_fanout + 1 : 0;
 }

@@ -49,7 +49,7 @@ void sl_sync_create(struct sl_engine *e, struct sl_arena *arena)
 static bool note_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t peer_id,
                           bool settled, uint64_t patience)
 {
-    bool lapsed = e->now_ns - m->seen_ns > 4 * e->config.repair_patience_ns;
+    bool lapsed = e->now_ns - m->seen_ns > 4 * e->config.repair_delay_ns;
     if (lapsed)
         m->futile = 0;
     if (m->peer_id == 0 || lapsed) {
@@ -80,7 +80,7 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
     uint32_t slot = sl_view_find(e->view, theirs->sender_id, NULL);
     bool settled = mine->unsettled == 0 && theirs->unsettled == 0;
     if (slot == SL_SLOT_NONE || !note_mismatch(e, &sync->mismatch, theirs->sender_id, settled,
-                                               e->config.repair_patience_ns))
+                                               e->config.repair_delay_ns))
         return;
     if (sl_engine_is_from_validated(e, input))
         sl_sync_start(e, &input->from, slot, false);

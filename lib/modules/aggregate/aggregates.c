@@ -538,7 +538,7 @@ static bool create(struct sl_engine *e, struct sl_arena *arena,
                    const struct sl_owned_shared *shared)
 {
     (void)shared;
-    if (e->config.max_keys == 0)
+    if (e->config.kv_max_keys == 0)
         return true;
     e->aggregates = sl_arena_take(arena, 1, sizeof(*e->aggregates));
     return e->aggregates != NULL;

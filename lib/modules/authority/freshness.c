@@ -34,7 +34,7 @@ static uint64_t missed_ns(const struct sl_engine *e, uint64_t now_ns)
 
 bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns)
 {
-    if (e->config.on_stale == SL_STALE_STOP)
+    if (e->config.on_stale == SL_STALE_DRAIN)
         return sl_freshness_age_ns(e, now_ns) > e->config.stale_ns;
     return e->config.on_stale == SL_STALE_GRACE && missed_ns(e, now_ns) > e->config.grace_ns;
 }

@@ -11,7 +11,7 @@
 /* Slots of facts. */
 static uint32_t slots(const struct sl_engine *e)
 {
-    return e->config.max_facts + sl_revocations_reserve(e->config.max_facts);
+    return e->config.max_policy_records + sl_revocations_reserve(e->config.max_policy_records);
 }
 
 bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena)

@@ -35,9 +35,9 @@ struct sl_revocations {
 };
 
 /* Room that is reserved for facts about members, when other facts have filled the store. */
-static inline uint32_t sl_revocations_reserve(uint32_t max_facts)
+static inline uint32_t sl_revocations_reserve(uint32_t max_policy_records)
 {
-    return max_facts / 4 + 4;
+    return max_policy_records / 4 + 4;
 }
 
 bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena);

@@ -221,7 +221,7 @@ static void fastprobe_choose(struct sl_engine *e)
     struct sl_fastprobe *fastprobe = e->fastprobe;
     const struct sl_fastprobe_config *c = fastprobe->config;
     uint64_t one_bytes = sl_fastprobe_cap_bytes(c, 1);
-    uint64_t room = e->config.byte_cap / one_bytes;
+    uint64_t room = e->config.bandwidth_limit / one_bytes;
     fastprobe->room = room < SL_FASTPROBE_MAX ? (uint32_t)room : SL_FASTPROBE_MAX;
     for (uint32_t i = 0; i < c->name_count; i++)
         fastprobe->listed[i] = sl_member_id(&e->cluster, c->names[i], strlen(c->names[i]));
@@ -268,7 +268,7 @@ static bool is_wanted(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_fastprobe_config *c = e->fastprobe->config;
     uint64_t id = sl_view_slot_id(e->view, slot);
-    return is_listed(e->fastprobe, id) || (c->own_zone != 0 && is_of_own_zone(e, slot)) ||
+    return is_listed(e->fastprobe, id) || (c->same_zone != 0 && is_of_own_zone(e, slot)) ||
            (c->tag[0] != '\0' && has_tag(e, id));
 }
 
@@ -500,9 +500,9 @@ static int check(const struct sl_config *c, char *why, size_t why_bytes)
         return error;
     uint32_t count = fastprobe->name_count > 0 ? fastprobe->name_count : 1;
     uint64_t least = sl_fastprobe_cap_bytes(fastprobe, count);
-    bool is_joining = c->byte_cap >= least;
-    uint32_t cap = is_joining ? c->byte_cap_joining : c->byte_cap;
-    if (cap >= least || c->byte_cap == SL_BYTE_CAP_NONE)
+    bool is_joining = c->bandwidth_limit >= least;
+    uint32_t cap = is_joining ? c->join_bandwidth_limit : c->bandwidth_limit;
+    if (cap >= least || c->bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
         return 0;
     char interval[32], share[64];
     sl_bound_write(interval, sizeof(interval), fastprobe->interval_ns, SL_BOUND_TIME);

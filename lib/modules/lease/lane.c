@@ -7,7 +7,7 @@
 enum sl_verdict sl_pass_take_lease(struct sl_pass *pass)
 {
     const uint8_t *record = pass->io->bytes + pass->records_at;
-    const uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
+    const uint64_t cap = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED);
     if (sl_pass_sender(pass)->standing == SL_STANDING_UNVALIDATED)
         return sl_pass_drop(pass, SL_DROP_LEASE_REJECTED);
     if (sl_share_take(&pass->lane->shares, sl_share_id(&pass->frame->header), pass->now_ns,

@@ -45,7 +45,7 @@ struct sl_fast {
     uint32_t frame_bytes;
     uint32_t pmtu_bytes_least; /* longest frame to be sent to any zone; at most max_udp_payload;
                                   load relaxed */
-    uint64_t byte_cap;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
+    uint64_t bandwidth_limit;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
     uint64_t word_most; /* greatest word that is accepted now; load relaxed */
     uint32_t piggyback_bytes_per_second; /* rumours that all lanes' answers may carry */
     uint32_t message_bandwidth_limit;    /* bytes per second, or 0 if there is no limit */

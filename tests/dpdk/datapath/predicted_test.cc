@@ -253,7 +253,7 @@ class Predicted : public FastTest
     {
         bool is_small = draw(20) == 0;
         now += is_small ? 2 * SECOND : 0;
-        fast.byte_cap = is_small ? (uint32_t)draw(8000) : one_of({100000000u, 20000000u});
+        fast.bandwidth_limit = is_small ? (uint32_t)draw(8000) : one_of({100000000u, 20000000u});
         fast.piggyback_bytes_per_second = one_of({100000u, 200u});
     }
 
@@ -336,7 +336,7 @@ class Predicted : public FastTest
                 wrap(draw_ping(MANY + peer), v4(100 + peer), &packet);
             }
             now += SECOND / 2 + draw(SECOND);
-            fast.byte_cap = draw(2) == 0 ? (uint32_t)draw(30000) : 100000000;
+            fast.bandwidth_limit = draw(2) == 0 ? (uint32_t)draw(30000) : 100000000;
             fast.piggyback_bytes_per_second = draw(2) == 0 ? (uint32_t)draw(3000) : 100000;
             publish_some();
             predicted += compare_burst(burst);

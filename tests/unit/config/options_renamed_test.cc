@@ -65,8 +65,8 @@ TEST_F(Options, RatesAndMemoryHaveUnits)
         load(kLeast, {"--bandwidth_limit=1MB/s", "--join_bandwidth_limit=2MiB/s", "--memory=8GiB"}),
         0)
         << why();
-    EXPECT_EQ(o_->config.byte_cap, 1000000u);
-    EXPECT_EQ(o_->config.byte_cap_joining, 2u << 20);
+    EXPECT_EQ(o_->config.bandwidth_limit, 1000000u);
+    EXPECT_EQ(o_->config.join_bandwidth_limit, 2u << 20);
     EXPECT_EQ(o_->memory_mb, 8192u);
     for (const char *flag : {"--max_udp_payload=1KB/s", "--bandwidth_limit=1Mb/s", "--memory=256"})
         EXPECT_EQ(load(kLeast, {flag}), -EINVAL) << flag;

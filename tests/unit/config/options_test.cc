@@ -120,7 +120,7 @@ TEST_F(Options, AProfileGivenLastStillComesFirst)
     EXPECT_EQ(o_->config.suspicion_min_ns, 260000000u); // derived from the new pause
     ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nzone_timeout = 20s\nmax_pause = 200ms\n"), 0)
         << why();
-    EXPECT_EQ(o_->config.zone_patience_ns, 20000000000u);
+    EXPECT_EQ(o_->config.zone_timeout_ns, 20000000000u);
 }
 
 TEST_F(Options, FlagsWinOverTheFileInEveryForm)
@@ -157,7 +157,7 @@ TEST_F(Options, ListsAndUnits)
     ASSERT_EQ(o_->cpu_count, 4u);
     EXPECT_EQ(o_->cpus[0], 9);
     EXPECT_EQ(o_->cpus[3], 4);
-    EXPECT_EQ(o_->config.byte_cap, 200000u);
+    EXPECT_EQ(o_->config.bandwidth_limit, 200000u);
     EXPECT_EQ(o_->config.frame_bytes, 1024u);
     EXPECT_EQ(o_->config.dead_retention_ns, 600000000000u);
     EXPECT_EQ(o_->config.max_pause_ns, 300000000u);
@@ -398,10 +398,10 @@ TEST_F(Options, TablesCapsAndMemoryFollowMaxMembersUnlessTheyAreSet)
         load("[cluster]\nname = a\n[protocol]\njoin_bandwidth_limit = 1MB\nmax_members = 163840\n"),
         0)
         << why();
-    EXPECT_EQ(o_->config.byte_cap, 1000000u);
-    EXPECT_EQ(o_->config.max_keys, 2 * 163840u);
+    EXPECT_EQ(o_->config.bandwidth_limit, 1000000u);
+    EXPECT_EQ(o_->config.kv_max_keys, 2 * 163840u);
     EXPECT_EQ(o_->config.max_rumours, 40960u);
-    EXPECT_EQ(o_->config.byte_cap_joining, 1000000u);
+    EXPECT_EQ(o_->config.join_bandwidth_limit, 1000000u);
     EXPECT_GT(o_->memory_mb, 256u);
 }
 

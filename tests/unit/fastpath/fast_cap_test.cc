@@ -11,7 +11,7 @@ using namespace fast_test;
 
 TEST_F(FastTest, SyncRequestsAreRefusedPastHalfTheCapAndServedASecondLater)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     uint32_t answered = 0, bytes = 0;
     for (int i = 0; i < 100; i++) {
         Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0) + pad(40);
@@ -28,7 +28,7 @@ TEST_F(FastTest, SyncRequestsAreRefusedPastHalfTheCapAndServedASecondLater)
 
 TEST_F(FastTest, StrangersSyncRequestsAreRefusedBeforeThoseOfMembers)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 5500);
     for (uint64_t sender : {A, STRANGER}) {
         Bytes request = sync(SL_FRAME_SYNC_REQUEST, sender, 0, UINT64_MAX, 0) + pad(500);
@@ -38,7 +38,7 @@ TEST_F(FastTest, StrangersSyncRequestsAreRefusedBeforeThoseOfMembers)
 
 TEST_F(FastTest, SoftStateDoesNotKeepSyncRequestsFromBeingAnswered)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 13000);
     for (uint32_t soft_sixteenths : {0, 7}) {
         fast.soft_sixteenths = soft_sixteenths;
@@ -51,7 +51,7 @@ TEST_F(FastTest, SoftStateDoesNotKeepSyncRequestsFromBeingAnswered)
 
 TEST_F(FastTest, WhoIsNearItsCapHelpsNobodyButAnswers)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 11500);
     EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, B, A)), SL_VERDICT_RELAY);
     sl_meter_add(&lane.meter, now, 700);
@@ -63,7 +63,7 @@ TEST_F(FastTest, WhoIsNearItsCapHelpsNobodyButAnswers)
 /* One member must not use up what all share. */
 TEST_F(FastTest, AMemberThatSendsFarMoreThanItsShareIsRefusedUntilTheNextSecond)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     uint32_t taken = 0;
     for (int i = 0; i < 100; i++)
         taken += run(gossip() + pad(500)) == SL_VERDICT_DONE;
@@ -81,7 +81,7 @@ TEST_F(FastTest, AMemberThatSendsFarMoreThanItsShareIsRefusedUntilTheNextSecond)
 /* Whoever claims to be the member does not have its address. */
 TEST_F(FastTest, StrangersUseUpNoMembersShare)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     from = v4(50);
     for (int i = 0; i < 100; i++)
         run(gossip() + pad(500));
@@ -95,7 +95,7 @@ TEST_F(FastTest, LanesShareTheCapEvenly)
     uint32_t answered[2] = {};
     for (uint8_t lanes : {1, 4}) {
         sl_lane_init(&lane, 3, lanes, &counters);
-        fast.byte_cap = 100000;
+        fast.bandwidth_limit = 100000;
         for (int i = 0; i < 200; i++)
             answered[lanes == 4] +=
                 run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)) == SL_VERDICT_ANSWER;
@@ -106,7 +106,7 @@ TEST_F(FastTest, LanesShareTheCapEvenly)
 
 TEST_F(FastTest, PastHalfTheCapPingsAreAnsweredWithoutRumours)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     for (int i = 0; sl_meter_sum(&lane.meter, now) < 11000; i++) {
         publish({accuse(B, word(2, SL_SUSPECT), A)});
         Bytes f = ping();
@@ -172,9 +172,9 @@ TEST_F(FastTest, PingsThatWaitedDuringALongPauseAreLeftToTheStages)
 TEST_F(FastTest, UnderLoadAHelperInAnotherZoneIsAnsweredAfterTwoInOneZone)
 {
     const Bytes relayed = probe(SL_FRAME_PING, B, SELF, A);
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 5000);
-    sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.byte_cap / 32);
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.bandwidth_limit / 32);
     from = v4(2);
     EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
     EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
@@ -186,11 +186,11 @@ TEST_F(FastTest, UnderLoadAHelperInAnotherZoneIsAnsweredAfterTwoInOneZone)
 TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarterOfTheCapOn)
 {
     Bytes direct = probe(SL_FRAME_PING, A, SELF, A), relayed = probe(SL_FRAME_PING, B, SELF, A);
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     for (int i = 0; i < 3; i++)
         EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "there is room";
     sl_meter_add(&lane.meter, now, 5000);
-    sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.byte_cap / 32);
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.bandwidth_limit / 32);
     EXPECT_EQ(run(direct), SL_VERDICT_ANSWER);
     EXPECT_EQ(run(direct), SL_VERDICT_DONE);
     from = v4(2);
@@ -208,7 +208,7 @@ TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarte
 /* Under loss two answers are too few, and the probe would fail. */
 TEST_F(FastTest, ALoadOfOtherFramesLeavesEachHelperItsAnswer)
 {
-    fast.byte_cap = 50000;
+    fast.bandwidth_limit = 50000;
     sl_meter_add(&lane.meter, now, 20000);
     from = v4(2);
     for (int i = 0; i < 10; i++)
@@ -218,7 +218,7 @@ TEST_F(FastTest, ALoadOfOtherFramesLeavesEachHelperItsAnswer)
 /* Others would take a silent node for dead. */
 TEST_F(FastTest, WhatComesInLeavesAcksTheirBytes)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 40000);
     Bytes question = ping();
     uint32_t answered = 0;
@@ -234,7 +234,7 @@ TEST_F(FastTest, OnceAcksUsedUpTheirBytesEachMemberGetsOneInASecondAndWhoHoldsTh
 {
     Bytes of_a = ping(A), of_b = probe(SL_FRAME_PING, A, SELF, B);
     Bytes reconnect = probe(SL_FRAME_PING, B, SELF, B, word(9, SL_DEAD));
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 12000);
     from = v4(2);
     EXPECT_EQ(run(reconnect), SL_VERDICT_ANSWER) << "there is room";

@@ -69,7 +69,7 @@ struct FastTest : ::testing::Test {
         fast.unreachable_end = 8;
         fast.pmtu_bytes = pmtu_bytes;
         fast.zone_of_slot = zones.data();
-        fast.byte_cap = 100000000;
+        fast.bandwidth_limit = 100000000;
         fast.word_most = UINT64_MAX;
         fast.piggyback_bytes_per_second = 100000;
         sl_lane_init(&lane, 3, 1, &counters);

@@ -148,7 +148,7 @@ TEST_F(PairFast, AMemberWhoseGossipIsRefusedAsRepeatedGetsAnOldCounter)
  * or as the member B. */
 TEST_F(PairFast, AFloodOfPingsLeavesOtherMembersTheirAnswers)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     for (bool is_member : {false, true}) {
         now += 2 * SECOND;
         sl_meter_advance(&lane.meter, now); /* the lane has not stood still meanwhile */

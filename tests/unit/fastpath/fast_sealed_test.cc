@@ -135,12 +135,12 @@ TEST_F(SealedFast, AnswersToReplaysStayInsideASmallByteCap)
 {
     const Bytes frame = sealed_by(peer, ping());
     ASSERT_EQ(run(frame), SL_VERDICT_ANSWER);
-    fast.byte_cap = 8000;
+    fast.bandwidth_limit = 8000;
     uint32_t bytes = 0;
     for (uint32_t i = 0; i < 1000; i++, now += SECOND / 1000)
         bytes += run(frame) == SL_VERDICT_ANSWER ? io.length_bytes : 0;
     EXPECT_GT(bytes, 0u);
-    EXPECT_LE(bytes, fast.byte_cap / 8);
+    EXPECT_LE(bytes, fast.bandwidth_limit / 8);
 }
 
 TEST_F(SealedFast, ANodeWithoutKeysRefusesSealedFrames)
@@ -232,7 +232,7 @@ TEST_F(SealedFast, OpensFewFramesOfOldLivesAtOnce)
 
 TEST_F(SealedFast, RefusesWhatAMemberSendsBeyondItsShareWithoutOpeningIt)
 {
-    fast.byte_cap = 20000;
+    fast.bandwidth_limit = 20000;
     for (int i = 0; i < 100; i++)
         run(sealed_by(peer, gossip() + pad(500)));
     ASSERT_GT(counters.drops[SL_DROP_SENDER_RATE_LIMIT], 50u);

@@ -16,7 +16,7 @@ class Strangers : public FastTest
     void SetUp() override
     {
         FastTest::SetUp();
-        fast.byte_cap = CAP;
+        fast.bandwidth_limit = CAP;
     }
 
     uint64_t charged()

@@ -73,7 +73,7 @@ TEST_F(MovedLiar, ValidatesNoNewAddressByAnEarlierPingToAFastNeighbour)
     strcpy(fastprobe.names[fastprobe.name_count++], "n3");
     cluster.configure = [&](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe : nullptr;
-        c.byte_cap = c.byte_cap_joining = 50000000;
+        c.bandwidth_limit = c.join_bandwidth_limit = 50000000;
     };
     form(cluster, 4);
     cluster.run(10 * kS);

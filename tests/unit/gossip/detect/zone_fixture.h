@@ -33,7 +33,7 @@ class ZoneRule : public ::testing::Test
         const int number = c.v4.ip[15];
         c.zone[0] = named ? zone_at(number) : '\0';
         c.zone[1] = '\0';
-        c.zone_patience_ns = patience_ns;
+        c.zone_timeout_ns = patience_ns;
         c.max_members += 8 * unused_zones;
         if (number == helpless)
             c.probe_helpers = 0;

@@ -378,7 +378,7 @@ TEST(Engine, DeadMembersAreForgottenAfterTheRetention)
     Cluster cluster("fast");
     cluster.configure = [](sl_config &c) {
         c.dead_retention_ns = 20 * kS;
-        c.zone_patience_ns = 10 * kS;
+        c.zone_timeout_ns = 10 * kS;
     };
     form(cluster, 4);
     cluster.kill(4);
@@ -411,7 +411,7 @@ TEST(Engine, AMillionMembersWithShortNamesReserve176BytesEach)
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
     config.max_members = 1000000;
     config.member_record_bytes = 40;         /* they do not touch the rest of the default room */
-    config.max_keys = config.max_events = 0; /* state has room of its own */
+    config.kv_max_keys = config.max_events = 0; /* state has room of its own */
     double bytes = (double)sl_engine_arena_bytes(&config, nullptr) / config.max_members;
     EXPECT_LE(bytes, 176.0);
     RecordProperty("bytes_per_member", std::to_string(bytes));
@@ -495,7 +495,7 @@ TEST(Engine, TheGreatestMaxKeysLeadsToTablesThatCanBeMade)
 {
     sl_config config;
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
-    config.max_keys = config.max_events = SL_KEYS_MAX;
+    config.kv_max_keys = config.max_events = SL_KEYS_MAX;
     EXPECT_GT(sl_engine_arena_bytes(&config, nullptr), 16ull * SL_KEYS_MAX);
 }
 

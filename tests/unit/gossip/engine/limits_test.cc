@@ -71,7 +71,7 @@ Outcome offer_knob(uint64_t value, uint32_t sl_config::*knob, uint64_t bound)
     strcpy(c.cluster_name, "test");
     strcpy(c.name, "n1");
     c.v4 = Cluster::address_of(1);
-    c.state_bytes = UINT32_MAX; // for as many keys as there may be
+    c.kv_max_bytes = UINT32_MAX; // for as many keys as there may be
     c.*knob = (uint32_t)value;
     bool good = sl_config_check(&c, why, sizeof(why)) == 0;
     EXPECT_EQ(good, *why == '\0') << why;
@@ -89,7 +89,7 @@ struct Node : Cluster {
     {
         Cluster::configure = [](sl_config &c) {
             c.probe_period_ns = 3600 * kS;
-            c.byte_cap = c.byte_cap_joining = c.byte_cap_seed = 1u << 30;
+            c.bandwidth_limit = c.join_bandwidth_limit = c.seed_bandwidth_limit = 1u << 30;
         };
         node = &start(1, {1});
         sender = std::make_unique<Puppet>(*this, 200, "sender");
@@ -336,9 +336,9 @@ const Bound bounds[] = {
      [](uint64_t n) { return offer_knob(n, &sl_config::table_load_percent, SL_LOAD_PERCENT_MIN); },
      true},
     {"SL_KEYS_MAX", SL_KEYS_MAX,
-     [](uint64_t n) { return offer_knob(n, &sl_config::max_keys, SL_KEYS_MAX); }},
+     [](uint64_t n) { return offer_knob(n, &sl_config::kv_max_keys, SL_KEYS_MAX); }},
     {"SL_FACTS_MAX", SL_FACTS_MAX,
-     [](uint64_t n) { return offer_knob(n, &sl_config::max_facts, SL_FACTS_MAX); }},
+     [](uint64_t n) { return offer_knob(n, &sl_config::max_policy_records, SL_FACTS_MAX); }},
     {"SL_KEY_BYTES_MAX", SL_KEY_BYTES_MAX,
      [](uint64_t n) { return offer_write(n, 1, 0, n, SL_KEY_BYTES_MAX); }},
     {"SL_VALUE_BYTES_MAX", SL_VALUE_BYTES_MAX,

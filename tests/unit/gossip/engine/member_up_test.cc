@@ -98,7 +98,7 @@ TEST_F(MemberUpByChecks, MembersAndJoinersSeeWhichChecksFail)
 
 TEST_F(MemberUpByChecks, ClaimAloneDistinguishesFailureFromDrain)
 {
-    cluster.configure = [](sl_config &config) { config.max_keys = 0; };
+    cluster.configure = [](sl_config &config) { config.kv_max_keys = 0; };
     cluster.start(4, {1});
     fail("web");
     cluster.run(5 * kS);

@@ -201,7 +201,7 @@ TEST_F(MemberlistState, ResetNodesForgetsTheDeadOnlyAfterTheirTime)
 {
     cluster.configure = [](sl_config &c) {
         c.dead_retention_ns = 20 * kS;
-        c.zone_patience_ns = 10 * kS;
+        c.zone_timeout_ns = 10 * kS;
         c.left_retention_ns = 20 * kS;
     };
     cluster.start(2, {2});

@@ -34,7 +34,7 @@ class Maintenance : public ::testing::Test
         snprintf(config_.name, sizeof(config_.name), "self");
         config_.v4 = address();
         config_.max_members = kMembers + 1;
-        config_.zone_patience_ns = 1 * kS;
+        config_.zone_timeout_ns = 1 * kS;
         config_.dead_retention_ns = config_.left_retention_ns = 10 * kS;
         config_.member_record_bytes = 128;
         memory_ = std::make_unique<ArenaMemory>(sl_engine_arena_bytes(&config_, nullptr));

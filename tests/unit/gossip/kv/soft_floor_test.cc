@@ -94,7 +94,7 @@ TEST_F(Floors, ASmallerFloorEndsThePartsOfALargerOne)
 
 TEST_F(Floors, ItsPartsTakeNoneOfTheKeysThatAMemberMayHave)
 {
-    cluster.configure = [](sl_config &c) { c.max_member_keys = 100; };
+    cluster.configure = [](sl_config &c) { c.kv_max_member_keys = 100; };
     for (int i = 1; i <= 3; i++)
         cluster.kill(i);
     cluster.run(2 * kS);
@@ -133,7 +133,7 @@ TEST_F(Floors, AKeyForWhichItsPartHasNoRoomStays)
 
 TEST_F(Floors, PartsOfAnOwnerWithoutKeysGetNoRoomInAFullStore)
 {
-    cluster.configure = [](sl_config &c) { c.max_keys = c.max_member_keys = 400; };
+    cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 400; };
     for (int i = 1; i <= 3; i++)
         cluster.kill(i);
     cluster.run(2 * kS);

@@ -188,7 +188,7 @@ TEST_F(Pending, ADeletedTagIsNotWaitedForAfterAFloorHasEndedIt)
 
 TEST_F(Pending, AFullStoreHasRoomForTheTagsOfANewMember)
 {
-    cluster.configure = [](sl_config &c) { c.max_keys = c.max_member_keys = 100; };
+    cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 100; };
     for (int i = 1; i <= 3; i++)
         cluster.kill(i);
     cluster.run(2 * kS);

@@ -101,8 +101,8 @@ TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
     fill(2);
     set(1, "load", "1");
     cluster.run(kS);
-    owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.byte_cap;
-    owned(1)->pace.turn_bytes = cluster.node(1).config.byte_cap;
+    owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
+    owned(1)->pace.turn_bytes = cluster.node(1).config.bandwidth_limit;
     set(1, "load", "2");
     cluster.run(200 * kMs);
     sl_rumours *rumours = &owned(1)->rumours;
@@ -122,7 +122,7 @@ TEST_F(SoftRate, AnOwnerThatWritesLittleDoesNotWaitForTheBacklogOfOthers)
     form_validated(3);
     fill(2);
     for (const char *value : {"1", "2", "3"}) {
-        owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.byte_cap;
+        owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
         set(1, "load", value);
         cluster.run(300 * kMs);
         EXPECT_TRUE(all_read(1, "load", value));
@@ -135,7 +135,7 @@ TEST_F(SoftRate, NoGapIsMuchLongerThanTheWholeStoreTakes)
     form_validated(3);
     fill(2);
     sl_engine *e = cluster.node(1).engine;
-    owned(1)->pace.backlog_bytes = 100 * e->config.byte_cap;
+    owned(1)->pace.backlog_bytes = 100 * e->config.bandwidth_limit;
     set(1, "load", "1");
     cluster.run(100 * kMs);
     const double takes_ns = 1.25 * 100 * 1350 * 1e9 / sl_budget_soft_carried(e);
@@ -151,7 +151,7 @@ TEST_F(SoftRate, TheEstimateCountsHalfOfTheGap)
     auto estimate_beside = [&](uint64_t delay_us) {
         owned(1)->delays = {};
         sl_delays_note(&owned(1)->delays, cluster.now(), delay_us);
-        owned(1)->pace.backlog_bytes = 100 * cluster.node(1).config.byte_cap;
+        owned(1)->pace.backlog_bytes = 100 * cluster.node(1).config.bandwidth_limit;
         set(1, "load", "1");
         cluster.run(100 * kMs);
         return cluster.node(1).stats().state_propagation_ns;
@@ -169,7 +169,7 @@ TEST_F(SoftRate, TheLongestGapHasRoomForAnItemOfEachMember)
     auto gap_with = [&](uint32_t item_count) {
         sl_pace pace = {};
         pace.drained_ns = e->now_ns;
-        pace.backlog_bytes = 100 * e->config.byte_cap;
+        pace.backlog_bytes = 100 * e->config.bandwidth_limit;
         sl_pace_drain(e, &pace, item_count, item_count * 1000);
         return pace.gap_ns;
     };
@@ -181,7 +181,7 @@ TEST_F(SoftRate, AYoungNodeExpectsTheCapToCarryAsMuchAsTheOthersDo)
 {
     form_validated(3);
     sl_engine *e = cluster.node(1).engine;
-    ASSERT_GT(sl_budget_cap(e), e->config.byte_cap);
+    ASSERT_GT(sl_budget_cap(e), e->config.bandwidth_limit);
     const double while_young = sl_budget_soft_carried(e);
     cluster.run(e->config.join_grace_ns);
     EXPECT_NEAR(sl_budget_soft_carried(e), while_young, while_young / 20);
@@ -233,7 +233,7 @@ TEST(Delays, TheEstimateLeavesOutTheSlowestHundredthAndFollowsTheLatest)
 TEST_F(SoftRate, BacklogWithoutLimitDrainsInBoundedStepsWithinOneInterval)
 {
     cluster.configure = [](sl_config &c) {
-        c.byte_cap = SL_BYTE_CAP_NONE;
+        c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
         c.max_rumours = 4096;
     };
     form_validated(2);
@@ -251,7 +251,7 @@ TEST_F(SoftRate, BacklogWithoutLimitDrainsInBoundedStepsWithinOneInterval)
 
 TEST_F(SoftRate, LargeItemsAreFetchedInOneRoundTripUnderHighLimit)
 {
-    cluster.configure = [](sl_config &c) { c.byte_cap = SL_BYTE_CAP_NONE; };
+    cluster.configure = [](sl_config &c) { c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED; };
     form_validated(2);
     fill(1);
     sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 0, {}};

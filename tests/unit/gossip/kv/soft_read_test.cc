@@ -84,7 +84,7 @@ TEST_F(SoftRead, AKeyIsReadByItsId)
 TEST_F(SoftRead, WhatAnOwnerHasTooMuchOfIsCountedAsItsOwn)
 {
     int started = 0;
-    cluster.configure = [&](sl_config &c) { c.max_member_keys = ++started == 1 ? 4 : 100; };
+    cluster.configure = [&](sl_config &c) { c.kv_max_member_keys = ++started == 1 ? 4 : 100; };
     form(cluster, 3);
     for (int i = 0; i < 20; i++)
         set(2, std::to_string(i), "x");

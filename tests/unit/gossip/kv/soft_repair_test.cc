@@ -45,7 +45,7 @@ TEST_F(SoftRepair, AllValuesArriveWhereOnlyShortFramesPass)
 TEST_F(SoftRepair, AfterALongCutAllIsRepairedForLittleMoreThanItsBytes)
 {
     const int kKeys = 60; // of each member
-    cluster.configure = [](sl_config &c) { c.byte_cap_seed = c.byte_cap; };
+    cluster.configure = [](sl_config &c) { c.seed_bandwidth_limit = c.bandwidth_limit; };
     form(cluster, 12);
     cut(7, 12);
     for (int i = 0; i < kKeys; i++) {

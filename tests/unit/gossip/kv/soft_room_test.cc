@@ -11,11 +11,11 @@ namespace
 class SoftRoom : public SoftCluster
 {
   protected:
-    void start(int members, uint32_t max_keys, uint32_t max_member_keys)
+    void start(int members, uint32_t kv_max_keys, uint32_t kv_max_member_keys)
     {
         cluster.configure = [=](sl_config &c) {
-            c.max_keys = max_keys;
-            c.max_member_keys = max_member_keys;
+            c.kv_max_keys = kv_max_keys;
+            c.kv_max_member_keys = kv_max_member_keys;
         };
         form(cluster, members);
     }

@@ -20,7 +20,7 @@ TEST_F(SoftRate, AWantIsRepeatedUntilTheItemComes)
 
 TEST_F(SoftRate, ANodeWithoutACapAsksToo)
 {
-    cluster.configure = [](sl_config &c) { c.byte_cap = SL_BYTE_CAP_NONE; };
+    cluster.configure = [](sl_config &c) { c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED; };
     form_validated(2);
     int wants = 0;
     cluster.tap = [&](const ClusterPacket &p) { wants += begins_with(p, SL_RECORD_WANT_ITEMS); };
@@ -111,11 +111,11 @@ TEST_F(SoftRate, AnswersThatAreOnTheirWayLeaveLessRoomForWants)
             asked += haves.count;
     };
     sl_engine *e = cluster.node(2).engine;
-    e->config.byte_cap_joining = e->config.byte_cap;
+    e->config.join_bandwidth_limit = e->config.bandwidth_limit;
     for (uint32_t first = 1; first < 512; first += SL_HAVES_MAX)
         name_invented(1, 2, first);
     EXPECT_GE(asked, SL_HAVES_MAX);
-    EXPECT_LT(asked * kValueBytes, e->config.byte_cap);
+    EXPECT_LT(asked * kValueBytes, e->config.bandwidth_limit);
 }
 
 TEST_F(SoftRate, AnAnswerIsAwaitedAcrossRoundsUntilItComesOrIsOverdue)
@@ -141,7 +141,7 @@ TEST_F(SoftRate, AMemberThatKeepsNamingInventedItemsDelaysOthersByTwoRoundsAtMos
     form_validated(3);
     fill(1);
     sl_engine *e = cluster.node(2).engine;
-    e->config.byte_cap_joining = e->config.byte_cap;
+    e->config.join_bandwidth_limit = e->config.bandwidth_limit;
     uint32_t first = 1;
     const auto lie_for = [&](int ms) {
         for (int i = 0; i < ms; i += 20, first += SL_HAVES_MAX) {

@@ -125,9 +125,9 @@ TEST_F(Tags, ThatAreMalformedChangeNothing)
 TEST_F(Tags, ThatFindNoRoomChangeNothing)
 {
     cluster.configure = [](sl_config &c) {
-        c.max_member_keys = 3;
-        c.max_keys = 4;
-        c.member_state_bytes = 192;
+        c.kv_max_member_keys = 3;
+        c.kv_max_keys = 4;
+        c.kv_max_member_bytes = 192;
     };
     cluster.start(1, {});
     ASSERT_EQ(replace(1, "a=1\nb=2"), 0);
@@ -141,7 +141,7 @@ TEST_F(Tags, ThatFindNoRoomChangeNothing)
 
 TEST_F(Tags, AreRefusedByANodeWithoutSoftStateAndByOneThatLeaves)
 {
-    cluster.configure = [](sl_config &c) { c.max_keys = 0; };
+    cluster.configure = [](sl_config &c) { c.kv_max_keys = 0; };
     cluster.start(1, {});
     EXPECT_EQ(replace(1, "a=1"), -EOPNOTSUPP);
     EXPECT_EQ(read(1, 1), "");

@@ -85,7 +85,7 @@ TEST_F(Generation, RisesWhenAFastNeighbourFallsSilent)
     strcpy(fastprobe.names[fastprobe.name_count++], "n2");
     cluster.configure = [&](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe : nullptr;
-        c.byte_cap = c.byte_cap_joining = 50000000;
+        c.bandwidth_limit = c.join_bandwidth_limit = 50000000;
     };
     form(cluster, 5);
     cluster.run(1 * kS);
@@ -132,7 +132,7 @@ TEST_F(Generation, RisesWhenAZoneIsOutOfReach)
 {
     cluster.configure = [](sl_config &c) {
         strcpy(c.zone, c.v4.ip[15] <= 3 ? "near" : "far");
-        c.zone_patience_ns = 300 * kS;
+        c.zone_timeout_ns = 300 * kS;
     };
     form(cluster, 3 + 2 * SL_ZONE_RULE_MEMBERS_MIN);
     cluster.reachable = [](int from, int to) { return (from <= 3) == (to <= 3); };

@@ -17,22 +17,22 @@ TEST_F(Speaker, RumoursTakeAQuarterOfTheCapHoweverManyThereAre)
         run(kS);
     }
     uint64_t said = most_in_a_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; });
-    EXPECT_LE(said, config.byte_cap / 4);
-    EXPECT_GT(said, config.byte_cap / 5) << "and use it";
+    EXPECT_LE(said, config.bandwidth_limit / 4);
+    EXPECT_GT(said, config.bandwidth_limit / 5) << "and use it";
     uint64_t all = most_in_a_second([](const Sent &s) { return s.type <= SL_FRAME_GOSSIP; });
-    EXPECT_LE(all, config.byte_cap / 4 + 100 * 96) << "PINGs carry rumours out of the same budget";
+    EXPECT_LE(all, config.bandwidth_limit / 4 + 100 * 96) << "PINGs carry rumours out of the same budget";
 }
 
 TEST_F(Speaker, WithoutACapNoTrafficHoldsRumoursBack)
 {
-    config.byte_cap = SL_BYTE_CAP_NONE;
+    config.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
     start();
     const uint64_t line_rate_bytes = 100000000000;
     sl_engine_note_traffic(e, now, line_rate_bytes, 0);
     hear_updates(1, 500);
     run(900 * kMs);
     EXPECT_GT(most_in_a_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }), 10000u);
-    EXPECT_GT(sl_engine_fast(e)->byte_cap / 4, line_rate_bytes) << "workers keep to the fast path";
+    EXPECT_GT(sl_engine_fast(e)->bandwidth_limit / 4, line_rate_bytes) << "workers keep to the fast path";
 }
 
 TEST_F(Speaker, AStormIsToldInEveryRound)
@@ -54,7 +54,7 @@ TEST_F(Speaker, AStormIsToldInEveryRound)
 TEST_F(Speaker, WhoIsSentHalfItsCapTellsNoRumours)
 {
     start();
-    sl_engine_note_traffic(e, now, config.byte_cap / 2, 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit / 2, 0);
     hear_updates(1, 500);
     run(900 * kMs);
     size_t probes = 0;
@@ -75,7 +75,7 @@ TEST_F(Speaker, WhoIsSentHalfItsCapTellsNoRumours)
 TEST_F(Speaker, ARefutationIsSentWhateverComesIn)
 {
     start();
-    sl_engine_note_traffic(e, now, 2 * config.byte_cap, 0);
+    sl_engine_note_traffic(e, now, 2 * config.bandwidth_limit, 0);
     hear({suspect(sl_engine_self_id(e), e->self_word)});
     run(900 * kMs);
     size_t told = 0;
@@ -83,13 +83,13 @@ TEST_F(Speaker, ARefutationIsSentWhateverComesIn)
         told += s.type == SL_FRAME_GOSSIP && !s.records.empty();
     EXPECT_GT(told, 0u);
     EXPECT_LE(most_in_a_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }),
-              config.byte_cap / 8);
+              config.bandwidth_limit / 8);
 }
 
 TEST_F(Speaker, WhatStrangersAreServedDelaysRepairButNoFloodOfThemStopsIt)
 {
     start();
-    const uint32_t cap = config.byte_cap;
+    const uint32_t cap = config.bandwidth_limit;
     sl_engine_note_traffic(e, now, 0, cap / 16);
     EXPECT_FALSE(sl_engine_has_room(e, cap / 2 - cap / 32));
     EXPECT_TRUE(sl_engine_has_room(e, cap / 2 - cap / 8));
@@ -105,16 +105,16 @@ TEST_F(Speaker, AnswersThatWereAskedForCountAlsoFromStrangers)
 {
     start();
     sl_input answer = {};
-    answer.uncharged_bytes = config.byte_cap / 4;
-    EXPECT_TRUE(sl_engine_has_room(e, config.byte_cap / 3));
+    answer.uncharged_bytes = config.bandwidth_limit / 4;
+    EXPECT_TRUE(sl_engine_has_room(e, config.bandwidth_limit / 3));
     sl_budget_answered(e, &answer);
-    EXPECT_FALSE(sl_engine_has_room(e, config.byte_cap / 3));
+    EXPECT_FALSE(sl_engine_has_room(e, config.bandwidth_limit / 3));
 }
 
 TEST_F(Speaker, RumoursThatWereNotSentAreNotCharged)
 {
     start();
-    sl_engine_note_traffic(e, now, config.byte_cap, 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit, 0);
     hear_updates(1, 10);
     run(900 * kMs);
     EXPECT_EQ(sl_engine_stats(e)->rumors_sent, 0u);
@@ -123,7 +123,7 @@ TEST_F(Speaker, RumoursThatWereNotSentAreNotCharged)
 
 TEST_F(Speaker, ManyLastQuestionsTakeAQuarterOfTheCapAndAreAllAsked)
 {
-    config.byte_cap = 20000;
+    config.bandwidth_limit = 20000;
     answers = false;
     start();
     constexpr uint32_t kAsked = 40;
@@ -133,7 +133,7 @@ TEST_F(Speaker, ManyLastQuestionsTakeAQuarterOfTheCapAndAreAllAsked)
     }
     run(6 * kS);
     auto is_ping = [](const Sent &s) { return s.type == SL_FRAME_PING; };
-    EXPECT_LE(most_in_a_second(is_ping), config.byte_cap / 4);
+    EXPECT_LE(most_in_a_second(is_ping), config.bandwidth_limit / 4);
     EXPECT_GE((size_t)std::count_if(sent.begin(), sent.end(), is_ping),
               kAsked * config.probe_tries);
 }
@@ -148,12 +148,12 @@ TEST_F(Speaker, NearTheCapAnEighthOfItIsLeftForQuestions)
                      bytes - SL_SMALL_FRAME_BYTES - sl_meter_sum(&e->ping_meter, now));
         return sl_budget_ping(e);
     };
-    const uint64_t eighth = config.byte_cap / 8;
+    const uint64_t eighth = config.bandwidth_limit / 8;
     EXPECT_TRUE(asked_until(eighth + 1)) << "in quiet times";
-    sl_engine_note_traffic(e, now, config.byte_cap * 3 / 4, 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
     EXPECT_FALSE(sl_budget_ping(e));
     run(1100 * kMs);
-    sl_engine_note_traffic(e, now, config.byte_cap * 3 / 4, 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
     EXPECT_TRUE(asked_until(eighth));
     EXPECT_FALSE(asked_until(eighth + 1));
 }
@@ -162,7 +162,7 @@ TEST_F(Speaker, RepairMayUseHalfOfTheCapAndNoMore)
 {
     start();
     run(2 * kS);
-    const uint64_t half = config.byte_cap / 2, quarter = config.byte_cap / 4;
+    const uint64_t half = config.bandwidth_limit / 2, quarter = config.bandwidth_limit / 4;
     sl_engine_note_traffic(e, now, quarter - sl_meter_sum(&e->meter, now), 0);
     EXPECT_TRUE(sl_engine_has_room(e, half - quarter));
     EXPECT_FALSE(sl_engine_has_room(e, half - quarter + 1));
@@ -174,10 +174,10 @@ TEST_F(Speaker, MuchSoftStateBorrowsUntilManyMembersChangeAndLeavesOthersTheirRo
 {
     start();
     run(2 * kS);
-    sl_budget_soft_sent(e, config.byte_cap / 4);
-    sl_engine_note_traffic(e, now, config.byte_cap * 11 / 16 - sl_meter_sum(&e->meter, now), 0);
+    sl_budget_soft_sent(e, config.bandwidth_limit / 4);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit * 11 / 16 - sl_meter_sum(&e->meter, now), 0);
     EXPECT_GT(sl_budget_soft(e), 0u);
-    sl_engine_note_traffic(e, now, config.byte_cap / 16, 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit / 16, 0);
     EXPECT_EQ(sl_budget_soft(e), 0u);
     EXPECT_GT(sl_budget_soft_first(e), 0u);
     EXPECT_GT(sl_budget_hard(e), 0u);
@@ -190,24 +190,24 @@ TEST_F(Speaker, RepairsOfStateBorrowBesideMuchSoftState)
 {
     start();
     run(2 * kS);
-    sl_engine_note_traffic(e, now, config.byte_cap * 9 / 16 - sl_meter_sum(&e->meter, now), 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit * 9 / 16 - sl_meter_sum(&e->meter, now), 0);
     EXPECT_FALSE(sl_budget_state(e, 1, false));
-    sl_budget_soft_sent(e, config.byte_cap / 4);
-    EXPECT_TRUE(sl_budget_state(e, config.byte_cap / 32, false));
+    sl_budget_soft_sent(e, config.bandwidth_limit / 4);
+    EXPECT_TRUE(sl_budget_state(e, config.bandwidth_limit / 32, false));
 }
 
 TEST_F(Speaker, WorkersLearnHowMuchOfTheCapMuchSoftStateTakes)
 {
-    config.byte_cap_joining = config.byte_cap_seed = config.byte_cap;
+    config.join_bandwidth_limit = config.seed_bandwidth_limit = config.bandwidth_limit;
     start();
     const auto after_sending = [&](uint64_t bytes) {
         sl_budget_soft_sent(e, bytes);
         sl_budget_publish(e);
         return e->fast.soft_sixteenths;
     };
-    EXPECT_EQ(after_sending(config.byte_cap / 16), 0u);
-    EXPECT_EQ(after_sending(config.byte_cap / 16), 4u) << "as much comes in";
-    EXPECT_EQ(after_sending(config.byte_cap), 7u);
+    EXPECT_EQ(after_sending(config.bandwidth_limit / 16), 0u);
+    EXPECT_EQ(after_sending(config.bandwidth_limit / 16), 4u) << "as much comes in";
+    EXPECT_EQ(after_sending(config.bandwidth_limit), 7u);
     run(3 * kS);
     EXPECT_EQ(e->fast.soft_sixteenths, 0u);
 }
@@ -216,9 +216,9 @@ TEST_F(Speaker, HelpersShrinkToOneNearTheCap)
 {
     start();
     EXPECT_EQ(sl_budget_helpers(e, 5), 5u);
-    sl_engine_note_traffic(e, now, config.byte_cap * 3 / 4 - 2 * 3 * 96, 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit * 3 / 4 - 2 * 3 * 96, 0);
     EXPECT_EQ(sl_budget_helpers(e, 5), 2u);
-    sl_engine_note_traffic(e, now, config.byte_cap, 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit, 0);
     EXPECT_EQ(sl_budget_helpers(e, 5), 1u);
 }
 
@@ -226,14 +226,14 @@ TEST_F(Speaker, WorkersHearOfTheCapInForce)
 {
     config.join_grace_ns = 10 * kS;
     start();
-    EXPECT_EQ(sl_engine_fast(e)->byte_cap, config.byte_cap_joining);
+    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.join_bandwidth_limit);
     run(12 * kS);
-    EXPECT_EQ(sl_engine_fast(e)->byte_cap, config.byte_cap);
+    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit);
     const sl_endpoint seeds[] = {address(0), address(1)};
     ASSERT_EQ(sl_engine_join(e, now, seeds, 2), 0);
-    EXPECT_EQ(sl_engine_fast(e)->byte_cap, config.byte_cap_seed) << "others ask it to join";
+    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.seed_bandwidth_limit) << "others ask it to join";
     ASSERT_EQ(sl_engine_join(e, now, seeds + 1, 1), 0);
-    EXPECT_EQ(sl_engine_fast(e)->byte_cap, config.byte_cap);
+    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit);
 }
 
 TEST_F(Speaker, WhoStillLooksForItsClusterKeepsTheCapOfAJoiner)
@@ -243,9 +243,9 @@ TEST_F(Speaker, WhoStillLooksForItsClusterKeepsTheCapOfAJoiner)
     const sl_endpoint seed = address(1);
     ASSERT_EQ(sl_engine_join(e, now, &seed, 1), 0);
     run(60 * kS);
-    EXPECT_EQ(sl_engine_fast(e)->byte_cap, config.byte_cap_joining);
+    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.join_bandwidth_limit);
     ASSERT_EQ(sl_engine_join(e, now, nullptr, 0), 0);
-    EXPECT_EQ(sl_engine_fast(e)->byte_cap, config.byte_cap) << "it has joined: it is the first";
+    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit) << "it has joined: it is the first";
 }
 
 } // namespace

@@ -221,7 +221,7 @@ TEST(PathCluster, OnlyTheZoneBehindAShortPathGetsShortFrames)
     constexpr uint32_t MTU = 900;
     Cluster cluster;
     cluster.configure = [](sl_config &c) {
-        c.max_keys = c.max_events = 0;
+        c.kv_max_keys = c.max_events = 0;
         long_zone(c, c.v4.ip[15] <= 10 ? "east" : "west");
     };
     uint32_t near = 0, far = 0, swallowed = 0;

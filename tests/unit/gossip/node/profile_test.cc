@@ -41,7 +41,7 @@ class ConfigRetention : public ::testing::TestWithParam<Retention>
 TEST_P(ConfigRetention, OutlivesTheLongestCutOrIsRefusedWithTheReason)
 {
     sl_config c = valid("lan");
-    c.*GetParam().value_ns = c.zone_patience_ns + c.suspicion_max_ns;
+    c.*GetParam().value_ns = c.zone_timeout_ns + c.suspicion_max_ns;
     EXPECT_EQ(complaint(c), "");
     (c.*GetParam().value_ns)--;
     std::string why = complaint(c);
@@ -58,13 +58,13 @@ INSTANTIATE_TEST_SUITE_P(
 TEST(ConfigState, EachKeyNeedsRoomForAValue)
 {
     sl_config c = valid("lan");
-    c.max_keys = 65537;
+    c.kv_max_keys = 65537;
     EXPECT_EQ(complaint(c),
               "kv_max_bytes is 4194304, must be between 4194368 and 4294967295: at least 64 bytes "
               "for each of kv_max_keys; raise it, or lower kv_max_keys");
-    c.state_bytes = 4194368;
+    c.kv_max_bytes = 4194368;
     EXPECT_EQ(complaint(c), "");
-    c.max_member_keys = 32769;
+    c.kv_max_member_keys = 32769;
     EXPECT_EQ(complaint(c),
               "kv_max_member_bytes is 2097152, must be between 2097216 and 4294967295: at least 64 "
               "bytes for each of kv_max_member_keys; raise it, or lower kv_max_member_keys");
@@ -73,7 +73,7 @@ TEST(ConfigState, EachKeyNeedsRoomForAValue)
 TEST(ConfigState, WithoutKeysItNeedsNoRoom)
 {
     sl_config c = valid("lan");
-    c.max_keys = c.state_bytes = c.member_state_bytes = 0;
+    c.kv_max_keys = c.kv_max_bytes = c.kv_max_member_bytes = 0;
     EXPECT_EQ(complaint(c), "");
 }
 

@@ -133,11 +133,11 @@ TEST(SilentAddresses, ShareOneRateLimitForAllKindsOfPing)
     sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 50 * kMs;
     fastprobe.multiplier = 3;
-    fastprobe.own_zone = 1;
+    fastprobe.same_zone = 1;
     Cluster cluster;
     cluster.configure = [&](sl_config &c) {
         c.fastprobe = &fastprobe;
-        c.byte_cap = c.byte_cap_joining = 1000000;
+        c.bandwidth_limit = c.join_bandwidth_limit = 1000000;
     };
     form(cluster, 5);
     Puppet liar(cluster, 9, "liar");

@@ -22,7 +22,7 @@ TEST_F(Speaker, AFrameHasNoMoreRecordsThanAStepMerges)
 {
     config.max_suspicions = 2048;
     config.frame_bytes = SL_FRAME_BYTES_MAX;
-    config.byte_cap = config.byte_cap_joining = 100000000;
+    config.bandwidth_limit = config.join_bandwidth_limit = 100000000;
     start();
     for (uint32_t i = 1; i <= 200; i++)
         hear({dead(i)});

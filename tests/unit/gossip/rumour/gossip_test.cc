@@ -50,7 +50,7 @@ TEST_F(Speaker, ARumourIsPushedItsLimitOfSendsAndIsThenPullOnlyUntilRepairTakesO
     EXPECT_LE(sl_engine_stats(e)->rumors_sent, 2u * 4 + config.gossip_fanout);
     ASSERT_NE(block(), nullptr);
     EXPECT_EQ(block()->record_count, 1u);
-    run(config.repair_patience_ns + 2 * config.gossip_idle_interval_ns);
+    run(config.repair_delay_ns + 2 * config.gossip_idle_interval_ns);
     EXPECT_EQ(block(), nullptr);
 }
 
@@ -196,7 +196,7 @@ TEST_F(Speaker, ABlockHoldsWhatFitsOfManyRumours)
 
 TEST_F(Speaker, ARoundHasSeveralFramesWhileRumoursWaitAndTheCapAllows)
 {
-    config.byte_cap = config.byte_cap_joining = 2000000;
+    config.bandwidth_limit = config.join_bandwidth_limit = 2000000;
     start();
     hear_updates(1, 300);
     run(2 * config.gossip_interval_ns);

@@ -134,7 +134,7 @@ TEST_F(Parcels, TheyTakeABoundedPartOfTheByteCap)
         run(250 * speaker::kMs);
     }
     uint64_t most = most_in_a_second([](const Sent &s) { return !parcels_of(s.bytes).empty(); });
-    uint64_t share = config.byte_cap / 4 / SL_PARCEL_SHARE;
+    uint64_t share = config.bandwidth_limit / 4 / SL_PARCEL_SHARE;
     EXPECT_GT(most, share / 2);
     EXPECT_LT(most, 2 * share) << "headers and PINGs around them included";
 }

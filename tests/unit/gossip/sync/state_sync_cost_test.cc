@@ -13,7 +13,7 @@ class StateSyncCost : public StateSync
     void begin(uint32_t max_items)
     {
         cluster.configure = [](sl_config &c) {
-            c.byte_cap = c.byte_cap_joining = c.byte_cap_seed = 1u << 30;
+            c.bandwidth_limit = c.join_bandwidth_limit = c.seed_bandwidth_limit = 1u << 30;
         };
         start(2, max_items);
         auto count_frame = cluster.tap;

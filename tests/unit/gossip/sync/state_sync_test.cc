@@ -47,7 +47,7 @@ TEST_F(StateSync, AFullStoreAsksLessAndLessOften)
     const uint64_t patience_ns = engine(1)->config.spread_ns;
     hear(1, 2, 12 * patience_ns);
     EXPECT_EQ(row(1)->mismatch.futile, 3u) << "after waits of 1, 2 and 4 patiences";
-    cluster.run(5 * engine(1)->config.repair_patience_ns);
+    cluster.run(5 * engine(1)->config.repair_delay_ns);
     uint64_t before = frames;
     hear(1, 2, 3 * patience_ns);
     EXPECT_GT(frames, before) << "a new difference has nothing to do with the old one";

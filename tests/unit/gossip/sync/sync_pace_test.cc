@@ -197,7 +197,7 @@ TEST(SyncPace, DeathsToldByTheHundredAreCheckedAsRoomAllows)
         pair.know(2, i, sl_word(1000000, 0, SL_DEAD));
     }
     sl_engine *e = pair.cluster.node(1).engine;
-    e->config.byte_cap = e->config.byte_cap_joining = 50000;
+    e->config.bandwidth_limit = e->config.join_bandwidth_limit = 50000;
     uint64_t before = pair.cluster.node(1).stats().probes;
     sl_sync_start(e, &pair.cluster.node(2).endpoint, SL_SLOT_NONE, false);
     pair.cluster.node(1).step(nullptr);
@@ -218,7 +218,7 @@ uint64_t repair_delay_ns(uint16_t unsettled)
     EXPECT_TRUE(pair.cluster.run_until([&] { return e->phase == SL_PHASE_MEMBER; }, 20 * kS));
     pair.cluster.run(20 * kS); // nothing is unsettled any more
     EXPECT_EQ(sl_view_summary(e->view)->unsettled, 0u);
-    e->config.repair_patience_ns = kRepairPatience;
+    e->config.repair_delay_ns = kRepairPatience;
     sl_input input = {};
     input.header.type = SL_FRAME_GOSSIP;
     input.header.sender_id = n.id_of("n2");

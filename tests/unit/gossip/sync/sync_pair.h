@@ -21,8 +21,8 @@ struct Pair {
             c.max_members = max_members;
             c.frame_bytes = frame_bytes;
             c.max_rumours = 4096;
-            c.byte_cap = c.byte_cap_joining = 100000000;
-            c.repair_patience_ns = 3600 * kS; // only sessions that a test begins
+            c.bandwidth_limit = c.join_bandwidth_limit = 100000000;
+            c.repair_delay_ns = 3600 * kS; // only sessions that a test begins
             c.probe_period_ns = 3600 * kS;
         };
         cluster.start(1, {});

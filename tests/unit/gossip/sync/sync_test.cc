@@ -196,7 +196,7 @@ TEST(Sync, DeathThatOneSideMissedMakesItAskTheMember)
         pair.know(knows, 5000, sl_word(1000000, 0, SL_DEAD));
         pair.know(3 - knows, 5000);
         ClusterNode &other = pair.cluster.node(3 - knows);
-        other.engine->config.repair_patience_ns = 2; // nobody has agreed with it for long
+        other.engine->config.repair_delay_ns = 2; // nobody has agreed with it for long
         uint64_t before = other.stats().probes;
         sl_sync_start(pair.cluster.node(1).engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE,
                       false);
@@ -214,7 +214,7 @@ TEST(Sync, DeathThatManyMissedAndManyHoldIsLookedIntoByFew)
         bool one_agrees = (others & 1) != 0, one_differs = (others & 2) != 0;
         Pair pair;
         ClusterNode &n = pair.cluster.node(1);
-        n.engine->config.repair_patience_ns = 4 * kS;
+        n.engine->config.repair_delay_ns = 4 * kS;
         pair.cluster.run(60 * kS);
         pair.know_both(0, 1000);
         for (int i = 2000; i < 2050; i++) {

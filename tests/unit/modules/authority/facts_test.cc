@@ -132,7 +132,7 @@ TEST_F(Facts, RevocationsFindRoomWhenOthersHaveTakenAll)
 {
     cluster.configure = [this](sl_config &c) {
         c.authority = &public_keys;
-        c.max_facts = 8;
+        c.max_policy_records = 8;
     };
     form(cluster, 1);
     for (uint64_t i = 1; i <= 8; i++)
@@ -253,7 +253,7 @@ TEST_F(Facts, AHostIsToldWhyOneIsRefused)
 {
     cluster.configure = [this](sl_config &c) {
         c.authority = c.name[1] == '2' ? nullptr : &public_keys;
-        c.max_facts = 2;
+        c.max_policy_records = 2;
     };
     form(cluster, 2);
     EXPECT_EQ(put(2, fact(SL_FACT_SET, "set/a", 1)), -EOPNOTSUPP);

@@ -224,7 +224,7 @@ TEST_F(Freshness, AMemberWithoutRoomSaysLaterThatItIsClosed)
 
 TEST_F(Freshness, AClosedMemberStopsAtOnceAndAnOpenOneNever)
 {
-    configure(SL_STALE_STOP);
+    configure(SL_STALE_DRAIN);
     form(cluster, 2);
     EXPECT_TRUE(status(2).is_closed) << "before the first heartbeat";
     run_with({1}, 5);

@@ -22,7 +22,7 @@ class Fastprobe : public ::testing::Test
         fastprobe_.multiplier = 3;
         cluster.configure = [this](sl_config &c) {
             c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
-            c.byte_cap = c.byte_cap_joining = 50000000;
+            c.bandwidth_limit = c.join_bandwidth_limit = 50000000;
             if (strcmp(c.name, "n4") == 0)
                 strcpy(c.zone, "far");
         };
@@ -340,7 +340,7 @@ TEST_F(Fastprobe, APathThatBecomesSlowIsReportedWithinASecond)
 
 TEST_F(Fastprobe, AZoneAndATagMakeNeighbours)
 {
-    fastprobe_.own_zone = 1;
+    fastprobe_.same_zone = 1;
     strcpy(fastprobe_.tag, "role=router");
     Form();
     EXPECT_EQ(State("n2"), SL_FASTPROBE_UP);
@@ -386,10 +386,10 @@ TEST_F(Fastprobe, AMemberThatLeavesIsNoNeighbourAnyMore)
 
 TEST_F(Fastprobe, NeighboursBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
 {
-    fastprobe_.own_zone = 1;
+    fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
-        c.byte_cap = c.byte_cap_joining = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
+        c.bandwidth_limit = c.join_bandwidth_limit = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
     };
     Form();
     EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 2u);
@@ -405,10 +405,10 @@ TEST_F(Fastprobe, NeighboursBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
 // Its replacement may be there before it is forgotten.
 TEST_F(Fastprobe, ADeadNeighbourLeavesItsPlaceToALiveMember)
 {
-    fastprobe_.own_zone = 1;
+    fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
-        c.byte_cap = c.byte_cap_joining = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
+        c.bandwidth_limit = c.join_bandwidth_limit = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
     };
     Form();
     ASSERT_EQ(cluster.node(1).stats().fastprobe_skipped, 1u);
@@ -425,10 +425,10 @@ TEST_F(Fastprobe, ADeadNeighbourLeavesItsPlaceToALiveMember)
 // The search has passed those who wait when the second place is freed.
 TEST_F(Fastprobe, PlacesThatAreFreedDuringASearchAreGivenOut)
 {
-    fastprobe_.own_zone = 1;
+    fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
-        c.byte_cap = c.byte_cap_joining = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 1) + 1;
+        c.bandwidth_limit = c.join_bandwidth_limit = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 1) + 1;
     };
     Form();
     ASSERT_EQ(cluster.node(1).stats().fastprobe_skipped, 2u);
@@ -465,7 +465,7 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     EXPECT_STREQ(
         why, "bandwidth_limit is 100000, must be at least 351085: PINGs of 2 fast neighbours every "
              "10ms and their answers take 87771 bytes a second, and may take a quarter");
-    config.byte_cap = config.byte_cap_joining = 351085;
+    config.bandwidth_limit = config.join_bandwidth_limit = 351085;
     EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
     fastprobe_.lanes = 2;
     EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
