@@ -79,8 +79,8 @@ net_sources = files(
   'net/icmp.c',
   'net/mld.c',
   'net/nd.c',
-  'net/neighbour.c',
-  'net/neighbour_table.c',
+  'net/neighbor.c',
+  'net/neighbor_table.c',
   'net/net.c',
   'net/next_hop.c',
   'modules/bfd/bfd.c',
@@ -123,7 +123,7 @@ module_commands = files(
   'modules/authority/cli/revocation.c',
   'modules/authority/cli/revoke.c',
   'modules/bfd/cli/bfd.c',
-  'modules/fastprobe/cli/neighbours.c',
+  'modules/fastprobe/cli/neighbors.c',
   'modules/lease/cli/owners.c',
 )
 subdir('cli')

@@ -55,7 +55,7 @@ static uint8_t *generator_begin(const struct bench_generator *g, struct rte_mbuf
                                      .unsettled = 1}; /* it has no view that could be compared */
     sl_header_write(frame, &header);
     /* The PING seems relayed for the asker. It takes the same way through a node, but its ACK gets
-     * no rumours, which a node that is alone would have for ever. */
+     * no rumors, which a node that is alone would have for ever. */
     if (type == SL_FRAME_PING)
         sl_probe_body_write(
             frame, &(struct sl_probe_body){g->target.id, g->members.ids[ASKER], g->target.word});
@@ -102,11 +102,11 @@ static uint8_t *generator_take(struct bench_queue *q, struct rte_mbuf *m)
         rte_pktmbuf_free(m);
         return NULL;
     }
-    rte_spinlock_lock(&g->neighbours_lock);
+    rte_spinlock_lock(&g->neighbors_lock);
     g->locker = q;
-    sl_neighbour_input(g->neighbours, m, &rx.l3, sl_time_ns(CLOCK_MONOTONIC));
+    sl_neighbor_input(g->neighbors, m, &rx.l3, sl_time_ns(CLOCK_MONOTONIC));
     g->locker = g->queues;
-    rte_spinlock_unlock(&g->neighbours_lock);
+    rte_spinlock_unlock(&g->neighbors_lock);
     return NULL;
 }
 
@@ -125,17 +125,17 @@ static struct rte_mbuf *receive(struct bench_generator *g)
 
 #define LINK_MS 10000
 
-static struct rte_mbuf *neighbour_allocate(void *context)
+static struct rte_mbuf *neighbor_allocate(void *context)
 {
     return rte_pktmbuf_alloc(((struct bench_generator *)context)->locker->pool);
 }
 
-static void neighbour_transmit(void *context, struct rte_mbuf *m)
+static void neighbor_transmit(void *context, struct rte_mbuf *m)
 {
     transmit(((struct bench_generator *)context)->locker, m);
 }
 
-static void neighbour_rival(void *context, const struct sl_rival *rival)
+static void neighbor_rival(void *context, const struct sl_rival *rival)
 {
     (void)context, (void)rival; /* resolve() reads the state of the address */
 }
@@ -186,30 +186,30 @@ static int await_link(struct bench_generator *g)
  */
 static int resolve(struct bench_generator *g)
 {
-    const struct sl_neighbour_host host = {g, neighbour_allocate, neighbour_transmit,
-                                           neighbour_rival, NULL};
+    const struct sl_neighbor_host host = {g, neighbor_allocate, neighbor_transmit,
+                                           neighbor_rival, NULL};
     uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
     const uint64_t end_ns = now_ns + LINK_MS * MS;
-    g->neighbours = sl_neighbours_create(&g->net, &host);
-    SL_ASSERT(g->neighbours != NULL);
-    sl_neighbour_start(g->neighbours, now_ns);
+    g->neighbors = sl_neighbors_create(&g->net, &host);
+    SL_ASSERT(g->neighbors != NULL);
+    sl_neighbor_start(g->neighbors, now_ns);
     for (; now_ns < end_ns; now_ns = sl_time_ns(CLOCK_MONOTONIC)) {
         exit_if_interrupted(g);
         rte_pktmbuf_free(receive(g));
-        sl_neighbour_tick(g->neighbours, now_ns);
-        if (sl_neighbours_address(g->neighbours) == SL_ADDRESS_TAKEN) {
+        sl_neighbor_tick(g->neighbors, now_ns);
+        if (sl_neighbors_address(g->neighbors) == SL_ADDRESS_TAKEN) {
             warnx("another host has the address of %s; name a free one with --from",
                   sl_endpoint_text(&g->config.from).text);
             return -1;
         }
-        if (sl_neighbours_address(g->neighbours) == SL_ADDRESS_ASKING)
+        if (sl_neighbors_address(g->neighbors) == SL_ADDRESS_ASKING)
             continue;
         if (!rte_is_zero_ether_addr(&g->config.mac) ||
-            sl_neighbour_find(g->neighbours, g->config.to.ip, &g->config.mac))
+            sl_neighbor_find(g->neighbors, g->config.to.ip, &g->config.mac))
             return 0;
-        sl_neighbour_resolve(g->neighbours, g->config.to.ip, now_ns);
+        sl_neighbor_resolve(g->neighbors, g->config.to.ip, now_ns);
     }
-    warnx("%s answers no ARP or neighbour discovery on %s; check that the node "
+    warnx("%s answers no ARP or neighbor discovery on %s; check that the node "
           "runs there, with that address",
           sl_endpoint_text(&g->config.to).text, g->config.spec.text);
     return -1;
@@ -494,8 +494,8 @@ int bench_generator_open(struct bench_generator *g, const struct bench_generator
 void bench_generator_close(struct bench_generator *g)
 {
     exit_if_interrupted(g);
-    if (g->neighbours != NULL)
-        sl_neighbours_destroy(g->neighbours);
+    if (g->neighbors != NULL)
+        sl_neighbors_destroy(g->neighbors);
     sl_port_close(&g->port);
     for (struct bench_queue *q = g->queues; q < g->queues + BENCH_QUEUES_MAX; q++) {
         free(q->frames);

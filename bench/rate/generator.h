@@ -17,7 +17,7 @@
 #include "lib/api/histogram.h"
 #include "ports/cli/hdr_file.h"
 #include "ports/device/port.h"
-#include "ports/net/neighbour.h"
+#include "ports/net/neighbor.h"
 
 #define BENCH_QUEUES_MAX 16
 #define BENCH_AHEAD_BITS 26 /* of a probe number: the place in a queue, whose number is above */
@@ -79,8 +79,8 @@ struct bench_generator {
     struct sl_net net;
     uint32_t payload_at;  /* in a frame */
     uint32_t frame_bytes; /* of each PING of the load */
-    struct sl_neighbours *neighbours;
-    rte_spinlock_t neighbours_lock;
+    struct sl_neighbors *neighbors;
+    rte_spinlock_t neighbors_lock;
     struct bench_queue *locker; /* the queue that holds the lock, and sends for the table */
 
     /* The running part of a trial; a queue that has no PINGs left lowers the end, atomically. */

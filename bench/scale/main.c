@@ -317,7 +317,7 @@ static void configure(bool is_whole)
     config.kv_max_keys = config.max_events = 0;
     config.join_grace_ns = 0;
     if (is_whole) /* larger tables would stay empty, and take minutes to set up */
-        config.max_rumours = config.max_suspicions = 64 + crash_count;
+        config.max_rumors = config.max_suspicions = 64 + crash_count;
     sl_arena_take(&own, 1, sizeof(struct sl_lane));
     sl_arena_take(&own, 1, sizeof(struct sl_counters));
     own_bytes = own.used_bytes +

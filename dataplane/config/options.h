@@ -15,7 +15,7 @@
 #include "lib/api/config.h"
 #include "lib/api/tags.h"
 #include "lib/modules/authority/node_authority.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "lib/modules/lease/ownership.h"
 #include "ports/device/spec.h"
 #include "ports/dns/seed.h"
@@ -155,7 +155,7 @@ struct sl_options {
     uint32_t cpu_count; /* 0 = not set; else one for the engine and one per worker */
     uint16_t cpus[SL_WORKERS_MAX + 1];
     uint32_t idle;                        /* enum sl_idle */
-    struct sl_fastprobe_config fastprobe; /* config points to it if there are fast neighbours */
+    struct sl_fastprobe_config fastprobe; /* config points to it if there are fast neighbors */
     uint32_t log_level;                   /* enum sl_log_level */
     uint32_t log_form;                    /* enum sl_log_form */
     uint32_t telemetry;                   /* 0 or 1 */

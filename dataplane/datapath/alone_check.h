@@ -12,7 +12,7 @@
 #include "lib/api/engine.h"
 #include "ports/device/ping.h"
 #include "ports/device/port.h"
-#include "ports/net/neighbour.h"
+#include "ports/net/neighbor.h"
 
 __BEGIN_DECLS
 
@@ -39,8 +39,8 @@ struct sl_alone_check {
     struct sl_engine *engine; /* NULL: nobody is asked */
     uint32_t plane;           /* each has a check of its own */
     const struct sl_alone_way *way;
-    struct sl_neighbours *neighbours; /* used by sl_alone_by_neighbours */
-    const struct sl_net *net;         /* used by sl_alone_by_neighbours */
+    struct sl_neighbors *neighbors; /* used by sl_alone_by_neighbors */
+    const struct sl_net *net;         /* used by sl_alone_by_neighbors */
     struct sl_ping *ping;             /* used by sl_alone_by_ping */
     const struct sl_port *port;       /* nobody is asked while it is lost */
     uint64_t wait_ns;                 /* time to wait for answers */
@@ -52,8 +52,8 @@ struct sl_alone_check {
     struct sl_endpoint hosts[SL_ALONE_HOSTS_MAX]; /* hosts that are not members */
 };
 
-/* Asks by ARP and neighbour discovery, for a node with an address of its own. */
-extern const struct sl_alone_way sl_alone_by_neighbours;
+/* Asks by ARP and neighbor discovery, for a node with an address of its own. */
+extern const struct sl_alone_way sl_alone_by_neighbors;
 /* Asks by ICMP, for a node that uses the machine's address. */
 extern const struct sl_alone_way sl_alone_by_ping;
 

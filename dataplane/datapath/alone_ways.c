@@ -5,15 +5,15 @@
 #include "dataplane/datapath/alone_check.h"
 #include "ports/net/next_hop.h"
 
-/* ---- by ARP and neighbour discovery ---- */
+/* ---- by ARP and neighbor discovery ---- */
 
-static uint32_t find_neighbours(struct sl_alone_check *c, bool are_members_known,
+static uint32_t find_neighbors(struct sl_alone_check *c, bool are_members_known,
                                 struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
 {
     uint8_t all[SL_ALONE_HOSTS_MAX][16];
     uint32_t count = sl_net_gateways(c->net, all);
     if (are_members_known) /* else any host seen on the link may be a member */
-        count += sl_neighbours_bystanders(c->neighbours, &all[count]);
+        count += sl_neighbors_bystanders(c->neighbors, &all[count]);
     for (uint32_t i = 0; i < count; i++)
         out[i] = sl_endpoint_v6(all[i], 0);
     return count;
@@ -27,19 +27,19 @@ static bool has_mac(const struct sl_alone_check *c, const struct sl_endpoint *wh
            memcmp(next_hop, who->ip, sizeof(next_hop)) == 0;
 }
 
-static void ask_neighbour(struct sl_alone_check *c, const struct sl_endpoint *who, uint64_t now_ns)
+static void ask_neighbor(struct sl_alone_check *c, const struct sl_endpoint *who, uint64_t now_ns)
 {
-    sl_neighbour_resolve(c->neighbours, who->ip, now_ns);
-    sl_neighbour_doubt(c->neighbours, who->ip, now_ns);
+    sl_neighbor_resolve(c->neighbors, who->ip, now_ns);
+    sl_neighbor_doubt(c->neighbors, who->ip, now_ns);
 }
 
-static bool has_neighbour_answered(struct sl_alone_check *c, const struct sl_endpoint *who)
+static bool has_neighbor_answered(struct sl_alone_check *c, const struct sl_endpoint *who)
 {
-    return sl_neighbour_confirmed_ns(c->neighbours, who->ip) >= c->asked_ns;
+    return sl_neighbor_confirmed_ns(c->neighbors, who->ip) >= c->asked_ns;
 }
 
-const struct sl_alone_way sl_alone_by_neighbours = {find_neighbours, has_mac, ask_neighbour,
-                                                    has_neighbour_answered};
+const struct sl_alone_way sl_alone_by_neighbors = {find_neighbors, has_mac, ask_neighbor,
+                                                    has_neighbor_answered};
 
 /* ---- by ICMP ---- */
 

@@ -59,7 +59,7 @@ static bool host_lend(void *context, struct sl_buffer *buffer)
     while (p < h->ports + h->port_count && (p->transmitter->backed_up || sl_port_is_lost(p->port)))
         p++;
     if (p == h->ports + h->port_count) {
-        /* A frame that is not written is charged to no budget and uses up no rumour's
+        /* A frame that is not written is charged to no budget and uses up no rumor's
          * transmissions. */
         sl_count(&h->counters->drops[SL_DROP_TX_FULL], 1);
         return false;
@@ -90,7 +90,7 @@ void sl_engine_host_send(struct sl_engine_host *h, struct rte_mbuf *m, const str
     }
     struct sl_engine_port *p = &h->ports[to->plane];
     m = sl_engine_port_own(p, m);
-    if (m != NULL && !sl_neighbour_send(p->neighbours, m, to, source_of(p, flow), h->now_ns))
+    if (m != NULL && !sl_neighbor_send(p->neighbors, m, to, source_of(p, flow), h->now_ns))
         sl_count(&h->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
 }
 
@@ -225,9 +225,9 @@ static bool port_resolve(void *context, const uint8_t next_hop[16], struct rte_e
     return p->resolve(p->resolve_context, next_hop, mac->addr_bytes);
 }
 
-struct sl_neighbour_host sl_engine_port_neighbours(struct sl_engine_port *port)
+struct sl_neighbor_host sl_engine_port_neighbors(struct sl_engine_port *port)
 {
-    return (struct sl_neighbour_host){
+    return (struct sl_neighbor_host){
         .context = port,
         .allocate = port_allocate,
         .transmit = port_transmit,

@@ -16,7 +16,7 @@
 #include "lib/gossip/feed/feed.h"
 #include "lib/store/view/published.h"
 #include "ports/device/port.h"
-#include "ports/net/neighbour.h"
+#include "ports/net/neighbor.h"
 
 __BEGIN_DECLS
 
@@ -27,9 +27,9 @@ struct sl_engine_port {
     struct sl_port *port;
     const struct sl_net *net;
     struct rte_mempool *pool;
-    struct sl_neighbours *neighbours;
+    struct sl_neighbors *neighbors;
     struct sl_transmitter *transmitter;
-    /* See struct sl_neighbour_host. NULL: the node resolves next hops itself. */
+    /* See struct sl_neighbor_host. NULL: the node resolves next hops itself. */
     bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
     void *resolve_context;
     bool is_down; /* one of two planes, of which the engine knows that it has no link */
@@ -62,8 +62,8 @@ void sl_engine_host_notify(struct sl_engine_host *host, const struct sl_event *e
 void sl_engine_host_notify_rival(struct sl_engine_host *host, const struct sl_endpoint *address,
                                  const char *rival);
 
-/* Returns the send functions for the neighbour table; they use the same pool and queue. */
-struct sl_neighbour_host sl_engine_port_neighbours(struct sl_engine_port *port);
+/* Returns the send functions for the neighbor table; they use the same pool and queue. */
+struct sl_neighbor_host sl_engine_port_neighbors(struct sl_engine_port *port);
 
 /* Returns the packet, or a copy of it if it is not of the port's pool. Takes the packet, which has
  * one segment. NULL: the port is lost or its pool empty, which is counted. */

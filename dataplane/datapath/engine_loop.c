@@ -35,8 +35,8 @@ static void loop_check_links(struct sl_engine_loop *l)
         if ((l->unannounced >> plane & 1) == 0 || waits_for_link(p->port))
             continue;
         l->unannounced &= ~(1u << plane);
-        sl_neighbour_start(p->neighbours, l->host->now_ns);
-        l->neighbour_due_ns = 0;
+        sl_neighbor_start(p->neighbors, l->host->now_ns);
+        l->neighbor_due_ns = 0;
         l->mld_due_ns[plane] = 0;
     }
 }
@@ -49,7 +49,7 @@ static uint64_t report_groups(struct sl_engine_loop *l, uint32_t plane)
     if (!net->v6.set || net->shares_address || (l->unannounced >> plane & 1) != 0)
         return UINT64_MAX;
     if (l->host->now_ns >= l->mld_due_ns[plane]) {
-        const struct sl_neighbour_host host = sl_engine_port_neighbours(p);
+        const struct sl_neighbor_host host = sl_engine_port_neighbors(p);
         sl_mld_send_report(net, &host, net->v6.address);
         if (memcmp(net->v6.address, net->link_local, sizeof(net->link_local)) != 0)
             sl_mld_send_report(net, &host, net->link_local);
@@ -58,16 +58,16 @@ static uint64_t report_groups(struct sl_engine_loop *l, uint32_t plane)
     return l->mld_due_ns[plane];
 }
 
-static void loop_neighbours(struct sl_engine_loop *l)
+static void loop_neighbors(struct sl_engine_loop *l)
 {
-    l->neighbour_due_ns = UINT64_MAX;
+    l->neighbor_due_ns = UINT64_MAX;
     for (uint32_t plane = 0; plane < l->host->port_count; plane++) {
         const struct sl_engine_port *p = &l->host->ports[plane];
         if (sl_port_is_lost(p->port))
             continue;
-        l->neighbour_due_ns = RTE_MIN(l->neighbour_due_ns, report_groups(l, plane));
-        const uint64_t due_ns = sl_neighbour_tick(p->neighbours, l->host->now_ns);
-        l->neighbour_due_ns = RTE_MIN(l->neighbour_due_ns, due_ns);
+        l->neighbor_due_ns = RTE_MIN(l->neighbor_due_ns, report_groups(l, plane));
+        const uint64_t due_ns = sl_neighbor_tick(p->neighbors, l->host->now_ns);
+        l->neighbor_due_ns = RTE_MIN(l->neighbor_due_ns, due_ns);
     }
 }
 
@@ -116,8 +116,8 @@ int sl_engine_loop_run(struct sl_engine_loop *l, sl_command_run_fn run, const vo
 static void loop_packet(struct sl_engine_loop *l, struct rte_mbuf *m)
 {
     struct sl_packet_note note = *sl_packet_note(m);
-    if (note.reason == SL_PACKET_NEIGHBOUR)
-        sl_neighbour_input(l->host->ports[note.plane].neighbours, m, &note.l3, l->host->now_ns);
+    if (note.reason == SL_PACKET_NEIGHBOR)
+        sl_neighbor_input(l->host->ports[note.plane].neighbors, m, &note.l3, l->host->now_ns);
     else
         sl_engine_host_send(l->host, m, &note.to, 0);
 }
@@ -210,8 +210,8 @@ bool sl_engine_loop_turn(struct sl_engine_loop *l, uint64_t now_ns)
         loop_step(l, NULL);
     bool sent = l->host->sent != sent_before;
     /* A packet that was sent or handed over may have begun to resolve a next hop. */
-    if (sent || found || l->host->now_ns >= l->neighbour_due_ns)
-        loop_neighbours(l);
+    if (sent || found || l->host->now_ns >= l->neighbor_due_ns)
+        loop_neighbors(l);
     return found || sent;
 }
 
@@ -220,5 +220,5 @@ uint64_t sl_engine_loop_deadline(const struct sl_engine_loop *l)
     if (l->step.more)
         return l->host->now_ns;
     uint64_t bfd_ns = l->bfd != NULL ? sl_bfd_speaker_deadline(l->bfd) : UINT64_MAX;
-    return RTE_MIN(bfd_ns, RTE_MIN(l->step.next_deadline_ns, l->neighbour_due_ns));
+    return RTE_MIN(bfd_ns, RTE_MIN(l->step.next_deadline_ns, l->neighbor_due_ns));
 }

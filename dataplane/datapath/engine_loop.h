@@ -38,7 +38,7 @@ struct sl_engine_loop {
     uint64_t charged_bytes; /* sum over all workers, as last reported to the engine */
     uint64_t served_bytes;
     uint64_t traffic_due_ns; /* when to add up again */
-    uint64_t neighbour_due_ns;
+    uint64_t neighbor_due_ns;
     uint64_t mld_due_ns[SL_PLANES];
     uint32_t
         unannounced; /* a bit for each plane on whose link our addresses are not announced yet */

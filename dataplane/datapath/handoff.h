@@ -2,7 +2,7 @@
 #pragma once
 /*
  * From the workers to the engine's core: copied-out records (struct sl_input) in two rings, so that
- * a flood of records cannot drop an ACK, whole packets (neighbour discovery, relays whose next hop
+ * a flood of records cannot drop an ACK, whole packets (neighbor discovery, relays whose next hop
  * is not resolved) in a third, and BFD packets as copies in a fourth, because strangers may send
  * many. Any number of producers, one consumer.
  */

@@ -14,7 +14,7 @@ __BEGIN_DECLS
 /* Why a packet goes to the engine's core. */
 enum sl_packet_reason {
     SL_PACKET_RELAY,     /* a bare payload to send */
-    SL_PACKET_NEIGHBOUR, /* an ARP or neighbour discovery frame, as received */
+    SL_PACKET_NEIGHBOR, /* an ARP or neighbor discovery frame, as received */
 };
 
 /* Written by the worker that hands an mbuf to the engine's core, read there. */

@@ -52,7 +52,7 @@ static void receiver_relay(struct sl_receiver *r, struct rte_mbuf *m, const stru
         return;
     }
     sl_net_unwrap(m, rx, (uint16_t)io->length_bytes);
-    if (!stays || !sl_neighbour_find(r->neighbours, next_hop, &mac)) {
+    if (!stays || !sl_neighbor_find(r->neighbors, next_hop, &mac)) {
         /* Only the engine's core resolves and holds packets, and moves them to the other plane. */
         sl_packet_note_relay(m, &io->to);
         sl_handoff_give_packet(r->handoff, m, r->counters);
@@ -67,7 +67,7 @@ static void receiver_other(struct sl_receiver *r, struct rte_mbuf *m, enum sl_ne
                            const struct sl_net_rx *rx)
 {
     if (kind == SL_NET_NEIGHBOUR) {
-        sl_packet_note_frame(m, SL_PACKET_NEIGHBOUR, &rx->l3, r->net->plane);
+        sl_packet_note_frame(m, SL_PACKET_NEIGHBOR, &rx->l3, r->net->plane);
         sl_handoff_give_packet(r->handoff, m, r->counters);
     } else if (kind == SL_NET_BFD) {
         struct sl_net_bfd_rx bfd;
@@ -170,7 +170,7 @@ static void receiver_group(struct sl_receiver *r, struct rte_mbuf **packets, uns
     receiver_send(r, &g);
 }
 
-/* Another host has this node's address, so packets to it are dropped. Only ARP and neighbour
+/* Another host has this node's address, so packets to it are dropped. Only ARP and neighbor
  * discovery go on, because they show when the address is free. */
 static void receiver_wait(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n)
 {
@@ -187,7 +187,7 @@ static void receiver_wait(struct sl_receiver *r, struct rte_mbuf **packets, unsi
 
 void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n, uint64_t now_ns)
 {
-    if (unlikely(sl_neighbours_address(r->neighbours) == SL_ADDRESS_TAKEN)) {
+    if (unlikely(sl_neighbors_address(r->neighbors) == SL_ADDRESS_TAKEN)) {
         receiver_wait(r, packets, n);
     } else if (n > 0) {
         sl_predicted_begin(&r->predicted, r->fast, r->lane, now_ns);

@@ -14,7 +14,7 @@
 #include "lib/fastpath/act.h"
 #include "lib/fastpath/predicted_ping.h"
 #include "lib/store/view/published.h"
-#include "ports/net/neighbour.h"
+#include "ports/net/neighbor.h"
 #include "ports/net/net.h"
 
 __BEGIN_DECLS
@@ -22,7 +22,7 @@ __BEGIN_DECLS
 struct sl_receiver {
     const struct sl_fast *fast;
     const struct sl_net *net;
-    const struct sl_neighbours *neighbours;
+    const struct sl_neighbors *neighbors;
     struct sl_handoff *handoff;
     struct sl_transmitter *transmitter;
     struct sl_lane *lane;

@@ -42,19 +42,19 @@ static int open_one(struct sl_runtime *r, const struct sl_runtime_config *c,
         .resolve_context = given->resolve_context,
     };
     *p->port = *given->port;
-    const struct sl_neighbour_host host = sl_engine_port_neighbours(p);
-    p->neighbours = sl_neighbours_create(net, &host);
-    return p->neighbours != NULL ? 0 : -ENOMEM;
+    const struct sl_neighbor_host host = sl_engine_port_neighbors(p);
+    p->neighbors = sl_neighbors_create(net, &host);
+    return p->neighbors != NULL ? 0 : -ENOMEM;
 }
 
-/* Takes the ports of the configuration, and creates their tables of neighbours. 0 or -ENOMEM. */
+/* Takes the ports of the configuration, and creates their tables of neighbors. 0 or -ENOMEM. */
 static int ports_open(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     const struct sl_runtime_port first = {
         c->net, c->port, c->packets, c->resolve, c->resolve_context, c->ping};
     SL_ASSERT(sl_endpoint_is_set(&c->config->second) == (c->second.net != NULL));
     const int rc = open_one(r, c, &first);
-    r->neighbours = r->host.ports[0].neighbours;
+    r->neighbors = r->host.ports[0].neighbors;
     return rc == 0 && c->second.net != NULL ? open_one(r, c, &c->second) : rc;
 }
 
@@ -97,7 +97,7 @@ static void ports_give(struct sl_runtime *r, unsigned index)
         *sl_worker_receiver(w, plane) = (struct sl_receiver){
             .fast = sl_engine_fast(r->loop.engine),
             .net = net_of(r, plane),
-            .neighbours = r->host.ports[plane].neighbours,
+            .neighbors = r->host.ports[plane].neighbors,
             .handoff = &r->handoff,
             .transmitter = sl_worker_transmitter(w, plane),
             .lane = &w->lane,
@@ -112,7 +112,7 @@ void sl_runtime_drop_packets(struct sl_runtime *r)
 {
     SL_ASSERT(r->launched == 0);
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
-        sl_neighbours_drop_held(r->host.ports[plane].neighbours);
+        sl_neighbors_drop_held(r->host.ports[plane].neighbors);
     sl_handoff_drop_packets(&r->handoff);
 }
 
@@ -145,8 +145,8 @@ void sl_runtime_use_port(struct sl_runtime *r, uint32_t plane, const struct sl_p
 static void ports_close(struct sl_runtime *r)
 {
     for (uint32_t plane = 0; plane < r->host.port_count; plane++) {
-        if (r->host.ports[plane].neighbours != NULL)
-            sl_neighbours_destroy(r->host.ports[plane].neighbours);
+        if (r->host.ports[plane].neighbors != NULL)
+            sl_neighbors_destroy(r->host.ports[plane].neighbors);
     }
 }
 
@@ -292,15 +292,15 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
 static void runtime_alone_check(struct sl_runtime *r, uint32_t plane, struct sl_ping *ping)
 {
     const struct sl_engine_port *p = &r->host.ports[plane];
-    /* If another program resolves MAC addresses, this node cannot query hosts by ARP or neighbour
+    /* If another program resolves MAC addresses, this node cannot query hosts by ARP or neighbor
      * discovery. */
     if (p->resolve != NULL && ping == NULL)
         return;
     r->loop.alone_checks[plane] =
         (struct sl_alone_check){.engine = r->loop.engine,
                                 .plane = plane,
-                                .way = ping != NULL ? &sl_alone_by_ping : &sl_alone_by_neighbours,
-                                .neighbours = p->neighbours,
+                                .way = ping != NULL ? &sl_alone_by_ping : &sl_alone_by_neighbors,
+                                .neighbors = p->neighbors,
                                 .net = p->net,
                                 .ping = ping,
                                 .port = p->port,

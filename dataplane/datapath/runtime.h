@@ -45,7 +45,7 @@ struct sl_runtime_config {
     const struct sl_private_key *node_key; /* with config->credentials; outlives the runtime */
     struct sl_bfd_board *bfd; /* with room for bfd_sessions; outlives the runtime. NULL: no BFD */
     uint32_t bfd_sessions;
-    /* Resolves next hops if this node shares a program's IP address (struct sl_neighbour_host).
+    /* Resolves next hops if this node shares a program's IP address (struct sl_neighbor_host).
      * NULL: the address is the node's own. */
     bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
     void *resolve_context;
@@ -69,7 +69,7 @@ struct sl_runtime {
     void *arena;
     size_t mapped_bytes;      /* of `arena`, if that is not DPDK's memory; else 0 */
     struct sl_idle_bell bell; /* only if frames, commands and timers are all the node's work */
-    struct sl_neighbours *neighbours; /* of plane a */
+    struct sl_neighbors *neighbors; /* of plane a */
     struct sl_engine_host host;       /* host.ports has each plane's parts */
     struct sl_engine_loop loop;       /* loop.engine: the engine */
     struct sl_bfd_speaker bfd;        /* loop.bfd: NULL if there is no BFD */

@@ -16,7 +16,7 @@
 
 uint64_t sl_self_watch_interval_ns(const struct sl_config *config)
 {
-    /* A fast neighbour times out after a few times LOOK_NS_MIN. */
+    /* A fast neighbor times out after a few times LOOK_NS_MIN. */
     if (config->fastprobe != NULL)
         return LOOK_NS_MIN;
     return config->probe_try_interval_ns > LOOK_NS_MIN ? config->probe_try_interval_ns
@@ -112,7 +112,7 @@ static bool watch_planes(struct sl_self_watch *w, uint64_t now_ns)
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         struct sl_engine_port *p = &w->host->ports[plane];
         const bool is_down = has_lost_link(w, plane, sl_port_carrier(p->port) == SL_LINK_UP) ||
-                             sl_neighbours_address(p->neighbours) == SL_ADDRESS_TAKEN;
+                             sl_neighbors_address(p->neighbors) == SL_ADDRESS_TAKEN;
         if (is_down == p->is_down)
             continue;
         __atomic_store_n(&p->is_down, is_down, __ATOMIC_RELAXED);

@@ -72,18 +72,18 @@ void sl_check_paths(const struct sl_doctor *d, struct sl_findings *f)
                        d->indirect_names[0] != '\0' ? ": " : "", d->indirect_names);
 }
 
-void sl_check_neighbours(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_neighbors(const struct sl_doctor *d, struct sl_findings *f)
 {
-    for (uint32_t i = 0; i < d->neighbours.count; i++) {
-        const struct sl_node_neighbour *n = &d->neighbours.all[i];
+    for (uint32_t i = 0; i < d->neighbors.count; i++) {
+        const struct sl_node_neighbor *n = &d->neighbors.all[i];
         if (n->figures.state == SL_FASTPROBE_DOWN)
             sl_finding_add(f, SL_LOG_WARNING,
-                           "fast neighbour %s does not answer; if `starling members` shows it as "
+                           "fast neighbor %s does not answer; if `starling members` shows it as "
                            "alive, look at the path between the two, else at that machine",
                            n->name);
         else if (n->figures.state == SL_FASTPROBE_DEGRADED)
             sl_finding_add(f, SL_LOG_WARNING,
-                           "the path to fast neighbour %s loses %.2f %% of the frames, and takes "
+                           "the path to fast neighbor %s loses %.2f %% of the frames, and takes "
                            "%.3f ms instead of %.3f; look at errors of the ports between (`ethtool "
                            "-S`)",
                            n->name, (double)n->figures.lost_ppm / 1e4,

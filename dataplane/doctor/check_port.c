@@ -157,7 +157,7 @@ void sl_check_arp_table(const struct sl_doctor *d, struct sl_findings *f)
     bool is_v6 = o->v6.set && count_overflows(d, "/proc/net/stat/ndisc_cache") > 0;
     if (o->port.kind == SL_PORT_UDP && (is_v4 || is_v6))
         sl_finding_add(f, SL_LOG_WARNING,
-                       "the kernel's table of neighbours has been full, and then frames to other "
+                       "the kernel's table of neighbors has been full, and then frames to other "
                        "members are lost; raise net.%s.neigh.default.gc_thresh2 and gc_thresh3 "
                        "(sysctl) above the number of hosts on this machine's links",
                        is_v4 ? "ipv4" : "ipv6");
@@ -253,12 +253,12 @@ void sl_check_shared_subnet(const struct sl_doctor *d, struct sl_findings *f)
         sl_finding_add(f, SL_LOG_WARNING, "%s", why);
 }
 
-struct neighbour {
+struct neighbor {
     char ip[16], mac[18], interface[IF_NAMESIZE];
 };
 
 /* Reads the line after the one that `*at` is in. An entry without an answer has no interface. */
-static bool next_neighbour(const char **at, struct neighbour *n)
+static bool next_neighbor(const char **at, struct neighbor *n)
 {
     unsigned flags;
     *at = strchr(*at, '\n');
@@ -277,11 +277,11 @@ static bool ignores_arp(const struct sl_doctor *d, const char *interface)
     return sl_kernel_file_read(d->root, path, text, sizeof(text)) && strcmp(text, "0") != 0;
 }
 
-/* Finds another interface that has the same neighbour, and answers for all addresses. */
-static bool find_twin(const struct sl_doctor *d, const char *table, const struct neighbour *n,
-                      struct neighbour *twin)
+/* Finds another interface that has the same neighbor, and answers for all addresses. */
+static bool find_twin(const struct sl_doctor *d, const char *table, const struct neighbor *n,
+                      struct neighbor *twin)
 {
-    while (next_neighbour(&table, twin)) {
+    while (next_neighbor(&table, twin)) {
         if (strcmp(twin->ip, n->ip) == 0 && strcmp(twin->mac, n->mac) == 0 &&
             twin->interface[0] != '\0' && strcmp(twin->interface, n->interface) != 0 &&
             !ignores_arp(d, twin->interface))
@@ -290,18 +290,18 @@ static bool find_twin(const struct sl_doctor *d, const char *table, const struct
     return false;
 }
 
-/* The kernel notes a neighbour on each interface by which it has answered that neighbour. A port
+/* The kernel notes a neighbor on each interface by which it has answered that neighbor. A port
  * that names its interface does not get the frames that arrive on another one. */
 void sl_check_arp_answers(const struct sl_doctor *d, struct sl_findings *f)
 {
     static char table[65536];
     const struct sl_options *o = &d->options;
-    struct neighbour n, twin;
+    struct neighbor n, twin;
     if (!sl_options_has_planes(o) || o->port.kind != SL_PORT_UDP || o->port.device[0] == '\0' ||
         !o->v4.set || ignores_arp(d, "all") ||
         !sl_kernel_file_read(d->root, "/proc/net/arp", table, sizeof(table)))
         return;
-    for (const char *at = table; next_neighbour(&at, &n);) {
+    for (const char *at = table; next_neighbor(&at, &n);) {
         if (strcmp(n.interface, o->port.device) != 0 || !find_twin(d, table, &n, &twin))
             continue;
         sl_finding_add(f, SL_LOG_WARNING,

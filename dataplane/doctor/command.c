@@ -88,7 +88,7 @@ static int ask_for_indirect(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
-/* Takes members from the whole list, because neighbours in it may be in one rack. */
+/* Takes members from the whole list, because neighbors in it may be in one rack. */
 static int ask_for_sample(struct sl_doctor *d, struct sl_cli *cli)
 {
     struct sl_member_list members = {.count = 0};
@@ -116,14 +116,14 @@ static int ask_for_figures(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
-/* A node without fast neighbours refuses to list them, which is no error. */
-static int ask_for_neighbours(struct sl_doctor *d, struct sl_cli *cli)
+/* A node without fast neighbors refuses to list them, which is no error. */
+static int ask_for_neighbors(struct sl_doctor *d, struct sl_cli *cli)
 {
     json_auto_t *list = NULL;
     const int code = sl_cli_try(cli, "neighbors", NULL, &list);
     for (size_t i = 0; i < json_array_size(list) && i < SL_FASTPROBE_MAX; i++) {
         const json_t *json = json_array_get(list, i);
-        struct sl_node_neighbour *n = &d->neighbours.all[d->neighbours.count++];
+        struct sl_node_neighbor *n = &d->neighbors.all[d->neighbors.count++];
         SL_JSON_COPY(n->name, json, "name");
         n->figures = (struct sl_fastprobe_figures){
             .state = sl_json_is(json, "state", "down")       ? SL_FASTPROBE_DOWN
@@ -158,7 +158,7 @@ static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
     if (code == SL_CLI_OK && d->info.second_port[0] != '\0')
         code = ask_for_sample(d, cli);
     if (code == SL_CLI_OK)
-        code = ask_for_neighbours(d, cli);
+        code = ask_for_neighbors(d, cli);
     d->pid = cli->client.pid;
     sl_control_client_close(&cli->client);
     if (code != SL_CLI_OK)

@@ -46,7 +46,7 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"seeds", CONFIGURED | RUNNING, sl_check_founder},
     {"members", RUNNING, sl_check_members},
     {"paths", RUNNING, sl_check_paths},
-    {"neighbors", RUNNING, sl_check_neighbours},
+    {"neighbors", RUNNING, sl_check_neighbors},
     {"rx-missed", RUNNING, sl_check_missed},
 };
 const uint32_t sl_doctor_check_count = SL_COUNT_OF(sl_doctor_checks);

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "ports/control/protocol.h"
 #include "ports/os/log.h"
 
@@ -48,8 +48,8 @@ struct sl_doctor {
     struct sl_doctor_member sample[SL_SAMPLE_MAX]; /* other live members with two planes */
     struct {
         uint32_t count;
-        struct sl_node_neighbour all[SL_FASTPROBE_MAX];
-    } neighbours;
+        struct sl_node_neighbor all[SL_FASTPROBE_MAX];
+    } neighbors;
     struct json_t *verdict;    /* its answer to `problems` */
     uint64_t received, missed; /* frames since its start, and packets that its port lost */
     bool is_embedded;    /* the node runs inside another program, so it has no configuration file */

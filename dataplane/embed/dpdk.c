@@ -270,9 +270,9 @@ static void resolve_wanted(struct sl_dpdk *d, uint64_t now_ns)
         now_ns < wanted->due_ns)
         return;
     wanted->due_ns = now_ns + RESOLVE_EVERY_NS;
-    sl_neighbour_resolve(d->runtime.host.ports[wanted->plane].neighbours, wanted->ip,
+    sl_neighbor_resolve(d->runtime.host.ports[wanted->plane].neighbors, wanted->ip,
                          d->runtime.host.now_ns);
-    d->runtime.loop.neighbour_due_ns = 0;
+    d->runtime.loop.neighbor_due_ns = 0;
     __atomic_store_n(&wanted->state, SL_WANTED_NONE, __ATOMIC_RELEASE);
 }
 
@@ -286,7 +286,7 @@ bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t 
     const struct sl_engine_port *p = &d->runtime.host.ports[to->plane];
     if (!sl_net_next_hop(p->net, to, next_hop))
         return false;
-    if (sl_neighbour_find(p->neighbours, next_hop, &found)) {
+    if (sl_neighbor_find(p->neighbors, next_hop, &found)) {
         memcpy(mac, found.addr_bytes, sizeof(found.addr_bytes));
         return true;
     }

@@ -269,7 +269,7 @@ void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *st
     free(latency_ns);
     for (uint32_t i = 0; i < r->host.port_count; i++)
         stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] +=
-            sl_neighbours_unanswered(r->host.ports[i].neighbours);
+            sl_neighbors_unanswered(r->host.ports[i].neighbors);
 }
 
 static int node_refused(void *context, enum sl_drop reason, struct sl_endpoint *from,
@@ -307,6 +307,6 @@ struct sl_node_access sl_inspection_access(struct sl_inspection *inspection)
     sl_inspection_add_state(&access);
     sl_inspection_add_capture(&access);
     sl_inspection_add_aggregate(&access);
-    sl_inspection_add_neighbours(&access);
+    sl_inspection_add_neighbors(&access);
     return access;
 }

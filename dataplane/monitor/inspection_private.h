@@ -6,4 +6,4 @@
 void sl_inspection_add_state(struct sl_node_access *access);
 void sl_inspection_add_capture(struct sl_node_access *access);
 void sl_inspection_add_aggregate(struct sl_node_access *access);
-void sl_inspection_add_neighbours(struct sl_node_access *access);
+void sl_inspection_add_neighbors(struct sl_node_access *access);

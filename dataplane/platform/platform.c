@@ -124,7 +124,7 @@ static bool is_one_socket(const struct sl_platform *s)
 }
 
 /* Per queue: both descriptor rings, bursts under way, one and a half caches, and the
- * packets that wait for the engine or for a neighbour. The kernel's sockets have buffers of their
+ * packets that wait for the engine or for a neighbor. The kernel's sockets have buffers of their
  * own. */
 static unsigned packets_per_queue(const struct sl_options *o)
 {

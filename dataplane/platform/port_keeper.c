@@ -472,14 +472,14 @@ void sl_port_keeper_settle(const struct sl_port_keeper *k)
     const struct timespec pause = {0, SETTLE_LOOK_NS};
     for (unsigned i = 0; i < SETTLE_LOOKS_MAX; i++) {
         nanosleep(&pause, NULL);
-        if (sl_neighbours_address(k->own->neighbours) != SL_ADDRESS_ASKING)
+        if (sl_neighbors_address(k->own->neighbors) != SL_ADDRESS_ASKING)
             return;
     }
 }
 
 bool sl_port_keeper_has_address(const struct sl_port_keeper *k)
 {
-    return sl_neighbours_address(k->own->neighbours) == SL_ADDRESS_HELD;
+    return sl_neighbors_address(k->own->neighbors) == SL_ADDRESS_HELD;
 }
 
 static void keeper_report_rival(struct sl_port_keeper *k)
@@ -487,7 +487,7 @@ static void keeper_report_rival(struct sl_port_keeper *k)
     struct rte_ether_addr mac;
     uint64_t rival = 0;
     char text[SL_MAC_TEXT_BYTES];
-    if (sl_neighbours_rival(k->own->neighbours, &mac))
+    if (sl_neighbors_rival(k->own->neighbors, &mac))
         rival = sl_mac_pack(&mac);
     /* The node probes its address now and then; until that succeeds, it waits. */
     bool waits = !sl_port_keeper_has_address(k);

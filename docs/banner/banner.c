@@ -6,7 +6,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
-#include "lib/gossip/rumour/parcels.h"
+#include "lib/gossip/rumor/parcels.h"
 #include "lib/wire/record_prefix.h"
 
 #define BANNER_ID 1                  /* all banners have one id, so each replaces the one before */

@@ -10,7 +10,7 @@
 #include "lib/api/limits.h"
 #include "lib/api/setup_note.h"
 
-struct sl_fastprobe_config; /* fast_neighbours.h */
+struct sl_fastprobe_config; /* fast_neighbors.h */
 struct sl_ownership_config; /* ownership.h */
 
 /* What a gossip round does (Demers et al. 1987, section 1.4). */
@@ -60,7 +60,7 @@ struct sl_config {
     uint32_t max_members;
     uint32_t table_load_percent;  /* 0: by max_members */
     uint32_t member_record_bytes; /* mean room for a name, a zone and addresses; 0: 128 */
-    uint32_t max_rumours;         /* updates being spread at once */
+    uint32_t max_rumors;         /* updates being spread at once */
     uint32_t max_suspicions;      /* members under suspicion at once */
     uint32_t frame_bytes;         /* UDP payload limit of frames sent */
 
@@ -98,7 +98,7 @@ struct sl_config {
     uint64_t zone_timeout_ns; /* how long members of an unreachable zone are not declared dead: the
                                   longest partition tolerated, plus a margin */
 
-    /* Fast neighbours (fast_neighbours.h). Constant, and outlives the engine; NULL: none. */
+    /* Fast neighbors (fast_neighbors.h). Constant, and outlives the engine; NULL: none. */
     const struct sl_fastprobe_config *fastprobe;
 
     /* If has_watch is set, changes of keys that begin with `watch` are events. */
@@ -114,7 +114,7 @@ struct sl_config {
     uint32_t gossip_fanout;           /* peers per round */
     uint32_t gossip_near_percent; /* share of these peers from this node's zone, if it has a name;
                                      the others are from any zone */
-    uint32_t transmit_multiplier; /* sends per rumour and node: multiplier * ceil(log10(n + 1)) */
+    uint32_t transmit_multiplier; /* sends per rumor and node: multiplier * ceil(log10(n + 1)) */
     uint32_t bandwidth_limit;            /* bytes sent and received in any 1 s, or SL_BANDWIDTH_UNLIMITED;
                                      gossip/node/budget.c            says which traffic waits at which load */
     uint32_t join_bandwidth_limit;    /* the byte cap while joining, and for join_grace_ns after */

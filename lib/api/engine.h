@@ -188,7 +188,7 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
  * - the tags that it had when it came or returned have arrived at this node;
  * - this node is not still joining, or is the member itself;
  * - this node reaches it: somebody in its zone answers, it has an address of this node's families,
- *   it does not answer through helpers alone, and as a fast neighbour it answers.
+ *   it does not answer through helpers alone, and as a fast neighbor it answers.
  * Each change of the answer is an event, MEMBER_UP or MEMBER_DOWN. Any thread that may read the
  * view.
  */

@@ -25,7 +25,7 @@ struct sl_event_of_user {
 struct sl_event {
     enum sl_event_type type;
     uint64_t id;            /* zone events: the hash of the zone's name; BFD events: the hash of the
-                               neighbour's address, unless it is a member */
+                               neighbor's address, unless it is a member */
     uint64_t word;          /* after the change; zone events: 0 */
     uint64_t previous_word; /* before it; 0 = was not known */
     uint64_t accuser_id;    /* SUSPECT and DEAD; REMOVED: the operator's node */

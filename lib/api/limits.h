@@ -18,14 +18,14 @@
 #define SL_HELPERS_MAX             16   /* helpers asked by one probe */
 #define SL_TRIES_MAX               16   /* tries of one probe: four bits of its number */
 #define SL_PROBES_MAX              64   /* probes under way at once */
-#define SL_FASTPROBE_MAX           256  /* fast neighbours (fast_neighbours.h) */
-#define SL_FASTPROBE_TAG_BYTES_MAX 127  /* the tag that makes members neighbours */
+#define SL_FASTPROBE_MAX           256  /* fast neighbors (fast_neighbors.h) */
+#define SL_FASTPROBE_TAG_BYTES_MAX 127  /* the tag that makes members neighbors */
 #define SL_ACCUSERS_MAX            8    /* distinct accusers remembered per suspicion */
 #define SL_ZONES_MAX               4096 /* zones that are distinguished; at most max_members / 8 */
 #define SL_ZONE_REPORTS_MAX        8    /* zone reports that one frame carries */
 #define SL_PARCELS_MAX             512  /* records of unknown types that are passed on at once */
 #define SL_PARCEL_BYTES_MAX        276  /* one parcel: 20 bytes and its contents */
-#define SL_PARCEL_SHARE            4 /* parcels take at most this fraction (1/4) of rumours' bytes */
+#define SL_PARCEL_SHARE            4 /* parcels take at most this fraction (1/4) of rumors' bytes */
 #define SL_STEP_RECORDS_MAX        64 /* records merged in one engine step */
 #define SL_STEP_TIMERS_MAX         64 /* timers fired in one engine step */
 #define SL_STEP_RETURNS_MAX        32 /* cold records freed per step: 0.2 us each with 1 M members */
@@ -38,7 +38,7 @@
 #define SL_NEWCOMERS_FEW      1024 /* newcomers allowed even in a smaller table */
 #define SL_SECONDHAND_FEW     16   /* second-hand members allowed even in a small table */
 #define SL_WORKERS_MAX        32
-#define SL_RUMOUR_BLOCK_BYTES 1024 /* records that answers may carry, published at once */
+#define SL_RUMOR_BLOCK_BYTES 1024 /* records that answers may carry, published at once */
 
 /* Soft state (soft_state.h). */
 #define SL_KEYS_MAX           (1u << 23) /* keys of all members; with spare room they fit a table */

@@ -75,7 +75,7 @@ struct sl_soft_item {
 /* NULL: this node keeps no soft state. */
 const struct sl_soft *sl_engine_soft(const struct sl_engine *engine);
 
-/* Returns a histogram of how old other members' values are when rumours bring them, in ns. It
+/* Returns a histogram of how old other members' values are when rumors bring them, in ns. It
  * depends on the clocks of both nodes. NULL: there is no soft state. */
 const struct sl_histogram *sl_engine_state_age(const struct sl_engine *engine);
 

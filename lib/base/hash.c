@@ -76,7 +76,7 @@ uint64_t sl_hash(const struct sl_hash_key *key, const void *bytes, size_t length
 }
 
 /* label: 16 characters, read as SipHash reads a key. */
-static uint64_t labelled_hash(const char *label, const char *text)
+static uint64_t labeled_hash(const char *label, const char *text)
 {
     struct sl_hash_key key;
     memcpy(&key.k0, label, 8);
@@ -89,9 +89,9 @@ static uint64_t labelled_hash(const char *label, const char *text)
 struct sl_cluster sl_cluster_from_name(const char *name)
 {
     struct sl_cluster cluster;
-    cluster.key.k0 = labelled_hash("starling wire k0", name);
-    cluster.key.k1 = labelled_hash("starling wire k1", name);
-    cluster.id = (uint32_t)labelled_hash("starling wire id", name);
+    cluster.key.k0 = labeled_hash("starling wire k0", name);
+    cluster.key.k1 = labeled_hash("starling wire k1", name);
+    cluster.id = (uint32_t)labeled_hash("starling wire id", name);
     if (cluster.id == 0)
         cluster.id = 1;
     return cluster;

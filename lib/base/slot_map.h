@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* From a member's slot to an entry of a small pool (rumours, suspicions): chained hashing, all
+/* From a member's slot to an entry of a small pool (rumors, suspicions): chained hashing, all
    memory from the arena, entries linked by index. One thread. */
 #include <stdint.h>
 

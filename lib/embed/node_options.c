@@ -19,8 +19,8 @@
 #include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 
-#define NEIGHBOUR_INTERVAL_NS 10000000
-#define NEIGHBOUR_MULTIPLIER  3
+#define NEIGHBOR_INTERVAL_NS 10000000
+#define NEIGHBOR_MULTIPLIER  3
 
 int sl_node_refuse(char *why, const char *sentence)
 {
@@ -67,7 +67,7 @@ static bool take_tag(struct sl_fastprobe_config *fastprobe, const char *tag)
            take_text(fastprobe->tag, sizeof(fastprobe->tag), tag);
 }
 
-static int take_neighbours(const struct sl_node_options *o, struct sl_fastprobe_config *fastprobe,
+static int take_neighbors(const struct sl_node_options *o, struct sl_fastprobe_config *fastprobe,
                            char *why)
 {
     const uint64_t multiplier = o->fast_probe_multiplier;
@@ -82,10 +82,10 @@ static int take_neighbours(const struct sl_node_options *o, struct sl_fastprobe_
     if (o->fast_probe_tag != NULL && !take_tag(fastprobe, o->fast_probe_tag))
         return sl_node_refuse(why, "options.fast_probe_tag is no tag; write key=value");
     fastprobe->interval_ns =
-        o->fast_probe_interval_ns != 0 ? o->fast_probe_interval_ns : NEIGHBOUR_INTERVAL_NS;
+        o->fast_probe_interval_ns != 0 ? o->fast_probe_interval_ns : NEIGHBOR_INTERVAL_NS;
     fastprobe->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
     if (multiplier == 0)
-        fastprobe->multiplier = NEIGHBOUR_MULTIPLIER;
+        fastprobe->multiplier = NEIGHBOR_MULTIPLIER;
     return 0;
 }
 
@@ -204,7 +204,7 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
     uint8_t sample;
     if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
         return sl_node_refuse(why, "getrandom() fails; allow it, or set options.random");
-    const int rc = take_neighbours(copy, fastprobe, why);
+    const int rc = take_neighbors(copy, fastprobe, why);
     return rc != 0 ? rc : configure(copy, config, fastprobe, host, why);
 }
 

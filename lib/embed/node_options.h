@@ -4,7 +4,7 @@
 #include "lib/api/config.h"
 #include "lib/base/hash.h"
 #include "lib/embed/settings.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "lib/starling/node.h"
 #include "lib/starling/owner.h"
 

@@ -13,7 +13,7 @@
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/engine/command_ring.h"
 #include "lib/gossip/feed/feed.h"
-#include "lib/gossip/rumour/gossip.h"
+#include "lib/gossip/rumor/gossip.h"
 #include "lib/starling/node.h"
 #include "lib/wire/input.h"
 
@@ -22,7 +22,7 @@ __BEGIN_DECLS
 /* 256 KB, which remembers at least 256 events. */
 #define SL_EMBED_FEED_BITS 15
 
-/* Each store of an engine has one ticket, and so have its rumour blocks. */
+/* Each store of an engine has one ticket, and so have its rumor blocks. */
 #define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_BLOCKS)
 
 /* The parts that a node has only if its engine runs in the caller's thread. */

@@ -54,8 +54,8 @@ static inline enum sl_verdict answer_ping(struct sl_pass *pass)
     if (is_accused)
         pass->to_engine = pass->urgent = true;
     /* A long answer may be lost on the path, so only a direct question without an accusation gets
-     * rumours. Besides, if others hold this node dead, it may have declared them dead by mistake,
-     * and such rumours must not spread. */
+     * rumors. Besides, if others hold this node dead, it may have declared them dead by mistake,
+     * and such rumors must not spread. */
     bool may_piggyback = !is_accused && pass->frame->header.sender_id == body->prober_id;
     /* If another node of the same name asks, answer with this life's first word: the node that
      * started first keeps the name. */
@@ -65,7 +65,7 @@ static inline enum sl_verdict answer_ping(struct sl_pass *pass)
     sl_be64_store(pass->io->bytes + SL_PROBE_WORD_AT, word);
 
     uint32_t length_bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
-    const struct sl_rumour_block *block = __atomic_load_n(&pass->fast->block, __ATOMIC_ACQUIRE);
+    const struct sl_rumor_block *block = __atomic_load_n(&pass->fast->block, __ATOMIC_ACQUIRE);
     if (block != NULL && may_piggyback)
         length_bytes = sl_pass_piggyback(pass, block, length_bytes);
     sl_count(&pass->lane->counters->pings_answered, 1);

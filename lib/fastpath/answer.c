@@ -51,7 +51,7 @@ bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traff
 }
 
 /* Bytes of the whole records at the start of a block that fit into `room_bytes`. */
-static uint32_t block_bytes_that_fit(const struct sl_rumour_block *block, uint32_t room_bytes)
+static uint32_t block_bytes_that_fit(const struct sl_rumor_block *block, uint32_t room_bytes)
 {
     if (block->bytes <= room_bytes)
         return block->bytes;
@@ -63,13 +63,13 @@ static uint32_t block_bytes_that_fit(const struct sl_rumour_block *block, uint32
     return fit;
 }
 
-/* Bytes of rumours that this answer may piggyback. Each peer gets a block once per lane, so an
+/* Bytes of rumors that this answer may piggyback. Each peer gets a block once per lane, so an
  * unvalidated sender that pings a lot cannot drain the quota for long. */
 static uint32_t piggyback_limit(struct sl_pass *pass, uint64_t key)
 {
     struct sl_lane *lane = pass->lane;
     if (lane->blocks_sent[key >> 54] == key ||
-        !sl_pass_has_room(pass, SL_RUMOUR_BLOCK_BYTES, SL_BLOCKS_SIXTEENTHS))
+        !sl_pass_has_room(pass, SL_RUMOR_BLOCK_BYTES, SL_BLOCKS_SIXTEENTHS))
         return 0;
     uint64_t quota = pass->fast->piggyback_bytes_per_second / lane->lane_count;
     uint64_t sent = sl_meter_sum(&lane->piggybacked, pass->now_ns);
@@ -78,7 +78,7 @@ static uint32_t piggyback_limit(struct sl_pass *pass, uint64_t key)
 
 _Static_assert(SL_LANE_BLOCKS == 1 << (64 - 54), "the top ten bits are the place");
 
-uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *block,
+uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumor_block *block,
                            uint32_t length_bytes)
 {
     uint64_t key = sl_lane_block_key(pass->frame->header.sender_id, &pass->io->from, block->number);
@@ -176,7 +176,7 @@ _Static_assert(SL_LANE_ACKED == 1 << (64 - 56), "the top byte is the place");
 /* Without news there is no answer. */
 enum sl_verdict sl_pass_answer_pull(struct sl_pass *pass)
 {
-    const struct sl_rumour_block *block = __atomic_load_n(&pass->fast->block, __ATOMIC_ACQUIRE);
+    const struct sl_rumor_block *block = __atomic_load_n(&pass->fast->block, __ATOMIC_ACQUIRE);
     if (block == NULL)
         return SL_VERDICT_DONE;
     uint32_t length_bytes = sl_pass_piggyback(pass, block, SL_HEADER_BYTES);
@@ -219,7 +219,7 @@ enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id
 }
 
 /* Bytes that a relayed probe costs the helper: PING, NACK, ACK in and out; more if the ACK carries
- * rumours. Limited, because a member that alone reaches both sides of a partition is asked by
+ * rumors. Limited, because a member that alone reaches both sides of a partition is asked by
  * all. */
 #define RELAY_BYTES      (4 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define RELAY_SIXTEENTHS 10

@@ -26,7 +26,7 @@
  * unvalidated senders cannot use up the rest. */
 #define SL_LOW_LOAD_SIXTEENTHS 4
 
-/* Rumours are piggybacked up to this share of the byte cap. */
+/* Rumors are piggybacked up to this share of the byte cap. */
 #define SL_BLOCKS_SIXTEENTHS 8
 
 /* How sure it is that a PING comes from an honest member. ACKs count towards the share of their
@@ -50,7 +50,7 @@ struct sl_lane {
     struct sl_meter
         unvalidated_acks; /* ACKs to unvalidated senders, once `meter` no longer counts them */
     struct sl_meter unvalidated_syncs;
-    struct sl_meter piggybacked; /* rumours in its answers */
+    struct sl_meter piggybacked; /* rumors in its answers */
     uint8_t id;
     uint8_t lane_count;            /* lanes of the node: each has an equal share of every limit */
     uint64_t mismatch_reported_ns; /* last time a settled mismatch was handed to the engine */

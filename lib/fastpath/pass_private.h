@@ -82,8 +82,8 @@ enum sl_verdict sl_pass_help(struct sl_pass *pass);
 
 /* answer.c */
 enum sl_verdict sl_pass_answer_pull(struct sl_pass *pass);
-/* Appends rumours to an answer of length_bytes. Returns its new length. */
-uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *block,
+/* Appends rumors to an answer of length_bytes. Returns its new length. */
+uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumor_block *block,
                            uint32_t length_bytes);
 /* May a PING be answered although the load is not low? */
 bool sl_pass_may_ack_under_load(struct sl_pass *pass);

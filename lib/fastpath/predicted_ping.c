@@ -122,7 +122,7 @@ bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
     uint64_t load_bytes = u->received_bytes + u->sent_bytes + io->length_bytes;
     if (length_bytes > __atomic_load_n(&u->fast->pmtu_bytes_least, __ATOMIC_RELAXED) ||
         length_bytes > io->room_bytes || u->block->bytes > u->blocks_room_bytes ||
-        load_bytes + SL_RUMOUR_BLOCK_BYTES > u->blocks_load_bytes ||
+        load_bytes + SL_RUMOR_BLOCK_BYTES > u->blocks_load_bytes ||
         (io->length_bytes < length_bytes &&
          sl_sender_find(u->fast, sender_id, &io->from).standing != SL_STANDING_VALIDATED))
         return false;

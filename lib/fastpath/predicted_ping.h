@@ -35,7 +35,7 @@ struct sl_predicted {
     /* State of the current burst. */
     const struct sl_fast *fast;
     struct sl_lane *lane;
-    const struct sl_rumour_block *block; /* NULL: there are no rumours */
+    const struct sl_rumor_block *block; /* NULL: there are no rumors */
     uint64_t now_ns;
     uint64_t
         room_bytes; /* bytes that may still be received and sent while the load counts as low */
@@ -118,7 +118,7 @@ sl_predicted_are_stale(const struct sl_predicted *u, const uint8_t *at, const ui
     return true;
 }
 
-/* Does this peer have the block of rumours already, or is there none for it? *key is set to the key
+/* Does this peer have the block of rumors already, or is there none for it? *key is set to the key
  * of the peer and the block. */
 static inline bool sl_predicted_has_block(const struct sl_predicted *u,
                                           const struct sl_predicted_ping *ping,
@@ -135,7 +135,7 @@ static inline bool sl_predicted_has_block(const struct sl_predicted *u,
 bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
                              const struct sl_frame_io *io, uint64_t key);
 
-/* Writes the ACK over the PING, with the block of rumours behind it if that was taken. Returns its
+/* Writes the ACK over the PING, with the block of rumors behind it if that was taken. Returns its
  * length. */
 static inline __attribute__((always_inline)) uint32_t
 sl_predicted_answer(struct sl_predicted *u, uint8_t *frame, const struct sl_predicted_ping *ping,

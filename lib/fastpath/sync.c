@@ -6,7 +6,7 @@
 #include "lib/wire/buckets.h"
 
 /* A lane answers only while its traffic is below this share of the byte cap. Repair waits until a
- * storm is over, because rumours may still bring the changes; the asker tries elsewhere. The rest
+ * storm is over, because rumors may still bring the changes; the asker tries elsewhere. The rest
  * of the cap is for a node that returns from a cut: others repair from it, all send long answers to
  * its probes, and it cannot refuse what they send. */
 #define SL_SYNC_SIXTEENTHS             6

@@ -86,7 +86,7 @@ void sl_record_write_pad(uint8_t *out, uint32_t length_bytes);
  * Returns its length; 0: there is none. The records must be valid, as they are after the filter. */
 uint32_t sl_record_next_parcel(struct sl_record_cursor *cursor);
 
-/* Usual class of a rumour that spreads this type. */
+/* Usual class of a rumor that spreads this type. */
 static inline enum sl_class sl_record_class(uint8_t type)
 {
     switch (type) {

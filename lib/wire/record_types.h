@@ -9,7 +9,7 @@
 /* Types below SL_RECORD_SKIPPABLE carry a member's word. A node that does not know the type refuses
  * the frame. The numbers have no gaps, because they index a table. Columns: number, name, first
  * written by (OWNER, or OTHER: an accuser, whose id follows the word), least and most bytes, the
- * word's status, usual class of its rumour, whether an equal word may be news (of another accuser),
+ * word's status, usual class of its rumor, whether an equal word may be news (of another accuser),
  * what the engine does with it */
 #define SL_MEMBER_RECORDS(X)                                                                \
     X(1, ALIVE, OWNER, 33, SL_RECORD_ALIVE_BYTES_MAX, ALIVE, MEMBERSHIP, 0, sl_merge_claim) \
@@ -39,7 +39,7 @@
     X(141, HANDOVER)    /* a group moves on purpose */                               \
     X(142, MESSAGE)     /* a user's bytes for one member: lib/api/message.h */
 
-/* Parcels (lib/gossip/rumour/parcels.h). A node that does not know the type passes the record on.
+/* Parcels (lib/gossip/rumor/parcels.h). A node that does not know the type passes the record on.
  * Columns: number, name, what the engine does with a new one */
 #define SL_RECORD_PARCEL      192 /* spread in class HARD */
 #define SL_RECORD_PARCEL_SOFT 224 /* types from here up are spread in class SOFT */

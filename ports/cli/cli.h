@@ -80,7 +80,7 @@ extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl
 extern const struct sl_cli_command sl_cli_doctor;
 extern void (*const sl_cli_config_loader)(struct sl_cli *cli);
 /* In modules; starling-web serves their output. */
-extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbours, sl_cli_vip, sl_cli_bfd,
+extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbors, sl_cli_vip, sl_cli_bfd,
     sl_cli_authority;
 
 /* Options of all commands, at the end of each command's list. sl_cli_next_option() handles them. */

@@ -15,9 +15,9 @@ const char *sl_member_status(const struct sl_member_info *m)
     return sl_member_status_name(m->status);
 }
 
-enum sl_text_colour sl_member_colour(const struct sl_member_info *m)
+enum sl_text_color sl_member_color(const struct sl_member_info *m)
 {
-    static const enum sl_text_colour colours[SL_STATUS_COUNT] = {
+    static const enum sl_text_color colors[SL_STATUS_COUNT] = {
         [SL_STATUS_ALIVE] = SL_TEXT_GREEN,       [SL_STATUS_SUSPECT] = SL_TEXT_YELLOW,
         [SL_STATUS_DEAD] = SL_TEXT_RED,          [SL_STATUS_LEFT] = SL_TEXT_FAINT,
         [SL_STATUS_REMOVED] = SL_TEXT_FAINT,     [SL_STATUS_REVOKED] = SL_TEXT_RED,
@@ -25,7 +25,7 @@ enum sl_text_colour sl_member_colour(const struct sl_member_info *m)
         [SL_STATUS_MAINTENANCE] = SL_TEXT_FAINT, [SL_STATUS_DRAINING] = SL_TEXT_FAINT,
         [SL_STATUS_EXPIRED] = SL_TEXT_RED,       [SL_STATUS_UNHEALTHY] = SL_TEXT_RED,
     };
-    return colours[m->status];
+    return colors[m->status];
 }
 
 void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_node_info *info)

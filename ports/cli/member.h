@@ -10,7 +10,7 @@ const char *sl_member_status(const struct sl_member_info *member);
 
 /* Green: traffic may go to it. Yellow: it may fail. Red: it has failed. Faint: it is out of service
  * on purpose. */
-enum sl_text_colour sl_member_colour(const struct sl_member_info *member);
+enum sl_text_color sl_member_color(const struct sl_member_info *member);
 
 /* Counts members by status, such as "7 alive, 2 unreachable, 1 dead". Omits counts of zero. */
 #define SL_MEMBER_COUNTS_BYTES 256

@@ -76,12 +76,12 @@ struct rare {
 static void add_path(struct sl_cli_table *table, const struct sl_endpoint *at, uint8_t state)
 {
     char endpoint[SL_ENDPOINT_TEXT_BYTES];
-    const char *colour = state == SL_PATH_DOWN ? sl_text_escape(SL_TEXT_RED) : NULL;
+    const char *color = state == SL_PATH_DOWN ? sl_text_escape(SL_TEXT_RED) : NULL;
     sl_text_endpoint(endpoint, at);
     if (state == SL_PATH_NONE)
         sl_cli_table_add(table, NULL, "%s", endpoint[0] != '\0' ? endpoint : "-");
     else
-        sl_cli_table_add(table, colour, "%s %s", endpoint, sl_path_state_name(state));
+        sl_cli_table_add(table, color, "%s %s", endpoint, sl_path_state_name(state));
 }
 
 static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
@@ -92,7 +92,7 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
     sl_text_endpoint(endpoint, sl_member_endpoint(m));
     sl_text_incarnation(incarnation, m->word);
     sl_cli_table_add(table, NULL, "%s%s", m->name, m->self ? " *" : "");
-    sl_cli_table_add(table, sl_text_escape(sl_member_colour(m)), "%s", sl_member_status(m));
+    sl_cli_table_add(table, sl_text_escape(sl_member_color(m)), "%s", sl_member_status(m));
     sl_cli_table_add(table, NULL, "%s", incarnation);
     if (rare->paths) {
         add_path(table, sl_member_endpoint_in(m, 0), m->paths[0]);

@@ -47,7 +47,7 @@ struct sl_cli_table *sl_cli_table_create(const char *const *headings, uint32_t r
     return table;
 }
 
-void sl_cli_table_add(struct sl_cli_table *table, const char *colour, const char *format, ...)
+void sl_cli_table_add(struct sl_cli_table *table, const char *color, const char *format, ...)
 {
     char text[TEXT_BYTES], clean[CELL_BYTES];
     va_list arguments;
@@ -64,7 +64,7 @@ void sl_cli_table_add(struct sl_cli_table *table, const char *colour, const char
         table->line = scols_table_new_line(table->scols, NULL);
     struct libscols_cell *cell = scols_line_get_cell(table->line, column);
     table->out_of_memory |=
-        scols_cell_set_data(cell, clean) != 0 || scols_cell_set_color(cell, colour) != 0;
+        scols_cell_set_data(cell, clean) != 0 || scols_cell_set_color(cell, color) != 0;
 }
 
 void sl_cli_table_add_field(struct sl_cli_table *table, const json_t *object, const char *name)

@@ -11,8 +11,8 @@ struct sl_cli_table; /* opaque */
  * to the right. Returns NULL without memory. */
 struct sl_cli_table *sl_cli_table_create(const char *const *headings, uint32_t right);
 
-/* Adds the next cell, row by row. Its text is sanitized. colour: an escape sequence or NULL. */
-void sl_cli_table_add(struct sl_cli_table *table, const char *colour, const char *format, ...)
+/* Adds the next cell, row by row. Its text is sanitized. color: an escape sequence or NULL. */
+void sl_cli_table_add(struct sl_cli_table *table, const char *color, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Adds an object's field, a text or a whole number, as the next cell. */

@@ -177,13 +177,13 @@ void sl_text_duration(char *out, size_t out_bytes, uint64_t ns)
         snprintf(out, out_bytes, "%.2f s", value / 1e9);
 }
 
-const char *sl_text_escape(enum sl_text_colour colour)
+const char *sl_text_escape(enum sl_text_color color)
 {
     static const char *const escapes[] = {"\033[32m", "\033[33m", "\033[31m", "\033[2m"};
     const char *no_color = getenv("NO_COLOR");
     if (!isatty(STDOUT_FILENO) || (no_color != NULL && no_color[0] != '\0'))
         return NULL;
-    return escapes[colour];
+    return escapes[color];
 }
 
 uint32_t sl_text_columns(void)

@@ -52,10 +52,10 @@ void sl_text_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint
 void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns); /* local, to the millisecond */
 void sl_text_duration(char *out, size_t out_bytes, uint64_t ns);   /* "1.25 ms" */
 
-enum sl_text_colour { SL_TEXT_GREEN, SL_TEXT_YELLOW, SL_TEXT_RED, SL_TEXT_FAINT };
+enum sl_text_color { SL_TEXT_GREEN, SL_TEXT_YELLOW, SL_TEXT_RED, SL_TEXT_FAINT };
 
-/* Escape sequence for a colour; NULL: no colours are wanted. */
-const char *sl_text_escape(enum sl_text_colour colour);
+/* Escape sequence for a color; NULL: no colors are wanted. */
+const char *sl_text_escape(enum sl_text_color color);
 
 /* Columns of the terminal; 0: stdout is not a terminal, so lines may be of any length. */
 uint32_t sl_text_columns(void);

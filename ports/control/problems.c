@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The request `problems`: what is wrong now, and what to do. `starling top`, the live page and
- * `starling doctor` show this judgement, and make none of their own.
+ * `starling doctor` show this judgment, and make none of their own.
  *
  * A text is an array of strings, of names as {"name": ...} and of commands as {"code": ...}, so
  * that nobody takes a member's name for words of the node.

@@ -56,7 +56,7 @@ static __always_inline int is_ipv4_for_node(const struct iphdr *ip, const void *
     return (const void *)(ip + 1) <= end && is_mine(&ip->daddr, 0, 4);
 }
 
-/* Neighbours ask a group for the node's MAC address. Another host that uses the node's address
+/* Neighbors ask a group for the node's MAC address. Another host that uses the node's address
  * announces that to a group, too. */
 static __always_inline int is_ipv6_for_node(const struct discovery *nd, const void *end)
 {

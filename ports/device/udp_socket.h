@@ -2,7 +2,7 @@
 #pragma once
 /*
  * A worker's UDP sockets, one for each address family, as a queue of packets: the kernel has the
- * address, routes and neighbours. Received datagrams get the headers that they would have on a link
+ * address, routes and neighbors. Received datagrams get the headers that they would have on a link
  * of the node's own, and sent packets lose theirs, so that there is only one packet path above.
  * Owner: one thread, after it was opened.
  */

@@ -210,7 +210,7 @@ static void choose_control(struct sl_kube_controller *k)
 }
 
 /* Keeps the third machine for as long as it is needed, lives and answers. The search for
- * another is short, because a copy in a cut-off rack would find a neighbour in the end. */
+ * another is short, because a copy in a cut-off rack would find a neighbor in the end. */
 static void keep_control(struct sl_kube_controller *k, bool is_needed)
 {
     struct sl_kube_machine *m = &k->control;

@@ -46,10 +46,10 @@ static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
     case SL_DROP_TARGET_MISMATCH:
     case SL_DROP_TARGET_UNKNOWN:
     case SL_DROP_BFD_ADMIN_DOWN:
-    case SL_DROP_BFD_ECHO_STALE: /* a kernel on the neighbour's port may return it as well */
+    case SL_DROP_BFD_ECHO_STALE: /* a kernel on the neighbor's port may return it as well */
         return SL_LOG_INFO;
     case SL_DROP_UNSOLICITED:    /* an answer that came late */
-    case SL_DROP_BFD_NO_SESSION: /* the neighbour began first, or goes on a little longer */
+    case SL_DROP_BFD_NO_SESSION: /* the neighbor began first, or goes on a little longer */
     case SL_DROP_MEMBER_UNKNOWN: /* its claim is still under way, as after a join */
         return count < MANY ? SL_LOG_INFO : SL_LOG_NOTICE;
     default:

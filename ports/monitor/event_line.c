@@ -241,7 +241,7 @@ static bool put_identity(struct sl_event_line *line, const struct sl_feed_event 
     }
 }
 
-static bool put_neighbour(struct sl_event_line *line, const struct sl_feed_event *e)
+static bool put_neighbor(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_NEIGHBOR_DOWN:
@@ -303,7 +303,7 @@ static bool put_service(struct sl_event_line *line, const struct sl_feed_event *
 void sl_event_line(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     *line = (struct sl_event_line){.level = SL_LOG_DEBUG, .event = sl_event_log(e)};
-    if (put_member(line, e) || put_identity(line, e) || put_neighbour(line, e) ||
+    if (put_member(line, e) || put_identity(line, e) || put_neighbor(line, e) ||
         put_service(line, e))
         return;
     if (!is_reported_elsewhere((enum sl_event_type)e->type))

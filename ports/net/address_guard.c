@@ -6,14 +6,14 @@
 #include "ports/net/arp.h"
 #include "ports/net/mac.h"
 #include "ports/net/nd.h"
-#include "ports/net/neighbour_table.h"
+#include "ports/net/neighbor_table.h"
 
-static void set_state(struct sl_neighbours *n, enum sl_address_state state)
+static void set_state(struct sl_neighbors *n, enum sl_address_state state)
 {
     __atomic_store_n(&n->guard.state, state, __ATOMIC_RELAXED);
 }
 
-static void ask_v4(struct sl_neighbours *n)
+static void ask_v4(struct sl_neighbors *n)
 {
     struct rte_mbuf *m = n->net->v4.set ? n->host.allocate(n->host.context) : NULL;
     if (m == NULL)
@@ -22,7 +22,7 @@ static void ask_v4(struct sl_neighbours *n)
     n->host.transmit(n->host.context, m);
 }
 
-static void ask_v6(struct sl_neighbours *n)
+static void ask_v6(struct sl_neighbors *n)
 {
     struct rte_mbuf *m = n->net->v6.set ? n->host.allocate(n->host.context) : NULL;
     if (m == NULL)
@@ -31,7 +31,7 @@ static void ask_v6(struct sl_neighbours *n)
     n->host.transmit(n->host.context, m);
 }
 
-static void begin_to_ask(struct sl_neighbours *n, uint64_t now_ns)
+static void begin_to_ask(struct sl_neighbors *n, uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
     g->started_ns = now_ns;
@@ -42,29 +42,29 @@ static void begin_to_ask(struct sl_neighbours *n, uint64_t now_ns)
 
 /* Tries again later: the other host may soon be gone, or a switch may have answered from its
  * cache. */
-static void give_way(struct sl_neighbours *n, uint64_t now_ns)
+static void give_way(struct sl_neighbors *n, uint64_t now_ns)
 {
     n->guard.next_ns = now_ns + SL_ADDRESS_WAIT_NS;
     set_state(n, SL_ADDRESS_TAKEN);
 }
 
-void sl_address_guard_start(struct sl_neighbours *n, uint64_t now_ns)
+void sl_address_guard_start(struct sl_neighbors *n, uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
     if (g->started_ns != 0) { /* on a port that was opened again */
-        sl_neighbour_announce(n);
+        sl_neighbor_announce(n);
         return;
     }
     begin_to_ask(n, now_ns);
 }
 
-static void ask_or_take(struct sl_neighbours *n, uint64_t now_ns)
+static void ask_or_take(struct sl_neighbors *n, uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
     if (g->probes == SL_ADDRESS_PROBES) {
         __atomic_store_n(&g->rival, 0, __ATOMIC_RELAXED);
         set_state(n, SL_ADDRESS_HELD);
-        sl_neighbour_announce(n);
+        sl_neighbor_announce(n);
         return;
     }
     ask_v4(n);
@@ -73,7 +73,7 @@ static void ask_or_take(struct sl_neighbours *n, uint64_t now_ns)
     g->next_ns = now_ns + SL_ADDRESS_PROBE_NS;
 }
 
-uint64_t sl_address_guard_tick(struct sl_neighbours *n, uint64_t now_ns)
+uint64_t sl_address_guard_tick(struct sl_neighbors *n, uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
     if (g->state == SL_ADDRESS_TAKEN && now_ns >= g->next_ns)
@@ -95,7 +95,7 @@ static bool is_mine(const struct sl_net *net, const uint8_t ip[16])
            (memcmp(ip, net->v6.address, 16) == 0 || memcmp(ip, net->link_local, 16) == 0);
 }
 
-static void note_rival(struct sl_neighbours *n, const struct rte_ether_addr *mac, bool is_v4,
+static void note_rival(struct sl_neighbors *n, const struct rte_ether_addr *mac, bool is_v4,
                        uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
@@ -116,7 +116,7 @@ static void note_rival(struct sl_neighbours *n, const struct rte_ether_addr *mac
 
 /* If two nodes ask at the same moment, the one with the lower MAC address continues. Later only an
  * answer to our question counts: a stranger's false claim must not end a node. */
-static bool gives_way(const struct sl_neighbours *n, const struct sl_neighbour_claim *claim,
+static bool gives_way(const struct sl_neighbors *n, const struct sl_neighbor_claim *claim,
                       uint64_t now_ns)
 {
     const struct sl_address_guard *g = &n->guard;
@@ -131,7 +131,7 @@ static bool gives_way(const struct sl_neighbours *n, const struct sl_neighbour_c
  * node's own frame coming back, but the node sends no claims before it holds the address, and no
  * probes after that. A unicast answer may come from a switch that speaks for this node, and the
  * link-local address is also the kernel's on this interface. */
-static bool is_clones(const struct sl_neighbours *n, const struct sl_neighbour_claim *claim,
+static bool is_clones(const struct sl_neighbors *n, const struct sl_neighbor_claim *claim,
                       uint64_t now_ns)
 {
     const struct sl_address_guard *g = &n->guard;
@@ -142,7 +142,7 @@ static bool is_clones(const struct sl_neighbours *n, const struct sl_neighbour_c
     return g->state == SL_ADDRESS_ASKING && claim->to_many;
 }
 
-void sl_address_guard_note(struct sl_neighbours *n, const struct sl_neighbour_claim *claim,
+void sl_address_guard_note(struct sl_neighbors *n, const struct sl_neighbor_claim *claim,
                            uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
@@ -157,16 +157,16 @@ void sl_address_guard_note(struct sl_neighbours *n, const struct sl_neighbour_cl
     if ((claims || own_mac) && g->state == SL_ADDRESS_HELD &&
         (g->defended_ns == 0 || now_ns - g->defended_ns >= SL_ADDRESS_DEFEND_NS)) {
         g->defended_ns = now_ns;
-        sl_neighbour_announce(n);
+        sl_neighbor_announce(n);
     }
 }
 
-enum sl_address_state sl_neighbours_address(const struct sl_neighbours *n)
+enum sl_address_state sl_neighbors_address(const struct sl_neighbors *n)
 {
     return (enum sl_address_state)__atomic_load_n(&n->guard.state, __ATOMIC_RELAXED);
 }
 
-bool sl_neighbours_rival(const struct sl_neighbours *n, struct rte_ether_addr *mac)
+bool sl_neighbors_rival(const struct sl_neighbors *n, struct rte_ether_addr *mac)
 {
     uint64_t rival = __atomic_load_n(&n->guard.rival, __ATOMIC_RELAXED);
     sl_mac_unpack(rival, mac);

@@ -3,14 +3,14 @@
 /*
  * Finds out whether this node's addresses are free (RFC 5227 for IPv4, RFC 4862 section 5.4 for
  * IPv6): asks before using them, and later notices and answers hosts that claim them. Part of the
- * neighbours' owner.
+ * neighbors' owner.
  */
 #include <rte_ether.h>
 #include <stdint.h>
 
 #include "lib/api/macros.h"
 #include "ports/net/claim.h"
-#include "ports/net/neighbour.h"
+#include "ports/net/neighbor.h"
 
 __BEGIN_DECLS
 
@@ -37,19 +37,19 @@ struct sl_address_guard {
     uint64_t defended_ns;
 };
 
-void sl_address_guard_start(struct sl_neighbours *n, uint64_t now_ns);
+void sl_address_guard_start(struct sl_neighbors *n, uint64_t now_ns);
 
 /* Returns the next deadline, UINT64_MAX for none. */
-uint64_t sl_address_guard_tick(struct sl_neighbours *n, uint64_t now_ns);
+uint64_t sl_address_guard_tick(struct sl_neighbors *n, uint64_t now_ns);
 
 /* Looks at every claim and question that comes in. */
-void sl_address_guard_note(struct sl_neighbours *n, const struct sl_neighbour_claim *claim,
+void sl_address_guard_note(struct sl_neighbors *n, const struct sl_neighbor_claim *claim,
                            uint64_t now_ns);
 
 /* Any thread. */
-enum sl_address_state sl_neighbours_address(const struct sl_neighbours *n);
+enum sl_address_state sl_neighbors_address(const struct sl_neighbors *n);
 
 /* Any thread: returns whether another MAC address claims or probes an address of ours. */
-bool sl_neighbours_rival(const struct sl_neighbours *n, struct rte_ether_addr *mac);
+bool sl_neighbors_rival(const struct sl_neighbors *n, struct rte_ether_addr *mac);
 
 __END_DECLS

@@ -50,11 +50,11 @@ static bool is_probe(const struct rte_ether_hdr *ether, const struct rte_arp_hdr
            rte_is_same_ether_addr(&ether->src_addr, &arp->arp_data.arp_sha);
 }
 
-struct sl_neighbour_claim sl_arp_read(const struct sl_net *net, const struct rte_mbuf *m,
+struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_mbuf *m,
                                       const struct sl_net_l3 *l3)
 {
     const struct rte_arp_hdr *arp = rte_pktmbuf_mtod_offset(m, const struct rte_arp_hdr *, l3->at);
-    struct sl_neighbour_claim claim;
+    struct sl_neighbor_claim claim;
     memcpy(claim.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
     memcpy(claim.ip + sizeof(SL_V4_PREFIX), &arp->arp_data.arp_sip, 4);
     claim.mac = arp->arp_data.arp_sha;

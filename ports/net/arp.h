@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* ARP messages (RFC 826): built, read, answered. Internal to the neighbour table. */
+/* ARP messages (RFC 826): built, read, answered. Internal to the neighbor table. */
 #include "ports/net/claim.h"
 #include "ports/net/net.h"
 
@@ -12,7 +12,7 @@ void sl_arp_ask(const struct sl_net *net, struct rte_mbuf *m, const uint8_t targ
 void sl_arp_probe(const struct sl_net *net, struct rte_mbuf *m);
 
 /* Reads a classified ARP frame. */
-struct sl_neighbour_claim sl_arp_read(const struct sl_net *net, const struct rte_mbuf *m,
+struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_mbuf *m,
                                       const struct sl_net_l3 *l3);
 
 /* Turns a question for my address into its answer. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The content of an ARP or neighbour discovery frame, in one form for both. */
+/* The content of an ARP or neighbor discovery frame, in one form for both. */
 #include <rte_ether.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-struct sl_neighbour_claim {
+struct sl_neighbor_claim {
     uint8_t ip[16]; /* mapped form for IPv4 */
     struct rte_ether_addr mac;
     bool is_v4;

@@ -27,7 +27,7 @@ static void append(struct rte_mbuf *m, const void *data, uint16_t size)
     memcpy(tail, data, size);
 }
 
-void sl_mld_send_report(const struct sl_net *net, const struct sl_neighbour_host *host,
+void sl_mld_send_report(const struct sl_net *net, const struct sl_neighbor_host *host,
                         const uint8_t address[16])
 {
     struct mld_message report = {.type = MLD_V1_REPORT};

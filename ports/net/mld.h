@@ -5,7 +5,7 @@
  * Multicast Listener Discovery reports. Without them, a snooping switch does not forward neighbor
  * solicitations to the node (RFC 4541, section 3).
  */
-#include "ports/net/neighbour.h"
+#include "ports/net/neighbor.h"
 
 __BEGIN_DECLS
 
@@ -20,7 +20,7 @@ __BEGIN_DECLS
  * @param address
  *   The IPv6 unicast address whose group to report.
  */
-void sl_mld_send_report(const struct sl_net *net, const struct sl_neighbour_host *host,
+void sl_mld_send_report(const struct sl_net *net, const struct sl_neighbor_host *host,
                         const uint8_t address[16]);
 
 __END_DECLS

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* IPv6 neighbour discovery messages (RFC 4861): built, read, answered. Internal to the network
+/* IPv6 neighbor discovery messages (RFC 4861): built, read, answered. Internal to the network
  * layer. */
 #include <rte_byteorder.h>
 #include <stdint.h>
@@ -64,8 +64,8 @@ void sl_nd_ask(const struct sl_net *net, struct rte_mbuf *m, const uint8_t targe
 /* Asks everybody whether my `address` is in use, without claiming it (RFC 4862, 5.4.2). */
 void sl_nd_probe(const struct sl_net *net, struct rte_mbuf *m, const uint8_t address[16]);
 
-/* Reads a classified neighbour discovery frame. */
-struct sl_neighbour_claim sl_nd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3);
+/* Reads a classified neighbor discovery frame. */
+struct sl_neighbor_claim sl_nd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3);
 
 /* Turns a question for an address of mine into its answer. */
 void sl_nd_answer(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_l3 *l3);

@@ -54,8 +54,8 @@ static bool may_be_bfd(const struct sl_net *net, bool to_my_mac, uint8_t upper, 
            is_bfd(net, (const struct rte_udp_hdr *)at);
 }
 
-/* A direct neighbour's packets have passed no router (RFC 5881, 5), so nobody else can load the
- * engine's core with them. Echo packets may have passed one: the neighbour. Multihop sessions check
+/* A direct neighbor's packets have passed no router (RFC 5881, 5), so nobody else can load the
+ * engine's core with them. Echo packets may have passed one: the neighbor. Multihop sessions check
  * the TTL themselves. */
 static enum sl_net_kind classify_bfd(const struct sl_net *net, struct sl_net_rx *rx,
                                      const struct rte_udp_hdr *udp, uint8_t ttl)
@@ -161,7 +161,7 @@ static inline bool is_my_v6(const struct sl_net *net, const uint8_t address[16])
     return memcmp(address, net->v6.address, 16) == 0 || memcmp(address, net->link_local, 16) == 0;
 }
 
-/* Neighbour discovery comes to one of us, or to a group that we are in. */
+/* Neighbor discovery comes to one of us, or to a group that we are in. */
 static enum sl_net_kind classify_nd(const struct sl_net *net, struct sl_net_rx *rx,
                                     const struct rte_ipv6_hdr *ip, uint32_t bytes)
 {

@@ -57,7 +57,7 @@ struct sl_net {
 
 enum sl_net_kind {
     SL_NET_GOSSIP,    /* payload is a gossip frame */
-    SL_NET_NEIGHBOUR, /* ARP or neighbour discovery: for the neighbour table's owner */
+    SL_NET_NEIGHBOUR, /* ARP or neighbor discovery: for the neighbor table's owner */
     SL_NET_BFD,       /* for the core that has the sessions: bfd.h */
     SL_NET_ECHO,      /* ICMP or ICMPv6 echo request to me */
     SL_NET_DROP,      /* reason in `drop` */
@@ -78,7 +78,7 @@ struct sl_net_rx {
 };
 
 /* Parses one received mbuf (first segment only; chained mbufs are dropped as malformed). The only
-   function that decides what a packet is: the others below, and those for ICMP, ARP and neighbour
+   function that decides what a packet is: the others below, and those for ICMP, ARP and neighbor
    discovery, rely on its result. */
 enum sl_net_kind sl_net_classify(const struct sl_net *net, struct rte_mbuf *m,
                                  struct sl_net_rx *rx);

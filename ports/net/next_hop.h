@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The neighbour that a packet is handed to. */
+/* The neighbor that a packet is handed to. */
 #include "ports/net/net.h"
 
 __BEGIN_DECLS

@@ -141,7 +141,7 @@ static struct sl_own_address source_towards(const char *interface, bool is_v6, c
         return found;
     if (is_v6)
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &stable, sizeof(stable));
-    else /* a neighbour's address may be that of the network's broadcast */
+    else /* a neighbor's address may be that of the network's broadcast */
         (void)setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &yes, sizeof(yes));
     if (connect(fd, &to.any, to_bytes) == 0 && getsockname(fd, &own.any, &bytes) == 0)
         found = of(&own.any);
@@ -200,7 +200,7 @@ static struct sl_own_address lasting(const struct sl_own_address found)
 }
 
 /* Packets to a local address come from that address, also if it is a floating one. So the route to
- * its nearest neighbour on another host decides. An IPv6 address with a network is left to
+ * its nearest neighbor on another host decides. An IPv6 address with a network is left to
  * lasting(), because the kernel would answer with the newest address of that network. */
 static struct sl_own_address own_towards(const char *interface, bool is_v6, const uint8_t *ip)
 {

@@ -40,7 +40,7 @@ class Tick:
 
 
 class Client(threading.Thread):
-    """Pings the address by the kernel's neighbour table, as any client would. It also asks all nodes for the address by an ARP probe,
+    """Pings the address by the kernel's neighbor table, as any client would. It also asks all nodes for the address by an ARP probe,
     whose answers go to another MAC address, so that the table does not learn from them. That address carries the tick's number."""
 
     def __init__(self, address, tick_s):

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: BSD-3-Clause
-# In the virtual machine of try-pci: lends one network card after the other to starlingd, which must join a neighbour on another one.
-#     pci_guest.sh NAME...    of the cards whose MAC addresses end in 10, 11 and so on; the neighbour's ends in 01
+# In the virtual machine of try-pci: lends one network card after the other to starlingd, which must join a neighbor on another one.
+#     pci_guest.sh NAME...    of the cards whose MAC addresses end in 10, 11 and so on; the neighbor's ends in 01
 set -uo pipefail
 stty -F /dev/ttyS1 raw
 exec >/dev/ttyS1 2>/run/errors
@@ -20,7 +20,7 @@ configure() {
 }
 
 await_cluster() {
-    await "starling members | grep -q '^neighbour .* alive' && starling --socket /run/neighbour.sock members | grep -q '^card .* alive'"
+    await "starling members | grep -q '^neighbor .* alive' && starling --socket /run/neighbor.sock members | grep -q '^card .* alive'"
 }
 
 # try MAC: sets `driver`; if it fails, `problem` says where.
@@ -36,12 +36,12 @@ try() {
     problem="it was not lent"
     bounded systemctl enable --now "$service" || return
     driver=$(basename "$(realpath "/sys/bus/pci/devices/$card/driver")")
-    problem="its node and the neighbour do not see each other"
+    problem="its node and the neighbor do not see each other"
     configure "pci:$card" '[port]' "address6 = 2001:db8::${1##*:}/64"
     bounded systemctl start starlingd || return
     await_cluster || return
     problem="it does not answer neighbor solicitations"
-    await "ip neigh flush dev $neighbour; echo >/dev/udp/2001:db8::${1##*:}/9; sleep 1; ip neigh show nud reachable | grep -q $1" || return
+    await "ip neigh flush dev $neighbor; echo >/dev/udp/2001:db8::${1##*:}/9; sleep 1; ip neigh show nud reachable | grep -q $1" || return
     problem="a second node was not refused"
     [[ $(bounded starlingd --config /etc/starling/starlingd.conf 2>&1) == *'only one process can use'* ]] || return
     problem="the kernel did not get it back"
@@ -93,7 +93,7 @@ try_hot_removal() {
 
 report_failure() {
     printf '  %-15s FAILS: %s\n' "$1" "$problem"
-    { tail -n 3 /run/errors /run/neighbour.log; journalctl -q -o cat -n 15 -u starlingd -u 'starling-bind@*'; } | sed 's/^/      /'
+    { tail -n 3 /run/errors /run/neighbor.log; journalctl -q -o cat -n 15 -u starlingd -u 'starling-bind@*'; } | sed 's/^/      /'
 }
 
 # remove_package MAC: while its card is lent to a running node.
@@ -111,13 +111,13 @@ remove_package() {
 
 udevadm settle
 install -d -m 700 /var/lib/starling && starling keygen >/dev/null
-neighbour=$(interface_of 02:00:00:00:00:01)
-ip link set "$neighbour" up
-ip address add 2001:db8::9/64 dev "$neighbour" nodad
-configure "af_packet:$neighbour"
-starlingd --config /etc/starling/starlingd.conf --node.name=neighbour --port.address=192.0.2.9/24 --control.socket=/run/neighbour.sock \
-    --eal.hugepages=no --eal.memory=64MiB &>/run/neighbour.log &
-await "starling --socket /run/neighbour.sock info >/dev/null"
+neighbor=$(interface_of 02:00:00:00:00:01)
+ip link set "$neighbor" up
+ip address add 2001:db8::9/64 dev "$neighbor" nodad
+configure "af_packet:$neighbor"
+starlingd --config /etc/starling/starlingd.conf --node.name=neighbor --port.address=192.0.2.9/24 --control.socket=/run/neighbor.sock \
+    --eal.hugepages=no --eal.memory=64MiB &>/run/neighbor.log &
+await "starling --socket /run/neighbor.sock info >/dev/null"
 at=10
 for name in "$@"; do
     began=$SECONDS

@@ -28,9 +28,9 @@ router_run() {
     done
 }
 
-# router_prepare NODE NEIGHBOUR BFD: the last is "bfd", or nothing for BGP's own timers.
+# router_prepare NODE NEIGHBOR BFD: the last is "bfd", or nothing for BGP's own timers.
 router_prepare() {
-    local node=$1 neighbour=$2 bfd=$3 folder=$RUN/frr$1
+    local node=$1 neighbor=$2 bfd=$3 folder=$RUN/frr$1
     chmod 711 "$RUN"
     mkdir "$folder"
     chown frr:frr "$folder"
@@ -42,23 +42,23 @@ router bgp 6500$node
  bgp router-id 1.1.1.$node
  no bgp ebgp-requires-policy
  no bgp network import-check
- neighbor 10.9.0.$neighbour remote-as 6500$neighbour
- neighbor 10.9.0.$neighbour timers connect 1
- ${bfd:+neighbor 10.9.0.$neighbour bfd profile quick}
+ neighbor 10.9.0.$neighbor remote-as 6500$neighbor
+ neighbor 10.9.0.$neighbor timers connect 1
+ ${bfd:+neighbor 10.9.0.$neighbor bfd profile quick}
  address-family ipv4 unicast
   network 10.20$node.0.0/16
 END
 }
 
-# router_prepare_second NODE NEIGHBOUR: after router_prepare, a second session with BFD by eth1, where the kernel is 10.10.0.N.
+# router_prepare_second NODE NEIGHBOR: after router_prepare, a second session with BFD by eth1, where the kernel is 10.10.0.N.
 router_prepare_second() {
-    local node=$1 neighbour=10.10.0.$2
+    local node=$1 neighbor=10.10.0.$2
     ip -n "$LAB$node" address add "10.10.0.$node/24" dev eth1
     cat >>"$RUN/frr$node/bgpd.conf" <<END
  exit-address-family
- neighbor $neighbour remote-as 6500$2
- neighbor $neighbour timers connect 1
- neighbor $neighbour bfd profile quick
+ neighbor $neighbor remote-as 6500$2
+ neighbor $neighbor timers connect 1
+ neighbor $neighbor bfd profile quick
 END
 }
 

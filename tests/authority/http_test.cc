@@ -37,7 +37,7 @@ extern "C" int getaddrinfo(const char *name, const char *service, const struct a
     return EAI_AGAIN;
 }
 
-TEST(Http, ARequestIsCancelledWhileItsNameIsStillLookedUp)
+TEST(Http, ARequestIsCanceledWhileItsNameIsStillLookedUp)
 {
     struct sl_loop loop;
     struct sl_http *http;

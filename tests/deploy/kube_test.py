@@ -203,7 +203,7 @@ class Kube(unittest.TestCase):
         self.start(third_machines=[HAS_NO_ROUTE])
         self.writes.get(timeout=60)
 
-    def test_a_copy_that_is_cut_off_does_not_search_until_a_neighbour_answers(self):
+    def test_a_copy_that_is_cut_off_does_not_search_until_a_neighbor_answers(self):
         self.start(dry_run=False, third_machines=[IS_SILENT] * 3)
         self.await_rounds(12)
         self.assertTrue(self.writes.empty())

@@ -153,7 +153,7 @@ inline Bytes arp(unsigned opcode, const Bytes &from_mac, const std::string &from
            address(to);
 }
 
-/* Neighbour solicitation (135) or advertisement (136) with an option of that type and MAC. */
+/* Neighbor solicitation (135) or advertisement (136) with an option of that type and MAC. */
 inline Bytes nd(const Ip &ip, unsigned type, unsigned flags, const std::string &target,
                 unsigned option, const Bytes &mac)
 {

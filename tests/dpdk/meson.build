@@ -3,7 +3,7 @@ test('dpdk-net', executable('net-tests', 'net/icmp_test.cc', 'net/checksum_test.
     dependencies: [dep_ports, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
-test('dpdk-neighbour', executable('neighbour-tests', 'net/neighbour_test.cc', 'net/address_guard_test.cc',
+test('dpdk-neighbor', executable('neighbor-tests', 'net/neighbor_test.cc', 'net/address_guard_test.cc',
     dependencies: [dep_ports, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
@@ -37,7 +37,7 @@ test('alone-check', executable('alone-check-tests', 'datapath/alone_check_test.c
 test('predicted', executable('predicted-tests', 'datapath/predicted_test.cc', dependencies: [dep_dataplane, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
-test('neighbour-race', executable('neighbour-race', 'net/neighbour_race_test.cc', dependencies: [dep_ports, dep_threads, gtest],
+test('neighbor-race', executable('neighbor-race', 'net/neighbor_race_test.cc', dependencies: [dep_ports, dep_threads, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'race')
 
 test('clock', executable('clock-tests', 'datapath/clock_test.cc', dependencies: [dep_dataplane, dep_threads, gtest],

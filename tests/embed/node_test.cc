@@ -204,7 +204,7 @@ TEST(EmbeddedNode, WritesFramesIntoMemoryThatTheEmbedderLends)
     ASSERT_EQ(0, sl_node_set_number(host.node, network.now_ns, "load", 1, 0));
     network.Run(1000);
     EXPECT_GT(host.lent, 0u);
-    EXPECT_GT(host.sent, host.lent) << "rumours go to several";
+    EXPECT_GT(host.sent, host.lent) << "rumors go to several";
     EXPECT_TRUE(host.away.empty());
 }
 

@@ -18,9 +18,9 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
 {
     const Wrong wrongs[] = {
         {"no size", "size_bytes", [](struct sl_node_options *o) { o->size_bytes = 0; }},
-        {"neighbours' tag", "fast_probe_tag",
+        {"neighbors' tag", "fast_probe_tag",
          [](struct sl_node_options *o) { o->fast_probe_tag = "hop"; }},
-        {"neighbours' interval", "interval",
+        {"neighbors' interval", "interval",
          [](struct sl_node_options *o) {
              o->fast_probe_tag = "a=b";
              o->fast_probe_interval_ns = 1;

@@ -11,7 +11,7 @@
 
 namespace
 {
-class Outage : public testing::TestWithParam<bool> /* whether backends are fast neighbours */
+class Outage : public testing::TestWithParam<bool> /* whether backends are fast neighbors */
 {
   protected:
     ~Outage() override
@@ -66,7 +66,7 @@ TEST_P(Outage, OfGossipAloneKeepsThePoolUntilAllAreBack)
     Begin(6);
     EXPECT_FALSE(sl_pool_is_held(pool));
     CutGossip();
-    EXPECT_GT(Run(500), 0u) << "fast neighbours go down before the node knows that it is cut off";
+    EXPECT_GT(Run(500), 0u) << "fast neighbors go down before the node knows that it is cut off";
     EXPECT_EQ(6u, Run(60000));
     EXPECT_FALSE(balancer.Sees(*backends[0]));
     EXPECT_TRUE(sl_pool_is_held(pool));
@@ -283,7 +283,7 @@ TEST_P(Outage, OfTheNodeItselfSwitchesItOffAndKeepsThePool)
     EXPECT_TRUE(sl_pool_is_held(pool)) << "a node that has ended knows nothing of them";
 }
 
-TEST(EmbeddedNeighbours, AreChosenByNameAndProbedAsOftenAsTheOptionsSay)
+TEST(EmbeddedNeighbors, AreChosenByNameAndProbedAsOftenAsTheOptionsSay)
 {
     static const char *const names[] = {"b", nullptr};
     Network network;

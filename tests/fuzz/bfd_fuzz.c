@@ -13,7 +13,7 @@
 #define SESSIONS   2
 #define HEAD_BYTES 4
 
-/* Instead of a TTL; below these a control packet is a neighbour's. */
+/* Instead of a TTL; below these a control packet is a neighbor's. */
 enum { KIND_ECHO = 2, KIND_ECHO_BACK = 4, KIND_END = 6 };
 
 static uint8_t buffer_bytes[SL_BFD_PACKET_BYTES_MAX];
@@ -83,7 +83,7 @@ static void check_packet(const uint8_t *bytes, uint32_t length_bytes)
     SL_ASSERT(memcmp(again, bytes, sizeof(again)) == 0);
 }
 
-/* Delivers a neighbour's echo packet, or the table's own latest as a router returns it. */
+/* Delivers a neighbor's echo packet, or the table's own latest as a router returns it. */
 static void hear_echo(struct sl_bfd_sessions *table, uint8_t kind, const uint8_t *bytes,
                       uint32_t length_bytes, uint64_t now_ns)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A whole cluster of libstarling's nodes, driven by the bytes. The first two bytes choose the
- * features: sealing, signatures, an authority, planes, fast neighbours. The others lose, delay,
+ * features: sealing, signatures, an authority, planes, fast neighbors. The others lose, delay,
  * repeat and misdeliver frames, restart and stall nodes, and call the library. If the mode has a
  * liar, members also change frames before they seal them, and operators make mistakes.
  *
@@ -46,7 +46,7 @@ enum mode {
     PLANES = 1 << 2,
     LIAR = 1 << 3,
     EDGE = 1 << 4,
-    NEIGHBOURS = 1 << 5,
+    NEIGHBORS = 1 << 5,
     AUTHORITY = 1 << 6,
     ZONES = 1 << 7,
     IPV6 = 1 << 8, /* the last node has only IPv6, and the two before it have both families */
@@ -340,7 +340,7 @@ static struct sl_node_options options_of(struct host *h)
         .send = on_send,
         .send_ecmp = on_spare,
         .failed = on_failure,
-        .fast_probe_tag = run.mode & NEIGHBOURS ? "k0=v" : NULL,
+        .fast_probe_tag = run.mode & NEIGHBORS ? "k0=v" : NULL,
         .fast_probe_interval_ns = 50 * MS,
         .ownership = &h->ownership,
     };
@@ -621,12 +621,12 @@ static void read_members(struct host *h, uint64_t how)
     struct sl_member members[MEMBERS_MAX] = {{.size_bytes = sizeof(members[0])}};
     struct sl_owner_report reports[SL_COUNT_OF(groups)] = {{.size_bytes = sizeof(reports[0])}};
     struct sl_counter counters[16] = {{.size_bytes = sizeof(counters[0])}};
-    struct sl_fastprobe_figures neighbours[SL_FASTPROBE_MAX];
+    struct sl_fastprobe_figures neighbors[SL_FASTPROBE_MAX];
     sl_node_members(h->node, 0, members, MEMBERS_MAX);
     sl_node_member(h->node, id_of(how), members);
     sl_node_counters(h->node, counters, SL_COUNT_OF(counters));
     sl_owner_list(h->node, reports, SL_COUNT_OF(reports));
-    sl_fastprobe_list(h->node->engine, neighbours);
+    sl_fastprobe_list(h->node->engine, neighbors);
     sl_engine_contact(h->node->engine);
     sl_engine_path(h->node->engine, id_of(how), how / 4 % 2);
     struct sl_node_event event = {.size_bytes = sizeof(event)};

@@ -13,7 +13,7 @@
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/bfd/node_bfd.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "ports/control/server.h"
 #include "ports/os/log.h"
 #include "tests/fuzz/fuzz.h"
@@ -229,10 +229,10 @@ static int bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t
     return (int)found;
 }
 
-static int neighbours(void *context, struct sl_node_neighbour out[SL_FASTPROBE_MAX])
+static int neighbors(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX])
 {
     (void)context;
-    out[0] = out[1] = (struct sl_node_neighbour){.name = "n2"};
+    out[0] = out[1] = (struct sl_node_neighbor){.name = "n2"};
     return 2;
 }
 
@@ -310,7 +310,7 @@ static void begin(void)
     SL_NODE_EXPOSE(&node, aggregate, .read = aggregate);
     SL_NODE_EXPOSE(&node, authority, .facts = facts, .status = authority);
     SL_NODE_EXPOSE(&node, bfd, .sessions = bfd);
-    SL_NODE_EXPOSE(&node, fastprobe, .neighbours = neighbours);
+    SL_NODE_EXPOSE(&node, fastprobe, .neighbors = neighbors);
     snprintf(path, sizeof(path), "/tmp/starling-fuzz-%d.sock", (int)getpid());
     sl_log_set_level(SL_LOG_ERROR);
     struct sl_control_place place = {.path = path, .group = "", .mode = 0600, .admin_group = ""};

@@ -205,7 +205,7 @@ static void configure(struct run *r)
     strcpy(r->config.zone, "aerie");
     r->config.v4 = address_of(1);
     r->config.max_members = MEMBERS_MAX;
-    r->config.max_rumours = r->config.max_suspicions = 16;
+    r->config.max_rumors = r->config.max_suspicions = 16;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

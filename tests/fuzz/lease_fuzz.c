@@ -210,7 +210,7 @@ static void *create(struct run *r, const struct sl_ownership_config *ownership)
     strcpy(config.cluster_name, "murmuration");
     strcpy(config.name, names[0]);
     config.v4 = address_of(0);
-    config.max_members = config.max_rumours = config.max_suspicions = 16;
+    config.max_members = config.max_rumors = config.max_suspicions = 16;
     config.kv_max_keys = config.max_events = 0;
     config.ownership = ownership;
     struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(&config, NULL)};

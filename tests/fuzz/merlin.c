@@ -72,7 +72,7 @@ static struct sl_view *create_view(const struct sl_cluster *cluster)
     return view;
 }
 
-static void fill_block(struct sl_rumour_block *block)
+static void fill_block(struct sl_rumor_block *block)
 {
     block->number = 1;
     for (uint64_t id = 2; id < 12; id++, block->record_count++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A small node for fuzz targets: merlin, the target of the corpus frames, which has rumours to
+/* A small node for fuzz targets: merlin, the target of the corpus frames, which has rumors to
  * spread and knows a member of each status. */
 #include <stdint.h>
 
@@ -21,7 +21,7 @@ enum { MERLIN, KESTREL /* the sender of the corpus frames */, MERLINS_STRANGER =
 struct merlin {
     struct sl_fast fast;
     uint64_t unreachable_zones[2];
-    struct sl_rumour_block block;
+    struct sl_rumor_block block;
     struct sl_counters counters;
     struct sl_lane lane;
 };

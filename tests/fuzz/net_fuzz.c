@@ -59,10 +59,10 @@ static void check_bfd(const struct rte_mbuf *m, const struct sl_net_l3 *l3)
 
 /* In place, as the node does it; an answer may be longer than the question by no more than its
  * room. */
-static void answer_neighbour(const struct sl_net *net, struct rte_mbuf *m,
+static void answer_neighbor(const struct sl_net *net, struct rte_mbuf *m,
                              const struct sl_net_l3 *l3)
 {
-    struct sl_neighbour_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(net, m, l3);
+    struct sl_neighbor_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(net, m, l3);
     if (!claim.asks_me)
         return;
     if (l3->is_v6)
@@ -163,7 +163,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     m = receive(data + 1, bytes, ANSWER_ROOM, flags);
     kind = sl_net_classify(&net, m, &rx);
     if (kind == SL_NET_NEIGHBOUR)
-        answer_neighbour(&net, m, &rx.l3);
+        answer_neighbor(&net, m, &rx.l3);
     if (kind == SL_NET_ECHO)
         sl_net_echo_reply(&net, m, &rx);
     if (kind == SL_NET_GOSSIP)

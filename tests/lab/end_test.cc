@@ -74,7 +74,7 @@ TEST_F(Sigterm, WhileItResolvesASeedsName)
                "ip -n ${LAB}2 address add 192.0.2.1/24 dev dns0\n"
                "ip -n ${LAB}2 link set dns1 up\n"
                "ip -n ${LAB}2 link set dns0 up\n"
-               "ip -n ${LAB}2 neighbour add 192.0.2.53 lladdr 02:00:00:00:00:53 dev dns0\n"
+               "ip -n ${LAB}2 neighbor add 192.0.2.53 lladdr 02:00:00:00:00:53 dev dns0\n"
                "echo nameserver 192.0.2.53 >$RUN/resolv.conf");
     Node node(net(), 2);
     node.start({"--join.seeds=seed.example"},

@@ -74,8 +74,8 @@ TEST_F(Error, DpdkCannotSeeTheKernelsModules)
 
 TEST_F(Error, AnUnknownKey)
 {
-    std::string where = edit("mtu = 1500", "colour = red");
-    expect_refusal(2, {where, "colour"});
+    std::string where = edit("mtu = 1500", "color = red");
+    expect_refusal(2, {where, "color"});
 }
 
 TEST_F(Error, AValueThatIsNone)

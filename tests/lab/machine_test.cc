@@ -297,7 +297,7 @@ TEST_F(Machine, HasAnotherWayToItsNodesAddress)
         "ip -n \"${LAB}2\" link set eth1 up\n"
         "ip -n \"${LAB}2\" route add 10.77.0.0/24 dev eth1 metric 9\n"
         "ip -n \"${LAB}sw\" link set p2 down\n"
-        "ip -n \"${LAB}1\" neighbour flush dev eth0");
+        "ip -n \"${LAB}1\" neighbor flush dev eth0");
     cluster[0]->crash();
     cluster[0]->start({"--port.device=udp"});
     EXPECT_TRUE(formed(cluster));

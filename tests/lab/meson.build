@@ -15,7 +15,7 @@ lab_sources = files(
   'machine_test.cc',
   'membership_test.cc',
   'modules/checks/health_check_test.cc',
-  'modules/fastprobe/neighbour_test.cc',
+  'modules/fastprobe/neighbor_test.cc',
   'nic_test.cc',
   'operator_test.cc',
   'modules/lease/owner_test.cc',
@@ -57,7 +57,7 @@ test('lab', executable('lab-tests', lab_sources, lab_fixture, include_directorie
   depends: [emulated_nic, forwarder, hung_disk, inside, starlingd, starling_cli, starling_web], protocol: 'gtest', suite: 'lab', timeout: 600,
   is_parallel: false, priority: 1)
 
-# Third-party routers as neighbours.
+# Third-party routers as neighbors.
 test('bfd', executable('bfd-lab-tests', files('modules/bfd/bfd_node_test.cc', 'modules/bfd/bfd_speaker.cc', 'modules/bfd/bfd_test.cc', 'modules/bfd/bfdd_test.cc', 'modules/bfd/router.cc'),
     lab_fixture, include_directories: root_inc, dependencies: [dep_ports_plain, dep_jansson, gtest], kwargs: test_program),
   depends: [starlingd, starling_cli], protocol: 'gtest', suite: 'lab', timeout: 600, is_parallel: false, priority: 1)

@@ -138,7 +138,7 @@ TEST_F(Planes, TheDoctorFindsARouteThatLeadsBothThroughOneInterface)
 TEST_F(Planes, TheDoctorFindsInterfacesOnOneSwitchThatAnswerArpForEachOther)
 {
     const std::string set = "ip netns exec \"${LAB}1\" sysctl -q ";
-    const std::string ask = "ip -n \"${LAB}2\" neighbour flush dev eth0"
+    const std::string ask = "ip -n \"${LAB}2\" neighbor flush dev eth0"
                             "; ip netns exec \"${LAB}2\" bash -c 'echo >/dev/udp/10.77.0.1/9'";
     add("udp", "udp").start(patient);
     ASSERT_TRUE(formed(cluster));

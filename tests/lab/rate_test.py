@@ -98,7 +98,7 @@ class Rate(unittest.TestCase):
         self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
         self.start(port=f"address = {NODE}/24")
         self.assert_answered(self.generate(*SLOW))
-        run("ip", "neighbour", "flush", "dev", "eth1")
+        run("ip", "neighbor", "flush", "dev", "eth1")
         mac = json.loads(run("ip", "-j", "link", "show", "eth1"))[0]["address"]
         self.assert_answered(self.generate(*SLOW, "--mac", mac))
 

@@ -49,9 +49,9 @@ class Top : public LabTest
         run(tmux({"send-keys", key}));
     }
 
-    std::string screen(bool with_colours = false) const
+    std::string screen(bool with_colors = false) const
     {
-        return run(tmux(with_colours ? Process::Command{"capture-pane", "-p", "-e"}
+        return run(tmux(with_colors ? Process::Command{"capture-pane", "-p", "-e"}
                                      : Process::Command{"capture-pane", "-p"}));
     }
 
@@ -133,7 +133,7 @@ TEST_F(Top, KeysWorkWhileTheDaemonStandsStill)
     cluster[0]->process().signal(SIGCONT);
 }
 
-TEST_F(Top, NeedsNoColoursAndFitsEachSize)
+TEST_F(Top, NeedsNoColorsAndFitsEachSize)
 {
     Cluster cluster = start_cluster(net(), 3);
     ASSERT_TRUE(formed(cluster));

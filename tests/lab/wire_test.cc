@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames that cross the bridge, and frames that neighbours receive. */
+/* Frames that cross the bridge, and frames that neighbors receive. */
 #include <signal.h>
 
 #include <algorithm>

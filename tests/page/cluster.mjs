@@ -54,7 +54,7 @@ export class Cluster {
     }),
     "v1/problems": () => this.verdict ?? this.#problems(),
     "v1/stats": () => this.#stats(),
-    "v1/neighbors": () => ({ schema: 1, neighbors: this.#neighbours() }),
+    "v1/neighbors": () => ({ schema: 1, neighbors: this.#neighbors() }),
     "v1/vip": () => ({ schema: 1, groups: [{ ...GROUP, owner: this.members[1].name }] }),
     "v1/kv": () => ({ schema: 1, items: this.state }),
   };
@@ -142,7 +142,7 @@ export class Cluster {
     };
   }
 
-  /** Stands in for the node's judgement, which tests/unit/control/control_problems_test.cc tests. */
+  /** Stands in for the node's judgment, which tests/unit/control/control_problems_test.cc tests. */
   #problems() {
     const dead = this.members.filter(({ status }) => status === "dead");
     const who = dead.length === 1 ? [{ name: dead[0].name }, " is"] : [`${dead.length} members are`];
@@ -155,7 +155,7 @@ export class Cluster {
     return { level: "bad", title: [...who, " dead."], problems };
   }
 
-  #neighbours() {
+  #neighbors() {
     const one = ({ name, id }, state, rtt_ns) => ({
       ...{ name, id, state, interval_ns: 10e6, rtt_ns, baseline_rtt_ns: 71_000, loss_ppm: 200, flaps: 1 },
     });

@@ -30,7 +30,7 @@ test("says that all is well", () =>
     await shows(page, "#title", /^All 10 members are alive\.$/);
     await shows(page, "#found", /^10 of 10 members$/);
     await shows(page, "#curves", /received/);
-    await shows(page, "#neighbours", /node-2, up10 ms72 µs71 µs0.02 %1node-3, down10 ms–/);
+    await shows(page, "#neighbors", /node-2, up10 ms72 µs71 µs0.02 %1node-3, down10 ms–/);
     await shows(page, "#owners", /^vipnode-2192.0.2.100\/242 of 3standby1$/);
   }));
 

@@ -20,20 +20,20 @@ class Configure(unittest.TestCase):
         (self.root / "scripts/lib").mkdir(parents=True)
         shutil.copy(LIB, self.root / "scripts/lib")
         (self.root / "meson.build").write_text("project('empty')\n")
-        (self.root / "meson_options.txt").write_text("option('colour', type: 'string', value: 'none')\n")
+        (self.root / "meson_options.txt").write_text("option('color', type: 'string', value: 'none')\n")
         self.configure("red")
 
-    def configure(self, colour):
-        script = f"set -euo pipefail; . scripts/lib/common.sh; configure build gcc g++ -Dcolour={colour}"
+    def configure(self, color):
+        script = f"set -euo pipefail; . scripts/lib/common.sh; configure build gcc g++ -Dcolor={color}"
         done = subprocess.run(["bash", "-c", script], cwd=self.root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         self.assertEqual(0, done.returncode, done.stdout)
         return done.stdout
 
-    def assert_usable(self, colour):
+    def assert_usable(self, color):
         subprocess.run(["ninja", "-C", self.build], check=True, stdout=subprocess.DEVNULL)
         subprocess.run(["meson", "introspect", "--tests", self.build], check=True, stdout=subprocess.DEVNULL)
         options = json.loads(subprocess.check_output(["meson", "introspect", "--buildoptions", self.build]))
-        self.assertIn(colour, [option["value"] for option in options if option["name"] == "colour"])
+        self.assertIn(color, [option["value"] for option in options if option["name"] == "color"])
 
     def remove(self, *names):
         for name in names:

@@ -94,7 +94,7 @@ TEST(Authority, MembersOutOfItsReachSaySoAndGetAllAfterwards)
 }
 
 // A node that took one would break an invariant. The lies keep all nodes repairing, and a node that
-// misses the revocation's rumour must get it all the same.
+// misses the revocation's rumor must get it all the same.
 TEST(Authority, WhatLiarsInventIsNoFact)
 {
     Played played(std::string(kThree) + "run 20s\nat 3s lie n1-n5 about state every 10ms for 10s\n"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Fast neighbours in a simulated cluster.
+// Fast neighbors in a simulated cluster.
 #include "tests/sim/played.h"
 
 namespace
@@ -14,39 +14,39 @@ TEST(SimFastprobe, CrashesAreKnownAfterThreeIntervals)
     Played p(kEdge + "run 20s\nat 2s every 4s until 18s crash n9\nat 4s every 4s until 19s "
                      "restart n9\n",
              1);
-    EXPECT_GE(p.metric(SIM_METRIC_neighbour_down_p50), 20000000u);
-    EXPECT_LE(p.metric(SIM_METRIC_neighbour_down_p50), 30000000u);
-    EXPECT_LE(p.metric(SIM_METRIC_neighbour_down_p99), 45000000u);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbours_false_down), 0u);
+    EXPECT_GE(p.metric(SIM_METRIC_neighbor_down_p50), 20000000u);
+    EXPECT_LE(p.metric(SIM_METRIC_neighbor_down_p50), 30000000u);
+    EXPECT_LE(p.metric(SIM_METRIC_neighbor_down_p99), 45000000u);
+    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_false_down), 0u);
 }
 
 TEST(SimFastprobe, APauseThatIsPromisedIsNoFalseReportAndALongerOneIsNone)
 {
     Played within(kEdge + "run 10s\nat 1s every 70ms until 9s pause n9 for 20ms\n", 1);
-    EXPECT_EQ(within.metric(SIM_METRIC_neighbours_false_down), 0u);
+    EXPECT_EQ(within.metric(SIM_METRIC_neighbors_false_down), 0u);
     Played beyond(kEdge + "run 10s\nat 1s every 2s until 9s pause n9 for 45ms\n", 1);
-    EXPECT_EQ(beyond.metric(SIM_METRIC_neighbours_false_down), 0u);
+    EXPECT_EQ(beyond.metric(SIM_METRIC_neighbors_false_down), 0u);
     EXPECT_EQ(beyond.metric(SIM_METRIC_false_dead), 0u);
 }
 
 TEST(SimFastprobe, AStarvedNodeBlamesNobody)
 {
     Played p(kEdge + "run 10s\nat 1s every 3s until 9s pause n1 for 200ms\n", 1);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbours_false_down), 0u);
+    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_false_down), 0u);
 }
 
 TEST(SimFastprobe, ALossOfOnePercentIsReportedAndBringsNobodyDown)
 {
     Played p(kEdge + "run 30s\nat 5s loss 1% n1-n8 -> n9-n10\n", 1);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbours_degraded), 16u);
-    EXPECT_LE(p.metric(SIM_METRIC_neighbour_degraded_p50), 1500000000u);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbours_false_down), 0u);
+    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_degraded), 16u);
+    EXPECT_LE(p.metric(SIM_METRIC_neighbor_degraded_p50), 1500000000u);
+    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_false_down), 0u);
     EXPECT_EQ(p.metric(SIM_METRIC_false_dead), 0u);
 }
 
 /* Its pauses make them all suspect it at the same moment. Above 10/16 of its byte cap it would
  * answer some only once a second. */
-TEST(SimFastprobe, ANeighbourThatHundredsProbeIsNotDrownedInTheirDoubts)
+TEST(SimFastprobe, ANeighborThatHundredsProbeIsNotDrownedInTheirDoubts)
 {
     Played p(
         "nodes 257\nprofile fast\nset bandwidth_limit 46MB\nset join_bandwidth_limit 46MB\nstart "
@@ -55,7 +55,7 @@ TEST(SimFastprobe, ANeighbourThatHundredsProbeIsNotDrownedInTheirDoubts)
         "20ms\n",
         1);
     EXPECT_LE(p.metric(SIM_METRIC_bytes_per_node_1s), 46000000u * 10 / 16);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbours_false_down), 0u);
+    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_false_down), 0u);
 }
 
 TEST(SimFastprobe, WrongLinesAreRefusedWithAReason)

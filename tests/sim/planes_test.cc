@@ -35,7 +35,7 @@ TEST(SimPlanes, LossAloneBringsNoPlaneOrPathDown)
     EXPECT_EQ(p.metric(SIM_METRIC_planes_false_down), 0u);
 }
 
-TEST(SimPlanes, AFastNeighboursPathIsFoundSilentWithin60msAndTheNeighbourStaysUp)
+TEST(SimPlanes, AFastNeighborsPathIsFoundSilentWithin60msAndTheNeighborStaysUp)
 {
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         Played p("nodes 20\nplanes all\nstart formed\nset bandwidth_limit 20MB\nset "

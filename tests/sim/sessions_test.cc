@@ -78,7 +78,7 @@ TEST(SimSessions, AnOvertakenPacketThatBringsASideDownIsNoBrokenRule)
     }
 }
 
-TEST(SimSessions, GossipKnowsOfACutPathAndFastNeighboursSooner)
+TEST(SimSessions, GossipKnowsOfACutPathAndFastNeighborsSooner)
 {
     Played p(kGossip + "run 10s\nat 5s cut n2 -> n1\nat 5s cut n8 -> n1\n", 1);
     EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 10u);

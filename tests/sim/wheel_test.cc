@@ -62,7 +62,7 @@ TEST_F(Wheel, FarDeadlinesWaitTheirTurns)
               (Happened{{999 + SIM_WHEEL_SLOTS, 2}, {1000 + 3 * SIM_WHEEL_SLOTS, 1}}));
 }
 
-TEST_F(Wheel, SettingAgainMovesAndCancellingRemoves)
+TEST_F(Wheel, SettingAgainMovesAndCancelingRemoves)
 {
     sim_link a = {}, b = {};
     sim_wheel_set(&wheel, &a, 1002);

@@ -32,7 +32,7 @@ ClusterNode &Cluster::start(int number, const std::vector<int> &seeds, const cha
              name ? name : ("n" + std::to_string(number)).c_str());
     config.v4 = address_of(number);
     config.max_members = 256;
-    config.max_rumours = 256;
+    config.max_rumors = 256;
     config.max_suspicions = 256;
     configure(config);
     char why[256] = "";

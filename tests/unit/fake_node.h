@@ -23,7 +23,7 @@
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/bfd/node_bfd.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "ports/os/loop.h"
 #include "tests/unit/fake_soft.h"
 
@@ -125,15 +125,15 @@ class FakeNode
                 out[copied++] = sessions[*after];
             return sessions.empty() ? -EOPNOTSUPP : (int)copied;
         };
-        const auto list_neighbours = [](void *c, struct sl_node_neighbour *out) {
-            const std::vector<struct sl_node_neighbour> &all = self(c)->neighbours;
+        const auto list_neighbors = [](void *c, struct sl_node_neighbor *out) {
+            const std::vector<struct sl_node_neighbor> &all = self(c)->neighbors;
             std::copy(all.begin(), all.end(), out);
             return all.empty() ? -EOPNOTSUPP : (int)all.size();
         };
         SL_NODE_EXPOSE(&node_, aggregate, read_aggregate);
         SL_NODE_EXPOSE(&node_, authority, list_facts, read_authority);
         SL_NODE_EXPOSE(&node_, bfd, list_sessions);
-        SL_NODE_EXPOSE(&node_, fastprobe, list_neighbours);
+        SL_NODE_EXPOSE(&node_, fastprobe, list_neighbors);
         node_.capture = [](void *c, struct sl_capture **out) {
             *out = static_cast<struct sl_capture *>(c);
             return self(c)->capture_status;
@@ -258,7 +258,7 @@ class FakeNode
     struct sl_node_keys keys = {};
     std::vector<struct sl_fact> facts;
     std::vector<struct sl_node_bfd> bfd; // none: the node has no BFD
-    std::vector<struct sl_node_neighbour> neighbours;
+    std::vector<struct sl_node_neighbor> neighbors;
     std::vector<std::vector<uint8_t>> packets; // that a client captures
     uint32_t packets_lost = 0;                 // before each of them
     int capture_status = 0;

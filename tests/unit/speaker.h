@@ -230,7 +230,7 @@ class Speaker : public ::testing::Test
         }
         return most;
     }
-    const sl_rumour_block *block() const
+    const sl_rumor_block *block() const
     {
         return sl_engine_fast(e)->block;
     }

@@ -209,7 +209,7 @@ bool sim_check_reported(struct sim_invariants *v, uint64_t at_ns, uint32_t viewe
            broken(v, SIM_RULE_EVENT_TWICE, at_ns, "n%u, an event of n%u", viewer + 1, owner + 1);
 }
 
-/* ---- BFD sessions and fast neighbours ---- */
+/* ---- BFD sessions and fast neighbors ---- */
 
 static bool has_lasted(struct sim_invariants *v, enum sim_rule rule, const struct sim_lasting *l,
                        const char *what)

@@ -44,7 +44,7 @@ __BEGIN_DECLS
     X(SESSION_PAUSE, "no BFD session goes down in a pause that its timers allow")          \
     X(SESSION_SPLIT, "a BFD session goes down if, and only if, its other side is")         \
     X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                    \
-    X(BACK_OFF, "each flap of a fast neighbour lasts longer than the one before")          \
+    X(BACK_OFF, "each flap of a fast neighbor lasts longer than the one before")          \
     X(ONE_OWNER, "no two nodes serve a group that prefers one owner")
 
 enum sim_rule {
@@ -156,7 +156,7 @@ bool sim_check_agreement(struct sim_invariants *invariants, uint64_t at_ns, uint
                          uint32_t other, bool agrees);
 /* The node's side is down, although there has been no fault for `lasted_ns`. */
 bool sim_check_return(struct sim_invariants *invariants, const struct sim_lasting *wait);
-/* A fast neighbour is up again after it was down for `lasted_ns`. */
+/* A fast neighbor is up again after it was down for `lasted_ns`. */
 bool sim_check_back_off(struct sim_invariants *invariants, const struct sim_lasting *absence);
 
 /* The node serves the group. is_twice: so does the other one. */

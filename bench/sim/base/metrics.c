@@ -65,8 +65,8 @@ bool sim_metric_is_live(enum sim_metric metric)
     case SIM_METRIC_facts_readers:
     case SIM_METRIC_facts_stale:
     case SIM_METRIC_unrevoked:
-    case SIM_METRIC_neighbours_false_down:
-    case SIM_METRIC_neighbours_degraded:
+    case SIM_METRIC_neighbors_false_down:
+    case SIM_METRIC_neighbors_degraded:
     case SIM_METRIC_sessions_false_down:
     case SIM_METRIC_take_overs:
     case SIM_METRIC_events_twice:

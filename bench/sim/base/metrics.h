@@ -39,7 +39,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(syncs_updates_received, COUNT, "changes of views by answers to syncs")                   \
     X(repairs_judged, COUNT, "syncs in a quiet cluster whose effect was checked")              \
     X(sync_bytes, BYTES, "bytes sent to pull and to answer pulls")                             \
-    X(refused, COUNT, "rumours and suspicions that found no room")                             \
+    X(refused, COUNT, "rumors and suspicions that found no room")                             \
     X(seal_refused, COUNT, "frames in the clear, under unknown keys, or forged")               \
     X(replays_refused, COUNT, "sealed frames that came again, or from an earlier life")        \
     X(bytes_per_node_1s, BYTES, "most that a node sent and received in any 1 s")               \
@@ -87,13 +87,13 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(facts_readers, COUNT, "most nodes that read the authority's store at once")              \
     X(facts_stale, COUNT, "times that a node's facts became stale")                            \
     X(unrevoked, COUNT, "revocations that a node lifted without the authority")                \
-    X(neighbour_down_p50, NS, "crash of a fast neighbour until it is known")                   \
-    X(neighbour_down_p99, NS, "crash of a fast neighbour until it is known")                   \
-    X(neighbour_down_max, NS, "crash of a fast neighbour until it is known")                   \
-    X(neighbours_false_down, COUNT, "times that a healthy fast neighbour was reported down")   \
-    X(neighbours_degraded, COUNT, "times that a neighbour's path was reported degraded")       \
-    X(neighbour_degraded_p50, NS, "last action until a path is reported degraded")             \
-    X(neighbour_degraded_p99, NS, "last action until a path is reported degraded")             \
+    X(neighbor_down_p50, NS, "crash of a fast neighbor until it is known")                   \
+    X(neighbor_down_p99, NS, "crash of a fast neighbor until it is known")                   \
+    X(neighbor_down_max, NS, "crash of a fast neighbor until it is known")                   \
+    X(neighbors_false_down, COUNT, "times that a healthy fast neighbor was reported down")   \
+    X(neighbors_degraded, COUNT, "times that a neighbor's path was reported degraded")       \
+    X(neighbor_degraded_p50, NS, "last action until a path is reported degraded")             \
+    X(neighbor_degraded_p99, NS, "last action until a path is reported degraded")             \
     X(planes_down, COUNT, "times that a node reported a plane down")                           \
     X(planes_up, COUNT, "times that a node reported a plane up again")                         \
     X(paths_down, COUNT, "times that a node reported one path to a member down")               \
@@ -161,8 +161,8 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(facts_refused)         \
     X(facts_stale)           \
     X(unrevoked)             \
-    X(neighbours_false_down) \
-    X(neighbours_degraded)   \
+    X(neighbors_false_down) \
+    X(neighbors_degraded)   \
     X(sessions_false_down)   \
     X(take_overs)            \
     X(leases_expired)        \

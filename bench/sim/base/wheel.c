@@ -97,7 +97,7 @@ struct sim_link *sim_wheel_take(struct sim_wheel *wheel)
             continue;
         }
         struct sim_link *link = list->first->due[wheel->taken++].link;
-        if (link->tick == wheel->tick) { /* else it was moved or cancelled */
+        if (link->tick == wheel->tick) { /* else it was moved or canceled */
             link->tick = 0;
             return link;
         }

@@ -4,7 +4,7 @@
  * The timers of virtual time: for each tick the links that are due then, in the order in which they
  * were set. Buckets beat heaps (measured: 43 ns against 350 ns an event with a million pending). A
  * tick's entries lie together in chunks of a cache line, so setting one touches no other link, and
- * looking ahead touches none at all. A link that is cancelled or moved leaves an entry behind that
+ * looking ahead touches none at all. A link that is canceled or moved leaves an entry behind that
  * no longer counts. Links beyond the wheel wait in a list that is searched once per turn.
  */
 #include <stdbool.h>

@@ -19,7 +19,7 @@ __BEGIN_DECLS
 #define SIM_SETTINGS_MAX  64
 #define SIM_PATHS_MAX     256   /* round trips and delays of the topology */
 #define SIM_SHARED_MAX    16    /* most names that two nodes share */
-#define SIM_FASTPROBE_MAX 8     /* lines that choose fast neighbours */
+#define SIM_FASTPROBE_MAX 8     /* lines that choose fast neighbors */
 #define SIM_BFD_MAX       8     /* lines that make BFD sessions */
 #define SIM_LISTS_MAX     16    /* lists of witnesses */
 #define SIM_SESSIONS_MAX  16384 /* sessions that one line makes */
@@ -99,7 +99,7 @@ enum sim_verb {
 /* The values that an action sets: bytes, or numbers that are drawn from a distribution. */
 enum sim_values { SIM_VALUES_BYTES, SIM_VALUES_UNIFORM, SIM_VALUES_SKEWED };
 
-/* A liar's behaviour besides accusing running members. */
+/* A liar's behavior besides accusing running members. */
 enum sim_lying {
     SIM_ACCUSING,
     SIM_FORGING,   /* claims in others' names, too */
@@ -196,7 +196,7 @@ struct sim_shared_name {
     uint32_t line;
 };
 
-/* fastprobe WHO MEMBERS every TIME xN: fast neighbours (lib/modules/fastprobe/fast_neighbours.h) of
+/* fastprobe WHO MEMBERS every TIME xN: fast neighbors (lib/modules/fastprobe/fast_neighbors.h) of
  * these nodes */
 struct sim_fastprobe {
     struct sim_pick who;

@@ -5,7 +5,7 @@
 
 #include "bench/sim/language/scenario_lines.h"
 
-/* ---- the lines that choose fast neighbours ---- */
+/* ---- the lines that choose fast neighbors ---- */
 
 static bool take_members(struct sim_words *w, const struct sim_scenario *s,
                          struct sl_fastprobe_config *config)
@@ -17,7 +17,7 @@ static bool take_members(struct sim_words *w, const struct sim_scenario *s,
         if (!sim_pick_has(&members, i))
             continue;
         if (config->name_count == SL_FASTPROBE_MAX)
-            return sim_refuse(w, "more neighbours, expected at most %d", SL_FASTPROBE_MAX);
+            return sim_refuse(w, "more neighbors, expected at most %d", SL_FASTPROBE_MAX);
         snprintf(config->names[config->name_count++], sizeof(config->names[0]), "n%u", i + 1);
     }
     return true;

@@ -25,7 +25,7 @@
 static const struct sl_option knobs[] = {
     NUMBER(table_load_percent),
     SIZE(member_record_bytes),
-    NUMBER(max_rumours),
+    NUMBER(max_rumors),
     NUMBER(max_suspicions),
     DURATION(probe_period),
     NUMBER(probe_tries),
@@ -93,7 +93,7 @@ static bool is_twice(struct sim_words *w, const struct sim_scenario *s, const ch
 static bool may_differ(const char *key)
 {
     static const char *const same[] = {
-        "max_members",     "table_load_percent",   "member_record_bytes", "max_rumours",
+        "max_members",     "table_load_percent",   "member_record_bytes", "max_rumors",
         "max_suspicions",  "max_udp_payload",      "max_events",          "max_policy_records",
         "kv_max_keys",     "kv_max_member_keys",   "kv_max_bytes",        "kv_max_member_bytes",
         "bandwidth_limit", "join_bandwidth_limit", "seed_bandwidth_limit"};

@@ -15,7 +15,7 @@ void sim_settings_of_node(const struct sim_scenario *scenario, uint32_t node,
 /* How long views may differ after the last fault. */
 uint64_t sim_settle_ns(const struct sim_scenario *scenario);
 
-/* NULL: the node has no fast neighbours. */
+/* NULL: the node has no fast neighbors. */
 const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenario *scenario,
                                                          uint32_t node);
 

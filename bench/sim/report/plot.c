@@ -20,8 +20,8 @@
 
 #define SECOND 1e9
 
-/* Colours that people with most kinds of colour blindness can distinguish, also in print. */
-static const char *const colours[] = {"#1f5f8b", "#c8553d", "#7d5ba6", "#588157"};
+/* Colors that people with most kinds of color blindness can distinguish, also in print. */
+static const char *const colors[] = {"#1f5f8b", "#c8553d", "#7d5ba6", "#588157"};
 
 static FILE *open_in(const char *folder, const char *name)
 {
@@ -135,7 +135,7 @@ static void write_lines(const struct line *lines, uint32_t count, const char *ti
         write_curve(lines[i].curve, until_s, data);
         close_written(data, name);
         fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title ", folder, name,
-                colours[lines[i].kind]);
+                colors[lines[i].kind]);
         quote(out, sim_curve_name(lines[i].kind));
         fputc(',', out);
     }
@@ -202,7 +202,7 @@ static bool plot_detection(const struct sim_world *w, const char *folder, const 
             write_steps(values[i], counts[i], until_s + margin_s, data);
             close_written(data, name);
             fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title '%s',", folder,
-                    name, colours[1 - i], of[i].title);
+                    name, colors[1 - i], of[i].title);
         }
         fprintf(out, "\n");
         close_written(out, SIM_PLOT_SCRIPT);

@@ -612,7 +612,7 @@ static void draw_knobs(struct sim_drawing *d)
     } knobs[] = {
         {"gossip_fanout", 2, 5, true},         {"probe_tries", 2, 5, true},
         {"probe_helpers", 1, 6, true},         {"suspicion_confirmations", 0, 4, true},
-        {"transmit_multiplier", 2, 6, true},   {"max_rumours", 32, 512, true},
+        {"transmit_multiplier", 2, 6, true},   {"max_rumors", 32, 512, true},
         {"max_suspicions", 8, 128, true},      {"max_udp_payload", SL_FRAME_BYTES_MIN, 1400, false},
         {"table_load_percent", 10, 90, false},
     };
@@ -626,8 +626,8 @@ static void draw_knobs(struct sim_drawing *d)
     }
 }
 
-/* With fast neighbours, gossip sees faults of a single path. Every profile's byte cap has room for
- * the PINGs to one neighbour. */
+/* With fast neighbors, gossip sees faults of a single path. Every profile's byte cap has room for
+ * the PINGs to one neighbor. */
 static void draw_sessions(struct sim_drawing *d)
 {
     if (!draw_chance(d, 40))

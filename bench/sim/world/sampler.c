@@ -219,7 +219,7 @@ static void check_words(struct sim_world *w, uint32_t index)
     check_up_events(w, node);
     sim_check_queue(&w->invariants, sim_world_ns(w), viewer,
                     sl_engine_stats(node->engine)->rumors_queued,
-                    w->scenario->options.config.max_rumours);
+                    w->scenario->options.config.max_rumors);
     if (node->life != w->watched_lives[index])
         memset(words, 0, w->scenario->node_count * sizeof(*words));
     w->watched_lives[index] = node->life;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Decides BFD sessions by gossip instead of packets: a neighbour is up while it is a live member,
+ * Decides BFD sessions by gossip instead of packets: a neighbor is up while it is a live member,
  * so n members need no n^2 sessions. A member's addresses are the one at which it gossips and those
  * in its tag `bfd`. The tag is needed because other routers know a router by its kernel's address.
  * The control thread is both the reader and the writer of the board.
@@ -26,7 +26,7 @@ __BEGIN_DECLS
 struct sl_bfd_follow {
     uint32_t discriminator; /* 0: there is no session at this place */
     uint8_t remote[16];
-    uint16_t port;       /* the neighbour's BFD port */
+    uint16_t port;       /* the neighbor's BFD port */
     uint16_t plane;      /* the session is down while the path in this plane is */
     uint64_t member_id;  /* 0: no live member with that address is known */
     uint64_t claimed_ns; /* when that member was last seen to have the address */

@@ -53,7 +53,7 @@ bool sl_bfd_judges_by_gossip(const struct sl_bfd_judges *j, const uint8_t remote
     return sl_prefixes_have(j->by_gossip, remote);
 }
 
-/* Removes the session from the other judge, because a new neighbour address may change the
+/* Removes the session from the other judge, because a new neighbor address may change the
  * judge. */
 int sl_bfd_judges_set(struct sl_bfd_judges *j, const struct sl_bfd_config *config)
 {

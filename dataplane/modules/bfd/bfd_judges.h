@@ -2,7 +2,7 @@
 #pragma once
 /*
  * The two judges of BFD sessions as one: packets (modules/bfd/bfd_speaker.h), and gossip
- * (bfd_gossip.h) for the neighbours that the configuration names for it. Control thread.
+ * (bfd_gossip.h) for the neighbors that the configuration names for it. Control thread.
  */
 #include "dataplane/modules/bfd/bfd_gossip.h"
 #include "dataplane/modules/bfd/prefixes.h"
@@ -10,7 +10,7 @@
 __BEGIN_DECLS
 
 struct sl_bfd_judges {
-    const struct sl_prefixes *by_gossip; /* neighbours for gossip */
+    const struct sl_prefixes *by_gossip; /* neighbors for gossip */
     uint32_t capacity;                   /* sessions of each judge */
     struct sl_bfd_board *packets; /* the engine's core reads it; NULL: this node has no BFD */
     struct sl_bfd_board *members; /* `gossip` reads it; NULL: this node has no BFD */
@@ -34,7 +34,7 @@ bool sl_bfd_judges_read(const struct sl_bfd_judges *j, uint32_t discriminator,
                         struct sl_bfd_report *out);
 bool sl_bfd_judges_next_changed(struct sl_bfd_judges *j, uint32_t *discriminator);
 
-/* Whether gossip decides the sessions with this neighbour. */
+/* Whether gossip decides the sessions with this neighbor. */
 bool sl_bfd_judges_by_gossip(const struct sl_bfd_judges *j, const uint8_t remote[16]);
 
 /* Copies the configuration of the next session and advances `*after`, which starts at 0. false:

@@ -22,7 +22,7 @@
 /* ---- refusals ---- */
 
 /* The plane of a session that bfdd wants. A session without an interface is on the link that has
- * its neighbour, or its own address. */
+ * its neighbor, or its own address. */
 static uint32_t bfd_plane_of(const struct sl_options *o, const struct sl_bfd_path *path)
 {
     if (!sl_options_has_planes(o))
@@ -94,7 +94,7 @@ static bool find_above(const char *device, uint32_t index, char name[IF_NAMESIZE
     return access(path, F_OK) == 0;
 }
 
-/* `who` is the neighbour's address, with the number of further refused neighbours. */
+/* `who` is the neighbor's address, with the number of further refused neighbors. */
 static void report_place(const struct sl_options *options, uint32_t interface, const char *who,
                          struct sl_alarms *alarms)
 {
@@ -198,7 +198,7 @@ int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_aut
     else
         SL_LOG(
             SL_LOG_ERROR,
-            "bfd.password_file: %s: %s; its first line must be the neighbours' password, of 1 to "
+            "bfd.password_file: %s: %s; its first line must be the neighbors' password, of 1 to "
             "%d bytes",
             options->password_file, strerror(-error), SL_BFD_KEY_BYTES_MAX);
     explicit_bzero(&auth, sizeof(auth));
@@ -250,7 +250,7 @@ static uint32_t new_discriminator(const struct sl_bfd_keeper *k)
     return number;
 }
 
-/* The node's address on the neighbour's side. */
+/* The node's address on the neighbor's side. */
 static void set_local(const struct sl_net *net, struct sl_bfd_path *path)
 {
     const struct sl_endpoint remote = sl_endpoint_v6(path->remote, 0);
@@ -280,7 +280,7 @@ static uint32_t interface_of(const struct sl_bfd_keeper *k, uint32_t plane)
     return sl_options_has_planes(k->options) ? sl_net_bfd_interface(plane) : 0;
 }
 
-/* Begins or changes the session with neighbour `i` of the configuration. */
+/* Begins or changes the session with neighbor `i` of the configuration. */
 static int set_own(struct sl_bfd_keeper *k, uint32_t i)
 {
     const struct sl_options_bfd *bfd = &k->options->bfd;
@@ -319,7 +319,7 @@ static uint32_t find_peer(const struct sl_prefixes *peers, const struct sl_prefi
     return i;
 }
 
-/* Neighbours that stay keep their discriminators, and with them their sessions. */
+/* Neighbors that stay keep their discriminators, and with them their sessions. */
 static void change_peers(struct sl_bfd_keeper *k, const struct sl_prefixes *fresh)
 {
     const struct sl_prefixes *before = &k->options->bfd.peers;

@@ -40,8 +40,8 @@ struct sl_bfd_keeper {
     struct sl_bfdd *bfdd;
     struct sl_bfd_refusals refusals; /* sessions of bfdd that the port cannot serve */
     int dialled;                     /* connection to bfdd until `bfdd` is there; negative: none */
-    struct sl_bfd_auth auth;         /* authentication with the configuration's neighbours */
-    uint32_t own[SL_PREFIXES_MAX];   /* discriminators of the configuration's neighbours */
+    struct sl_bfd_auth auth;         /* authentication with the configuration's neighbors */
+    uint32_t own[SL_PREFIXES_MAX];   /* discriminators of the configuration's neighbors */
 };
 
 /* The one of starlingd (module.c). */
@@ -70,7 +70,7 @@ int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop);
 /* Call it for news, and once a second. */
 void sl_bfd_keeper_poll(struct sl_bfd_keeper *k);
 
-/* Sets the configured sessions to AdminDown before an orderly end, which notifies their neighbours.
+/* Sets the configured sessions to AdminDown before an orderly end, which notifies their neighbors.
  * Sessions of bfdd get no notice: a node that restarts in time resumes them, and otherwise bfdd
  * takes them over. */
 void sl_bfd_keeper_leave(struct sl_bfd_keeper *k);
@@ -80,7 +80,7 @@ void sl_bfd_keeper_leave(struct sl_bfd_keeper *k);
 uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, struct sl_node_bfd *out,
                             uint32_t count);
 
-/* Names the key that authenticates BFD packets between this node and its configured neighbours. */
+/* Names the key that authenticates BFD packets between this node and its configured neighbors. */
 #define SL_BFD_PASSWORD_KEY "bfd.password_file"
 
 /* The opener's job (ports/os/opener.h) for SL_BFD_PASSWORD_KEY. arguments: those of starlingd. */

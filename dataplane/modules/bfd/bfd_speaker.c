@@ -148,7 +148,7 @@ static bool bfd_places_fulfil(struct sl_bfd_speaker *s)
 
 /* ---- events ---- */
 
-/* Derives an event id from the address. The log uses it to keep a neighbour's lines in order. */
+/* Derives an event id from the address. The log uses it to keep a neighbor's lines in order. */
 static uint64_t address_id(const struct sl_endpoint *remote)
 {
     uint64_t high, low;
@@ -157,7 +157,7 @@ static uint64_t address_id(const struct sl_endpoint *remote)
     return sl_mix(high, low);
 }
 
-/* A neighbour that was switched off has not failed, so hooks may want to keep its routes
+/* A neighbor that was switched off has not failed, so hooks may want to keep its routes
  * (RFC 5882, 4.2). */
 static const char *cause_of(const struct sl_bfd_turn *turn)
 {
@@ -232,12 +232,12 @@ static struct rte_mbuf *begin_packet(struct sl_bfd_speaker *s, const struct sl_b
         return NULL;
     }
     bool has_next = sl_net_bfd_next_hop(p->net, path, next_hop);
-    if (has_next && sl_neighbour_find(p->neighbours, next_hop, mac))
+    if (has_next && sl_neighbor_find(p->neighbors, next_hop, mac))
         return sl_engine_port_own(p, m);
     sl_count(&s->host->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
     rte_pktmbuf_free(m);
     if (has_next)
-        sl_neighbour_resolve(p->neighbours, next_hop, s->now_ns);
+        sl_neighbor_resolve(p->neighbors, next_hop, s->now_ns);
     return NULL;
 }
 
@@ -284,7 +284,7 @@ static void doubt_next_hop(const struct sl_bfd_speaker *s, const struct sl_bfd_t
     uint8_t next_hop[16];
     memcpy(path.remote, remote->ip, sizeof(path.remote));
     if (!sl_port_is_lost(p->port) && sl_net_bfd_next_hop(p->net, &path, next_hop))
-        sl_neighbour_doubt(p->neighbours, next_hop, s->now_ns);
+        sl_neighbor_doubt(p->neighbors, next_hop, s->now_ns);
 }
 
 static void turned(void *context, const struct sl_bfd_turn *turn)

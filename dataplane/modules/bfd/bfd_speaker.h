@@ -69,7 +69,7 @@ bool sl_bfd_speaker_turn(struct sl_bfd_speaker *speaker, bool is_behind, uint64_
 uint64_t sl_bfd_speaker_deadline(const struct sl_bfd_speaker *speaker);
 
 /* Reports a session that came up or went down, as an event for the log, clients and hooks. member:
- * the neighbour's cold record, if the session follows a member; else NULL, and id 0. */
+ * the neighbor's cold record, if the session follows a member; else NULL, and id 0. */
 void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_turn *turn, uint64_t id,
                    const struct sl_cold *member);
 

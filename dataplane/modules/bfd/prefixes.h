@@ -36,7 +36,7 @@ struct sl_options_bfd {
     uint32_t auth; /* authentication of sessions with `peers`; 0: none, 1: SHA1, 2: meticulous */
     uint32_t key_id;
     char password_file[256];
-    struct sl_prefixes by_gossip; /* neighbours that are up while they are live members */
+    struct sl_prefixes by_gossip; /* neighbors that are up while they are live members */
 };
 
 __END_DECLS

@@ -36,7 +36,7 @@ static uint64_t read_clock(void *context)
 
 static void announce(struct sl_owner_keeper *k, uint32_t group)
 {
-    const struct sl_neighbour_host host = sl_engine_port_neighbours(&k->runtime->host.ports[0]);
+    const struct sl_neighbor_host host = sl_engine_port_neighbors(&k->runtime->host.ports[0]);
     k->announcements[group].left -= k->announcements[group].left > 0;
     k->announcements[group].next_ns =
         k->runtime->host.now_ns + (k->announcements[group].left > 0 ? ANNOUNCE_NS : REANNOUNCE_NS);

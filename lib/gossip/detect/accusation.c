@@ -30,7 +30,7 @@ enum verdict {
      * of two zones if two can be reached. */
     SUSPECT,
     DEAD,
-    DEAD_QUIETLY, /* without a rumour */
+    DEAD_QUIETLY, /* without a rumor */
 };
 
 /* The verdict is that of the first row whose `when` is all true and whose `unless` is all false. */
@@ -95,7 +95,7 @@ void sl_accusation_left(struct sl_engine *e, const struct sl_member_source *sour
     uint64_t held = 0;
     uint32_t slot = find(e, r, &held);
     if (slot != SL_SLOT_NONE && r->word > held && sl_signing_keep_left(e, slot, r))
-        sl_merge_gone(e, slot, r->word, 0, sl_merge_rumour_of(source));
+        sl_merge_gone(e, slot, r->word, 0, sl_merge_rumor_of(source));
 }
 
 /* Returns how many nodes should verify a reported death. If all peers agree with this view, or none
@@ -112,7 +112,7 @@ static uint32_t verifier_count(const struct sl_engine *e, const struct sl_member
 }
 
 /* Bytes for checking a death: PING, ACK with piggyback, request for the claim, claim. */
-#define CHECK_BYTES (SL_RUMOUR_BLOCK_BYTES + 2 * SL_SMALL_FRAME_BYTES)
+#define CHECK_BYTES (SL_RUMOR_BLOCK_BYTES + 2 * SL_SMALL_FRAME_BYTES)
 
 /* Is this a check whose answer may still come? After that the member is probably dead, and only
  * helpers cost bytes. */
@@ -153,7 +153,7 @@ static void hold_death(struct sl_engine *e, const struct sl_member_source *sourc
 {
     bool news, first_hand = source->input->header.sender_id == accuser.id;
     if (!sl_suspicion_holds_death(e, slot, word, accuser, first_hand, &news))
-        sl_merge_gone(e, slot, word, accuser.id, sl_merge_rumour_of(source));
+        sl_merge_gone(e, slot, word, accuser.id, sl_merge_rumor_of(source));
     else if (news && sl_zones_is_open(&e->zones, slot))
         check_death(e, source, slot, word);
 }
@@ -168,13 +168,13 @@ void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *s
     if (slot == SL_SLOT_NONE || sl_signing_is_ahead(e, held, r->word) ||
         (r->word == held && sl_view_is_removed(e->view, slot)))
         return;
-    /* The rumour of the removal would replace that of the death, which has the accusers. */
+    /* The rumor of the removal would replace that of the death, which has the accusers. */
     if (e->evidence.accusers_needed != 0 && sl_word_status(held) == SL_DEAD &&
-        sl_rumours_class(&e->spread->rumours, slot) == SL_CLASS_SUSPICION)
+        sl_rumors_class(&e->spread->rumors, slot) == SL_CLASS_SUSPICION)
         return;
     bool open = sl_zones_is_open(&e->zones, slot);
     if (!sl_word_is_live(held) || sl_engine_is_excused(e, slot))
-        sl_merge_gone(e, slot, r->word, r->accuser_id, sl_merge_rumour_of(source));
+        sl_merge_gone(e, slot, r->word, r->accuser_id, sl_merge_rumor_of(source));
     else if (source->by_sync && open)
         check_death(e, source, slot, r->word);
     else if (sl_suspicion_holds_removal(e, slot, r->word, r->accuser_id) && open)
@@ -263,5 +263,5 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
         hold_death(e, source, slot, r->word, accuser);
     else if (verdict != IGNORE)
         sl_merge_gone(e, slot, r->word, r->accuser_id,
-                      verdict == DEAD ? sl_merge_rumour_of(source) : SL_RUMOUR_NONE);
+                      verdict == DEAD ? sl_merge_rumor_of(source) : SL_RUMOR_NONE);
 }

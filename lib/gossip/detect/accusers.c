@@ -165,7 +165,7 @@ void sl_accusers_keep(struct sl_engine *e, const struct sl_suspicion *s, uint32_
     w->signatures = e->detect->signatures[s - e->detect->suspicions];
 }
 
-/* ---- rumours ---- */
+/* ---- rumors ---- */
 
 /* The accusers that this node knows of a suspected or dead member. */
 struct known {

@@ -3,7 +3,7 @@
 /*
  * Accusers of a death. Where members sign, a member that was taken over can still accuse in its
  * own name. So another node's DEAD takes effect only if this node's own probe failed too, or enough
- * distinct members have signed that they accuse the member. For that, rumours pass on the
+ * distinct members have signed that they accuse the member. For that, rumors pass on the
  * signatures of all accusers that a node knows, and a few nodes that learn of a death probe the
  * member at once. One thread.
  */
@@ -34,7 +34,7 @@ struct sl_accusers {
 };
 
 /* Where members sign without an authority, anybody who has the cluster's key can invent members.
- * false: this member may be invented, because it is known only by rumours. So its accusations do
+ * false: this member may be invented, because it is known only by rumors. So its accusations do
  * not count, and its silence is no sign of a mass death. */
 bool sl_accusers_is_real(const struct sl_engine *e, uint32_t slot);
 /* Adds an accuser. false: it is in the list already, the list is full, or it does not count. */

@@ -29,7 +29,7 @@ static void notify_conflict(struct sl_engine *e, enum sl_event_type type,
 }
 
 /* An earlier life with a faster clock is overtaken once or twice. A second node with the same name
- * and address would raise its word again each time, and rumours of it would reach all members. */
+ * and address would raise its word again each time, and rumors of it would reach all members. */
 #define OVERTAKEN_MAX     2
 #define OVERTAKEN_LONG_NS 60000000000ull
 
@@ -208,7 +208,7 @@ static uint32_t count_answer(struct sl_engine *e, const struct sl_endpoint *endp
 static void wait_for_name(struct sl_engine *e)
 {
     e->name_is_free = false;
-    sl_rumours_remove(&e->spread->rumours, e->spread->own_item);
+    sl_rumors_remove(&e->spread->rumors, e->spread->own_item);
     if (e->phase == SL_PHASE_JOINING)
         return;
     sl_engine_set_phase(e, SL_PHASE_JOINING);

@@ -119,7 +119,7 @@ void sl_probe_validate(struct sl_engine *e, uint32_t slot);
 
 /* ---- frames ---- */
 
-/* Sends a PING of the probe to one of its addresses. Only with `may_be_long` does it carry rumours.
+/* Sends a PING of the probe to one of its addresses. Only with `may_be_long` does it carry rumors.
  * Returns its length; 0: there is no buffer. */
 uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
                        uint32_t number, bool may_be_long);

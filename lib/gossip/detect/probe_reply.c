@@ -19,7 +19,7 @@ static void note_agreement(struct sl_engine *e, const struct sl_header *header)
     sl_histogram_record(e->detect->convergence, e->now_ns - e->member->settle.changed_ns);
 }
 
-/* Members send no rumours to a node that they have not probed yet, and in a large cluster that
+/* Members send no rumors to a node that they have not probed yet, and in a large cluster that
  * takes hours. Meanwhile most of this node's own probes are first ones, too. So after a first probe
  * it pulls from a member with another view. The padding makes room for the answer. */
 static void pull_news(struct sl_engine *e, const struct sl_probe *p, const struct sl_header *ack)

@@ -10,7 +10,7 @@ static uint64_t shown_word(const struct sl_engine *e, const struct sl_probe *p)
     return sl_word_merge(p->word, sl_view_slot_word(e->view, p->slot));
 }
 
-/* Adds rumours, or padding that tests whether longer frames pass. */
+/* Adds rumors, or padding that tests whether longer frames pass. */
 static uint32_t load_first(struct sl_engine *e, const struct sl_probe *p, uint8_t *frame,
                            uint32_t length_bytes, struct sl_payload *payload)
 {

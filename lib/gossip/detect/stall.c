@@ -99,7 +99,7 @@ void sl_stall_held_dead(struct sl_engine *e)
     e->detect->stalled_ns = e->now_ns;
     sl_probe_put_off_all(e, 0, true, patience_ns(e));
     sl_suspicion_restart(e, SL_ZONES_MAX);
-    sl_rumours_remove_class(&e->spread->rumours, SL_CLASS_SUSPICION);
+    sl_rumors_remove_class(&e->spread->rumors, SL_CLASS_SUSPICION);
     sl_block_publish(e); /* answers still carry the old block */
 }
 

@@ -144,7 +144,7 @@ static struct sl_suspicion *accuse(struct sl_engine *e, uint32_t slot, uint64_t 
                                    struct sl_accuser accuser)
 {
     if (word > sl_view_slot_word(e->view, slot))
-        sl_merge_word(e, slot, word, accuser.id, SL_RUMOUR);
+        sl_merge_word(e, slot, word, accuser.id, SL_RUMOR);
     struct sl_suspicion *s = sl_suspicion_of(e, slot);
     if (s == NULL)
         s = begin(e, slot, word);
@@ -271,7 +271,7 @@ void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
 }
 
 void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                   enum sl_merge_rumour rumour)
+                   enum sl_merge_rumor rumor)
 {
     SL_ASSERT(!sl_word_is_live(word));
     const struct sl_suspicion *s = sl_suspicion_of(e, slot);
@@ -281,7 +281,7 @@ void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
         word = s->removed_word;
         accuser_id = s->remover_id;
     }
-    sl_merge_word(e, slot, word, accuser_id, rumour);
+    sl_merge_word(e, slot, word, accuser_id, rumor);
 }
 
 void sl_suspicion_fire(struct sl_engine *e, uint32_t entry)
@@ -292,7 +292,7 @@ void sl_suspicion_fire(struct sl_engine *e, uint32_t entry)
         return;
     if (suspicion_death_ns(e, s) <= e->now_ns) {
         sl_merge_gone(e, slot, sl_word_with_status(s->word, SL_DEAD), s->death_accuser_id,
-                      SL_RUMOUR);
+                      SL_RUMOR);
         return;
     }
     if (s->death_accuser_id != 0 && sl_suspicion_probe_ns(e, s, slot) > e->now_ns) {
@@ -349,7 +349,7 @@ void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, b
     } else {
         SL_STAT(e, deaths_declared);
         accuse_too(e, s);
-        sl_merge_gone(e, slot, sl_word_with_status(s->word, SL_DEAD), e->self_id, SL_RUMOUR);
+        sl_merge_gone(e, slot, sl_word_with_status(s->word, SL_DEAD), e->self_id, SL_RUMOR);
     }
 }
 

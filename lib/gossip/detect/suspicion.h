@@ -61,7 +61,7 @@ bool sl_suspicion_holds_removal(struct sl_engine *e, uint32_t slot, uint64_t wor
 /* Merges DEAD or LEFT, which is greater than the member's current word. It becomes a removal if one
  * was held back. */
 void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                   enum sl_merge_rumour rumour);
+                   enum sl_merge_rumor rumor);
 /* A member observer: a change of a member's word ends its suspicion. */
 void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 void sl_suspicion_fire(struct sl_engine *e, uint32_t entry);

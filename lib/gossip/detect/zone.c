@@ -367,7 +367,7 @@ static bool is_dying(const struct sl_engine *e, uint32_t zone)
 }
 
 /* zone_timeout has passed. Every node to which the zones are still unreachable declares the same
- * deaths, so they need no rumours. */
+ * deaths, so they need no rumors. */
 static void declare_deaths(struct sl_engine *e)
 {
     uint32_t declared = 0;
@@ -380,7 +380,7 @@ static void declare_deaths(struct sl_engine *e)
         if (!sl_word_is_acceptable(word))
             continue;
         SL_STAT(e, deaths_declared);
-        sl_merge_gone(e, slot, word, e->self_id, SL_RUMOUR_NONE);
+        sl_merge_gone(e, slot, word, e->self_id, SL_RUMOR_NONE);
         declared++;
     }
 }
@@ -436,7 +436,7 @@ bool sl_engine_zone_is_unreachable(const struct sl_engine *e, const char *zone, 
 _Static_assert(SL_HEADER_BYTES + SL_PROBE_BODY_BYTES +
                        SL_ZONE_REPORTS_MAX * SL_RECORD_ZONE_REPORT_BYTES <=
                    SL_FRAME_BYTES_MIN,
-               "every frame that carries rumours has room for all zone reports");
+               "every frame that carries rumors has room for all zone reports");
 
 uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
 {
@@ -453,7 +453,7 @@ uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t len
     return length_bytes;
 }
 
-/* A new report is sent at the pace of rumours, and for as long as these take to spread. */
+/* A new report is sent at the pace of rumors, and for as long as these take to spread. */
 bool sl_zone_reports_are_news(const struct sl_engine *e)
 {
     for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++) {

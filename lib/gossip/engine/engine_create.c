@@ -91,7 +91,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
         sl_arena_take(arrays, (c->max_members + 63) / 64, sizeof(uint64_t));
     sl_answers_create(e, arrays);
     sl_cert_expiry_create(e, arrays);
-    sl_rumours_create(&e->spread->rumours, arrays, c->max_rumours);
+    sl_rumors_create(&e->spread->rumors, arrays, c->max_rumors);
     e->detect->probe_rtt = sl_histogram_create(arrays, &latency_histogram);
     e->detect->convergence = sl_histogram_create(arrays, &latency_histogram);
     sl_admission_create(&e->member->admission, arrays, c->max_members,

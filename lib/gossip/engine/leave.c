@@ -35,7 +35,7 @@ static bool has_unsent_events(const struct sl_engine *e)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
     return o != NULL &&
-           ((o->rumours.used_lists[SL_CLASS_STATE] | o->rumours.used_lists[SL_CLASS_BULK]) & 1) !=
+           ((o->rumors.used_lists[SL_CLASS_STATE] | o->rumors.used_lists[SL_CLASS_BULK]) & 1) !=
                0;
 }
 
@@ -78,7 +78,7 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
 
 void sl_leave_fire(struct sl_engine *e)
 {
-    bool is_spread = sl_rumours_class(&e->spread->rumours, e->self_slot) == SL_CLASS_COUNT;
+    bool is_spread = sl_rumors_class(&e->spread->rumors, e->self_slot) == SL_CLASS_COUNT;
     bool is_done = (is_spread && !has_unsent_events(e)) || e->peers.count == 0;
     SL_MODULES_WITH (sl_modules, delays_leave, m)
         is_done &= !m->delays_leave(e);

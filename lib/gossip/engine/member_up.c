@@ -4,7 +4,7 @@
 
 #include "lib/api/service.h"
 #include "lib/gossip/engine/engine_state.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 
 static bool is_in_reachable_zone(const struct sl_engine *e, const struct sl_cold *cold)
 {
@@ -30,7 +30,7 @@ static bool shares_family(const struct sl_engine *e, const struct sl_cold *cold)
     return sl_endpoint_is_set(&endpoint);
 }
 
-/* The PINGs to a fast neighbour are the best test of its path. */
+/* The PINGs to a fast neighbor are the best test of its path. */
 static bool is_on_good_path(const struct sl_engine *e, uint64_t id)
 {
     enum sl_fastprobe_state state = sl_fastprobe_state(e, id);

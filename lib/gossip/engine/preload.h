@@ -14,7 +14,7 @@ struct sl_preload_member {
     const struct sl_identity *identity; /* NULL if cold records are shared */
 };
 
-/* Adds these members (the engine's own entry is skipped). The engine has no rumours and is no
+/* Adds these members (the engine's own entry is skipped). The engine has no rumors and is no
  * joiner. Returns 0, or sl_view_add()'s error. */
 int sl_engine_preload(struct sl_engine *engine, const struct sl_preload_member *members,
                       uint32_t count);

@@ -185,7 +185,7 @@ void sl_owned_expire(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     }
     o->text_bytes -= sl_owned_text_bytes(cold, word);
     count_own(e, o, cold->owner_id, word, word | SL_ITEM_DELETED);
-    sl_rumours_remove(&o->rumours, slot);
+    sl_rumors_remove(&o->rumors, slot);
     changed(e, o, (struct sl_owned_change){.type = SL_OWNED_EXPIRED, cold, word});
     /* In this order, so that no reader mistakes the bare record for that of a live item. */
     sl_store_mark(&o->store, slot, word | SL_ITEM_DELETED);
@@ -201,7 +201,7 @@ void sl_owned_forget(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     o->text_bytes -= sl_owned_text_bytes(cold, word);
     if (!(word & SL_ITEM_DELETED))
         changed(e, o, (struct sl_owned_change){.type = SL_OWNED_FORGOTTEN, cold, word});
-    sl_rumours_remove(&o->rumours, slot);
+    sl_rumors_remove(&o->rumors, slot);
     sl_store_forget(&o->store, slot);
     tell(o, id, word, 0);
 }

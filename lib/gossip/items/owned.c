@@ -89,8 +89,8 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
             1u << sl_floor_bits(each < of_store.max_items ? each : of_store.max_items);
         o->floor.parts = sl_arena_take(arena, o->floor.parts_most, sizeof(*o->floor.parts));
     }
-    sl_rumours_create(&o->rumours, arena, config->max_rumours);
-    whole &= o->due_owners != NULL && o->rumours.all != NULL;
+    sl_rumors_create(&o->rumors, arena, config->max_rumors);
+    whole &= o->due_owners != NULL && o->rumors.all != NULL;
     e->stores[config->kind] = whole && taken != NULL ? &o->store : NULL;
     return e->stores[config->kind] != NULL;
 }

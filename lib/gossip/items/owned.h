@@ -23,7 +23,7 @@
 #include "lib/gossip/items/pace.h"
 #include "lib/gossip/items/ring.h"
 #include "lib/gossip/items/wants.h"
-#include "lib/gossip/rumour/rumours.h"
+#include "lib/gossip/rumor/rumors.h"
 #include "lib/store/table/store.h"
 
 __BEGIN_DECLS
@@ -82,7 +82,7 @@ struct sl_owned_config {
     uint32_t bytes;          /* limit of all keys and values, plus 32 bytes per item */
     uint32_t bytes_each;     /* limit of one owner's keys and values */
     uint32_t spare_bytes;    /* room for what is replaced within a grace period */
-    uint32_t max_rumours;
+    uint32_t max_rumors;
     uint32_t kept_ms; /* how long expired items are remembered; 0: until their owner's floor
                          passes them */
     sl_owned_changed_fn changed;
@@ -112,7 +112,7 @@ struct sl_owner {
     bool is_evicted;      /* all of its items are dropped, unless it lives again (owners.h) */
     bool is_recalled;     /* it is gone, and its last changes are to be named once more */
     bool was_quiet;       /* it had no recent changes when it went */
-    uint16_t second, changes; /* rumours about its items in that second */
+    uint16_t second, changes; /* rumors about its items in that second */
     uint32_t latest;          /* sl_owned_moment() of its latest change */
     /* Slot + 1 of the item at which a search for tags starts, or 0. The list is ordered newest
      * first, so this skips all keys that were added after the last tag. Any thread reads it. */
@@ -178,7 +178,7 @@ struct sl_owned {
 
     uint64_t lamport_time; /* the greatest seen in any event */
 
-    struct sl_rumours rumours;
+    struct sl_rumors rumors;
     uint32_t misfit; /* slot + 1 of an item that was too long for the last round, and so begins the
                         next; 0: none */
     bool has_own_news;        /* an own change has been waiting since the last round */
@@ -186,7 +186,7 @@ struct sl_owned {
     struct sl_pace pace;
     struct sl_ring ring;
     uint64_t text_bytes;         /* bytes of all keys and values */
-    struct sl_histogram *age_ns; /* age of values when rumours bring them; NULL: not measured */
+    struct sl_histogram *age_ns; /* age of values when rumors bring them; NULL: not measured */
     struct sl_meter changes;     /* counts changes, not bytes */
     uint64_t last_round_ns;
     struct sl_timer round_timer, sweep_timer;
@@ -224,7 +224,7 @@ static inline bool sl_owned_is_busy(const struct sl_engine *e, struct sl_owned *
 /* Does the record of a fact, or of one of Starling's own keys, wait to be sent? */
 static inline bool sl_owned_has_urgent(const struct sl_owned *o)
 {
-    return (o->rumours.used_lists[SL_CLASS_POLICY] & 1) != 0;
+    return (o->rumors.used_lists[SL_CLASS_POLICY] & 1) != 0;
 }
 
 /* Bytes that the budget leaves now: for a round in all its copies, and for items that this node

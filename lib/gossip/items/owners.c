@@ -126,7 +126,7 @@ static void recall_item(struct sl_engine *e, struct sl_owned *o, const struct sl
     const struct sl_owner *owner = &o->owners[place->owner_slot];
     const bool is_recent =
         !owner->was_quiet && owner->latest - sl_owned_moment(place->held) <= SL_LAST_CHANGES_S;
-    if (!is_deleted && sl_rumours_count(&o->rumours) < o->config.max_rumours / RECALL_SHARE)
+    if (!is_deleted && sl_rumors_count(&o->rumors) < o->config.max_rumors / RECALL_SHARE)
         sl_news_pass_on(e, o, place, cold->hops, true);
     else if (is_recent && !(is_deleted && cold->has_ttl))
         sl_news_name(e, o, place);

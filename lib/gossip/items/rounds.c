@@ -128,20 +128,20 @@ static void count_queued(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
         schedule_extra_round(e, o);
 }
 
-/* Returns the new rumour, whose item came by no hop so far; NULL: there is no room for it. */
-static struct sl_rumour *add(struct sl_engine *e, struct sl_owned *o, uint32_t slot,
+/* Returns the new rumor, whose item came by no hop so far; NULL: there is no room for it. */
+static struct sl_rumor *add(struct sl_engine *e, struct sl_owned *o, uint32_t slot,
                              enum sl_class traffic, uint32_t sends)
 {
     sl_news_hasten(e, o);
     count_queued(e, o, slot);
-    if (!sl_rumours_add(&o->rumours, slot, o->config.record_type, traffic, 0, sends)) {
+    if (!sl_rumors_add(&o->rumors, slot, o->config.record_type, traffic, 0, sends)) {
         sl_engine_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return NULL;
     }
-    struct sl_rumour *rumour = &o->rumours.all[o->rumours.lists[traffic][sends].head];
-    rumour->hops = 0;
-    rumour->is_nameable = false;
-    return rumour;
+    struct sl_rumor *rumor = &o->rumors.all[o->rumors.lists[traffic][sends].head];
+    rumor->hops = 0;
+    rumor->is_nameable = false;
+    return rumor;
 }
 
 /* ---- others' items ---- */
@@ -168,10 +168,10 @@ void sl_news_pass_on(struct sl_engine *e, struct sl_owned *o, const struct sl_ow
     const enum sl_class traffic = urgency(e, o, place);
     const bool is_named = is_nameable && traffic != SL_CLASS_POLICY &&
                           is_widely_known(e, o, hops) && sl_owned_is_busy(e, o);
-    struct sl_rumour *rumour = add(e, o, place->slot, traffic, is_named ? SL_SENDS_WHOLE : 0);
-    if (rumour != NULL) {
-        rumour->hops = hops;
-        rumour->is_nameable = is_nameable;
+    struct sl_rumor *rumor = add(e, o, place->slot, traffic, is_named ? SL_SENDS_WHOLE : 0);
+    if (rumor != NULL) {
+        rumor->hops = hops;
+        rumor->is_nameable = is_nameable;
     }
 }
 
@@ -182,14 +182,14 @@ void sl_news_name(struct sl_engine *e, struct sl_owned *o, const struct sl_owned
 
 void sl_news_name_rest(struct sl_owned *o)
 {
-    struct sl_rumours *rumours = &o->rumours;
+    struct sl_rumors *rumors = &o->rumors;
     uint32_t left = 2 * SL_STEP_RECORDS_MAX;
     for (int traffic = SL_CLASS_STATE; traffic <= SL_CLASS_BULK; traffic++) {
-        uint32_t entry = rumours->lists[traffic][0].head;
+        uint32_t entry = rumors->lists[traffic][0].head;
         for (uint32_t next; entry != SL_ENTRY_NONE && left > 0; entry = next, left--) {
-            next = rumours->all[entry].next;
-            if (rumours->all[entry].is_nameable)
-                sl_rumours_charge(rumours, entry, SL_SENDS_WHOLE, SL_SENDS_MAX, 0);
+            next = rumors->all[entry].next;
+            if (rumors->all[entry].is_nameable)
+                sl_rumors_charge(rumors, entry, SL_SENDS_WHOLE, SL_SENDS_MAX, 0);
         }
     }
 }
@@ -206,8 +206,8 @@ static uint32_t begin(struct sl_engine *e, struct sl_owned *o, const struct sl_o
 
 static bool is_held(const struct sl_owned *o, uint32_t slot)
 {
-    const uint32_t entry = sl_slot_map_find(&o->rumours.map, slot);
-    return entry != SL_ENTRY_NONE && o->rumours.all[entry].sends == SL_SENDS_HELD;
+    const uint32_t entry = sl_slot_map_find(&o->rumors.map, slot);
+    return entry != SL_ENTRY_NONE && o->rumors.all[entry].sends == SL_SENDS_HELD;
 }
 
 /* A key that changes again keeps its place in the queue, or it might never have its turn. Events
@@ -222,7 +222,7 @@ void sl_news_add_own(struct sl_engine *e, struct sl_owned *o, const struct sl_ow
 
 void sl_news_release(struct sl_engine *e, struct sl_owned *o)
 {
-    const struct sl_rumour_list *held = &o->rumours.lists[SL_CLASS_BULK][SL_SENDS_HELD];
+    const struct sl_rumor_list *held = &o->rumors.lists[SL_CLASS_BULK][SL_SENDS_HELD];
     const bool was_open = o->pace.is_turn_open;
     o->pace.is_turn_open = false;
     if (held->tail == SL_ENTRY_NONE)
@@ -231,7 +231,7 @@ void sl_news_release(struct sl_engine *e, struct sl_owned *o)
         return;
     for (uint32_t i = 0; i < TURN_ITEMS && held->tail != SL_ENTRY_NONE; i++) {
         const struct sl_owned_place place = {.owner_slot = e->self_slot,
-                                             .slot = sl_rumour_item(&o->rumours, held->tail)};
+                                             .slot = sl_rumor_item(&o->rumors, held->tail)};
         o->pace.turn_bytes += begin(e, o, &place);
         if (o->pace.turn_bytes >= e->config.bandwidth_limit / TURN_SHARE)
             return;
@@ -382,7 +382,7 @@ static bool send_round(struct sl_engine *e, struct sl_owned *o, bool is_news, bo
 
 static bool has_released_rumors(const struct sl_owned *o)
 {
-    const uint64_t *lists = o->rumours.used_lists;
+    const uint64_t *lists = o->rumors.used_lists;
     return (lists[SL_CLASS_POLICY] | lists[SL_CLASS_STATE] |
             (lists[SL_CLASS_BULK] & ~(1ull << SL_SENDS_HELD))) != 0;
 }
@@ -423,7 +423,7 @@ static void publish(struct sl_engine *e, const struct sl_owned *o)
 
 void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
 {
-    const bool is_news = sl_rumours_count(&o->rumours) > 0;
+    const bool is_news = sl_rumors_count(&o->rumors) > 0;
     o->last_round_ns = e->now_ns;
     if (o->config.kind == SL_STORE_SOFT) {
         const uint32_t count = o->store.totals.item_count;

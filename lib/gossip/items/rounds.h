@@ -9,7 +9,7 @@
  * per gossip interval, extra rounds run whenever a frame's worth of updates is queued. They are
  * evenly paced, so a high limit causes neither long engine steps nor bursts that displace probes.
  *
- * A rumour's number of sends says what happens to it next:
+ * A rumor's number of sends says what happens to it next:
  *
  *   SL_SENDS_HELD         an own change waits for this node's turn (pace.h)
  *   below SL_SENDS_WHOLE  the item's record is sent

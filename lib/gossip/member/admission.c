@@ -86,7 +86,7 @@ static bool has_share(const struct sl_engine *e, enum standing standing, uint64_
     return a->count < members && a->cold_bytes + cold_bytes <= a->cold_bytes_max * eighths / 16;
 }
 
-/* Each new member costs an event, a rumour and a probe, so invented ones may not come all at once.
+/* Each new member costs an event, a rumor and a probe, so invented ones may not come all at once.
  * Real ones that are refused come with the next repair. */
 static bool is_too_soon(struct sl_engine *e)
 {

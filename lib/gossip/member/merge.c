@@ -59,18 +59,18 @@ static bool is_gone(uint64_t word)
     return word != 0 && !sl_word_is_live(word);
 }
 
-/* SL_RUMOUR_IF_FEW makes a rumour if the last spread time had at most this many changes. */
+/* SL_RUMOR_IF_FEW makes a rumor if the last spread time had at most this many changes. */
 #define FEW_CHANGES 32
 
 static void spread(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum sl_class traffic,
-                   uint64_t accuser_id, enum sl_merge_rumour rumour)
+                   uint64_t accuser_id, enum sl_merge_rumor rumor)
 {
     bool are_few = e->phase == SL_PHASE_MEMBER && e->member->settle.sum <= FEW_CHANGES;
-    if (rumour == SL_RUMOUR ||
-        (rumour == SL_RUMOUR_IF_FEW && (are_few || traffic == SL_CLASS_REFUTATION)))
+    if (rumor == SL_RUMOR ||
+        (rumor == SL_RUMOR_IF_FEW && (are_few || traffic == SL_CLASS_REFUTATION)))
         sl_gossip_spread(e, slot, record_type, traffic, accuser_id);
     else
-        sl_rumours_remove(&e->spread->rumours, slot); /* that rumour is about an earlier word */
+        sl_rumors_remove(&e->spread->rumors, slot); /* that rumor is about an earlier word */
 }
 
 /* A member that was there all the time learns that it was declared dead, and refutes that within
@@ -94,7 +94,7 @@ static bool is_arrival(uint64_t word, uint64_t previous)
 }
 
 static void became_alive(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous,
-                         enum sl_merge_rumour rumour)
+                         enum sl_merge_rumor rumor)
 {
     bool same_life = sl_word_generation(previous) == sl_word_generation(word);
     bool was_accused = same_life && sl_word_status(previous) != SL_ALIVE;
@@ -102,7 +102,7 @@ static void became_alive(struct sl_engine *e, uint32_t slot, uint64_t word, uint
         SL_STAT(e, suspicions_refuted);
     sl_engine_member_lives(e, slot);
     spread(e, slot, SL_RECORD_ALIVE,
-           was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumour);
+           was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumor);
     sl_member_notify(e,
                      is_arrival(word, previous) ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED,
                      slot, word, previous, 0);
@@ -131,7 +131,7 @@ static void became_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
 
 /* A LEFT with an accuser is an operator's removal. */
 static void raise_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                       enum sl_merge_rumour rumour)
+                       enum sl_merge_rumor rumor)
 {
     struct sl_member_state *m = e->member;
     uint64_t previous = sl_view_slot_word(e->view, slot);
@@ -152,13 +152,13 @@ static void raise_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
 
     switch (sl_word_status(word)) {
     case SL_ALIVE:
-        became_alive(e, slot, word, previous, rumour);
+        became_alive(e, slot, word, previous, rumor);
         return;
     case SL_SUSPECT:
         /* This may accuse a newer life than the one known. The member is a peer again, and its
          * claim will follow. */
         sl_engine_member_lives(e, slot);
-        sl_rumours_remove(&e->spread->rumours, slot);
+        sl_rumors_remove(&e->spread->rumors, slot);
         sl_member_notify(e, SL_EVENT_MEMBER_SUSPECT, slot, word, previous, accuser_id);
         return;
     case SL_DEAD:
@@ -169,15 +169,15 @@ static void raise_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
 }
 
 void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                   enum sl_merge_rumour rumour)
+                   enum sl_merge_rumor rumor)
 {
-    raise_word(e, slot, word, accuser_id, rumour);
+    raise_word(e, slot, word, accuser_id, rumor);
     if (sl_word_is_live(word))
         return;
     uint8_t type = accuser_id != 0 ? SL_RECORD_REMOVED : SL_RECORD_LEFT;
     if (sl_word_status(word) == SL_DEAD)
         type = SL_RECORD_DEAD;
-    spread(e, slot, type, sl_record_class(type), accuser_id, rumour);
+    spread(e, slot, type, sl_record_class(type), accuser_id, rumor);
 }
 
 bool sl_merge_is_of_its_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot)
@@ -197,7 +197,7 @@ static void add_claimed(struct sl_engine *e, const struct sl_member_source *sour
     sl_ages_note(&e->member->ages, slot, e->now_ns - e->started_ns);
     sl_settle_note(e);
     sl_member_observe(e, slot, r->word, 0);
-    became_alive(e, slot, r->word, 0, sl_merge_rumour_of(source));
+    became_alive(e, slot, r->word, 0, sl_merge_rumor_of(source));
 }
 
 void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
@@ -249,7 +249,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
     if (!sl_record_body_describes(claim, &identity))
         return false;
     if (claim->word > held)
-        sl_merge_word(e, slot, claim->word, 0, sl_merge_rumour_of(source));
+        sl_merge_word(e, slot, claim->word, 0, sl_merge_rumor_of(source));
     return true;
 }
 
@@ -302,7 +302,7 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
     if (is_conflict)
         report_replaced_claim(e, slot, held);
     else if (!is_tie)
-        sl_merge_word(e, slot, r->word, 0, sl_merge_rumour_of(source));
+        sl_merge_word(e, slot, r->word, 0, sl_merge_rumor_of(source));
     /* A member that restarts before it is declared dead stays up, so no `up` event carries its new
      * address. */
     if (has_moved && sl_word_is_live(held) && is_arrival(r->word, held))
@@ -345,6 +345,6 @@ int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uin
         sl_gossip_spread(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED),
                          e->self_id);
     else
-        sl_merge_word(e, slot, sl_word_with_status(held, SL_LEFT), e->self_id, SL_RUMOUR);
+        sl_merge_word(e, slot, sl_word_with_status(held, SL_LEFT), e->self_id, SL_RUMOR);
     return 0;
 }

@@ -25,16 +25,16 @@ struct sl_member_source {
     uint32_t seen_slot; /* where sl_merge_ahead() saw the record's member, or SL_SLOT_NONE */
 };
 
-/* Does a change of a member's word become a rumour? */
-enum sl_merge_rumour {
-    SL_RUMOUR,        /* yes */
-    SL_RUMOUR_IF_FEW, /* only if few members changed lately: others may know what a sync brought */
-    SL_RUMOUR_NONE,   /* no: others detect it in the same way as this node */
+/* Does a change of a member's word become a rumor? */
+enum sl_merge_rumor {
+    SL_RUMOR,        /* yes */
+    SL_RUMOR_IF_FEW, /* only if few members changed lately: others may know what a sync brought */
+    SL_RUMOR_NONE,   /* no: others detect it in the same way as this node */
 };
 
-static inline enum sl_merge_rumour sl_merge_rumour_of(const struct sl_member_source *source)
+static inline enum sl_merge_rumor sl_merge_rumor_of(const struct sl_member_source *source)
 {
-    return source->by_sync ? SL_RUMOUR_IF_FEW : SL_RUMOUR;
+    return source->by_sync ? SL_RUMOR_IF_FEW : SL_RUMOR;
 }
 
 /* Merges a record if it is a claim that describes a known member as this view does. Most claims do,
@@ -59,7 +59,7 @@ void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *re
 /* Raises a known member's word, and updates everything that depends on it. LEFT with an accuser
  * means REMOVED, which may follow a LEFT with the same word. */
 void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                   enum sl_merge_rumour rumour);
+                   enum sl_merge_rumor rumor);
 
 /* slot: the member's; SL_SLOT_NONE: this node itself. */
 void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Retention: dead and left members are kept until no rumour of their life can be under way, and are
+/* Retention: dead and left members are kept until no rumor of their life can be under way, and are
  * then forgotten. */
 #include "lib/gossip/member/member_state.h"
 
@@ -16,7 +16,7 @@ void sl_retention_forget(struct sl_engine *e, uint32_t slot)
 {
     uint64_t word = sl_view_slot_word(e->view, slot);
     sl_member_notify(e, SL_EVENT_MEMBER_REAPED, slot, word, word, 0);
-    sl_rumours_remove(&e->spread->rumours, slot);
+    sl_rumors_remove(&e->spread->rumors, slot);
     sl_member_observe(e, slot, 0, word);
     if (sl_word_is_live(word)) {
         sl_engine_member_gone(e, slot);
@@ -42,7 +42,7 @@ static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_seco
         return 0;
     if (sl_word_is_live(word))
         return or_secondhand && sl_admission_is_secondhand(e, slot) ? 1 : 0;
-    if (e->peers.count > 0 && sl_rumours_class(&e->spread->rumours, slot) != SL_CLASS_COUNT)
+    if (e->peers.count > 0 && sl_rumors_class(&e->spread->rumors, slot) != SL_CLASS_COUNT)
         return 0; /* its peers may not know yet */
     if (sl_word_status(word) == SL_LEFT)
         return 4;

@@ -171,7 +171,7 @@ void sl_self_heard_dead(struct sl_engine *e, uint64_t word)
 static void spread_update(struct sl_engine *e)
 {
     enum sl_class traffic = SL_CLASS_MEMBERSHIP;
-    if (sl_rumours_class(&e->spread->rumours, e->self_slot) == SL_CLASS_REFUTATION)
+    if (sl_rumors_class(&e->spread->rumors, e->self_slot) == SL_CLASS_REFUTATION)
         traffic = SL_CLASS_REFUTATION;
     sl_gossip_spread(e, e->self_slot, SL_RECORD_ALIVE, traffic, 0);
 }

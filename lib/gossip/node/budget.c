@@ -3,7 +3,7 @@
 #include "lib/gossip/node/core.h"
 
 enum traffic {
-    RUMOURS,    /* news of members, in rounds and behind PINGs */
+    RUMORS,    /* news of members, in rounds and behind PINGs */
     MEMBERS,    /* requests that make views of the members equal */
     STATE,      /* requests that make all other state equal */
     SOFT,       /* rounds of soft state and users' events */
@@ -34,7 +34,7 @@ static const struct rule {
 } rules[] = {
     /* News and repairs of members must not wait for soft state. A refutation must not wait for any
      * traffic of others, or they would declare its member dead. */
-    [RUMOURS] =
+    [RUMORS] =
         {.share = 4, .load = 8, .always = 2, .displaces_soft = true, .rounds = 1, .borrows = 2},
     [MEMBERS] = {.load = 8, .displaces_soft = true, .borrows = 2},
     /* Repairs borrow too, or they would wait until the writes end. They borrow less than new
@@ -116,7 +116,7 @@ void sl_budget_publish(struct sl_engine *e)
 static uint8_t lent(struct sl_engine *e, enum traffic kind)
 {
     const bool is_storm = sl_view_summary(e->view)->unsettled > FEW_CHANGES ||
-                          sl_meter_sum(&e->rumour_meter, e->now_ns) >= e->config.bandwidth_limit / 8;
+                          sl_meter_sum(&e->rumor_meter, e->now_ns) >= e->config.bandwidth_limit / 8;
     return is_storm ? 0 : rules[kind].borrows;
 }
 
@@ -191,11 +191,11 @@ static uint32_t round_of(struct sl_engine *e, enum traffic kind, uint64_t used,
     return (uint32_t)(left < round ? left : round);
 }
 
-uint32_t sl_budget_rumours(struct sl_engine *e, bool is_urgent)
+uint32_t sl_budget_rumors(struct sl_engine *e, bool is_urgent)
 {
-    const uint64_t used = sl_meter_sum(&e->rumour_meter, e->now_ns);
-    const uint64_t always = sixteenths(e->config.bandwidth_limit, rules[RUMOURS].always);
-    const uint32_t usual = round_of(e, RUMOURS, used, 0);
+    const uint64_t used = sl_meter_sum(&e->rumor_meter, e->now_ns);
+    const uint64_t always = sixteenths(e->config.bandwidth_limit, rules[RUMORS].always);
+    const uint32_t usual = round_of(e, RUMORS, used, 0);
     const uint64_t kept = is_urgent && used < always ? always - used : 0;
     if (usual >= SL_FRAME_BYTES_MIN || kept <= usual)
         return usual;
@@ -231,7 +231,7 @@ bool sl_budget_soft_answer(struct sl_engine *e)
 }
 
 /* A node receives as much soft state as it sends, and a sixth of its room is for chance. Each byte
- * of own PINGs and rumours stands for three, with answers and the frames of others. A young node
+ * of own PINGs and rumors stands for three, with answers and the frames of others. A young node
  * counts like the others, or it alone would leave a gap between its changes (gossip/items/pace.h).
  */
 uint32_t sl_budget_soft_carried(struct sl_engine *e)
@@ -239,7 +239,7 @@ uint32_t sl_budget_soft_carried(struct sl_engine *e)
     const uint64_t cap = e->config.bandwidth_limit, least = sixteenths(cap, 1);
     const uint64_t limit = sixteenths(cap, rules[SOFT].load + lent(e, SOFT));
     const uint64_t others =
-        3 * (sl_meter_sum(&e->rumour_meter, e->now_ns) + sl_meter_sum(&e->ping_meter, e->now_ns));
+        3 * (sl_meter_sum(&e->rumor_meter, e->now_ns) + sl_meter_sum(&e->ping_meter, e->now_ns));
     const uint64_t carried = others < limit ? (limit - others) * 5 / 12 : 0;
     return (uint32_t)(carried > least ? carried : least);
 }

@@ -22,9 +22,9 @@ bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes);
 bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_hard);
 /* Counts a frame that answers this node's request, even from an unvalidated sender. */
 void sl_budget_answered(struct sl_engine *e, const struct sl_input *input);
-/* Bytes that rumours may take now, in all copies together. is_urgent: some of them must be
+/* Bytes that rumors may take now, in all copies together. is_urgent: some of them must be
  * sent under any load. */
-uint32_t sl_budget_rumours(struct sl_engine *e, bool is_urgent);
+uint32_t sl_budget_rumors(struct sl_engine *e, bool is_urgent);
 /* Bytes that a round of soft state may take now, in all copies together. */
 uint32_t sl_budget_soft(struct sl_engine *e);
 /* Bytes that a round of hard facts may take now. They must not wait for soft state. */

@@ -19,7 +19,7 @@
 static void load_common(struct sl_config *c)
 {
     c->max_members = SL_MEMBERS_DEFAULT;
-    c->max_rumours = 4096;
+    c->max_rumors = 4096;
     c->max_suspicions = 1024;
     c->frame_bytes = SL_FRAME_BYTES;
     c->max_events = 8192; /* senders use half of them */
@@ -40,7 +40,7 @@ static void load_common(struct sl_config *c)
     c->gossip_near_percent = 50;
     c->gossip_idle_interval_ns = 1 * S;
     /* Half of memberlist's, because the members that pushing misses (a share of e^-sends) pull the
-     * rumour. */
+     * rumor. */
     c->transmit_multiplier = 2;
     c->join_grace_ns = 60 * S;
     c->seed_bandwidth_limit = 5000000; /* three seeds serve 2,000 joiners in a few seconds */
@@ -128,7 +128,7 @@ static void scale(const struct sl_config *c, uint32_t *value, uint32_t members, 
  * each member. */
 void sl_config_scale(struct sl_config *c)
 {
-    scale(c, &c->max_rumours, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
+    scale(c, &c->max_rumors, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
     scale(c, &c->max_suspicions, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
     scale(c, &c->kv_max_keys, SL_MEMBERS_DEFAULT, SL_KEYS_MAX);
     scale(c, &c->kv_max_bytes, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
@@ -203,7 +203,7 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"max_members", c->max_members, 2, SL_MEMBERS_MAX, COUNT, NULL},
         {"table_load_percent", c->table_load_percent, 0, 95, COUNT, NULL},
         {"member_record_bytes", c->member_record_bytes, 0, 1024, COUNT, NULL},
-        {"max_rumours", c->max_rumours, 16, TABLE_ENTRIES_MAX, COUNT, NULL},
+        {"max_rumors", c->max_rumors, 16, TABLE_ENTRIES_MAX, COUNT, NULL},
         {"max_suspicions", c->max_suspicions, 4, TABLE_ENTRIES_MAX, COUNT, NULL},
         {"max_udp_payload", c->frame_bytes, SL_FRAME_BYTES_MIN, SL_FRAME_BYTES_MAX, COUNT, NULL},
         {"max_events", c->max_events, 0, SL_KEYS_MAX, COUNT, NULL},

@@ -41,7 +41,7 @@ static void ask_how_it_ended(struct sl_engine *e, uint64_t dead_id)
     /* Members that have validated this node send long answers without padding. */
     const uint32_t pad_bytes = e->now_ns < e->validated_ns ? SL_CLAIM_QUESTION_BYTES : 0;
     uint32_t slot;
-    /* While changes spread, a rumour may still bring the news. */
+    /* While changes spread, a rumor may still bring the news. */
     if (sl_view_summary(e->view)->unsettled > 0 ||
         !sl_engine_has_room(e, 2 * SL_CLAIM_QUESTION_BYTES) ||
         sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0 ||

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A row of sessions starts once this node's hash has differed from other members' hashes for longer
- * than rumours take. */
+ * than rumors take. */
 #include "lib/gossip/sync/sync_private.h"
 
 /* The wait for the next row grows at most to 2^5 times its usual length. */
@@ -44,7 +44,7 @@ void sl_sync_create(struct sl_engine *e, struct sl_arena *arena)
     }
 }
 
-/* Notes a member whose hash differs from this node's. settled: no rumours are under way. true: that
+/* Notes a member whose hash differs from this node's. settled: no rumors are under way. true: that
  * has lasted longer than `patience`. */
 static bool note_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t peer_id,
                           bool settled, uint64_t patience)
@@ -58,7 +58,7 @@ static bool note_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t p
     }
     m->peer_id = peer_id;
     m->seen_ns = e->now_ns;
-    /* Rumours under way will settle most differences, but never all under lasting churn. */
+    /* Rumors under way will settle most differences, but never all under lasting churn. */
     uint64_t wait_ns = settled ? m->wait_ns : 2 * m->wait_ns;
     return e->now_ns - m->since_ns >= wait_ns;
 }
@@ -90,8 +90,8 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
 
 /* ---- other kinds of state ---- */
 
-/* A comparison costs little if little differs, so it need not wait for longer than rumours take. If
- * neither side had changes in the last second, there are no rumours to wait for. A revocation must
+/* A comparison costs little if little differs, so it need not wait for longer than rumors take. If
+ * neither side had changes in the last second, there are no rumors to wait for. A revocation must
  * not wait until other changes have settled. */
 static bool lasts(struct sl_engine *e, struct sl_sync *sync, uint64_t peer_id, bool settled)
 {

@@ -30,7 +30,7 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input);
  * the whole store. */
 void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind);
 /* Notes the hash that a member has for its store. unsettled: changes on either side
- * that are so young that rumours may still settle the difference. */
+ * that are so young that rumors may still settle the difference. */
 void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,
                         const struct sl_endpoint *from, uint64_t their_hash, uint32_t unsettled);
 /* Another member's session brought records. It makes both stores equal, so this node need not start

@@ -5,7 +5,7 @@
  * discard the others, so that a flood of them costs one look-up each, and takes no room on the way
  * to the sessions. A few of the others pass. A packet that names a session of this node is from
  * somebody who has seen its packets; one that names none may come from anybody who knows a
- * neighbour's address.
+ * neighbor's address.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,7 +17,7 @@ __BEGIN_DECLS
 
 enum sl_bfd_sender {
     SL_BFD_SENDER_UNKNOWN,
-    SL_BFD_SENDER_GREETS, /* has the address of a neighbour, and names no session */
+    SL_BFD_SENDER_GREETS, /* has the address of a neighbor, and names no session */
     SL_BFD_SENDER_KNOWS,  /* names a session */
 };
 
@@ -42,7 +42,7 @@ enum sl_bfd_sender sl_bfd_filter_look(const struct sl_bfd_filter *filter, const 
                                       const uint8_t *bytes);
 
 /* Like sl_bfd_filter_look(), for an echo packet of at least four bytes. This node's own packets
- * name their session; a neighbour's have its address as source or destination. */
+ * name their session; a neighbor's have its address as source or destination. */
 enum sl_bfd_sender sl_bfd_filter_look_echo(const struct sl_bfd_filter *filter,
                                            const uint8_t from[16], const uint8_t to[16],
                                            const uint8_t *bytes);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A judge decides whether a neighbour is up, as routing daemons see it: by the sessions of
+/* A judge decides whether a neighbor is up, as routing daemons see it: by the sessions of
  * sessions.h in another thread, or by what the cluster knows of a member. All calls come from one
  * thread. */
 #include <stdbool.h>
@@ -11,7 +11,7 @@
 struct sl_bfd_judge {
     void *context;
     /* Like sl_bfd_set(). It may also return -ENODEV or -EAFNOSUPPORT if it cannot reach the
-     * neighbour; the judge reports these to people itself. */
+     * neighbor; the judge reports these to people itself. */
     int (*set)(void *context, const struct sl_bfd_config *config);
     /* Nothing happens if there is no such session. */
     void (*remove)(void *context, uint32_t discriminator);

@@ -11,8 +11,8 @@ struct sl_node_bfd {
     uint8_t state;      /* numbered as in RFC 5880, 4.1, like the diagnostics */
     uint8_t diagnostic; /* why it came to this state */
     uint8_t
-        remote_diagnostic; /* from the neighbour; all `remote_` fields are 0 while it is silent */
-    uint8_t by_gossip;     /* judged by the neighbour's membership, without packets */
+        remote_diagnostic; /* from the neighbor; all `remote_` fields are 0 while it is silent */
+    uint8_t by_gossip;     /* judged by the neighbor's membership, without packets */
     uint8_t has_no_member; /* by gossip: no member has this address, so the session is down */
     uint8_t is_bfdd;       /* wanted by FRR's bfdd; else by this node's configuration */
     uint8_t multiplier, remote_multiplier;

@@ -10,21 +10,21 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_PORT          3784 /* UDP, of a neighbour (RFC 5881, 4) */
+#define SL_BFD_PORT          3784 /* UDP, of a neighbor (RFC 5881, 4) */
 #define SL_BFD_PORT_MULTIHOP 4784 /* over several hops (RFC 5883, 5) */
-#define SL_BFD_PORT_ECHO     3785 /* packets that the neighbour returns (RFC 5881, 4) */
-#define SL_BFD_TTL_DIRECT    255  /* a neighbour's packets have passed no router */
+#define SL_BFD_PORT_ECHO     3785 /* packets that the neighbor returns (RFC 5881, 4) */
+#define SL_BFD_TTL_DIRECT    255  /* a neighbor's packets have passed no router */
 
 /* Where a session's packets go. Addresses are as in struct sl_endpoint. */
 struct sl_bfd_path {
     uint8_t local[16]; /* all zeros: any of this host; packets go out from the address that the
-                          neighbour sends to */
+                          neighbor sends to */
     uint8_t remote[16];
     uint32_t interface; /* index; 0: any */
     bool is_multihop;   /* SL_BFD_PORT_MULTIHOP instead of SL_BFD_PORT */
 };
 
-/* The neighbour's address, with the port that BFD has there. */
+/* The neighbor's address, with the port that BFD has there. */
 static inline struct sl_endpoint sl_bfd_remote_endpoint(const struct sl_bfd_path *path)
 {
     return sl_endpoint_v6(path->remote, path->is_multihop ? SL_BFD_PORT_MULTIHOP : SL_BFD_PORT);
@@ -42,7 +42,7 @@ struct sl_bfd_config {
     uint32_t echo_tx_us, min_echo_rx_us;
     uint8_t detect_multiplier; /* intervals without a packet after which the other side times out;
                                   not 0 */
-    uint8_t min_ttl; /* least TTL of received packets; SL_BFD_TTL_DIRECT for a neighbour */
+    uint8_t min_ttl; /* least TTL of received packets; SL_BFD_TTL_DIRECT for a neighbor */
     bool is_passive; /* sends nothing before the other side does */
     bool is_admin_down;
     bool control_plane_independent;

@@ -256,7 +256,7 @@ static bool is_on(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
            sl_bfd_is_local(own, path->local);
 }
 
-/* A path without a local address matches the neighbour's only session. */
+/* A path without a local address matches the neighbor's only session. */
 static bool is_same(const struct sl_bfd_path *a, const struct sl_bfd_path *b)
 {
     return a->is_multihop == b->is_multihop && a->interface == b->interface &&
@@ -281,17 +281,17 @@ static struct sl_bfd_session *bfd_find_path(const struct sl_bfd_sessions *t,
     return search(t, path, is_on);
 }
 
-static bool is_neighbour(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
+static bool is_neighbor(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
 {
     return !own->is_multihop && memcmp(own->remote, path->remote, sizeof(own->remote)) == 0;
 }
 
-struct sl_bfd_session *sl_bfd_find_neighbour(const struct sl_bfd_sessions *t,
+struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
                                              const uint8_t remote[16])
 {
     struct sl_bfd_path path = {.is_multihop = false};
     memcpy(path.remote, remote, sizeof(path.remote));
-    return search(t, &path, is_neighbour);
+    return search(t, &path, is_neighbor);
 }
 
 uint32_t sl_bfd_find(const struct sl_bfd_sessions *t, const struct sl_bfd_path *path)
@@ -526,8 +526,8 @@ static struct sl_bfd_session *select(const struct sl_bfd_sessions *t,
     return is_ours ? &t->all[place] : NULL;
 }
 
-/* Over several hops anybody can send in a neighbour's name (RFC 5883, 6). A sender that knows our
- * discriminator has seen our packets. A neighbour that restarted is ignored for a Detection Time,
+/* Over several hops anybody can send in a neighbor's name (RFC 5883, 6). A sender that knows our
+ * discriminator has seen our packets. A neighbor that restarted is ignored for a Detection Time,
  * then accepted. */
 static bool is_blind(const struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
 {

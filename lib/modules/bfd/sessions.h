@@ -10,11 +10,11 @@
  * host comes late, this node stood still, and may have lost packets: that time does not count as
  * silence of others.
  *
- * A neighbour that asks for demand mode gets it (6.6); this side never asks for it.
+ * A neighbor that asks for demand mode gets it (6.6); this side never asks for it.
  *
- * Echo packets (6.4) are addressed to their own sender, whose neighbour returns them as a router
+ * Echo packets (6.4) are addressed to their own sender, whose neighbor returns them as a router
  * does, without its BFD. This side's echo packets decide a session's state only once one has come
- * back, because a neighbour that allows them may still not forward them. From then on control
+ * back, because a neighbor that allows them may still not forward them. From then on control
  * packets of the other side are needed once a second only (6.8.3).
  */
 #include <stdbool.h>
@@ -43,7 +43,7 @@ struct sl_bfd_host {
     /* Sends a packet with TTL 255 and takes the buffer back. */
     void (*send)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                  const struct sl_bfd_path *path, uint16_t source_port);
-    /* Sends an echo packet, which goes to the neighbour at `remote` whatever its own address says.
+    /* Sends an echo packet, which goes to the neighbor at `remote` whatever its own address says.
      * NULL: there are no echo packets. */
     void (*send_echo)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                       const uint8_t remote[16], const struct sl_bfd_echo_head *head);
@@ -91,7 +91,7 @@ enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *sessions, const uint8_t 
                                 uint64_t now_ns);
 
 /* Like sl_bfd_receive(), for a packet to SL_BFD_PORT_ECHO: one of this side's own, or a
- * neighbour's, which is returned if it is at most SL_BFD_PACKET_BYTES_MAX long. */
+ * neighbor's, which is returned if it is at most SL_BFD_PACKET_BYTES_MAX long. */
 enum sl_bfd_drop sl_bfd_receive_echo(struct sl_bfd_sessions *sessions, const uint8_t *bytes,
                                      uint32_t length_bytes, const struct sl_bfd_echo_head *head,
                                      uint64_t now_ns);

@@ -17,7 +17,7 @@
 
 /* ---- this side's echo packets ---- */
 
-/* Echo packets must go to this host and pass the neighbour, which forwards no link-local
+/* Echo packets must go to this host and pass the neighbor, which forwards no link-local
  * addresses. */
 static uint32_t allowed_us(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
 {
@@ -62,7 +62,7 @@ static void send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
     struct sl_buffer buffer;
     if (!t->host.lend(t->host.context, &buffer)) {
         s->echo.due_ns = now_ns + SL_BFD_RETRY_NS;
-        s->echo.heard_ns += SL_BFD_RETRY_NS; /* the neighbour is not to blame for this gap */
+        s->echo.heard_ns += SL_BFD_RETRY_NS; /* the neighbor is not to blame for this gap */
         return;
     }
     s->echo.due_ns = now_ns + sl_bfd_jittered_ns(t, s->echo.interval_us);
@@ -145,10 +145,10 @@ static bool has_share(struct sl_bfd_session *s, uint64_t now_ns)
 static struct sl_bfd_session *find_sender(const struct sl_bfd_sessions *t,
                                           struct sl_bfd_echo_head *head)
 {
-    struct sl_bfd_session *s = sl_bfd_find_neighbour(t, head->to.ip);
+    struct sl_bfd_session *s = sl_bfd_find_neighbor(t, head->to.ip);
     if (s != NULL)
         return s;
-    s = sl_bfd_find_neighbour(t, head->from.ip);
+    s = sl_bfd_find_neighbor(t, head->from.ip);
     if (s == NULL || !sl_bfd_is_local(&s->config.path, head->to.ip))
         return NULL;
     const struct sl_endpoint from = head->from;

@@ -77,8 +77,8 @@ static inline bool sl_bfd_is_local(const struct sl_bfd_path *own, const uint8_t 
     return sl_bfd_has_any_local(own) || memcmp(own->local, address, sizeof(own->local)) == 0;
 }
 
-/* The session with the neighbour at this address, over one hop; NULL: there is none. */
-struct sl_bfd_session *sl_bfd_find_neighbour(const struct sl_bfd_sessions *t,
+/* The session with the neighbor at this address, over one hop; NULL: there is none. */
+struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
                                              const uint8_t remote[16]);
 
 /* Moves to a state, with the intervals that belong to it, and notifies the host. The caller sends a

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * PINGs to fast neighbours. Intervals are shortened by up to a quarter at random (RFC 5880, section
- * 6.8.7). PINGs leave at MOMENTS fixed moments of an interval. With 256 neighbours, one step of the
+ * PINGs to fast neighbors. Intervals are shortened by up to a quarter at random (RFC 5880, section
+ * 6.8.7). PINGs leave at MOMENTS fixed moments of an interval. With 256 neighbors, one step of the
  * engine then sends about nine, which costs less than a step for each.
  *
- * A neighbour that misses an answer, or whose path has lost a frame, gets ten times as many PINGs
+ * A neighbor that misses an answer, or whose path has lost a frame, gets ten times as many PINGs
  * for a while. So a random loss does not bring it down, and a loss of 1 % is confirmed soon. The
- * extra PINGs of a second are at most EXTRA times the usual ones: a neighbour that often pauses
+ * extra PINGs of a second are at most EXTRA times the usual ones: a neighbor that often pauses
  * gets them from all its probers, and the least byte cap (sl_fastprobe_cap_bytes) lets it answer no
  * more.
  */
@@ -31,9 +31,9 @@
 
 _Static_assert((NUMBERS & (NUMBERS - 1)) == 0, "the low bits of a number say which PING it is");
 
-/* At most about one neighbour in HURRY is hurried, so the hurried ones get no more PINGs than all
- * neighbours usually do. A far neighbour is never hurried, because its answers would come after
- * their PINGs were forgotten. When a plane fails, all neighbours need the other one at once. */
+/* At most about one neighbor in HURRY is hurried, so the hurried ones get no more PINGs than all
+ * neighbors usually do. A far neighbor is never hurried, because its answers would come after
+ * their PINGs were forgotten. When a plane fails, all neighbors need the other one at once. */
 static bool may_hurry(const struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
 {
     const bool has_room =
@@ -58,7 +58,7 @@ static void set_hurried(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer
     p->is_hurried = is_hurried;
 }
 
-/* Begins to probe a neighbour. */
+/* Begins to probe a neighbor. */
 static void fastprobe_start(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     uint64_t interval_ns = e->fastprobe->config->interval_ns;
@@ -72,7 +72,7 @@ static void fastprobe_stop(struct sl_engine *e, struct sl_fastprobe_peer *p)
     sl_timer_cancel(&e->timers, &p->timer);
 }
 
-/* The PINGs take turns between the planes in which the neighbour answers, so both paths are
+/* The PINGs take turns between the planes in which the neighbor answers, so both paths are
  * watched. */
 static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
@@ -88,7 +88,7 @@ static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_
     return sl_endpoint_is_set(&at) ? at : sl_engine_endpoint(e, p->slot);
 }
 
-/* A neighbour that has moved knows the numbers of earlier PINGs, and could send their answers in
+/* A neighbor that has moved knows the numbers of earlier PINGs, and could send their answers in
  * the name of its new address. */
 static void choose_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
@@ -152,7 +152,7 @@ static void fire_peer(struct sl_engine *e, uint32_t index)
     if (e->phase >= SL_PHASE_LEAVING)
         return;
     sl_fastprobe_look(e, p);
-    if (p->id == 0) /* its accusation caused a new check, and it is no longer a neighbour */
+    if (p->id == 0) /* its accusation caused a new check, and it is no longer a neighbor */
         return;
     if (e->now_ns >= p->next_ns) {
         if (!send_ping(e, p))
@@ -186,7 +186,7 @@ static struct sl_fastprobe_ping *asked(struct sl_engine *e, const struct sl_inpu
                : NULL;
 }
 
-/* The neighbour has answered in this plane. Its other path is tested if an answer was missing
+/* The neighbor has answered in this plane. Its other path is tested if an answer was missing
  * there, or if it is not validated yet. */
 static void note_plane(struct sl_engine *e, struct sl_fastprobe_peer *p, uint32_t plane)
 {
@@ -199,7 +199,7 @@ static void note_plane(struct sl_engine *e, struct sl_fastprobe_peer *p, uint32_
     p->has_switched = false;
 }
 
-/* ---- the choice of neighbours: by the configuration's names, zones and tags ---- */
+/* ---- the choice of neighbors: by the configuration's names, zones and tags ---- */
 
 #define SEEK_NS    10000000ull
 #define SEEK_SLOTS 64
@@ -299,7 +299,7 @@ static void release(struct sl_engine *e, struct sl_fastprobe_peer *p)
     sl_slot_map_remove(&e->fastprobe->map, (uint32_t)(p - e->fastprobe->peers));
 }
 
-/* Releases the place of the dead neighbour that has been silent longest. */
+/* Releases the place of the dead neighbor that has been silent longest. */
 static void take_place_of_dead(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
@@ -460,12 +460,12 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
 #define MS         1000000ull
 #define SEEK_TIMER SL_FASTPROBE_MAX /* the indexes below are the peers' */
 
-/* A PING and its answer, to the neighbour and from it. */
+/* A PING and its answer, to the neighbor and from it. */
 #define FASTPROBE_BYTES     (4ull * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 /* Above a quarter of the cap answers are counted one by one, and above half of it gossip waits. */
 #define FASTPROBE_CAP_SHARE 4
 
-/* The port chooses a worker by addresses and ports, so all neighbours may arrive at one worker. */
+/* The port chooses a worker by addresses and ports, so all neighbors may arrive at one worker. */
 static uint32_t fastprobe_share(const struct sl_fastprobe_config *fastprobe)
 {
     return fastprobe->lanes * 2 > FASTPROBE_CAP_SHARE ? fastprobe->lanes * 2 : FASTPROBE_CAP_SHARE;
@@ -509,7 +509,7 @@ static int check(const struct sl_config *c, char *why, size_t why_bytes)
     explain_share(share, sizeof(share), fastprobe);
     snprintf(why, why_bytes,
              "%s is %" PRIu32 ", must be at least %" PRIu64 ": PINGs of %" PRIu32
-             " fast neighbours every %s and their answers take %" PRIu64 " bytes a second, and %s",
+             " fast neighbors every %s and their answers take %" PRIu64 " bytes a second, and %s",
              is_joining ? "join_bandwidth_limit" : "bandwidth_limit", cap, least, count, interval,
              least / fastprobe_share(fastprobe), share);
     return -EINVAL;

@@ -7,7 +7,7 @@
 #include "lib/base/slot_map.h"
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/gossip/node/round_trip.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "lib/modules/fastprobe/quality.h"
 #include "lib/modules/fastprobe/verdict.h"
 
@@ -46,9 +46,9 @@ struct sl_fastprobe_peer {
 struct sl_fastprobe {
     const struct sl_fastprobe_config *config;
     uint64_t listed[SL_FASTPROBE_MAX]; /* ids of the names in the configuration */
-    uint32_t room;                     /* neighbours that the byte cap allows */
-    uint32_t hurried;                  /* neighbours that get more PINGs than usual */
-    uint32_t dead;                     /* neighbours that are dead */
+    uint32_t room;                     /* neighbors that the byte cap allows */
+    uint32_t hurried;                  /* neighbors that get more PINGs than usual */
+    uint32_t dead;                     /* neighbors that are dead */
     struct sl_slot_map map;
     struct sl_fastprobe_peer peers[SL_FASTPROBE_MAX];
     uint64_t looked_ns; /* step in which a stall was last looked for */
@@ -62,7 +62,7 @@ struct sl_fastprobe {
     struct sl_fastprobe_figures figures[SL_FASTPROBE_MAX]; /* per peer; id 0: none */
 };
 
-/* The index of a neighbour is that of its figures and of its timer. */
+/* The index of a neighbor is that of its figures and of its timer. */
 static inline struct sl_fastprobe_figures *
 sl_fastprobe_figures_of(struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
 {

@@ -43,7 +43,7 @@ static bool judge(struct sl_quality *q, uint64_t until)
     return found;
 }
 
-/* Answers may overtake each other, most of all when a neighbour goes on after a pause and answers
+/* Answers may overtake each other, most of all when a neighbor goes on after a pause and answers
  * all PINGs at once. */
 static uint64_t disorder_ns(const struct sl_quality *q)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The quality of one neighbour's path: which PINGs were lost one by one, and the median round trip
- * against its usual value. Several PINGs lost in a row say that the neighbour paused or its queue
+ * The quality of one neighbor's path: which PINGs were lost one by one, and the median round trip
+ * against its usual value. Several PINGs lost in a row say that the neighbor paused or its queue
  * was full, and count as no loss. Pure; one thread.
  */
 #include <stdbool.h>
@@ -41,7 +41,7 @@ bool sl_quality_is_in_doubt(const struct sl_quality *q, uint64_t now_ns);
 /* A lossy path is good again after some time without losses. */
 void sl_quality_look(struct sl_quality *q, uint64_t now_ns);
 
-/* Discards the PINGs sent so far, because this node or the neighbour stood still. */
+/* Discards the PINGs sent so far, because this node or the neighbor stood still. */
 void sl_quality_skip(struct sl_quality *q);
 
 __END_DECLS

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A neighbour is down after `multiplier` intervals without an answer. Time in which this node stood
- * still does not count, and if it lost frames, all counts begin anew. So a neighbour that pauses
+ * A neighbor is down after `multiplier` intervals without an answer. Time in which this node stood
+ * still does not count, and if it lost frames, all counts begin anew. So a neighbor that pauses
  * for at most `multiplier` - 1 intervals never goes down. It is up again after three answers in a
- * row, but each further flap doubles the least time that this takes. A neighbour that has never
+ * row, but each further flap doubles the least time that this takes. A neighbor that has never
  * answered is down after a second, or after three if its address has never answered.
  */
 #include "lib/modules/fastprobe/verdict.h"
@@ -15,11 +15,11 @@
 
 #define ANSWERS_WANTED 3
 #define HOLD_NS_MAX    (10 * SL_SECOND_NS)
-#define CALM_NS        60000000000ull /* each CALM_NS that a neighbour is up removes one doubling */
-/* This node's own stalls excuse a neighbour at most this many times in a row; then its path counts
+#define CALM_NS        60000000000ull /* each CALM_NS that a neighbor is up removes one doubling */
+/* This node's own stalls excuse a neighbor at most this many times in a row; then its path counts
  * as down. */
 #define EXCUSES_MAX    16
-/* A neighbour may be far away, which only its first answer shows. */
+/* A neighbor may be far away, which only its first answer shows. */
 #define FIRST_NS       SL_SECOND_NS
 /* An address that has not answered gets a PING a second, and the first ones may be lost. */
 #define UNVALIDATED_NS 3000000000ull
@@ -101,7 +101,7 @@ static void accuse(struct sl_engine *e, const struct sl_fastprobe_peer *p)
     uint64_t word = sl_view_slot_word(e->view, p->slot);
     if (sl_word_status(word) != SL_ALIVE)
         return;
-    /* Frames of others may have arrived a moment later than this neighbour's, even if all fell
+    /* Frames of others may have arrived a moment later than this neighbor's, even if all fell
      * silent together. */
     const struct sl_fastprobe_config *c = e->fastprobe->config;
     if (sl_engine_is_cut_off(e, e->now_ns - (c->multiplier - 1) * c->interval_ns))
@@ -217,7 +217,7 @@ void sl_fastprobe_heard(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64
     if (!sl_fastprobe_is_up(e->fastprobe, p)) {
         /* After a pause, all PINGs are answered at once. A longer path than before is no pause. */
         p->answers += took_ns < window_ns(e, p) + p->round_trip.smoothed_ns;
-        /* A claim that has not arrived yet may have other tags, or say that the neighbour drains.
+        /* A claim that has not arrived yet may have other tags, or say that the neighbor drains.
          */
         const bool has_claim = word <= sl_view_slot_word(e->view, p->slot);
         if (p->answers >= ANSWERS_WANTED && e->now_ns >= p->hold_ns && has_claim)

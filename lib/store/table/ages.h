@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * How long a store keeps its gone items: until no rumour of their life can be under way. If they
+ * How long a store keeps its gone items: until no rumor of their life can be under way. If they
  * were forgotten sooner, they would come back to life. One thread: the store's writer.
  */
 #include "lib/api/macros.h"

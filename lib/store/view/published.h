@@ -11,13 +11,13 @@
 #include "lib/store/view/denied.h"
 #include "lib/store/view/view.h"
 
-/* Rumours that answers piggyback. Immutable once published; freed by the engine after a grace
+/* Rumors that answers piggyback. Immutable once published; freed by the engine after a grace
  * period. */
-struct sl_rumour_block {
+struct sl_rumor_block {
     uint64_t number; /* grows by one per block; 0 = never published */
     uint16_t bytes;
     uint16_t record_count;
-    uint8_t records[SL_RUMOUR_BLOCK_BYTES]; /* most urgent first */
+    uint8_t records[SL_RUMOR_BLOCK_BYTES]; /* most urgent first */
 };
 
 struct sl_paths; /* paths.h */
@@ -31,7 +31,7 @@ struct sl_fast {
     const struct sl_store
         *stores[SL_STORE_KINDS];         /* by kind, the view's first; NULL: none of this kind */
     const struct sl_view_summary *own;   /* the view's summary */
-    const struct sl_rumour_block *block; /* RCU-published; load with acquire; NULL = no rumours */
+    const struct sl_rumor_block *block; /* RCU-published; load with acquire; NULL = no rumors */
     const struct sl_denied *denied; /* load with acquire; NULL = nobody has been denied so far */
     uint64_t self_id;
     uint64_t birth_word; /* this life's first word, or one generation below the name's last holder
@@ -47,7 +47,7 @@ struct sl_fast {
                                   load relaxed */
     uint64_t bandwidth_limit;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
     uint64_t word_most; /* greatest word that is accepted now; load relaxed */
-    uint32_t piggyback_bytes_per_second; /* rumours that all lanes' answers may carry */
+    uint32_t piggyback_bytes_per_second; /* rumors that all lanes' answers may carry */
     uint32_t message_bandwidth_limit;    /* bytes per second, or 0 if there is no limit */
     uint32_t soft_sixteenths; /* of the cap: soft state that gives way to repairs; load relaxed */
     uint64_t *unreachable_zones; /* ids, by index; 0 = none here. Relaxed loads and stores */

@@ -118,7 +118,7 @@ static enum sl_look look_of(const struct sl_member_info *m)
                                          [SL_TEXT_YELLOW] = SL_LOOK_DOUBT,
                                          [SL_TEXT_RED] = SL_LOOK_BAD,
                                          [SL_TEXT_FAINT] = SL_LOOK_PLAIN};
-    return looks[sl_member_colour(m)];
+    return looks[sl_member_color(m)];
 }
 
 static void draw_member(int row, const struct sl_top_row *r, const int widths[SL_TOP_COLUMNS],

@@ -122,18 +122,18 @@ static void write_list(FILE *out, const json_t *list, void (*write)(FILE *out, c
     }
 }
 
-static void write_neighbour(FILE *out, const json_t *n)
+static void write_neighbor(FILE *out, const json_t *n)
 {
     fprintf(out, "%s %s", sl_json_text(n, "name"), sl_json_text(n, "state"));
     if (sl_json_has(n, "rtt_ns"))
         fprintf(out, " %.2f ms", (double)sl_json_number(n, "rtt_ns") / 1e6);
 }
 
-static void write_neighbours(FILE *out, const struct sl_top_node *node,
+static void write_neighbors(FILE *out, const struct sl_top_node *node,
                              const struct sl_stats_view *v)
 {
     (void)v;
-    write_list(out, node->neighbours, write_neighbour);
+    write_list(out, node->neighbors, write_neighbor);
 }
 
 static void write_session(FILE *out, const json_t *s)
@@ -158,7 +158,7 @@ static const struct {
 } figures[SL_TOP_FIGURES] = {
     {"traffic", true, write_traffic},  {"drops", true, write_drops},
     {"workers", true, write_workers},  {"latency", false, write_latency},
-    {"fast", false, write_neighbours}, {"BFD", false, write_sessions},
+    {"fast", false, write_neighbors}, {"BFD", false, write_sessions},
 };
 
 const char *sl_top_figure(const struct sl_top_node *node, size_t number,

@@ -23,7 +23,7 @@ struct work {
     struct sl_stats_read stats;
     struct sl_member_list members;
     struct sl_top_events events;
-    json_t *verdict, *neighbours, *sessions;
+    json_t *verdict, *neighbors, *sessions;
 };
 
 static int ask_events(struct work *w)
@@ -56,12 +56,12 @@ static int ask_verdict(struct work *w)
 }
 
 /* A node that has none refuses, which is no error. */
-static int ask_neighbours(struct work *w)
+static int ask_neighbors(struct work *w)
 {
-    json_decref(w->neighbours);
+    json_decref(w->neighbors);
     json_decref(w->sessions);
     w->sessions = NULL;
-    const int code = sl_cli_try(&w->cli, "neighbors", NULL, &w->neighbours);
+    const int code = sl_cli_try(&w->cli, "neighbors", NULL, &w->neighbors);
     return code == SL_CLI_OK ? sl_cli_try(&w->cli, "bfd", NULL, &w->sessions) : code;
 }
 
@@ -93,7 +93,7 @@ static int ask(struct work *w)
                                     &w->members);
     if (code == SL_CLI_OK)
         code = ask_verdict(w);
-    return code == SL_CLI_OK ? ask_neighbours(w) : code;
+    return code == SL_CLI_OK ? ask_neighbors(w) : code;
 }
 
 static int publish(struct work *w, bool is_same_process)
@@ -109,9 +109,9 @@ static int publish(struct work *w, bool is_same_process)
         node->before.count = 0;
     node->after = w->stats;
     node->events = w->events;
-    json_t *neighbours = node->neighbours, *sessions = node->sessions;
-    node->neighbours = w->neighbours;
-    w->neighbours = neighbours;
+    json_t *neighbors = node->neighbors, *sessions = node->sessions;
+    node->neighbors = w->neighbors;
+    w->neighbors = neighbors;
     node->sessions = w->sessions;
     w->sessions = sessions;
     if (w->verdict != NULL) {

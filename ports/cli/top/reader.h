@@ -16,7 +16,7 @@ struct sl_top_node {
     struct sl_top_roster roster;
     struct sl_top_events events;
     json_t *verdict;               /* the answer to `problems` */
-    json_t *neighbours, *sessions; /* arrays of fast neighbours and of BFD sessions */
+    json_t *neighbors, *sessions; /* arrays of fast neighbors and of BFD sessions */
 };
 
 struct sl_top_reader {

@@ -23,12 +23,12 @@ static void choose_looks(void)
     looks[SL_LOOK_BAR] = A_REVERSE;
     if (!has_colors() || (no_color != NULL && no_color[0] != '\0'))
         return;
-    static const short colours[SL_LOOKS] = {
+    static const short colors[SL_LOOKS] = {
         [SL_LOOK_GOOD] = COLOR_GREEN, [SL_LOOK_DOUBT] = COLOR_YELLOW, [SL_LOOK_BAD] = COLOR_RED};
     start_color();
     use_default_colors();
     for (short look = SL_LOOK_GOOD; look < SL_LOOKS; look++) {
-        init_pair(look, colours[look], -1);
+        init_pair(look, colors[look], -1);
         looks[look] = (chtype)COLOR_PAIR(look);
     }
 }

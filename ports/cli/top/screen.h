@@ -7,13 +7,13 @@
 
 #include "ports/cli/top/roster.h"
 
-/* On a terminal without colours, each look either still differs from plain text, or only repeats
+/* On a terminal without colors, each look either still differs from plain text, or only repeats
  * what the words say. */
 enum sl_look {
     SL_LOOK_PLAIN,
     SL_LOOK_STRONG,
     SL_LOOK_BAR,  /* headings, and the member that is chosen */
-    SL_LOOK_GOOD, /* this and the next two are only colours */
+    SL_LOOK_GOOD, /* this and the next two are only colors */
     SL_LOOK_DOUBT,
     SL_LOOK_BAD,
     SL_LOOKS

@@ -503,7 +503,7 @@ static bool take_answer(void *context, const json_t *answer)
     if (json_is_true(json_object_get(answer, "canceled"))) {
         e->reason = sl_etcd_number(answer, "compact_revision") != 0
                         ? "the revisions after the last one seen were compacted away"
-                        : "the server has cancelled the watch";
+                        : "the server has canceled the watch";
         return false;
     }
     take_events(e, json_object_get(answer, "events"));

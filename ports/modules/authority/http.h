@@ -45,7 +45,7 @@ struct sl_http_request {
 /* 0; -ELIBACC: libcurl is not installed; or another -errno. */
 int sl_http_open(struct sl_http **out, struct sl_loop *loop, const struct sl_http_identity *by);
 
-/* All requests must have ended or been cancelled. Does nothing for NULL. */
+/* All requests must have ended or been canceled. Does nothing for NULL. */
 void sl_http_close(struct sl_http *http);
 
 struct sl_http_post {

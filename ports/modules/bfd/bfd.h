@@ -36,7 +36,7 @@ static inline uint32_t sl_net_bfd_plane(uint32_t interface)
 void sl_net_bfd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3,
                      struct sl_net_bfd_rx *rx);
 
-/* A direct neighbour is its own next hop, whatever the port's network is. false: there is none. */
+/* A direct neighbor is its own next hop, whatever the port's network is. false: there is none. */
 bool sl_net_bfd_next_hop(const struct sl_net *net, const struct sl_bfd_path *path,
                          uint8_t next_hop[16]);
 

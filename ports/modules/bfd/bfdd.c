@@ -135,7 +135,7 @@ static void drop_link(struct sl_bfdd *b, uint32_t place)
 }
 
 /* bfdd hands its sessions over again at once, on a remaining link or on a new one. After a second
- * without a link, bfdd's own BFD implementation sends Down to the neighbours. */
+ * without a link, bfdd's own BFD implementation sends Down to the neighbors. */
 static void end_link(struct sl_bfdd *b, struct sl_bfdd_link *link, int error)
 {
     uint64_t now_ns = sl_loop_now_ns();
@@ -224,7 +224,7 @@ static void log_attempt(struct sl_bfdd *b, int error)
 }
 
 /* bfdd serves no link until it has read its configuration. That time grows with the square of the
- * number of neighbours. */
+ * number of neighbors. */
 static void look_whether_quiet(struct sl_bfdd *b, uint64_t now_ns)
 {
     uint64_t quiet_ns = b->added_ns + SL_BFDD_QUIET_NS;
@@ -236,7 +236,7 @@ static void look_whether_quiet(struct sl_bfdd *b, uint64_t now_ns)
         b->is_quiet = true;
         SL_LOG(SL_LOG_NOTICE,
                "bfdd: connected at %s, but it hands over no session: it has none, or still reads "
-               "its configuration, which takes minutes with thousands of neighbours",
+               "its configuration, which takes minutes with thousands of neighbors",
                b->path);
     }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Makes this node the data plane of FRR's bfdd ("distributed BFD"). bfdd keeps the configuration
- * and notifies BGP, OSPF and other clients; this node's judge decides which neighbours are up. bfdd
+ * and notifies BGP, OSPF and other clients; this node's judge decides which neighbors are up. bfdd
  * must run with `--dplaneaddr unix:PATH`. This node connects there and reconnects when needed;
  * sessions continue meanwhile. A source of the control thread's loop. */
 #include "lib/api/macros.h"
@@ -23,7 +23,7 @@ __BEGIN_DECLS
 struct sl_bfdd; /* opaque */
 
 /* Connects early, while the node still starts. This keeps bfdd's own BFD implementation off, which
- * would send Down to the neighbours a second after the previous node ended. Returns the descriptor
+ * would send Down to the neighbors a second after the previous node ended. Returns the descriptor
  * or -errno. */
 int sl_bfdd_dial(const char *path);
 

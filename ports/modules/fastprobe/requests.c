@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "ports/control/call.h"
 
-static json_t *to_json(const struct sl_node_neighbour *one)
+static json_t *to_json(const struct sl_node_neighbor *one)
 {
     const struct sl_fastprobe_figures *f = &one->figures;
     const bool is_measured = f->round_trip_ns != 0;
@@ -21,14 +21,14 @@ static json_t *to_json(const struct sl_node_neighbour *one)
 
 static int by_name(const void *one, const void *other)
 {
-    const struct sl_node_neighbour *a = one, *b = other;
+    const struct sl_node_neighbor *a = one, *b = other;
     return strcmp(a->name, b->name);
 }
 
-static int neighbours(struct sl_call *call)
+static int neighbors(struct sl_call *call)
 {
-    struct sl_node_neighbour all[SL_FASTPROBE_MAX] = {0};
-    const int count = SL_NODE_MODULE(call->node, fastprobe)->neighbours(call->node->context, all);
+    struct sl_node_neighbor all[SL_FASTPROBE_MAX] = {0};
+    const int count = SL_NODE_MODULE(call->node, fastprobe)->neighbors(call->node->context, all);
     if (count < 0)
         return count;
     qsort(all, (size_t)count, sizeof(all[0]), by_name);
@@ -37,5 +37,5 @@ static int neighbours(struct sl_call *call)
     return 0;
 }
 
-const struct sl_request sl_fastprobe_requests[] = {{"neighbors", .run = neighbours},
+const struct sl_request sl_fastprobe_requests[] = {{"neighbors", .run = neighbors},
                                                    {.name = NULL}};

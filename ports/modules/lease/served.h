@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Addresses of groups on the node's own port. The port answers ARP, neighbour discovery and echo
+/* Addresses of groups on the node's own port. The port answers ARP, neighbor discovery and echo
  * requests for one of them while this node's lease lasts. Any packet core. */
 #include "lib/modules/lease/ownership.h"
 #include "ports/net/net.h"

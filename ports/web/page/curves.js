@@ -55,7 +55,7 @@ const PANELS = [
   },
 ];
 
-function colour(name) {
+function color(name) {
   return getComputedStyle(document.body).getPropertyValue(`--${name}`).trim();
 }
 
@@ -64,20 +64,20 @@ const isPower = (number) => Math.abs(Math.log10(number) % 1) < 1e-9;
 const powers = (_, ticks) => ticks.map((tick) => (isPower(tick) ? tick : null));
 
 const axis = (isLogarithmic, more) => ({
-  stroke: () => colour("quiet"),
+  stroke: () => color("quiet"),
   font: "11px system-ui",
-  grid: { stroke: () => colour("line"), width: 1, ...(isLogarithmic ? { filter: powers } : {}) },
+  grid: { stroke: () => color("line"), width: 1, ...(isLogarithmic ? { filter: powers } : {}) },
   ...(isLogarithmic ? { filter: powers } : {}),
   ticks: { show: false },
   ...more,
 });
 
-const labelled = (value) => (_, ticks) => ticks.map((tick) => (tick === null ? null : value(tick)));
+const labeled = (value) => (_, ticks) => ticks.map((tick) => (tick === null ? null : value(tick)));
 
 const series = (label, i, value) => ({
   label,
   value: (_, number) => (number === null || number === undefined ? "–" : value(number)),
-  stroke: () => colour(`curve-${i % 3}`),
+  stroke: () => color(`curve-${i % 3}`),
   dash: [[], [6, 3], [2, 2], [8, 2, 2, 2]][i % 4],
   width: 1.5,
   spanGaps: true,
@@ -89,7 +89,7 @@ function across({ isSpread }) {
   if (isSpread) {
     return {
       scale: { time: false, distr: 3 },
-      axis: axis(true, { size: 26, gap: 7, space: 60, values: labelled(duration) }),
+      axis: axis(true, { size: 26, gap: 7, space: 60, values: labeled(duration) }),
     };
   }
   const range = (_, low, high) => [Math.min(low, high - SPAN_S), high];
@@ -98,7 +98,7 @@ function across({ isSpread }) {
 
 function upwards({ isLogarithmic, value, range }) {
   const scale = isLogarithmic ? { distr: 3 } : { range: range ?? ((_, low, high) => [0, Math.max(1, high * 1.15)]) };
-  return { scale, axis: axis(isLogarithmic, { size: 50, space: 30, values: labelled(value) }) };
+  return { scale, axis: axis(isLogarithmic, { size: 50, space: 30, values: labeled(value) }) };
 }
 
 function plot(root, panel, data, labels) {
@@ -135,7 +135,7 @@ export class Curves {
     });
   }
 
-  /** After the window or the colours have changed. */
+  /** After the window or the colors have changed. */
   fit() {
     for (const one of this.#plots) one.setSize({ width: one.root.parentElement.clientWidth, height: HEIGHT });
   }

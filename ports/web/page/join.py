@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Makes the page one file that needs nothing from outside: join.py OUTPUT INDEX.html SOURCE...
 
-Sources are style sheets, scripts and licences. The last script is the module that starts the page; the modules that it
+Sources are style sheets, scripts and licenses. The last script is the module that starts the page; the modules that it
 imports come along, each in a scope of its own. Scripts before it are libraries, and stay as they are.
 """
 import pathlib
@@ -45,11 +45,11 @@ def script_of(paths):
 def main():
     output, index, *sources = map(pathlib.Path, sys.argv[1:])
     style = "\n".join(path.read_text(encoding="utf-8") for path in sources if path.suffix == ".css")
-    licences = "".join(f"/*\n{path.read_text(encoding='utf-8')}*/\n" for path in sources if path.suffix == "")
+    licenses = "".join(f"/*\n{path.read_text(encoding='utf-8')}*/\n" for path in sources if path.suffix == "")
     script = script_of([path for path in sources if path.suffix == ".js"])
     page = index.read_text(encoding="utf-8")
     page = page.replace("<style></style>", f"<style>\n{style}</style>")
-    page = page.replace("<script></script>", f'<script type="module">\n{licences}{script}</script>')
+    page = page.replace("<script></script>", f'<script type="module">\n{licenses}{script}</script>')
     output.write_text(page, encoding="utf-8")
 
 

@@ -9,7 +9,7 @@ import { Frames } from "./frames.js";
 import { Legend } from "./legend.js";
 import { MemberMap } from "./map.js";
 import { Members } from "./members.js";
-import { showNeighbours } from "./neighbours.js";
+import { showNeighbors } from "./neighbors.js";
 import { Node } from "./node.js";
 import { drawDrops, drawTimes } from "./numbers.js";
 import { showOwners } from "./owners.js";
@@ -108,7 +108,7 @@ function takeStats(stats) {
   curves.draw(figures, detections);
   drawTimes(at("times"), timesTaken(stats, detections));
   drawDrops({ body: at("drops"), none: at("no-drops") }, stats.drops);
-  showNeighbours({ section: at("near"), body: at("neighbours") }, stats);
+  showNeighbors({ section: at("near"), body: at("neighbors") }, stats);
   showOwners({ section: at("groups"), body: at("owners") }, stats);
 }
 

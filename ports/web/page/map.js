@@ -7,7 +7,7 @@ import { Painter } from "./paint.js";
 import { FAILING, drawnStatus } from "./status.js";
 import { visible } from "./text.js";
 
-const RINGS_MAX = 12; // per status; with more members, the coloured cells suffice
+const RINGS_MAX = 12; // per status; with more members, the colored cells suffice
 const HEIGHT_SHARE = 0.56; // share of the window's height
 const HEIGHT_MIN = 260;
 
@@ -27,7 +27,7 @@ export class MemberMap {
     marks.addEventListener("blur", () => this.#moveTo(-1));
   }
 
-  /** Everything is drawn again next time: another size, other colours, another filter. */
+  /** Everything is drawn again next time: another size, other colors, another filter. */
   invalidate() {
     this.#version = -1;
   }
@@ -53,7 +53,7 @@ export class MemberMap {
     else for (const member of this.members.sorted) this.#drawOne(member, isShown);
   }
 
-  /** Draws neighbours that look alike as one wide cell. */
+  /** Draws neighbors that look alike as one wide cell. */
   #drawRuns({ first, count, columns }, isShown) {
     const [{ sorted }, { cell }] = [this.members, this.layout];
     for (let from = 0, to = 1; to <= count; to++) {
@@ -95,11 +95,11 @@ export class MemberMap {
     if (this.cursor >= 0) this.#frame(this.cursor, 2, "ink");
   }
 
-  #frame(place, room, colour) {
+  #frame(place, room, color) {
     const { pen } = this.marks;
     const { width, height } = this.layout.cell;
     const [x, y] = cornerOf(this.layout, place);
-    pen.strokeStyle = this.marks.colour(colour);
+    pen.strokeStyle = this.marks.color(color);
     pen.lineWidth = 2;
     pen.beginPath();
     pen.roundRect(x - room, y - room, width + 2 * room, height + 2 * room, 3);
@@ -115,11 +115,11 @@ export class MemberMap {
     pen.textBaseline = "middle";
     const width = pen.measureText(text).width + 10;
     const left = x + width + 4 > this.root.clientWidth ? x - width - this.layout.cell.width - 12 : x + 4;
-    pen.fillStyle = this.marks.colour(member.status);
+    pen.fillStyle = this.marks.color(member.status);
     pen.beginPath();
     pen.roundRect(left, y - 9, width, 18, 3);
     pen.fill();
-    pen.fillStyle = this.marks.colour("paper");
+    pen.fillStyle = this.marks.color("paper");
     pen.fillText(text, left + 5, y + 1);
   }
 

@@ -7,7 +7,7 @@ if has_live_page
     input: files('index.html', uplot / 'LICENSE', uplot / 'dist/uPlot.min.css', 'page.css',
       uplot / 'dist/uPlot.iife.min.js', 'main.js'),
     depend_files: files('curves.js', 'details.js', 'figures.js', 'filters.js', 'frames.js', 'layout.js', 'legend.js',
-      'map.js', 'members.js', 'neighbours.js', 'node.js', 'numbers.js', 'owners.js',
+      'map.js', 'members.js', 'neighbors.js', 'node.js', 'numbers.js', 'owners.js',
       'paint.js', 'source.js', 'status.js', 'stream.js', 'suspicions.js',
       'table.js', 'text.js', 'timeline.js', 'times.js', 'alarms.js'))
 else

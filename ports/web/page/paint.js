@@ -6,18 +6,18 @@ import { STATUSES, drawnStatus } from "./status.js";
 import { count, visible } from "./text.js";
 
 const SOFT = 0.22; // opacity of members that a filter leaves out
-const SHAPE_MIN = 3; // pixels; in a smaller cell, a shape would only make the colour pale
+const SHAPE_MIN = 3; // pixels; in a smaller cell, a shape would only make the color pale
 const PATHS = Object.fromEntries(Object.entries(STATUSES).map(([status, { shape }]) => [status, new Path2D(shape)]));
 
 export class Painter {
-  #colours = new Map();
+  #colors = new Map();
 
   constructor(canvas) {
     this.canvas = canvas;
     this.pen = canvas.getContext("2d");
   }
 
-  /** Sizes the canvas, which clears it, and reads the colours again. */
+  /** Sizes the canvas, which clears it, and reads the colors again. */
   reset(width, height) {
     this.scale = window.devicePixelRatio || 1;
     this.canvas.width = Math.round(width * this.scale);
@@ -25,13 +25,13 @@ export class Painter {
     this.canvas.style.height = `${height}px`;
     this.style = getComputedStyle(this.canvas);
     this.font = this.style.fontFamily;
-    this.#colours.clear();
+    this.#colors.clear();
     this.pen.setTransform(this.scale, 0, 0, this.scale, 0, 0);
   }
 
-  colour(name) {
-    if (!this.#colours.has(name)) this.#colours.set(name, this.style.getPropertyValue(`--${name}`).trim());
-    return this.#colours.get(name);
+  color(name) {
+    if (!this.#colors.has(name)) this.#colors.set(name, this.style.getPropertyValue(`--${name}`).trim());
+    return this.#colors.get(name);
   }
 
   /** margin: what was drawn may be rounded outwards. */
@@ -53,9 +53,9 @@ export class Painter {
     const { pen } = this;
     this.clear(block.x, block.top - LABEL, block.width, LABEL - 2);
     pen.textBaseline = "alphabetic";
-    const draw = (text, x, colour, weight = "") => {
+    const draw = (text, x, color, weight = "") => {
       pen.font = `${weight} 12px ${this.font}`;
-      pen.fillStyle = this.colour(colour);
+      pen.fillStyle = this.color(color);
       pen.fillText(text, x, block.top - 8, Math.max(1, block.x + block.width - x));
       return x + pen.measureText(text).width + 7;
     };
@@ -67,13 +67,13 @@ export class Painter {
   #tile(member, status, x, y, cell) {
     const { pen } = this;
     pen.save();
-    pen.fillStyle = this.colour(`${status}-tile`);
+    pen.fillStyle = this.color(`${status}-tile`);
     pen.beginPath();
     pen.roundRect(x, y, cell.width, cell.height, 3);
     pen.fill();
     pen.clip();
     this.#shape(status, x + 9, y + 9, 10);
-    pen.fillStyle = this.colour(`${status}-text`);
+    pen.fillStyle = this.color(`${status}-text`);
     pen.font = `${status === "alive" ? 500 : 600} 13px ${this.font}`;
     pen.textBaseline = "middle";
     pen.fillText(visible(member.name), x + 26, y + cell.height / 2 + 1);
@@ -84,7 +84,7 @@ export class Painter {
   #shape(status, x, y, size, width = size) {
     const { pen, scale } = this;
     const [left, top, side, wide] = [x, y, size, width].map((length) => Math.round(length * scale));
-    pen.fillStyle = this.colour(status);
+    pen.fillStyle = this.color(status);
     if (status === "alive" || size < SHAPE_MIN) return pen.fillRect(left / scale, top / scale, wide / scale, side / scale);
     pen.setTransform(side / 10, 0, 0, side / 10, left, top);
     pen.fill(PATHS[status], "evenodd");

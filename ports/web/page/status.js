@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members' statuses, the gravest first. Each status has a colour (page.css) and a shape, because colours alone do
+// Members' statuses, the gravest first. Each status has a color (page.css) and a shape, because colors alone do
 // not reach everybody. Shapes are paths on 10 x 10, filled by the even-odd rule, for the canvas and for SVG alike.
 
 const SQUARE = "M0 0H10V10H0Z";

@@ -15,7 +15,7 @@ export class Suspicions {
   add(event) {
     const at = event.time_ns / 1e6;
     const near = NEAR.exec(event.type);
-    if (near) this.#neighbour({ ...event, id: `near ${event.id}` }, at, near[1]);
+    if (near) this.#neighbor({ ...event, id: `near ${event.id}` }, at, near[1]);
     const story = this.open.get(event.id);
     if (event.type === "zone-unreachable") this.#begin(event, at, { isZone: true });
     else if (event.type === "zone-reachable") this.#end(event, story, at, "back");
@@ -60,8 +60,8 @@ export class Suspicions {
     if (this.stories.length > STORIES_MAX) this.stories.shift();
   }
 
-  /* A fast neighbour is probed by this node alone, in addition to the cluster's own detection. */
-  #neighbour(event, at, state) {
+  /* A fast neighbor is probed by this node alone, in addition to the cluster's own detection. */
+  #neighbor(event, at, state) {
     const story = this.open.get(event.id);
     if (state === "down") this.#begin(event, at, { isNear: true });
     else if (state === "up") this.#end(event, story, at, "back");

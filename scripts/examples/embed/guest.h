@@ -6,7 +6,7 @@
  *     STARLING_NAME, STARLING_ADDRESS, STARLING_SEED   needed; the network has 24 bits
  *     STARLING_KEYS        the text of the cluster's key file
  *     STARLING_INSECURE    if set, the node may run without keys, and so without encryption
- *     STARLING_FAST        if set, next hops are fast neighbours
+ *     STARLING_FAST        if set, next hops are fast neighbors
  *     STARLING_SOCKET      path of a control socket
  *     STARLING_TELEMETRY   if set, DPDK's telemetry shows the node
  *     STARLING_SAVED       a file that keeps the next hops for the next start

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "lib/gossip/engine/preload.h"
-#include "ports/net/neighbour_table.h"
+#include "ports/net/neighbor_table.h"
 #include "ports/os/key_file.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"

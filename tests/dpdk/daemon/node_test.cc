@@ -42,11 +42,11 @@ TEST_F(Node, StatsHaveEveryNumberOfAWorkersLoad)
     EXPECT_EQ(told.lcore, 16u);
 }
 
-TEST_F(Node, StatsCountWhatTheNeighbourTableGaveUp)
+TEST_F(Node, StatsCountWhatTheNeighborTableGaveUp)
 {
     auto stats = std::make_unique<sl_node_stats>();
     node->runtime.workers[0]->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] = 2;
-    node->runtime.neighbours->unanswered = 5;
+    node->runtime.neighbors->unanswered = 5;
     ASSERT_EQ(asked.stats(asked.context, stats.get()), 0);
     EXPECT_EQ(stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED], 7u);
 }

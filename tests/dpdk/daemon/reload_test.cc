@@ -175,7 +175,7 @@ TEST_F(Reload, AClientThatAsksGetsTheResultWhenTheEngineHasAnswered)
     EXPECT_TRUE(results.empty());
     finish();
     EXPECT_EQ(results, std::vector<std::string>{"node.tags/protocol.gossip_fanout/"});
-    write("colour = red\n");
+    write("color = red\n");
     EXPECT_EQ(sl_reload_for(&reload, note, &results), 0);
     ASSERT_EQ(results.size(), 2u);
     EXPECT_EQ(results[1].find("//" + path + ":"), 0u) << results[1];

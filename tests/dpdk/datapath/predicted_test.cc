@@ -156,7 +156,7 @@ class Predicted : public FastTest
         if (draw(50) == 0) // shorter than its headers say
             packet->m.data_len = (uint16_t)(packet->m.data_len - draw(30));
         packet->m.pkt_len = packet->m.data_len;
-        if (draw(20) == 0) // no room for rumours, or not for all
+        if (draw(20) == 0) // no room for rumors, or not for all
             packet->m.buf_len = (uint16_t)(packet->m.data_off + packet->m.data_len + draw(100));
     }
 
@@ -260,10 +260,10 @@ class Predicted : public FastTest
     /* Blocks of any length, sometimes longer than what a path takes behind an ACK. */
     void publish_some()
     {
-        std::vector<Bytes> rumours = {accuse(MANY + 7, word(7, SL_SUSPECT), B)};
+        std::vector<Bytes> rumors = {accuse(MANY + 7, word(7, SL_SUSPECT), B)};
         for (uint32_t i = one_of({1u, 1u, 1u, 15u}); i > 0; i--)
-            rumours.push_back(alive(MANY + i, word(i, SL_ALIVE), (uint32_t)draw(2000)));
-        publish(rumours);
+            rumors.push_back(alive(MANY + i, word(i, SL_ALIVE), (uint32_t)draw(2000)));
+        publish(rumors);
         fast.pmtu_bytes_least = fast.pmtu_bytes[0] =
             (uint16_t)one_of({FRAME_LIMIT, FRAME_LIMIT, (uint32_t)SL_FRAME_BYTES_MIN});
     }

@@ -175,7 +175,7 @@ TEST_F(Worker, AnEmptyPoolIsCountedAndTheEngineGoesOn)
     for (int i = 0; i < 100; i++, now += 50 * MS)
         turn();
     rte_mbuf *m = take();
-    EXPECT_NE(m, nullptr) << "with buffers back it asks for its neighbour";
+    EXPECT_NE(m, nullptr) << "with buffers back it asks for its neighbor";
     rte_pktmbuf_free(m);
     free_taken();
 }

@@ -332,7 +332,7 @@ TEST_F(WorkerWay, ARelayedPacketThatNobodyResolvesIsCountedAndFreed)
     for (int i = 0; i < 200 && !all_freed; i++, now += 50 * MS) {
         turn();
         drain();
-        all_freed = sl_neighbours_unanswered(node.runtime.neighbours) >= 1 &&
+        all_freed = sl_neighbors_unanswered(node.runtime.neighbors) >= 1 &&
                     rte_mempool_in_use_count(pool.get()) == 0;
     }
     EXPECT_TRUE(all_freed);

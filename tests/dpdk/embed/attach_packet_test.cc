@@ -109,7 +109,7 @@ TEST_F(Attach, GivesBackAttachedBuffersOfPacketsThatItAnswers)
 TEST_F(Attach, SharesTheAddressOfAProgramThatHasAStack)
 {
     for (int i = 0; i < 2; i++) {
-        options[i].v4.prefix_bits = 32; /* the program decides who is a neighbour */
+        options[i].v4.prefix_bits = 32; /* the program decides who is a neighbor */
         options[i].context = &ports.port[!i].ethdev_id;
         options[i].resolve = [](void *context, const uint8_t *, uint8_t *mac) {
             const uint8_t other[6] = {2, 0, 0, 0, 1, (uint8_t) * static_cast<uint16_t *>(context)};

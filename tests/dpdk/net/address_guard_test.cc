@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "tests/dpdk/net/neighbour_fixture.h"
+#include "tests/dpdk/net/neighbor_fixture.h"
 
 using namespace frames;
 
@@ -17,26 +17,26 @@ const std::string ZERO = "0.0.0.0";
 const std::string MY_GROUP_V6 = "ff02::1:ff00:1";
 const Bytes MY_GROUP_MAC = {0x33, 0x33, 0xff, 0, 0, 1};
 
-class AddressGuard : public Neighbour
+class AddressGuard : public Neighbor
 {
   protected:
     sl_address_state state()
     {
-        return sl_neighbours_address(table);
+        return sl_neighbors_address(table);
     }
 
     void restart()
     {
-        sl_neighbours_destroy(table);
+        sl_neighbors_destroy(table);
         rivals.clear();
-        sl_neighbour_host host = {this, allocate, transmit, note_rival, nullptr};
-        table = sl_neighbours_create(&net, &host);
+        sl_neighbor_host host = {this, allocate, transmit, note_rival, nullptr};
+        table = sl_neighbors_create(&net, &host);
     }
 
     /* Probes the address, and gets no answer. */
     void hold()
     {
-        sl_neighbour_start(table, now);
+        sl_neighbor_start(table, now);
         run(150 * MS);
         ASSERT_EQ(state(), SL_ADDRESS_HELD);
         take_sent();
@@ -80,7 +80,7 @@ class AddressGuard : public Neighbour
 
 TEST_F(AddressGuard, AsksThreeTimesForBothAddressesAndThenAnnouncesThem)
 {
-    sl_neighbour_start(table, now);
+    sl_neighbor_start(table, now);
     EXPECT_EQ(state(), SL_ADDRESS_ASKING);
     run(149 * MS);
     Frames expected;
@@ -99,7 +99,7 @@ TEST_F(AddressGuard, GivesWayToOneThatHasTheAddress)
 {
     for (const Bytes &answer : {answer_v4(PEER_MAC), claim_v4(PEER_MAC), claim_v6(PEER_MAC)}) {
         restart();
-        sl_neighbour_start(table, now);
+        sl_neighbor_start(table, now);
         run(10 * MS);
         receive(answer);
         EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
@@ -116,7 +116,7 @@ TEST_F(AddressGuard, GivesWayToOneThatHasTheAddress)
 /* The other host ends, or a switch forgets the one for which it answers. */
 TEST_F(AddressGuard, AsksAgainUntilTheAddressIsFree)
 {
-    sl_neighbour_start(table, now);
+    sl_neighbor_start(table, now);
     for (int i = 0; i < 3; i++) {
         run(10 * MS);
         receive(answer_v4(PEER_MAC));
@@ -130,7 +130,7 @@ TEST_F(AddressGuard, AsksAgainUntilTheAddressIsFree)
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
     EXPECT_EQ(announcements(), 1u);
     rte_ether_addr mac;
-    EXPECT_FALSE(sl_neighbours_rival(table, &mac)) << "the conflict is over";
+    EXPECT_FALSE(sl_neighbors_rival(table, &mac)) << "the conflict is over";
 }
 
 TEST_F(AddressGuard, ALateAnswerEndsANewcomerOnly)
@@ -151,7 +151,7 @@ TEST_F(AddressGuard, AnAnswerAfterTheTimeOfANewcomerEndsNobody)
 
 TEST_F(AddressGuard, OfTwoThatAskAtOnceTheLowerMacGoesOn)
 {
-    sl_neighbour_start(table, now);
+    sl_neighbor_start(table, now);
     run(10 * MS);
     receive(probe_v4(OTHER_MAC));
     receive(probe_v6(OTHER_MAC));
@@ -164,20 +164,20 @@ TEST_F(AddressGuard, OfTwoThatAskAtOnceTheLowerMacGoesOn)
 TEST_F(AddressGuard, AFalseClaimEndsNobodyIsToldOnceAndDefendedEveryTenSecondsAtMost)
 {
     hold();
-    size_t defences = 0;
+    size_t defenses = 0;
     for (int i = 0; i < 3000; i++) { /* thirty seconds of it */
         receive(i % 2 ? claim_v4(OTHER_MAC) : claim_v6(OTHER_MAC));
-        defences += announcements();
+        defenses += announcements();
         run(10 * MS);
     }
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
-    EXPECT_EQ(defences, 3u);
+    EXPECT_EQ(defenses, 3u);
     EXPECT_EQ(rivals.size(), 1u);
     rte_ether_addr mac;
-    ASSERT_TRUE(sl_neighbours_rival(table, &mac));
+    ASSERT_TRUE(sl_neighbors_rival(table, &mac));
     EXPECT_EQ(memcmp(&mac, OTHER_MAC.data(), 6), 0);
     run(60 * S);
-    EXPECT_FALSE(sl_neighbours_rival(table, &mac)) << "it is gone";
+    EXPECT_FALSE(sl_neighbors_rival(table, &mac)) << "it is gone";
 }
 
 TEST_F(AddressGuard, ManyClaimantsAreToldOneASecond)
@@ -213,7 +213,7 @@ TEST_F(AddressGuard, WhatOnlyLooksLikeAProbeEndsNobodyAndIsNoConflict)
     Ip ip = nd_ip("::", MY_V6);
     const Bytes to_one_v6 =
         ethernet(MY_MAC, LOWER_MAC, 0x86dd, ipv6(ip, nd(ip, 135, 0, MY_V6, 0, {})));
-    sl_neighbour_start(table, now);
+    sl_neighbor_start(table, now);
     run(10 * MS);
     for (const Bytes &frame : {to_one, in_anothers_name, to_one_v6})
         receive(frame);
@@ -232,7 +232,7 @@ TEST_F(AddressGuard, WhatOnlyLooksLikeAProbeEndsNobodyAndIsNoConflict)
 
 TEST_F(AddressGuard, DoesNotAnswerForAnAddressThatIsNotItsOwnYet)
 {
-    sl_neighbour_start(table, now);
+    sl_neighbor_start(table, now);
     receive_arp(1, PEER_MAC, PEER_V4);
     EXPECT_TRUE(take_sent().empty());
 }
@@ -255,7 +255,7 @@ TEST_F(AddressGuard, TheKernelIsNoClone)
     ip = nd_ip(MY_LINK_LOCAL, "ff02::1");
     const Bytes claim = ethernet({0x33, 0x33, 0, 0, 0, 1}, MY_MAC, 0x86dd,
                                  ipv6(ip, nd(ip, 136, 0x20, MY_LINK_LOCAL, 2, MY_MAC)));
-    sl_neighbour_start(table, now);
+    sl_neighbor_start(table, now);
     run(10 * MS);
     receive(claim);
     EXPECT_EQ(state(), SL_ADDRESS_ASKING);
@@ -285,7 +285,7 @@ TEST_F(AddressGuard, ACloneGivesWayToWhoAnnouncesTheAddressUnderItsOwnMac)
 {
     for (const Bytes &claim : {claim_v4(MY_MAC), claim_v6(MY_MAC)}) {
         restart();
-        sl_neighbour_start(table, now);
+        sl_neighbor_start(table, now);
         run(10 * MS);
         receive(answer_v4(MY_MAC));
         EXPECT_EQ(state(), SL_ADDRESS_ASKING) << "a switch answers in its hosts' names";
@@ -298,7 +298,7 @@ TEST_F(AddressGuard, ACloneGivesWayToWhoAnnouncesTheAddressUnderItsOwnMac)
 TEST_F(AddressGuard, OnAPortThatWasOpenedAgainItIsAnnouncedAtOnce)
 {
     hold();
-    sl_neighbour_start(table, now);
+    sl_neighbor_start(table, now);
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
     EXPECT_EQ(announcements(), 1u);
 }

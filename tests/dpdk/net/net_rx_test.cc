@@ -47,7 +47,7 @@ TEST_F(Net, EveryLanesPortIsGossipAndNoOther)
     expect_drop(datagram(v6(), PEER_PORT, PORT + 2, PAYLOAD), SL_DROP_NOT_GOSSIP);
 }
 
-/* Sets the TTL with which a neighbour sends. */
+/* Sets the TTL with which a neighbor sends. */
 Ip direct(Ip ip)
 {
     ip.hop_limit = 255;
@@ -67,7 +67,7 @@ TEST_F(Net, BfdIsTakenOnlyIfItIsWanted)
 }
 
 /* A sender behind a router cannot arrive with TTL 255 (RFC 5881, 5). */
-TEST_F(Net, ANeighboursBfdFromFurtherAwayEndsAtTheWorker)
+TEST_F(Net, ANeighborsBfdFromFurtherAwayEndsAtTheWorker)
 {
     net.takes_bfd = true;
     for (Ip ip : {v4(), v6()}) {
@@ -77,7 +77,7 @@ TEST_F(Net, ANeighboursBfdFromFurtherAwayEndsAtTheWorker)
     }
 }
 
-/* A neighbour may have forwarded them to their own sender; a copy has room for short ones alone. */
+/* A neighbor may have forwarded them to their own sender; a copy has room for short ones alone. */
 TEST_F(Net, EchoPacketsOfBfdMayHavePassedOneRouter)
 {
     net.takes_bfd = true;
@@ -367,7 +367,7 @@ TEST_F(Net, ArpForMeAndAnnouncementsGoToTheOwner)
         expect_drop(Bytes(good.begin(), good.begin() + (long)length), SL_DROP_L2_MALFORMED);
 }
 
-TEST_F(Net, NeighbourDiscoveryForMeGoesToTheOwner)
+TEST_F(Net, NeighborDiscoveryForMeGoesToTheOwner)
 {
     Ip ip = icmp6();
     ip.hop_limit = 255;

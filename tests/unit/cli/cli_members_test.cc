@@ -36,7 +36,7 @@ TEST_F(Cli, MembersAsJson)
     EXPECT_TRUE(json_is_true(json_object_get(zoe, "self")));
 }
 
-TEST_F(Cli, MembersAsATableSortedByNameWithoutColours)
+TEST_F(Cli, MembersAsATableSortedByNameWithoutColors)
 {
     fake_.add_member("zoe", SL_ALIVE);
     fake_.add_member("amy", SL_DEAD);
@@ -103,11 +103,11 @@ std::string on_terminal(const std::string &path, bool no_color)
     return shown;
 }
 
-TEST_F(Cli, ATableFitsTheTerminalAndIsColoured)
+TEST_F(Cli, ATableFitsTheTerminalAndIsColored)
 {
     fake_.add_member("a-name-that-is-far-too-long-for-forty-columns", SL_DEAD);
     serve();
-    std::string plain = on_terminal(path_, true), coloured = on_terminal(path_, false);
+    std::string plain = on_terminal(path_, true), colored = on_terminal(path_, false);
     EXPECT_EQ(plain.find('\033'), std::string::npos);
     const std::string cut = "\xe2\x80\xa6"; // three bytes in one column
     EXPECT_NE(plain.find(cut), std::string::npos) << plain;
@@ -120,8 +120,8 @@ TEST_F(Cli, ATableFitsTheTerminalAndIsColoured)
     }
     EXPECT_EQ(longest, 40u) << plain;
     // Whether the color includes the padding is up to libsmartcols.
-    coloured.erase(std::remove(coloured.begin(), coloured.end(), ' '), coloured.end());
-    EXPECT_NE(coloured.find("\033[31mdead\033[0m"), std::string::npos) << coloured;
+    colored.erase(std::remove(colored.begin(), colored.end(), ' '), colored.end());
+    EXPECT_NE(colored.find("\033[31mdead\033[0m"), std::string::npos) << colored;
 }
 
 TEST_F(Cli, MembersCanBeFiltered)

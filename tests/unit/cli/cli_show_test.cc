@@ -182,9 +182,9 @@ TEST_F(Cli, ShowYangIsAnInstanceOfItsModule)
     fake_.add_member("a \"b\"", SL_DEAD);
     fake_.alarms.push_back(
         {1700000000000000000, "seed-unreachable", "a.example", "mute", "start it"});
-    const uint8_t neighbour[4] = {192, 0, 2, 9};
+    const uint8_t neighbor[4] = {192, 0, 2, 9};
     fake_.bfd.resize(1);
-    fake_.bfd[0].remote = sl_endpoint_v4(neighbour, 3784);
+    fake_.bfd[0].remote = sl_endpoint_v4(neighbor, 3784);
     fake_.bfd[0].discriminator = 7;
     fake_.bfd[0].state = 3;
     serve();

@@ -39,7 +39,7 @@ class Top : public testing::Test
     {
         for (const sl_top_slice &slice : node_->roster.slices)
             free(slice.entries);
-        json_decref(node_->neighbours);
+        json_decref(node_->neighbors);
     }
 
     void read(std::vector<sl_member_info> members, uint64_t now_ns, size_t slice = 0)
@@ -271,20 +271,20 @@ TEST_F(Figures, MomentsOfTheLastDayAreTimesAndOthersAreDates)
     EXPECT_STREQ(text, "-");
 }
 
-TEST_F(Figures, NeighboursThatAreNotUpStandFirst)
+TEST_F(Figures, NeighborsThatAreNotUpStandFirst)
 {
     EXPECT_EQ(line("fast"), "-");
-    node_->neighbours = json_pack("[{s:s, s:s, s:i}, {s:s, s:s}]", "name", "n1", "state", "up",
+    node_->neighbors = json_pack("[{s:s, s:s, s:i}, {s:s, s:s}]", "name", "n1", "state", "up",
                                   "rtt_ns", 120000, "name", "n2", "state", "down");
     EXPECT_EQ(line("fast"), "n2 down, n1 up 0.12 ms");
 }
 
 TEST_F(Figures, ALineThatIsTooLongEnds)
 {
-    node_->neighbours = json_array();
+    node_->neighbors = json_array();
     for (size_t i = 0; i < 200; i++)
-        json_array_append_new(node_->neighbours,
-                              json_pack("{s:s}", "name", "neighbour-with-long-name"));
+        json_array_append_new(node_->neighbors,
+                              json_pack("{s:s}", "name", "neighbor-with-long-name"));
     EXPECT_LT(line("fast").size(), (size_t)SL_TOP_LINE_BYTES);
 }
 

@@ -27,13 +27,13 @@ TEST_F(Options, UnknownKeysSuggestTheNearest)
         << "and not [port] or [log]";
     EXPECT_EQ(complaint("[node]\nmtu = 9000\n"),
               "FILE:9: unknown option 'mtu' in [node]; it belongs in [port]");
-    EXPECT_EQ(complaint("[node]\ncolour = red\n"),
-              "FILE:9: unknown option 'colour' in [node]" SL_OPTIONS_FIND_KEY);
+    EXPECT_EQ(complaint("[node]\ncolor = red\n"),
+              "FILE:9: unknown option 'color' in [node]" SL_OPTIONS_FIND_KEY);
     EXPECT_EQ(complaint("[limits]\nkv_max_keyz = 9\n"),
               "FILE:9: unknown option 'kv_max_keyz' in [limits]: no such section; did you mean "
               "'kv_max_keys' in [protocol]?");
-    EXPECT_EQ(complaint("[limits]\ncolour = red\n"),
-              "FILE:9: unknown option 'colour' in [limits]: no such section" SL_OPTIONS_FIND_KEY);
+    EXPECT_EQ(complaint("[limits]\ncolor = red\n"),
+              "FILE:9: unknown option 'color' in [limits]: no such section" SL_OPTIONS_FIND_KEY);
 }
 
 TEST_F(Options, MoreTagsThanAClaimNamesAreRefused)
@@ -207,7 +207,7 @@ TEST_F(Options, KeysThatDoNotFitTogetherAreFoundWithTheirLine)
     EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 100\n"), 0) << why_;
 }
 
-TEST_F(Options, ABfdPeerIsANeighbour)
+TEST_F(Options, ABfdPeerIsANeighbor)
 {
     const std::string refused = "FILE:9: [bfd] peers: entry 2 is not the address of a directly "
                                 "connected peer; use FRR's bfdd for multihop sessions";

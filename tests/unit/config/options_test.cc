@@ -240,7 +240,7 @@ TEST_F(Options, AnAuthoritysStoreNeedsItsKeyAndAPlaceThatCanBe)
         std::string::npos);
 }
 
-TEST_F(Options, FastNeighboursComeByNameZoneAndTag)
+TEST_F(Options, FastNeighborsComeByNameZoneAndTag)
 {
     const std::string caps =
         "[protocol]\nbandwidth_limit = 50MB\njoin_bandwidth_limit = 50MB\n[fast_probe]\n";
@@ -258,13 +258,13 @@ TEST_F(Options, FastNeighboursComeByNameZoneAndTag)
     }
 }
 
-TEST_F(Options, FastNeighboursThatCannotBeAreRefusedWithAReason)
+TEST_F(Options, FastNeighborsThatCannotBeAreRefusedWithAReason)
 {
     EXPECT_EQ(
         complaint("[fast_probe]\nmembers = n2\n"),
         "FILE: [protocol] bandwidth_limit: bandwidth_limit is 100000, must be at least 175542: "
         "PINGs of 1 "
-        "fast neighbours every 10ms and their answers take 43885 bytes a second, and may take "
+        "fast neighbors every 10ms and their answers take 43885 bytes a second, and may take "
         "a quarter");
     EXPECT_EQ(complaint("[fast_probe]\nsame_zone = yes\ninterval = 1s\n"),
               "FILE:10: [fast_probe] interval: interval is 1s, must be between 3ms and 50ms");
@@ -272,7 +272,7 @@ TEST_F(Options, FastNeighboursThatCannotBeAreRefusedWithAReason)
               "FILE:9: [fast_probe] tag: 'router' is not a valid tag; expected key=value");
 }
 
-TEST_F(Options, AListOfNeighboursIsBounded)
+TEST_F(Options, AListOfNeighborsIsBounded)
 {
     std::string names = "n",
                 caps = "[protocol]\nbandwidth_limit = 100MB\njoin_bandwidth_limit = 100MB\n";
@@ -400,7 +400,7 @@ TEST_F(Options, TablesCapsAndMemoryFollowMaxMembersUnlessTheyAreSet)
         << why();
     EXPECT_EQ(o_->config.bandwidth_limit, 1000000u);
     EXPECT_EQ(o_->config.kv_max_keys, 2 * 163840u);
-    EXPECT_EQ(o_->config.max_rumours, 40960u);
+    EXPECT_EQ(o_->config.max_rumors, 40960u);
     EXPECT_EQ(o_->config.join_bandwidth_limit, 1000000u);
     EXPECT_GT(o_->memory_mb, 256u);
 }

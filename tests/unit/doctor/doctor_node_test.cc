@@ -8,7 +8,7 @@ namespace
 
 using namespace doctor_test;
 
-TEST_F(Doctor, ATableOfNeighboursThatWasFullIsAFinding)
+TEST_F(Doctor, ATableOfNeighborsThatWasFullIsAFinding)
 {
     const std::string start = "entries allocs\n00000400 1 2 3 4 5 6 7 8 9 a b 00000000\n"
                               "00000400 1 2 3 4 5 6 7 8 9 a b ";
@@ -81,23 +81,23 @@ TEST_F(Doctor, TheLongestAlarmKeepsItsAdvice)
 TEST_F(Doctor, FindingsWithoutRoomAreCounted)
 {
     d_->has = SL_HAS_NODE;
-    d_->neighbours.count = SL_FINDINGS_MAX + 1; /* beside the lack of a configuration */
-    for (uint32_t i = 0; i < d_->neighbours.count; i++)
-        d_->neighbours.all[i].figures.state = SL_FASTPROBE_DOWN;
+    d_->neighbors.count = SL_FINDINGS_MAX + 1; /* beside the lack of a configuration */
+    for (uint32_t i = 0; i < d_->neighbors.count; i++)
+        d_->neighbors.all[i].figures.state = SL_FASTPROBE_DOWN;
     findings("neighbors");
     EXPECT_EQ(f_->count, (uint32_t)SL_FINDINGS_MAX);
     EXPECT_EQ(f_->left_out, 2u);
 }
 
-TEST_F(Doctor, FastNeighboursWithABadPathAreNamed)
+TEST_F(Doctor, FastNeighborsWithABadPathAreNamed)
 {
     d_->has = SL_HAS_NODE;
-    d_->neighbours.count = 3;
-    d_->neighbours.all[0] = {{1, SL_FASTPROBE_DEGRADED, 250000, 100000, 12500, 0}, 0, "n2"};
-    d_->neighbours.all[1] = {{2, SL_FASTPROBE_UP, 250000, 100000, 0, 0}, 0, "n3"};
-    d_->neighbours.all[2] = {{3, SL_FASTPROBE_DOWN, 0, 0, 0, 0}, 0, "n4"};
+    d_->neighbors.count = 3;
+    d_->neighbors.all[0] = {{1, SL_FASTPROBE_DEGRADED, 250000, 100000, 12500, 0}, 0, "n2"};
+    d_->neighbors.all[1] = {{2, SL_FASTPROBE_UP, 250000, 100000, 0, 0}, 0, "n3"};
+    d_->neighbors.all[2] = {{3, SL_FASTPROBE_DOWN, 0, 0, 0, 0}, 0, "n4"};
     expect("neighbors", "n2 loses 1.25 % of the frames, and takes 0.250 ms instead of 0.100");
-    expect("neighbors", "fast neighbour n4 does not answer");
+    expect("neighbors", "fast neighbor n4 does not answer");
     EXPECT_EQ(findings("neighbors").find("n3"), std::string::npos);
 }
 

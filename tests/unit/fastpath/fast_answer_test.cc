@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Answers to PINGs and PULLs, and the rumours that they carry. */
+/* Answers to PINGs and PULLs, and the rumors that they carry. */
 #include "lib/base/meter.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 
@@ -65,9 +65,9 @@ TEST_F(FastTest, AValidatedPeerIsGivenEachBlockOnce)
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u);
 }
 
-// A path that loses long frames must not make this node seem dead; and its rumours may be of deaths
+// A path that loses long frames must not make this node seem dead; and its rumors may be of deaths
 // that it declared while it was isolated.
-TEST_F(FastTest, ASenderThatDoesNotHoldThisNodeAliveGetsAShortAnswerWithoutRumours)
+TEST_F(FastTest, ASenderThatDoesNotHoldThisNodeAliveGetsAShortAnswerWithoutRumors)
 {
     publish({accuse(B, word(2, SL_DEAD), SELF)});
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT}) {
@@ -105,13 +105,13 @@ TEST_F(FastTest, AStrangerNeverGetsMoreThanItSent)
 TEST_F(FastTest, PiggybackHasAQuotaPerSecond)
 {
     fast.piggyback_bytes_per_second = 2 * SL_RECORD_LEFT_BYTES;
-    uint32_t with_rumours = 0;
+    uint32_t with_rumors = 0;
     for (int i = 0; i < 5; i++) {
         publish({left(B, word(3, SL_LEFT))});
         run(ping());
-        with_rumours += io.length_bytes > PROBE_BYTES;
+        with_rumors += io.length_bytes > PROBE_BYTES;
     }
-    EXPECT_EQ(with_rumours, 2u);
+    EXPECT_EQ(with_rumors, 2u);
     now += SECOND + SL_METER_PART_NS;
     run(ping());
     EXPECT_GT(io.length_bytes, PROBE_BYTES);

@@ -104,7 +104,7 @@ TEST_F(FastTest, LanesShareTheCapEvenly)
     EXPECT_LE(4 * answered[1], answered[0]);
 }
 
-TEST_F(FastTest, PastHalfTheCapPingsAreAnsweredWithoutRumours)
+TEST_F(FastTest, PastHalfTheCapPingsAreAnsweredWithoutRumors)
 {
     fast.bandwidth_limit = 20000;
     for (int i = 0; sl_meter_sum(&lane.meter, now) < 11000; i++) {

@@ -32,7 +32,7 @@ struct FastTest : ::testing::Test {
     sl_fast fast{};
     sl_counters counters{};
     sl_lane lane{};
-    sl_rumour_block block{};
+    sl_rumor_block block{};
     uint64_t now = 5 * SECOND;
 
     /* exact heap blocks, so that ASan sees any byte outside them */

@@ -137,8 +137,8 @@ TEST_F(FastTest, MyClaimWithAnotherAddressIsAConflict)
 
 TEST_F(FastTest, NovelRecordsAreCopiedBeforeTheAnswerOverwritesThem)
 {
-    std::vector<Bytes> rumours(5, accuse(B, word(2, SL_SUSPECT), A));
-    publish(rumours);
+    std::vector<Bytes> rumors(5, accuse(B, word(2, SL_SUSPECT), A));
+    publish(rumors);
     Bytes fresh = alive(STRANGER, word(0, SL_ALIVE), 60), dead = accuse(B, word(2, SL_DEAD), A);
     ASSERT_EQ(run(ping() + alive(A, word(1, SL_ALIVE), 1) + pad(7) + fresh + dead),
               SL_VERDICT_ANSWER);

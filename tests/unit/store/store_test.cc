@@ -238,7 +238,7 @@ TEST(Store, WhatAKindCallsGoneCountsIntoNoSum)
     EXPECT_EQ(a.store.totals.live_count, 1u);
     for (int turn = 0; turn <= 20; turn++)
         a.maintenance();
-    EXPECT_EQ(a.store.totals.item_count, 2u) << "kept, so that no late rumour revives it";
+    EXPECT_EQ(a.store.totals.item_count, 2u) << "kept, so that no late rumor revives it";
     a.maintenance();
     EXPECT_EQ(a.store.totals.item_count, 1u);
     EXPECT_EQ(a.store.totals.hash, sl_item_hash(&a.store.config.cluster, 7, 5));

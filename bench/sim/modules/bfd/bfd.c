@@ -18,10 +18,10 @@
 #define SLACK_NS    2000000u
 /* Clocks drift by less than a hundredth. */
 #define DRIFT_SHARE 100
-/* How often a fast neighbour's timeout restarts while this node cannot send
+/* How often a fast neighbor's timeout restarts while this node cannot send
  * (lib/modules/fastprobe/verdict.c). */
 #define EXCUSES     16
-/* The time that a fast neighbour's first answer may take. */
+/* The time that a fast neighbor's first answer may take. */
 #define FIRST_NS    SL_SECOND_NS
 #define NS_OF_SLOW  (1000ull * SL_BFD_SLOW_US)
 
@@ -209,7 +209,7 @@ static uint64_t return_ns(const struct sim_world *w, const struct sim_side *side
     return (3 + detections * side->asked->multiplier) * slow_ns + 3 * way_ns;
 }
 
-/* A session by gossip needs time for all views to agree. A fast neighbour needs time for its
+/* A session by gossip needs time for all views to agree. A fast neighbor needs time for its
  * longest back-off to end. */
 static void check_unknown(struct sim_world *w, const struct sim_side *side)
 {

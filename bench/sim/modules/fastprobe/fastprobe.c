@@ -10,7 +10,7 @@
 /* A node that resumes answers within a round trip, while others may still find it silent. */
 #define AWAKE_NS 10000000u
 
-/* A neighbour may pause for one interval less than it takes to be down. */
+/* A neighbor may pause for one interval less than it takes to be down. */
 static uint64_t promised_ns(const struct sim_node *viewer)
 {
     const struct sl_fastprobe_config *fastprobe =
@@ -21,7 +21,7 @@ static uint64_t promised_ns(const struct sim_node *viewer)
 /* ---- back-off ---- */
 
 /* The rules of lib/modules/fastprobe/verdict.h in numbers: each flap doubles the least time for
- * which the neighbour is down, up to 10 s. Each minute that it stays up removes one doubling. */
+ * which the neighbor is down, up to 10 s. Each minute that it stays up removes one doubling. */
 #define CALM_NS 59000000000ull /* a little less, because clocks drift */
 
 static struct sim_flaps *flaps_of(struct sim_world *w, const struct sim_node *viewer,
@@ -35,7 +35,7 @@ static struct sim_flaps *flaps_of(struct sim_world *w, const struct sim_node *vi
     if (own != NULL && *own == NULL)
         *own = calloc(count, sizeof(**own));
     if (own == NULL || *own == NULL)
-        errx(1, "out of memory for what is said of fast neighbours");
+        errx(1, "out of memory for what is said of fast neighbors");
     struct sim_flaps *flaps = &(*own)[member->number];
     if (flaps->life != viewer->life)
         *flaps = (struct sim_flaps){.life = viewer->life};
@@ -87,7 +87,7 @@ static void saw_down(struct sim_world *w, const struct sim_node *viewer,
     }
     bool pauses = member->state == SIM_NODE_PAUSED || w->now_ns - member->resumed_ns < AWAKE_NS;
     bool is_excused = pauses && w->now_ns - member->paused_ns > promised_ns(viewer);
-    sim_world_count(w, SIM_METRIC_neighbours_false_down, !is_excused && !member->has_left);
+    sim_world_count(w, SIM_METRIC_neighbors_false_down, !is_excused && !member->has_left);
 }
 
 void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,
@@ -99,7 +99,7 @@ void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,
         hold_down(w, viewer, flaps_of(w, viewer, member));
         saw_down(w, viewer, member);
     } else if (event->type == SL_EVENT_NEIGHBOR_DEGRADED) {
-        sim_world_count(w, SIM_METRIC_neighbours_degraded, 1);
+        sim_world_count(w, SIM_METRIC_neighbors_degraded, 1);
         sim_times_add(&w->fastprobe.degraded, sim_world_ns(w) - w->watch.last_action_ns);
     }
 }
@@ -112,11 +112,11 @@ static void set(struct sim_world *w, enum sim_metric metric, struct sim_times *t
 
 void sim_fastprobe_finish(struct sim_world *w)
 {
-    set(w, SIM_METRIC_neighbour_down_p50, &w->fastprobe.down, 50);
-    set(w, SIM_METRIC_neighbour_down_p99, &w->fastprobe.down, 99);
-    set(w, SIM_METRIC_neighbour_down_max, &w->fastprobe.down, 100);
-    set(w, SIM_METRIC_neighbour_degraded_p50, &w->fastprobe.degraded, 50);
-    set(w, SIM_METRIC_neighbour_degraded_p99, &w->fastprobe.degraded, 99);
+    set(w, SIM_METRIC_neighbor_down_p50, &w->fastprobe.down, 50);
+    set(w, SIM_METRIC_neighbor_down_p99, &w->fastprobe.down, 99);
+    set(w, SIM_METRIC_neighbor_down_max, &w->fastprobe.down, 100);
+    set(w, SIM_METRIC_neighbor_degraded_p50, &w->fastprobe.degraded, 50);
+    set(w, SIM_METRIC_neighbor_degraded_p99, &w->fastprobe.degraded, 99);
 }
 
 void sim_fastprobe_destroy(struct sim_fastprobe_sights *fastprobe, uint32_t node_count)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Compares nodes' reports about their fast neighbours (lib/modules/fastprobe/fast_neighbours.h)
+/* Compares nodes' reports about their fast neighbors (lib/modules/fastprobe/fast_neighbors.h)
  * with the truth. */
 #include <stdint.h>
 
@@ -15,18 +15,18 @@ struct sim_node;
 struct sim_world;
 struct sl_event;
 
-/* A viewer's reports about a flapping neighbour, and the back-off that follows from them. */
+/* A viewer's reports about a flapping neighbor, and the back-off that follows from them. */
 struct sim_flaps {
     uint32_t life; /* the viewer's life */
     uint32_t doublings;
     uint64_t up_ns, down_ns; /* time of the last such report; 0: never */
-    uint64_t held_ns;        /* least time for which the neighbour stays down */
+    uint64_t held_ns;        /* least time for which the neighbor stays down */
 };
 
 struct sim_fastprobe_sights {
-    struct sim_times down;     /* from a crash until a node reported its neighbour down */
+    struct sim_times down;     /* from a crash until a node reported its neighbor down */
     struct sim_times degraded; /* from the last action until a node reported a degraded path */
-    struct sim_flaps **flaps;  /* by viewer and neighbour; NULL: that viewer has reported nothing */
+    struct sim_flaps **flaps;  /* by viewer and neighbor; NULL: that viewer has reported nothing */
 };
 
 void sim_fastprobe_event(struct sim_world *world, const struct sim_node *viewer,

@@ -20,7 +20,7 @@
     BPF_STMT(BPF_LD | BPF_ABS | (size), at), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0), \
         BPF_STMT(BPF_RET | BPF_K, 0)
 
-/* Accepts only ARP whose sender is `ip`, or neighbour advertisements whose target is. */
+/* Accepts only ARP whose sender is `ip`, or neighbor advertisements whose target is. */
 static bool listen_for(int listener, bool is_v6, const uint8_t *ip)
 {
     struct sock_filter v4[] = {REQUIRE(BPF_W, 14, sl_be32_load(ip)), BPF_STMT(BPF_RET | BPF_K, 1)};

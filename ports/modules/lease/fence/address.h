@@ -68,7 +68,7 @@ void sl_served_link_read(struct sl_served_link *link, int fd);
 /* Opens a socket for announcements, which needs CAP_NET_RAW. Returns it, or -errno. */
 int sl_served_link_open_announcer(void);
 
-/* Sends a gratuitous ARP request (RFC 5227, 3) or an unsolicited neighbour advertisement (RFC 4861,
+/* Sends a gratuitous ARP request (RFC 5227, 3) or an unsolicited neighbor advertisement (RFC 4861,
  * 7.2.6). It passes the fence like any frame. ip: in the form of struct sl_endpoint. */
 void sl_served_link_announce(const struct sl_served_link *link, int announcer,
                              const uint8_t ip[16]);

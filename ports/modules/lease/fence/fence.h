@@ -3,7 +3,7 @@
 /*
  * The fence: two BPF programs in the kernel. Once the deadline of an address has passed, one
  * program drops what comes for the address, and the other what leaves from it, also ARP and
- * neighbour advertisements. No process has to run for that. Needs Linux 5.8, and CAP_BPF and
+ * neighbor advertisements. No process has to run for that. Needs Linux 5.8, and CAP_BPF and
  * CAP_NET_ADMIN to load. Addresses have the form of struct sl_endpoint.
  *
  * They run as tc filters on an interface's clsact hook. Filters outlive their process, which a

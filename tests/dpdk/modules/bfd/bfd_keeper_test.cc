@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How the control thread handles BFD sessions: whose they are, and what judges them. The lab tests
- * this with real neighbours (tests/lab/modules/bfd/bfd_node_test.cc). */
+ * this with real neighbors (tests/lab/modules/bfd/bfd_node_test.cc). */
 #include "dataplane/modules/bfd/bfd_keeper.h"
 
 #include <net/if.h>
@@ -73,7 +73,7 @@ class BfdKeeper : public testing::Test
         sl_view_raise(view, slot, sl_word(1700000000, 1, status));
     }
 
-    /* The session with that neighbour, as clients see it. */
+    /* The session with that neighbor, as clients see it. */
     sl_node_bfd session(uint8_t host)
     {
         sl_node_bfd all[4];
@@ -127,7 +127,7 @@ class BfdKeeper : public testing::Test
     sl_event_cursor cursor = {};
 };
 
-TEST_F(BfdKeeper, EachNeighbourHasItsJudge)
+TEST_F(BfdKeeper, EachNeighborHasItsJudge)
 {
     EXPECT_FALSE(session(2).by_gossip);
     EXPECT_TRUE(session(9).by_gossip);
@@ -135,7 +135,7 @@ TEST_F(BfdKeeper, EachNeighbourHasItsJudge)
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdKeeper, ByGossipANeighbourIsUpWhileItIsALiveMember)
+TEST_F(BfdKeeper, ByGossipANeighborIsUpWhileItIsALiveMember)
 {
     know(9, SL_ALIVE);
     keeper.judges.gossip.search_ns = 0;
@@ -182,7 +182,7 @@ TEST_F(BfdKeeper, AMemberThatGossipsAtAnAddressGoesBeforeOneThatOnlyClaimsIt)
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
     keeper.judges.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN) << "a claim does not bring a dead neighbour to life";
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN) << "a claim does not bring a dead neighbor to life";
     EXPECT_EQ(event(), "");
     auto *view = const_cast<sl_view *>(sl_engine_view(engine));
     sl_view_remove(view, sl_view_find(view, 9, nullptr), sl_word(1700000000, 1, SL_LEFT));

@@ -268,7 +268,7 @@ TEST_F(BfdSpeaker, ANextHopThatIsUnknownIsAskedFor)
 }
 
 /* A replaced network card causes this. Otherwise the old MAC would be used for half a minute. */
-TEST_F(BfdSpeaker, ANeighbourWithANewMacIsFoundWhenItsSessionGoesDown)
+TEST_F(BfdSpeaker, ANeighborWithANewMacIsFoundWhenItsSessionGoesDown)
 {
     come_up();
     b.node.runtime.net.mac.addr_bytes[5] ^= 0x40;
@@ -296,7 +296,7 @@ class BfdSource : public BfdSpeaker
         a.node.runtime.bfd.source_count = 1;
     }
 
-    /* The neighbour is silent. */
+    /* The neighbor is silent. */
     void poll_on(int for_ms, bool has_lost)
     {
         for (int i = 0; i < for_ms; i++) {
@@ -337,8 +337,8 @@ TEST_F(BfdSpeaker, AFloodHoldsBackNoVerdict)
     come_up();
     greeting.path.remote[15] = stranger.path.remote[15] = 99;
     sl_be32_store(&stranger.payload[8], 12345);
-    const uint8_t neighbour[4] = {10, 0, 0, 2};
-    memcpy(greeting.path.remote, sl_endpoint_v4(neighbour, 0).ip, 16);
+    const uint8_t neighbor[4] = {10, 0, 0, 2};
+    memcpy(greeting.path.remote, sl_endpoint_v4(neighbor, 0).ip, 16);
     for (int i = 0; i < 170; i++) {
         for (int j = 0; j < 5000; j++) {
             sl_handoff_give_bfd(handoff, &stranger, &counters);

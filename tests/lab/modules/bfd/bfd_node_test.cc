@@ -40,12 +40,12 @@ class BfdNode : public RouterTest<Bfdd>
     }
 };
 
-class BfdNeighbour : public BfdNode, public testing::WithParamInterface<const char *>
+class BfdNeighbor : public BfdNode, public testing::WithParamInterface<const char *>
 {
 };
 
 /* Two workers, so that packets may come to the one that has no sessions. */
-TEST_P(BfdNeighbour, OfTheConfigurationComesAndGoes)
+TEST_P(BfdNeighbor, OfTheConfigurationComesAndGoes)
 {
     std::string network = GetParam(), own = network + "1", other = network + "2";
     bool is_v6 = network.find(':') != std::string::npos;
@@ -68,11 +68,11 @@ TEST_P(BfdNeighbour, OfTheConfigurationComesAndGoes)
     EXPECT_NE(events.find("control-expiry"), std::string::npos) << events;
 }
 
-INSTANTIATE_TEST_SUITE_P(V4, BfdNeighbour, testing::Values("10.77.0."));
-INSTANTIATE_TEST_SUITE_P(V6, BfdNeighbour, testing::Values("fd77::"));
+INSTANTIATE_TEST_SUITE_P(V4, BfdNeighbor, testing::Values("10.77.0."));
+INSTANTIATE_TEST_SUITE_P(V6, BfdNeighbor, testing::Values("fd77::"));
 
 /* Checksums left to a device, segmentation, IPv6 and a default route, as on any machine. */
-TEST_F(BfdNode, ARouterWhoseInterfaceIsAsLinuxMakesItIsANeighbour)
+TEST_F(BfdNode, ARouterWhoseInterfaceIsAsLinuxMakesItIsANeighbor)
 {
     net().bash("LAB_AS_LINUX=yes\n"
                "for n in 1 2; do lab_unplug $n; lab_plug $n 1500; done\n"
@@ -91,7 +91,7 @@ class BfdNodeByBird : public RouterTest<Bird>
 };
 
 /* FRR has no authentication. */
-TEST_F(BfdNodeByBird, NeighboursOfTheConfigurationAreAuthenticated)
+TEST_F(BfdNodeByBird, NeighborsOfTheConfigurationAreAuthenticated)
 {
     const std::string file = folder() + "/bfd.password";
     std::ofstream(file) << "starling\n";
@@ -136,8 +136,8 @@ TEST_F(BfdNode, EchoPacketsOverIpv6ComeBackToBothSides)
 }
 
 /* bfdd does not say which VRF it means, and hands a session over even if there is no such VRF. Both
- * would be up by the packets of one neighbour. */
-TEST_F(BfdNode, ANeighbourInAnotherVrfIsNotTakenForOneWithTheSameAddress)
+ * would be up by the packets of one neighbor. */
+TEST_F(BfdNode, ANeighborInAnotherVrfIsNotTakenForOneWithTheSameAddress)
 {
     net().bash("ip -n \"${LAB}2\" addr add 10.77.0.2/24 dev eth0");
     const std::string peer = "peer 10.9.0.2 multihop local-address 10.9.0.1";
@@ -262,7 +262,7 @@ TEST_F(BfdRouter, ACutTakesTheRouteOutOfTheKernel)
 }
 
 /* But bgpd withdraws the route for a moment, as it does without Starling. */
-TEST_F(BfdRouter, TheNeighboursBfdDoesNotNoticeARestartOfBfdd)
+TEST_F(BfdRouter, TheNeighborsBfdDoesNotNoticeARestartOfBfdd)
 {
     first->restart_bfdd();
     ASSERT_TRUE(await("bfdd says so again", [&] {

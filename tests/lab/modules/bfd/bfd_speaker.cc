@@ -205,7 +205,7 @@ void BfdSpeaker::run()
     }
 }
 
-sl_bfd_config BfdSpeaker::neighbour(const std::string &address, uint32_t discriminator)
+sl_bfd_config BfdSpeaker::neighbor(const std::string &address, uint32_t discriminator)
 {
     sl_bfd_config config = {};
     read_address(config.path.remote, address);

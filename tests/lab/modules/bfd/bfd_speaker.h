@@ -29,8 +29,8 @@ class BfdSpeaker
     BfdSpeaker(const BfdSpeaker &) = delete;
     BfdSpeaker &operator=(const BfdSpeaker &) = delete;
 
-    /* The configuration for a neighbour at this address, BFD_MULTIPLIER x 50 ms. */
-    static sl_bfd_config neighbour(const std::string &address, uint32_t discriminator = 1);
+    /* The configuration for a neighbor at this address, BFD_MULTIPLIER x 50 ms. */
+    static sl_bfd_config neighbor(const std::string &address, uint32_t discriminator = 1);
 
     void set(const sl_bfd_config &config);
     struct sl_bfd_status status(uint32_t discriminator = 1);

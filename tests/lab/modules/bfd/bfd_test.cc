@@ -27,9 +27,9 @@ class BfdTest : public RouterTest<Daemon>, public testing::WithParamInterface<co
         return made;
     }
 
-    sl_bfd_config neighbour() const
+    sl_bfd_config neighbor() const
     {
-        return BfdSpeaker::neighbour(address(2));
+        return BfdSpeaker::neighbor(address(2));
     }
 
     static void becomes(BfdSpeaker &speaker, uint8_t state)
@@ -51,7 +51,7 @@ class FrrBfd : public BfdTest<Bfdd>
         bfdd = std::make_unique<Bfdd>(
             net(), "2",
             peer() + "\n detect-multiplier 20\n transmit-interval 60\n receive-interval 70");
-        ours = speaker(neighbour());
+        ours = speaker(neighbor());
         becomes(*ours, UP);
         says("Status", "up");
     }
@@ -83,7 +83,7 @@ TEST_P(FrrBfd, ChangesOfIntervalsReachTheOtherSideWithoutAFlap)
     EXPECT_TRUE(intervals(60000, 70000));
     bfdd->configure(peer(), "transmit-interval 200");
     EXPECT_TRUE(intervals(200000, 70000));
-    auto config = neighbour();
+    auto config = neighbor();
     config.min_tx_us = 120000;
     config.min_rx_us = 80000;
     config.detect_multiplier = 21;
@@ -106,7 +106,7 @@ TEST_P(FrrBfd, EachSideHearsThatTheOtherIsSwitchedOff)
     bfdd->configure(peer(), "no shutdown");
     becomes(*ours, UP);
     says("Status", "up");
-    auto config = neighbour();
+    auto config = neighbor();
     config.is_admin_down = true;
     ours->set(config);
     says("Status", "down");
@@ -135,7 +135,7 @@ TEST_P(FrrBfd, EitherSideMayRestart)
     ASSERT_TRUE(await("a new session", [&] { return ours->downs() == 1 && ours->is(UP); }));
     says("Status", "up");
     ours.reset();
-    ours = speaker(neighbour());
+    ours = speaker(neighbor());
     becomes(*ours, UP);
     says("Status", "up");
 }
@@ -166,11 +166,11 @@ TEST_P(BirdBfd, ComesUpAgreesOnIntervalsAndEndsWithEitherSide)
 {
     Bird bird(net(), "2",
               configuration("min rx interval 60 ms; min tx interval 50 ms; multiplier 20;"));
-    auto ours = speaker(neighbour());
+    auto ours = speaker(neighbor());
     becomes(*ours, UP);
     says(bird, "Up ");
     says(bird, "1.200"); /* after which it expects no more of us */
-    auto config = neighbour();
+    auto config = neighbor();
     config.min_tx_us = 100000;
     ours->set(config);
     says(bird, "2.000");
@@ -193,7 +193,7 @@ TEST_P(BirdBfd, ComesUpAgreesOnIntervalsAndEndsWithEitherSide)
     becomes(*ours, UP);
     ours.reset();
     says(bird, "Down ");
-    ours = speaker(neighbour());
+    ours = speaker(neighbor());
     becomes(*ours, UP);
     says(bird, "Up ");
 }
@@ -206,7 +206,7 @@ TEST_P(BirdBfd, AgreesOnKeys)
                   configuration("interval 50 ms; multiplier 20; authentication " +
                                 std::string(is_meticulous ? "meticulous " : "") +
                                 "keyed sha1; password \"starling\" { id 7; };"));
-        auto config = neighbour();
+        auto config = neighbor();
         config.auth.type = static_cast<uint8_t>(type);
         config.auth.key_id = 7;
         std::copy_n("starling", 8, config.auth.key);

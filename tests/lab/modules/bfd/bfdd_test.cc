@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* FRR's bfdd with our data plane (ports/modules/bfd/) on node 2; node 1 is a neighbour that knows
+/* FRR's bfdd with our data plane (ports/modules/bfd/) on node 2; node 1 is a neighbor that knows
  * nothing of it. */
 #include "tests/lab/modules/bfd/bfd_speaker.h"
 #include "tests/lab/modules/bfd/router.h"
@@ -16,9 +16,9 @@ class DataPlane : public RouterTest<Bfdd>
         RouterTest::SetUp();
         if (IsSkipped())
             return;
-        neighbour = std::make_unique<BfdSpeaker>(net().name_of("1"));
-        neighbour->set(BfdSpeaker::neighbour("10.9.0.2", 1));
-        neighbour->set(BfdSpeaker::neighbour("fd09::2", 2));
+        neighbor = std::make_unique<BfdSpeaker>(net().name_of("1"));
+        neighbor->set(BfdSpeaker::neighbor("10.9.0.2", 1));
+        neighbor->set(BfdSpeaker::neighbor("fd09::2", 2));
         ours = std::make_unique<BfdSpeaker>(net().name_of("2"));
     }
 
@@ -45,7 +45,7 @@ class DataPlane : public RouterTest<Bfdd>
         "peer fd09::1 local-address fd09::2\n"
         " detect-multiplier 20\n transmit-interval 50\n receive-interval 50\n!\n";
 
-    std::unique_ptr<BfdSpeaker> neighbour, ours;
+    std::unique_ptr<BfdSpeaker> neighbor, ours;
     std::unique_ptr<Bfdd> bfdd; /* ends first */
 };
 
@@ -53,7 +53,7 @@ TEST_F(DataPlane, BfddSaysWhatWeSay)
 {
     start();
     says("up");
-    EXPECT_EQ(neighbour->up(), 2u);
+    EXPECT_EQ(neighbor->up(), 2u);
     std::string all = bfdd->show("bfd peers");
     EXPECT_NE(all.find("Remote ID: 1\n"), std::string::npos) << all;
     net().bash("lab_cut 1");
@@ -61,8 +61,8 @@ TEST_F(DataPlane, BfddSaysWhatWeSay)
     net().bash("lab_cut");
     says("up");
     bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "shutdown");
-    ASSERT_TRUE(await("only one is up", [&] { return neighbour->is(SL_BFD_DOWN, 1); }));
-    EXPECT_TRUE(neighbour->is(SL_BFD_UP, 2));
+    ASSERT_TRUE(await("only one is up", [&] { return neighbor->is(SL_BFD_DOWN, 1); }));
+    EXPECT_TRUE(neighbor->is(SL_BFD_UP, 2));
     bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "no shutdown");
     says("up");
 }
@@ -72,13 +72,13 @@ TEST_F(DataPlane, SessionsChangeAndGoAtRunTime)
     start();
     says("up");
     bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "transmit-interval 170");
-    ASSERT_TRUE(await("the neighbour knows the interval",
-                      [&] { return neighbour->status(1).remote.min_tx_us == 170000; }));
-    EXPECT_EQ(neighbour->downs(), 0u);
+    ASSERT_TRUE(await("the neighbor knows the interval",
+                      [&] { return neighbor->status(1).remote.min_tx_us == 170000; }));
+    EXPECT_EQ(neighbor->downs(), 0u);
     bfdd->configure("no peer 10.9.0.1 local-address 10.9.0.2", "end");
     ASSERT_TRUE(await("the session is gone", [&] { return ours->handed_over() == 1; }));
-    EXPECT_TRUE(neighbour->is(SL_BFD_DOWN, 1));
-    EXPECT_TRUE(neighbour->is(SL_BFD_UP, 2));
+    EXPECT_TRUE(neighbor->is(SL_BFD_DOWN, 1));
+    EXPECT_TRUE(neighbor->is(SL_BFD_UP, 2));
 }
 
 TEST_F(DataPlane, CountersAreOurs)
@@ -92,7 +92,7 @@ TEST_F(DataPlane, CountersAreOurs)
     says("up");
 }
 
-TEST_F(DataPlane, NeighboursDoNotNoticeARestartOfBfdd)
+TEST_F(DataPlane, NeighborsDoNotNoticeARestartOfBfdd)
 {
     start();
     says("up");
@@ -100,7 +100,7 @@ TEST_F(DataPlane, NeighboursDoNotNoticeARestartOfBfdd)
         bfdd->restart();
         says("up");
     }
-    EXPECT_EQ(neighbour->downs(), 0u);
+    EXPECT_EQ(neighbor->downs(), 0u);
 }
 
 /* bfdd loses the messages that do not fit into its buffer. */
@@ -112,7 +112,7 @@ TEST_F(DataPlane, EverySessionOfALongConfigurationIsHandedOver)
     start(peers);
     ASSERT_TRUE(await("200 sessions", [&] { return ours->handed_over() == 200; }))
         << ours->handed_over();
-    EXPECT_EQ(neighbour->downs(), 0u);
+    EXPECT_EQ(neighbor->downs(), 0u);
 }
 } // namespace
 } // namespace lab

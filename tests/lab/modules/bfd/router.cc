@@ -52,14 +52,14 @@ bool Bfdd::is_installed()
     return access(BFDD, X_OK) == 0 && getpwnam("frr") != nullptr;
 }
 
-Bfdd::Bfdd(const Lab &lab, const std::string &node, const std::string &neighbours,
+Bfdd::Bfdd(const Lab &lab, const std::string &node, const std::string &neighbors,
            bool has_data_plane)
     : folder(make_folder(lab, node, "bfdd"))
 {
     const passwd *user = getpwnam("frr");
     if (chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
         give_up("chown " + folder);
-    std::ofstream(folder + "/conf") << "bfd\n" << neighbours << "\n";
+    std::ofstream(folder + "/conf") << "bfd\n" << neighbors << "\n";
     command = lab.inside(node, {BFDD, "-f", folder + "/conf", "-P", "0", "--vty_socket", folder,
                                 "-i", folder + "/pid", "-z", folder + "/zebra", "--log", "stdout"});
     for (const std::string &option : control_socket(folder))
@@ -89,9 +89,9 @@ void Bfdd::restart()
         << process->out() << process->err();
 }
 
-void Bfdd::configure(const std::string &neighbour, const std::string &change)
+void Bfdd::configure(const std::string &neighbor, const std::string &change)
 {
-    run({"vtysh", "--vty_socket", folder, "-c", "configure", "-c", "bfd", "-c", neighbour, "-c",
+    run({"vtysh", "--vty_socket", folder, "-c", "configure", "-c", "bfd", "-c", neighbor, "-c",
          change});
 }
 
@@ -109,14 +109,14 @@ std::string Bfdd::field(const std::string &name) const
 
 /* ---- a whole router ---- */
 
-Frr::Frr(const Lab &lab, int number, int neighbour, bool has_data_plane)
+Frr::Frr(const Lab &lab, int number, int neighbor, bool has_data_plane)
     : lab(lab), node(std::to_string(number)), folder(make_folder(lab, node, "frr")),
-      route("10.20" + std::to_string(neighbour) + ".0.0/16")
+      route("10.20" + std::to_string(neighbor) + ".0.0/16")
 {
     const passwd *user = getpwnam("frr");
     if (chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
         give_up("chown " + folder);
-    std::string other = std::to_string(neighbour), peer = " neighbor 10.9.0." + other;
+    std::string other = std::to_string(neighbor), peer = " neighbor 10.9.0." + other;
     write("zebra", "");
     write("bfdd", "bfd\n profile quick\n  detect-multiplier 20\n  transmit-interval 50\n"
                   "  receive-interval 50\n");

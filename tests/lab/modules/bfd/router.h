@@ -31,18 +31,18 @@ template <typename Daemon> class RouterTest : public LabTest
 class Bfdd
 {
   public:
-    /* neighbours: as in its configuration, below `bfd`. */
-    Bfdd(const Lab &lab, const std::string &node, const std::string &neighbours,
+    /* neighbors: as in its configuration, below `bfd`. */
+    Bfdd(const Lab &lab, const std::string &node, const std::string &neighbors,
          bool has_data_plane = false);
     ~Bfdd();
 
     void restart();
     void stop();
     /* Runs a command below `bfd`, or a command of vtysh. */
-    void configure(const std::string &neighbour, const std::string &command);
+    void configure(const std::string &neighbor, const std::string &command);
     std::string show(const std::string &command) const;
     /* The value of a field, such as "Status", that `show bfd peers` prints for the only
-     * neighbour. */
+     * neighbor. */
     std::string field(const std::string &name) const;
     std::string data_plane() const
     {
@@ -59,12 +59,12 @@ class Bfdd
 };
 
 /* zebra, bfdd and bgpd of a router N, whose kernel has 10.9.0.N, in the namespace of node N. It has
- * a session with router `neighbour`, to which it announces 10.20N.0.0/16, and which must send a BFD
+ * a session with router `neighbor`, to which it announces 10.20N.0.0/16, and which must send a BFD
  * packet each 50 ms. */
 class Frr
 {
   public:
-    Frr(const Lab &lab, int number, int neighbour, bool has_data_plane = false);
+    Frr(const Lab &lab, int number, int neighbor, bool has_data_plane = false);
     ~Frr();
 
     void restart_bfdd();
@@ -75,7 +75,7 @@ class Frr
     {
         return folder + "/data-plane";
     }
-    /* Whether the kernel has the neighbour's route. */
+    /* Whether the kernel has the neighbor's route. */
     bool has_route() const;
     /* A counter of bfdd's session, such as "Session down events"; -1: there is none. */
     int counted(const std::string &name) const;

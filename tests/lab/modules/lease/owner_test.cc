@@ -67,7 +67,7 @@ class Owners : public LabTest
         ASSERT_TRUE(moves_to(1));
     }
 
-    /* Returns the machine that answers the client's ping, by its neighbour table; 0: none does. */
+    /* Returns the machine that answers the client's ping, by its neighbor table; 0: none does. */
     int answerer(const std::string &address)
     {
         const std::string entry =

@@ -203,7 +203,7 @@ TEST_F(Accusers, ARemovalIsNone)
     EXPECT_EQ(status_of(5), SL_SUSPECT);
 }
 
-TEST_F(Accusers, RumoursOfADeathNameThem)
+TEST_F(Accusers, RumorsOfADeathNameThem)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
         hear_checked(dead_by(5, accuser));
@@ -218,7 +218,7 @@ TEST_F(Accusers, RumoursOfADeathNameThem)
                 named.insert(r.accuser_id);
         }
     }
-    EXPECT_GT(named.size(), 2u) << "each rumour has two, of which one is drawn anew";
+    EXPECT_GT(named.size(), 2u) << "each rumor has two, of which one is drawn anew";
 }
 
 } // namespace

@@ -69,7 +69,7 @@ TEST_F(Answers, ByThePairsKeyThatOthersMayHaveCollectedCountForAMinuteOnly)
     EXPECT_TRUE(count("n2", false, SL_LANE_PAIR));
 }
 
-// A node that has just joined may miss the rumour of a death, and learn of it only by syncs.
+// A node that has just joined may miss the rumor of a death, and learn of it only by syncs.
 TEST_F(Answers, UnderTheGroupKeyDoNotCountForAnEarlierMemberThatIsSaidToBeDead)
 {
     cluster.start(2, {2});

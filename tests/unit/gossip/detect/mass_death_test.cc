@@ -70,7 +70,7 @@ class MassDeath : public Speaker
     void kill(uint32_t count)
     {
         for (uint32_t i = kMembers / 4 * 3; i < kMembers / 4 * 3 + count; i++) {
-            sl_merge_word(e, slot_of(i), sl_word_with_status(kWord, SL_DEAD), id_of(1), SL_RUMOUR);
+            sl_merge_word(e, slot_of(i), sl_word_with_status(kWord, SL_DEAD), id_of(1), SL_RUMOR);
         }
     }
 
@@ -109,7 +109,7 @@ TEST_F(MassDeath, TurnsThatAreLeftToAccusersCountAsSilent)
     EXPECT_TRUE(sl_health_is_mass_death(&e->health));
 }
 
-TEST_F(MassDeath, RumoursGoToThoseWhoMayHearThem)
+TEST_F(MassDeath, RumorsGoToThoseWhoMayHearThem)
 {
     suspect_all(kMembers / 2, 1);
     for (bool many : {false, true}) {

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "lib/wire/frame.h"
 #include "tests/unit/cluster.h"
 
@@ -65,7 +65,7 @@ TEST_F(MovedLiar, ValidatesNoNewAddressByItsReceiptAsAHelper)
     EXPECT_FALSE(IsValidated());
 }
 
-TEST_F(MovedLiar, ValidatesNoNewAddressByAnEarlierPingToAFastNeighbour)
+TEST_F(MovedLiar, ValidatesNoNewAddressByAnEarlierPingToAFastNeighbor)
 {
     sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 10 * kMs;

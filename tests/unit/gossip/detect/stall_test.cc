@@ -7,7 +7,7 @@
 class Stall : public ProbeFixture
 {
   protected:
-    // The ACK carries the node's rumours.
+    // The ACK carries the node's rumors.
     void Ping(Puppet &from)
     {
         from.probe_frame(node(), SL_FRAME_PING, 7,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Behaviour that al8n/memberlist promises by its endpoint tests and its simulation, asked of this
+// Behavior that al8n/memberlist promises by its endpoint tests and its simulation, asked of this
 // engine. Its invariants run in the simulator (bench/sim/base/invariants.h); tests/CASES.md has the
 // whole list.
 #include "tests/unit/puppet.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Behaviour that foca promises by its tests (src/member.rs, src/lib.rs), and chitchat's liveness,
+// Behavior that foca promises by its tests (src/member.rs, src/lib.rs), and chitchat's liveness,
 // asked of this engine. tests/CASES.md has the whole list.
 #include "tests/unit/puppet.h"
 

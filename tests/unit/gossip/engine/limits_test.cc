@@ -397,15 +397,15 @@ const std::set<std::string> elsewhere = {
     "SL_WORKERS_MAX",        // Options.OneWorkerMoreThanThereMayBeIsRefused
     "SL_OWNER_ASKERS_MAX",   // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
     "SL_OWNER_PROMISES_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
-    "SL_FASTPROBE_MAX",      // Options.AListOfNeighboursIsBounded
-    "SL_FASTPROBE_TAG_BYTES_MAX", // Options.AListOfNeighboursIsBounded
+    "SL_FASTPROBE_MAX",      // Options.AListOfNeighborsIsBounded
+    "SL_FASTPROBE_TAG_BYTES_MAX", // Options.AListOfNeighborsIsBounded
     "SL_UNVALIDATED_SHARE",       // Admission.AStrangerFillsAShareOfTheTableAtMost
     "SL_SECONDHAND_SHARE",        // Admission.AMemberThatAnsweredMayTellOfMoreButNotOfAll
     "SL_NEWCOMERS_FEW",           // Admission.ASecondBringsAQuarterOfTheTableAtMost
     "SL_NEWCOMERS_SHARE",         // Admission.ASecondBringsAQuarterOfTheTableAtMost
     "SL_SECONDHAND_FEW",          // Admission.OfASmallTableSecondHandMembersMayFillAFewPlaces
     "SL_PARCEL_SHARE",            // Parcels.TheyTakeABoundedPartOfTheByteCap
-    "SL_RUMOUR_BLOCK_BYTES",      // Speaker.ABlockHoldsWhatFitsOfManyRumours
+    "SL_RUMOR_BLOCK_BYTES",      // Speaker.ABlockHoldsWhatFitsOfManyRumors
     "SL_USER_EVENT_KEPT_NS", // UserEvents.AMemberThatWasOutOfReachForAlmostAsLongAsTheyAreKeptGetsThem
     "SL_AGGREGATES_MAX",     // Aggregate.TheNumberOfKeysIsBounded
     "SL_AGGREGATE_KEY_BYTES_MAX", // Aggregate.TheNumberOfKeysIsBounded

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Behaviour that HashiCorp memberlist promises by its suite (state_test.go and others), asked of
+// Behavior that HashiCorp memberlist promises by its suite (state_test.go and others), asked of
 // this engine. tests/CASES.md has the whole list.
 #include "tests/unit/puppet.h"
 
@@ -124,7 +124,7 @@ TEST_F(MemberlistState, SuspectNodeNoNodeIsIgnored)
     EXPECT_EQ(node().stats().suspicions_received, 0u);
 }
 
-TEST_F(MemberlistState, SuspectNodeDoubleSuspectIsOneEventAndOneRumour)
+TEST_F(MemberlistState, SuspectNodeDoubleSuspectIsOneEventAndOneRumor)
 {
     m.introduce(node());
     for (int i = 0; i < 5; i++)

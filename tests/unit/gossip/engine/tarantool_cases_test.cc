@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Behaviour that Tarantool's SWIM promises by its suite (test/unit/swim.c), asked of this engine.
+// Behavior that Tarantool's SWIM promises by its suite (test/unit/swim.c), asked of this engine.
 // tests/CASES.md has the whole list.
 #include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
@@ -181,7 +181,7 @@ bool all_hold(Cluster &cluster, const Puppet &hash, const std::string &name,
     return true;
 }
 
-TEST(TarantoolSwim, PayloadIsReplacedByItsNextVersionThoughItsRumourIsLost)
+TEST(TarantoolSwim, PayloadIsReplacedByItsNextVersionThoughItsRumorIsLost)
 {
     Cluster cluster("lan");
     Puppet hash(cluster, 50, "p");
@@ -191,11 +191,11 @@ TEST(TarantoolSwim, PayloadIsReplacedByItsNextVersionThoughItsRumourIsLost)
     uint64_t from = cluster.now();
     ASSERT_TRUE(cluster.run_until([&] { return all_hold(cluster, hash, "n1", "v=1"); }, 2 * kS));
     EXPECT_LE(cluster.now() - from, 3 * cluster.node(1).config.gossip_interval_ns);
-    // All frames are lost until the rumour has used up its sends; repair then delivers the update.
-    const sl_rumours &rumours = sl_owned_of(cluster.node(1).engine, SL_STORE_SOFT)->rumours;
+    // All frames are lost until the rumor has used up its sends; repair then delivers the update.
+    const sl_rumors &rumors = sl_owned_of(cluster.node(1).engine, SL_STORE_SOFT)->rumors;
     cluster.reachable = [](int, int) { return false; };
     set_tags(cluster.node(1), "v=2");
-    ASSERT_TRUE(cluster.run_until([&] { return sl_rumours_count(&rumours) == 0; }, 5 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return sl_rumors_count(&rumors) == 0; }, 5 * kS));
     cluster.reachable = [](int, int) { return true; };
     EXPECT_TRUE(cluster.run_until([&] { return all_hold(cluster, hash, "n1", "v=2"); }, 20 * kS));
 }

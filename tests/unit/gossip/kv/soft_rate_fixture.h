@@ -46,12 +46,12 @@ class SoftRate : public SoftCluster
         notes.all[0] = sl_have_of(id, sl_table_word(&owned(owner)->store.table, id));
         return notes;
     }
-    // Writes a value that no rumour spreads.
+    // Writes a value that no rumor spreads.
     void set_silently(int owner, const std::string &key, const std::string &value)
     {
         const sl_soft_write w = write(key, value);
         ASSERT_EQ(sl_soft_set(cluster.node(owner).engine, cluster.now(), &w, sizeof(w)), 0);
-        sl_rumours_remove_class(&owned(owner)->rumours, SL_CLASS_BULK);
+        sl_rumors_remove_class(&owned(owner)->rumors, SL_CLASS_BULK);
     }
     // Node `from` names items that do not exist to node `to`.
     void name_invented(int from, int to, uint32_t first)

@@ -47,7 +47,7 @@ TEST_F(SoftRate, AnOwnChangeThatFoundNoRoomIsStillSentWhole)
     sl_news_add_own(e, o, &place);
     sl_news_release(e, o);
     sl_news_name_rest(o);
-    EXPECT_EQ(o->rumours.all[sl_slot_map_find(&o->rumours.map, place.slot)].sends, 0);
+    EXPECT_EQ(o->rumors.all[sl_slot_map_find(&o->rumors.map, place.slot)].sends, 0);
 }
 
 TEST_F(SoftRate, AnUnvalidatedNextMemberGetsAPingAndNoRound)
@@ -84,7 +84,7 @@ TEST_F(SoftRate, ALastChangeThatOneSurvivorGotReachesAllOfThem)
     cluster.kill(1);
     ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n1", SL_SUSPECT); }, 10 * kS));
     sl_owned_merge(cluster.node(2).engine, record, bytes, {false, false});
-    sl_rumours_remove_class(&owned(2)->rumours, SL_CLASS_STATE);
+    sl_rumors_remove_class(&owned(2)->rumors, SL_CLASS_STATE);
     sl_timer_set(&cluster.node(2).engine->timers, &owned(2)->round_timer, cluster.now() + 5 * kS);
     cluster.run(15 * kS);
     for (auto &[number, node] : cluster.nodes) {
@@ -105,8 +105,8 @@ TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
     owned(1)->pace.turn_bytes = cluster.node(1).config.bandwidth_limit;
     set(1, "load", "2");
     cluster.run(200 * kMs);
-    sl_rumours *rumours = &owned(1)->rumours;
-    ASSERT_NE(rumours->lists[SL_CLASS_BULK][SL_SENDS_HELD].head, SL_ENTRY_NONE);
+    sl_rumors *rumors = &owned(1)->rumors;
+    ASSERT_NE(rumors->lists[SL_CLASS_BULK][SL_SENDS_HELD].head, SL_ENTRY_NONE);
     bool is_sent = false;
     cluster.tap = [&](const ClusterPacket &p) {
         is_sent |= begins_with(p, SL_RECORD_SUMMARY) && has_text(p, "load2");
@@ -190,26 +190,26 @@ TEST_F(SoftRate, AYoungNodeExpectsTheCapToCarryAsMuchAsTheOthersDo)
 TEST_F(SoftRate, AFloodOfOthersChangesDisplacesNoOwnOneThatWaits)
 {
     form_validated(2);
-    sl_rumours *rumours = &owned(1)->rumours;
-    const uint32_t room = rumours->map.capacity, own = 3 * room;
+    sl_rumors *rumors = &owned(1)->rumors;
+    const uint32_t room = rumors->map.capacity, own = 3 * room;
     auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
-        return sl_rumours_add(rumours, item, SL_RECORD_STATE, traffic, 0, sends);
+        return sl_rumors_add(rumors, item, SL_RECORD_STATE, traffic, 0, sends);
     };
     for (uint32_t item = 0; item < room; item++)
         ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_WHOLE));
     EXPECT_TRUE(add(own, SL_CLASS_BULK, SL_SENDS_HELD));
     EXPECT_TRUE(add(room, SL_CLASS_BULK, 0));
     EXPECT_TRUE(add(room + 1, SL_CLASS_STATE, 0));
-    EXPECT_NE(sl_slot_map_find(&rumours->map, own), SL_ENTRY_NONE);
+    EXPECT_NE(sl_slot_map_find(&rumors->map, own), SL_ENTRY_NONE);
 }
 
-TEST_F(SoftRate, OwnChangesThatFillTheRumoursKeepNoNewsFromBeingPassedOn)
+TEST_F(SoftRate, OwnChangesThatFillTheRumorsKeepNoNewsFromBeingPassedOn)
 {
     form_validated(2);
-    sl_rumours *rumours = &owned(1)->rumours;
-    const uint32_t room = rumours->map.capacity;
+    sl_rumors *rumors = &owned(1)->rumors;
+    const uint32_t room = rumors->map.capacity;
     auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
-        return sl_rumours_add(rumours, item, SL_RECORD_STATE, traffic, 0, sends);
+        return sl_rumors_add(rumors, item, SL_RECORD_STATE, traffic, 0, sends);
     };
     for (uint32_t item = 0; item < room; item++)
         ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_HELD));
@@ -234,7 +234,7 @@ TEST_F(SoftRate, BacklogWithoutLimitDrainsInBoundedStepsWithinOneInterval)
 {
     cluster.configure = [](sl_config &c) {
         c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
-        c.max_rumours = 4096;
+        c.max_rumors = 4096;
     };
     form_validated(2);
     std::map<uint64_t, int> frames_by_time;

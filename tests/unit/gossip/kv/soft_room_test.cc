@@ -198,7 +198,7 @@ TEST_F(SoftRoom, WhatAMemberSetInEarlierLivesLeavesRoomForWhatItSetsNow)
 // Shorter values that are newer would fill each frame.
 TEST_F(SoftRoom, ALongValueIsNotHeldBackByManyShortOnes)
 {
-    cluster.configure = [](sl_config &c) { c.max_rumours = 4096; };
+    cluster.configure = [](sl_config &c) { c.max_rumors = 4096; };
     form(cluster, 5);
     for (int i = 0; i <= 540; i++) { /* 200 a second, more than the byte cap lets through */
         set(2, "busy" + std::to_string(i % 1000), std::string(100, 'x'));

@@ -93,7 +93,7 @@ TEST_F(Soft, AMemberWhoseClockStartsIn1970IsHeardAndHearsOthers)
 
 TEST_F(Soft, AFloodOfOneMembersChangesDelaysNoOthersValue)
 {
-    cluster.configure = [](sl_config &c) { c.max_rumours = 4096; };
+    cluster.configure = [](sl_config &c) { c.max_rumors = 4096; };
     form(cluster, 10);
     for (int i = 0; i < 400; i++) { /* far more than the byte cap lets through */
         for (int k = 0; k < 10; k++)
@@ -150,10 +150,10 @@ TEST_F(Soft, WhatARepairBringsIsSpreadWholeOnlyIfItIsFresh)
         uint32_t bytes = sl_owned_write_slot(from, held, slot, record, sizeof(record));
         EXPECT_GT(bytes, 0u);
         sl_owned_merge(to, record, bytes, {false, true});
-        uint32_t entry = sl_rumours_walk(&lacks->rumours, SL_CLASS_STATE, SL_ENTRY_NONE);
+        uint32_t entry = sl_rumors_walk(&lacks->rumors, SL_CLASS_STATE, SL_ENTRY_NONE);
         EXPECT_NE(entry, SL_ENTRY_NONE);
-        uint32_t sends = lacks->rumours.all[entry].sends;
-        sl_rumours_remove(&lacks->rumours, sl_rumour_item(&lacks->rumours, entry));
+        uint32_t sends = lacks->rumors.all[entry].sends;
+        sl_rumors_remove(&lacks->rumors, sl_rumor_item(&lacks->rumors, entry));
         return sends;
     };
     EXPECT_EQ(sends_after("fresh", 100 * kMs), 0u);

@@ -4,7 +4,7 @@
 
 #include "lib/api/service.h"
 #include "lib/gossip/detect/zone.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "tests/unit/modules/authority/facts_fixture.h"
 
 namespace
@@ -77,7 +77,7 @@ TEST_F(Generation, RisesWhenAnotherMemberIsReachedOnlyThroughHelpers)
     EXPECT_EQ((std::set<std::string>{"n2", "n4", "n5"}), Up());
 }
 
-TEST_F(Generation, RisesWhenAFastNeighbourFallsSilent)
+TEST_F(Generation, RisesWhenAFastNeighborFallsSilent)
 {
     struct sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 10 * kMs;

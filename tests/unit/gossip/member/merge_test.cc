@@ -133,7 +133,7 @@ TEST(Merge, AnyOrderAndRepetitionOfTheSameRecordsGivesTheSameView)
     }
 }
 
-TEST(Merge, NobodyIsAddedByARumourOfItsDeath)
+TEST(Merge, NobodyIsAddedByARumorOfItsDeath)
 {
     Cluster cluster;
     std::mt19937_64 random(1);
@@ -271,7 +271,7 @@ TEST(Merge, SuspectsThatFoundNoRoomAreProbedOutOfTurn)
         sl_suspicion_heard(e, slots.back(), sl_word_with_status(word, SL_SUSPECT),
                            {cluster.node(kNodes).engine->self_id, nullptr, true});
     }
-    sl_rumours_remove_class(&e->spread->rumours, SL_CLASS_SUSPICION);
+    sl_rumors_remove_class(&e->spread->rumors, SL_CLASS_SUSPICION);
     sl_block_publish(e);
     for (int i = 0; i < 4; i++)
         sl_probe_start(e, slots[i], SL_PROBE_ROUND, sl_view_slot_word(e->view, slots[i]));

@@ -61,7 +61,7 @@ class Room : public ::testing::Test
     Cluster cluster;
     ClusterNode *node;
     Puppet puppet{cluster, 9, "puppet"};
-    Puppet listener{cluster, 101, name_of(1)}; // if it answers, it receives the node's rumours
+    Puppet listener{cluster, 101, name_of(1)}; // if it answers, it receives the node's rumors
 };
 
 TEST_F(Room, TheOldestThatLeftGivesWayFirst)
@@ -87,7 +87,7 @@ TEST_F(Room, OneThatGivesWayIsEnough)
     ASSERT_TRUE(comes_in(8));
     EXPECT_FALSE(holds(7)) << "known by second-hand reports alone";
     end(3, SL_LEFT);
-    cluster.run(kS); // for its rumour
+    cluster.run(kS); // for its rumor
     ASSERT_TRUE(comes_in(9));
     EXPECT_FALSE(holds(3));
     EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_DEAD), 0u) << "there was no other";

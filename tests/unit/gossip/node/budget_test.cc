@@ -9,7 +9,7 @@ namespace
 
 using namespace speaker;
 
-TEST_F(Speaker, RumoursTakeAQuarterOfTheCapHoweverManyThereAre)
+TEST_F(Speaker, RumorsTakeAQuarterOfTheCapHoweverManyThereAre)
 {
     start();
     for (uint32_t second = 0; second < 5; second++) {
@@ -20,10 +20,10 @@ TEST_F(Speaker, RumoursTakeAQuarterOfTheCapHoweverManyThereAre)
     EXPECT_LE(said, config.bandwidth_limit / 4);
     EXPECT_GT(said, config.bandwidth_limit / 5) << "and use it";
     uint64_t all = most_in_a_second([](const Sent &s) { return s.type <= SL_FRAME_GOSSIP; });
-    EXPECT_LE(all, config.bandwidth_limit / 4 + 100 * 96) << "PINGs carry rumours out of the same budget";
+    EXPECT_LE(all, config.bandwidth_limit / 4 + 100 * 96) << "PINGs carry rumors out of the same budget";
 }
 
-TEST_F(Speaker, WithoutACapNoTrafficHoldsRumoursBack)
+TEST_F(Speaker, WithoutACapNoTrafficHoldsRumorsBack)
 {
     config.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
     start();
@@ -51,7 +51,7 @@ TEST_F(Speaker, AStormIsToldInEveryRound)
     EXPECT_GE(copies, 2 * rounds);
 }
 
-TEST_F(Speaker, WhoIsSentHalfItsCapTellsNoRumours)
+TEST_F(Speaker, WhoIsSentHalfItsCapTellsNoRumors)
 {
     start();
     sl_engine_note_traffic(e, now, config.bandwidth_limit / 2, 0);
@@ -111,7 +111,7 @@ TEST_F(Speaker, AnswersThatWereAskedForCountAlsoFromStrangers)
     EXPECT_FALSE(sl_engine_has_room(e, config.bandwidth_limit / 3));
 }
 
-TEST_F(Speaker, RumoursThatWereNotSentAreNotCharged)
+TEST_F(Speaker, RumorsThatWereNotSentAreNotCharged)
 {
     start();
     sl_engine_note_traffic(e, now, config.bandwidth_limit, 0);
@@ -181,7 +181,7 @@ TEST_F(Speaker, MuchSoftStateBorrowsUntilManyMembersChangeAndLeavesOthersTheirRo
     EXPECT_EQ(sl_budget_soft(e), 0u);
     EXPECT_GT(sl_budget_soft_first(e), 0u);
     EXPECT_GT(sl_budget_hard(e), 0u);
-    EXPECT_GT(sl_budget_rumours(e, false), 0u);
+    EXPECT_GT(sl_budget_rumors(e, false), 0u);
     hear_updates(1, 40);
     EXPECT_EQ(sl_budget_soft_first(e), 0u);
 }

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 #include "tests/unit/puppet.h"
 
 namespace
@@ -127,7 +127,7 @@ TEST(SilentAddresses, ThatManyMembersClaimDoNotDelayAVerdict)
     EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 3, 2 * kS, SL_URGENCY_FINAL));
 }
 
-// The member is everybody's fast neighbour and refutes all the time, and a liar asks for help.
+// The member is everybody's fast neighbor and refutes all the time, and a liar asks for help.
 TEST(SilentAddresses, ShareOneRateLimitForAllKindsOfPing)
 {
     sl_fastprobe_config fastprobe = {};

@@ -70,7 +70,7 @@ void let_members_pass(Cluster &cluster, int count)
         const sl_preload_member member = {node.id_of(name), sl_word(1000, 0, SL_ALIVE), &identity};
         ASSERT_EQ(sl_engine_preload(node.engine, &member, 1), 0);
         sl_merge_word(node.engine, sl_view_find(node.engine->view, member.id, nullptr),
-                      sl_word_with_status(member.word, SL_LEFT), 0, SL_RUMOUR);
+                      sl_word_with_status(member.word, SL_LEFT), 0, SL_RUMOR);
     }
 }
 

@@ -113,7 +113,7 @@ class EndWhileAway : public ::testing::Test
         };
         is_cut = true;
     }
-    // Runs until no rumour is left, and the node that is away holds all others dead.
+    // Runs until no rumor is left, and the node that is away holds all others dead.
     void settle()
     {
         cluster.run(60 * kS);

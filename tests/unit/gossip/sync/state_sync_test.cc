@@ -26,7 +26,7 @@ TEST_F(StateSync, AMismatchIsRepairedAtOnceIfNoChangeIsUnderWay)
     EXPECT_EQ(hash(1), hash(2));
 }
 
-TEST_F(StateSync, YoungChangesAreLeftToRumoursForLonger)
+TEST_F(StateSync, YoungChangesAreLeftToRumorsForLonger)
 {
     start(2, 4000);
     add(2, 7);

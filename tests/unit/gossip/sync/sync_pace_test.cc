@@ -204,7 +204,7 @@ TEST(SyncPace, DeathsToldByTheHundredAreCheckedAsRoomAllows)
     pair.cluster.run(1 * kS);
     uint64_t checks = pair.cluster.node(1).stats().probes - before;
     EXPECT_GT(checks, 0u);
-    EXPECT_LE(checks, 25000u / SL_RUMOUR_BLOCK_BYTES) << "each answer may carry a block of rumours";
+    EXPECT_LE(checks, 25000u / SL_RUMOR_BLOCK_BYTES) << "each answer may carry a block of rumors";
 }
 
 constexpr uint64_t kRepairPatience = 4 * kS;
@@ -239,7 +239,7 @@ void expect_about(uint64_t delay_ns, uint64_t patience_ns)
     EXPECT_LE(delay_ns, patience_ns * 9 / 8 + 200 * kMs);
 }
 
-// Rumours that are still spreading will settle most differences.
+// Rumors that are still spreading will settle most differences.
 TEST(SyncPace, RepairWaitsTwiceAsLongUnderChurn)
 {
     expect_about(repair_delay_ns(0), kRepairPatience);

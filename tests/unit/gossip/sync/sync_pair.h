@@ -20,7 +20,7 @@ struct Pair {
         cluster.configure = [=](sl_config &c) {
             c.max_members = max_members;
             c.frame_bytes = frame_bytes;
-            c.max_rumours = 4096;
+            c.max_rumors = 4096;
             c.bandwidth_limit = c.join_bandwidth_limit = 100000000;
             c.repair_delay_ns = 3600 * kS; // only sessions that a test begins
             c.probe_period_ns = 3600 * kS;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Hard facts reach all members, by rumours and by comparison, and only those of their authority.
+// Hard facts reach all members, by rumors and by comparison, and only those of their authority.
 #include "lib/store/diff/lacking.h"
 #include "tests/unit/modules/authority/facts_fixture.h"
 
@@ -165,10 +165,10 @@ TEST_F(Facts, OneThatAComparisonBringsIsNews)
     sl_engine *e = cluster.node(1).engine;
     cluster.run(e->config.join_grace_ns + kS);
     sl_owned_merge(e, record.data(), (uint32_t)record.size(), {true, true});
-    const sl_rumours *rumours = &sl_owned_of(e, SL_STORE_FACTS)->rumours;
-    uint32_t entry = sl_rumours_walk(rumours, SL_CLASS_POLICY, SL_ENTRY_NONE);
+    const sl_rumors *rumors = &sl_owned_of(e, SL_STORE_FACTS)->rumors;
+    uint32_t entry = sl_rumors_walk(rumors, SL_CLASS_POLICY, SL_ENTRY_NONE);
     ASSERT_NE(entry, SL_ENTRY_NONE);
-    EXPECT_EQ(rumours->all[entry].sends, 0u);
+    EXPECT_EQ(rumors->all[entry].sends, 0u);
 }
 
 TEST_F(Facts, AStrangerCannotMakeARevisionUp)

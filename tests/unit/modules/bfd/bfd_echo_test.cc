@@ -4,7 +4,7 @@
 
 namespace
 {
-constexpr uint32_t OTHERS_US = 20000; // least interval that the neighbour allows
+constexpr uint32_t OTHERS_US = 20000; // least interval that the neighbor allows
 
 class BfdEchoes : public BfdSession
 {
@@ -30,7 +30,7 @@ class BfdEchoes : public BfdSession
         come_up(config(0, 10000));
     }
 
-    // One that sends them each 10 ms if the neighbour allows it.
+    // One that sends them each 10 ms if the neighbor allows it.
     void send(uint32_t others_us = OTHERS_US)
     {
         other.required_min_echo_rx_us = others_us;
@@ -44,7 +44,7 @@ class BfdEchoes : public BfdSession
         return receive_echo(echo.bytes, back);
     }
 
-    // Both sides go on; the neighbour's router returns echo packets, or does not.
+    // Both sides go on; the neighbor's router returns echo packets, or does not.
     void live(uint64_t for_ms, bool is_forwarding = true)
     {
         for (uint64_t i = 1; i <= for_ms; i++) {
@@ -60,16 +60,16 @@ class BfdEchoes : public BfdSession
     const std::vector<uint8_t> PAYLOAD = {1, 24, 0, 0, 0, 0, 0, 99};
 };
 
-// ---- the neighbour's echo packets
+// ---- the neighbor's echo packets
 
-TEST_F(BfdEchoes, ANeighboursComeBackToItAsFromARouter)
+TEST_F(BfdEchoes, ANeighborsComeBackToItAsFromARouter)
 {
     allow();
     EXPECT_EQ(sent.back().packet.required_min_echo_rx_us, 10000u);
     EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2)), SL_BFD_TAKEN);
     ASSERT_EQ(echoes.size(), 1u);
     EXPECT_EQ(echoes[0].bytes, PAYLOAD);
-    EXPECT_EQ(echoes[0].neighbour, 2);
+    EXPECT_EQ(echoes[0].neighbor, 2);
     auto expected = head(2, 2, 254);
     EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.from, &expected.from));
     EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.to, &expected.to));
@@ -109,7 +109,7 @@ TEST_F(BfdEchoes, NobodyElseGetsOneBack)
 TEST_F(BfdEchoes, ThereAreNoneOverSeveralHops) // RFC 5883, 3
 {
     auto multihop = config(10000, 10000);
-    multihop.path.is_multihop = from_neighbour.is_multihop = true;
+    multihop.path.is_multihop = from_neighbor.is_multihop = true;
     other.required_min_echo_rx_us = OTHERS_US;
     come_up(multihop);
     keep(BFD_SECOND);
@@ -118,7 +118,7 @@ TEST_F(BfdEchoes, ThereAreNoneOverSeveralHops) // RFC 5883, 3
     EXPECT_TRUE(echoes.empty());
 }
 
-TEST_F(BfdEchoes, ANeighbourGetsNoMoreBackThanItMaySend)
+TEST_F(BfdEchoes, ANeighborGetsNoMoreBackThanItMaySend)
 {
     allow();
     size_t taken = 0, dropped = 0;
@@ -137,14 +137,14 @@ TEST_F(BfdEchoes, ANeighbourGetsNoMoreBackThanItMaySend)
 
 // ---- this side's echo packets
 
-TEST_F(BfdEchoes, AreAddressedToTheirSenderAndNoFasterThanTheNeighbourAllows) // 6.8.9
+TEST_F(BfdEchoes, AreAddressedToTheirSenderAndNoFasterThanTheNeighborAllows) // 6.8.9
 {
     send();
     live(1000);
     ASSERT_GT(echoes.size(), 40u);
     EXPECT_LT(echoes.size(), 1000 / 15 + 2u);
     for (const BfdEcho &echo : echoes) {
-        EXPECT_EQ(echo.neighbour, 2);
+        EXPECT_EQ(echo.neighbor, 2);
         EXPECT_EQ(echo.head.from.ip[15], 1);
         EXPECT_TRUE(sl_endpoint_equal(&echo.head.from, &echo.head.to));
         EXPECT_EQ(echo.head.to.port, 3785);
@@ -157,7 +157,7 @@ TEST_F(BfdEchoes, AreAddressedToTheirSenderAndNoFasterThanTheNeighbourAllows) //
     EXPECT_EQ(status().echo_received.bytes, 16 * echoes.size());
 }
 
-TEST_F(BfdEchoes, AreNotSentIfASideWantsNoneOrTheNeighbourCannotForwardThem)
+TEST_F(BfdEchoes, AreNotSentIfASideWantsNoneOrTheNeighborCannotForwardThem)
 {
     other.required_min_echo_rx_us = OTHERS_US;
     allow();
@@ -172,7 +172,7 @@ TEST_F(BfdEchoes, AreNotSentIfASideWantsNoneOrTheNeighbourCannotForwardThem)
     memset(link_local.path.local, 0, 16);
     link_local.path.local[0] = 0xfe;
     link_local.path.local[1] = 0x80;
-    memcpy(from_neighbour.local, link_local.path.local, 16);
+    memcpy(from_neighbor.local, link_local.path.local, 16);
     other.required_min_echo_rx_us = OTHERS_US;
     come_up(link_local);
     live(2000);
@@ -213,7 +213,7 @@ TEST_F(BfdEchoes, DecideNothingBeforeOneHasComeBack)
     EXPECT_EQ(status().echo_us, OTHERS_US);
 }
 
-TEST_F(BfdEchoes, EndWhenTheNeighbourWantsNoMore)
+TEST_F(BfdEchoes, EndWhenTheNeighborWantsNoMore)
 {
     send();
     live(500);

@@ -24,7 +24,7 @@ struct BfdSent {
 struct BfdEcho {
     uint64_t at_ns;
     std::vector<uint8_t> bytes;
-    uint8_t neighbour; // the last byte of its address
+    uint8_t neighbor; // the last byte of its address
     sl_bfd_echo_head head;
 };
 
@@ -154,7 +154,7 @@ class BfdHost
     uint8_t buffer[SL_BFD_PACKET_BYTES_MAX];
 };
 
-// One session, number 1 on host 1; the test speaks for its neighbour, host 2, whose number is 99.
+// One session, number 1 on host 1; the test speaks for its neighbor, host 2, whose number is 99.
 class BfdSession : public testing::Test, public BfdHost
 {
   protected:
@@ -171,7 +171,7 @@ class BfdSession : public testing::Test, public BfdHost
         std::vector<uint8_t> bytes(SL_BFD_PACKET_BYTES);
         other.state = state;
         sl_bfd_packet_write(bytes.data(), &other);
-        return receive(bytes, from_neighbour, ttl);
+        return receive(bytes, from_neighbor, ttl);
     }
 
     // The other side keeps sending its present state for `for_ns`.
@@ -201,6 +201,6 @@ class BfdSession : public testing::Test, public BfdHost
     }
 
     sl_bfd_packet other = {};
-    sl_bfd_path from_neighbour = bfd_path(1, 2);
+    sl_bfd_path from_neighbor = bfd_path(1, 2);
     uint8_t ttl = SL_BFD_TTL_DIRECT;
 };

@@ -69,7 +69,7 @@ TEST_F(BfdSession, GoesDownAfterTheDetectionTimeAndNoEarlier) // 6.8.4
     EXPECT_EQ(changes.back().state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdSession, ForgetsASilentNeighbourInEveryState) // 6.8.1, 6.8.18
+TEST_F(BfdSession, ForgetsASilentNeighborInEveryState) // 6.8.1, 6.8.18
 {
     set(bfd_config(1, 2, 1));
     other.required_min_rx_us = 5000000;
@@ -83,7 +83,7 @@ TEST_F(BfdSession, ForgetsASilentNeighbourInEveryState) // 6.8.1, 6.8.18
     EXPECT_GT(sent.size(), before) << "at its own rate again";
 }
 
-TEST_F(BfdSession, ARestartedNeighbourIsNoticedAtOnce)
+TEST_F(BfdSession, ARestartedNeighborIsNoticedAtOnce)
 {
     come_up();
     other.my_discriminator = 100;
@@ -146,7 +146,7 @@ TEST_F(BfdSession, OnlyPacketsWithTheRightTtlAndPortCount) // RFC 5881, 5; RFC 5
     ttl = 254;
     EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_TTL);
     ttl = 255;
-    from_neighbour.is_multihop = true;
+    from_neighbor.is_multihop = true;
     EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
     other.your_discriminator = 1;
     EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
@@ -167,19 +167,19 @@ TEST_F(BfdSession, AFirstPacketFindsItsSessionByAddressAndInterface) // 6.8.6
         set(bfd_config(1, i, i));
     EXPECT_EQ(set(bfd_config(1, 5, 5)), 0);
     EXPECT_EQ(set(bfd_config(1, 6, 6)), -ENOSPC);
-    from_neighbour = bfd_path(1, 3);
+    from_neighbor = bfd_path(1, 3);
     hear(SL_BFD_DOWN);
     EXPECT_EQ(status(3).state, SL_BFD_INIT);
     EXPECT_EQ(status(2).state, SL_BFD_DOWN);
-    from_neighbour.interface = 8;
+    from_neighbor.interface = 8;
     EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
-    from_neighbour = bfd_path(9, 3);
+    from_neighbor = bfd_path(9, 3);
     EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
     auto config = bfd_config(1, 4, 4);
     memset(config.path.local, 0, sizeof(config.path.local));
     config.path.interface = 0;
     set(config); // another path: this is a new session
-    from_neighbour = bfd_path(9, 4);
+    from_neighbor = bfd_path(9, 4);
     EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_TAKEN) << "any address and interface of this host";
 }
 
@@ -187,7 +187,7 @@ TEST_F(BfdSession, AFirstPacketFindsItsSessionByAddressAndInterface) // 6.8.6
 TEST_F(BfdSession, PacketsToAnotherAddressAreNotItsOwn)
 {
     come_up();
-    from_neighbour.local[15] = 7;
+    from_neighbor.local[15] = 7;
     EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
     EXPECT_EQ(status().state, SL_BFD_UP);
 }
@@ -199,13 +199,13 @@ TEST_F(BfdSession, KeepsItsStateUnderANewDiscriminator) // 6.3
     EXPECT_EQ(sl_bfd_status(table, 1), nullptr);
     EXPECT_EQ(status(1000).state, SL_BFD_UP);
     EXPECT_EQ(sent.back().packet.my_discriminator, 1000u);
-    EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_DROP_NO_SESSION) << "the neighbour does not know it yet";
+    EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_DROP_NO_SESSION) << "the neighbor does not know it yet";
     other.your_discriminator = 1000;
     EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_TAKEN);
 }
 
 // The other side still holds the session up, under the discriminator that bfdd hands over again.
-TEST_F(BfdSession, GoesOnAfterARestartThatTheNeighbourHasNotNoticed)
+TEST_F(BfdSession, GoesOnAfterARestartThatTheNeighborHasNotNoticed)
 {
     ASSERT_EQ(set(bfd_config(1, 2, 1)), 0);
     run(90 * BFD_MS);
@@ -251,20 +251,20 @@ TEST_F(BfdSession, TakesOnlyPacketsWithItsKey) // 6.8.6
     sl_bfd_auth_window window = {};
     sl_bfd_packet_write(bytes.data(), &other);
     sl_bfd_auth_sign(&config.auth, &window, bytes.data());
-    EXPECT_EQ(receive(bytes, from_neighbour), SL_BFD_DROP_AUTH) << "it has no key";
+    EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_DROP_AUTH) << "it has no key";
     set(config);
-    EXPECT_EQ(receive(bytes, from_neighbour), SL_BFD_TAKEN);
+    EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_TAKEN);
     sl_bfd_auth_window any = {};
     EXPECT_EQ(sent.back().bytes.size(), 52u);
     EXPECT_TRUE(
         sl_bfd_auth_check(&config.auth, &any, sent.back().bytes.data(), &sent.back().packet));
     window.sent += 1000; // a restart begins anywhere
     sl_bfd_auth_sign(&config.auth, &window, bytes.data());
-    EXPECT_EQ(receive(bytes, from_neighbour), SL_BFD_DROP_AUTH);
+    EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_DROP_AUTH);
     run(299 * BFD_MS);
-    EXPECT_EQ(receive(bytes, from_neighbour), SL_BFD_DROP_AUTH);
+    EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_DROP_AUTH);
     run(1 * BFD_MS); // twice the Detection Time
-    EXPECT_EQ(receive(bytes, from_neighbour), SL_BFD_TAKEN);
+    EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_TAKEN);
     other.auth_bytes = 0;
     EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_AUTH);
 }
@@ -272,14 +272,14 @@ TEST_F(BfdSession, TakesOnlyPacketsWithItsKey) // 6.8.6
 TEST_F(BfdSession, NobodyWhoIsBlindEndsASessionOverSeveralHops)
 {
     auto config = bfd_config(1, 2, 1);
-    config.path.is_multihop = from_neighbour.is_multihop = true;
+    config.path.is_multihop = from_neighbor.is_multihop = true;
     come_up(config);
     other.your_discriminator = 0;
     EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_AUTH);
     EXPECT_EQ(status().state, SL_BFD_UP);
     run(150 * BFD_MS);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_TAKEN) << "the neighbour has restarted";
+    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_TAKEN) << "the neighbor has restarted";
     EXPECT_EQ(status().state, SL_BFD_INIT);
 }
 
@@ -292,14 +292,14 @@ TEST_F(BfdSession, AnyLocalAddressMeansTheSessionThatThereIs)
     EXPECT_EQ(sl_bfd_status(table, 1), nullptr);
     EXPECT_EQ(status(5).state, SL_BFD_UP);
     other.your_discriminator = 5;
-    from_neighbour = bfd_path(9, 2);
+    from_neighbor = bfd_path(9, 2);
     EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_DROP_NO_SESSION) << "it keeps its address";
     ASSERT_EQ(set(bfd_config(1, 2, 1)), 0);
     EXPECT_EQ(status(1).state, SL_BFD_UP);
 }
 
-// OSPF names no address of its own, and the neighbour knows only one.
-TEST_F(BfdSession, WithoutALocalAddressItSpeaksFromTheOneThatTheNeighbourSendsTo)
+// OSPF names no address of its own, and the neighbor knows only one.
+TEST_F(BfdSession, WithoutALocalAddressItSpeaksFromTheOneThatTheNeighborSendsTo)
 {
     auto any = bfd_config(1, 2, 1);
     memset(any.path.local, 0, sizeof(any.path.local));
@@ -310,7 +310,7 @@ TEST_F(BfdSession, WithoutALocalAddressItSpeaksFromTheOneThatTheNeighbourSendsTo
     hear(SL_BFD_DOWN);
     EXPECT_EQ(sent.back().path.local[15], 1);
     other.your_discriminator = 1;
-    from_neighbour = bfd_path(9, 2); // the host has another address now
+    from_neighbor = bfd_path(9, 2); // the host has another address now
     hear(SL_BFD_INIT);
     EXPECT_EQ(sent.back().path.local[15], 9);
 }

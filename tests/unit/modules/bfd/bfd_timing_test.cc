@@ -253,7 +253,7 @@ TEST_F(BfdSession, TimeThatThisNodeLostElsewhereIsNoSilence)
     EXPECT_EQ(status().state, SL_BFD_DOWN);
 }
 
-// Otherwise they would add up, and a silent neighbour would be found late.
+// Otherwise they would add up, and a silent neighbor would be found late.
 TEST_F(BfdSession, CallsThatComeALittleLateAreNoPause)
 {
     come_up();

@@ -122,7 +122,7 @@ TEST(BfddMessage, TellsAStateAsBfddReadsIt)
     EXPECT_EQ(Bytes(out, out + length), expected);
 }
 
-// BGP resets a neighbour that is down, and not one that is switched off.
+// BGP resets a neighbor that is down, and not one that is switched off.
 TEST(BfddMessage, SaysThatTheOtherSideIsSwitchedOff)
 {
     uint8_t out[SL_BFDD_ANSWER_BYTES_MAX];
@@ -149,12 +149,12 @@ class BfddWanted : public testing::Test
         sl_bfd_wanted_close(wanted.get());
     }
 
-    // With neighbour number `neighbour`.
-    int add(uint32_t discriminator, uint32_t neighbour, const void *link)
+    // With neighbor number `neighbor`.
+    int add(uint32_t discriminator, uint32_t neighbor, const void *link)
     {
         sl_bfd_config config = {};
         config.discriminator = discriminator;
-        memcpy(config.path.remote, &neighbour, sizeof(neighbour));
+        memcpy(config.path.remote, &neighbor, sizeof(neighbor));
         return sl_bfd_wanted_add(wanted.get(), &config, link, &replaced);
     }
 
@@ -187,14 +187,14 @@ TEST_F(BfddWanted, ARestartedBfddGetsAllPlacesOfTheOneBefore)
     EXPECT_EQ(add(77777, 77777, &a), -ENOSPC);
     sl_bfd_wanted_unlink(wanted.get(), &a, 1000);
     EXPECT_EQ(add(20007, 7, &b), 0);
-    EXPECT_EQ(replaced, 7u) << "the same neighbour";
+    EXPECT_EQ(replaced, 7u) << "the same neighbor";
     EXPECT_EQ(add(77777, 77777, &b), 0);
     EXPECT_NE(replaced, 0u) << "any that waits";
     EXPECT_EQ(wanted->unlinked, SL_BFD_WANTED_MAX - 2u);
 }
 
-// In another VRF the same addresses are another neighbour, and bfdd does not say which is meant.
-TEST_F(BfddWanted, OneNeighbourIsWantedOnce)
+// In another VRF the same addresses are another neighbor, and bfdd does not say which is meant.
+TEST_F(BfddWanted, OneNeighborIsWantedOnce)
 {
     ASSERT_EQ(add(1, 5, &a), 0);
     EXPECT_EQ(add(2, 5, &b), -EADDRINUSE);

@@ -22,11 +22,11 @@ inline Bytes message(uint8_t version, uint16_t type, uint16_t id, Bytes body)
     return out;
 }
 
-// The session message of bfdd 8.4.4 for a neighbour over IPv4; newer versions send 348 bytes.
-inline Bytes session(uint32_t discriminator, uint8_t neighbour = 1, size_t bytes = 132)
+// The session message of bfdd 8.4.4 for a neighbor over IPv4; newer versions send 348 bytes.
+inline Bytes session(uint32_t discriminator, uint8_t neighbor = 1, size_t bytes = 132)
 {
     Bytes body(bytes);
-    const uint8_t addresses[] = {10, 9, 0, 2}, remote[] = {10, 9, 0, neighbour};
+    const uint8_t addresses[] = {10, 9, 0, 2}, remote[] = {10, 9, 0, neighbor};
     memcpy(&body[4], addresses, 4);
     memcpy(&body[20], remote, 4);
     sl_be32_store(&body[36], discriminator);

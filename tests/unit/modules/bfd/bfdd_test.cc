@@ -144,9 +144,9 @@ class Bfdd : public CapturedLog
         return hear(fd);
     }
 
-    void set(int fd, uint32_t discriminator, uint8_t neighbour = 1)
+    void set(int fd, uint32_t discriminator, uint8_t neighbor = 1)
     {
-        say(fd, message(1, SL_BFDD_SESSION_SET, 0, session(discriminator, neighbour)));
+        say(fd, message(1, SL_BFDD_SESSION_SET, 0, session(discriminator, neighbor)));
     }
 
     const std::string &log()
@@ -337,7 +337,7 @@ TEST_F(Bfdd, HandsOverThousandsOfSessionsAFewOnEachLink)
         int fd = link();
         for (uint32_t i = 0; i < SL_BFDD_LINK_FILL && next <= kSessions; i++) {
             Bytes body = session(next);
-            sl_be32_store(&body[20], next++); // each has a neighbour of its own
+            sl_be32_store(&body[20], next++); // each has a neighbor of its own
             say(fd, message(1, SL_BFDD_SESSION_SET, 0, body));
         }
         sl_loop_turn(&loop, 100);
@@ -367,7 +367,7 @@ TEST_F(Bfdd, ThatHandsOverNothingIsSaidOnce)
     EXPECT_EQ(log().find(said), log().rfind(said));
 }
 
-// Otherwise bfdd's own software would take over, and report the sessions as down to the neighbours.
+// Otherwise bfdd's own software would take over, and report the sessions as down to the neighbors.
 TEST_F(Bfdd, HandsSessionsOverAgainOnTheSpareLinkWhenTheirsEnds)
 {
     int first = link();
@@ -462,13 +462,13 @@ TEST_F(Bfdd, ThatDoesNotReadLosesNoState)
 TEST_F(Bfdd, WhatTheJudgeItselfSaysOfASessionIsNotSaidTwice)
 {
     int fd = link();
-    uint8_t neighbour = 1;
+    uint8_t neighbor = 1;
     for (int refuses : {-ENODEV, -EAFNOSUPPORT, -EINVAL}) {
         judge.refuses = refuses;
-        set(fd, neighbour, neighbour);
-        while (judge.asked < neighbour)
+        set(fd, neighbor, neighbor);
+        while (judge.asked < neighbor)
             sl_loop_turn(&loop, 100);
-        neighbour++;
+        neighbor++;
     }
     while (log().find("cannot take its session with 10.9.0.3") == std::string::npos)
         sl_loop_turn(&loop, 100);

@@ -60,7 +60,7 @@ TEST_F(CliBfd, EchoPacketsThatDecideAreShownWithTheirTime)
     EXPECT_EQ(json_integer_value(json_object_get(peer, "detection_us")), 60000);
 }
 
-TEST_F(CliBfd, ThatNoMemberHasANeighboursAddressIsSaid)
+TEST_F(CliBfd, ThatNoMemberHasANeighborsAddressIsSaid)
 {
     fake_.bfd = {session(9)};
     fake_.bfd[0].state = 1;

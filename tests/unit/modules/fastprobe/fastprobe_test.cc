@@ -6,13 +6,13 @@
 extern "C" {
 #include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 }
 
 namespace
 {
 
-// n1 probes its fast neighbours every 10 ms; three answers may be missing.
+// n1 probes its fast neighbors every 10 ms; three answers may be missing.
 class Fastprobe : public ::testing::Test
 {
   protected:
@@ -33,7 +33,7 @@ class Fastprobe : public ::testing::Test
         strcpy(fastprobe_.names[fastprobe_.name_count++], name.c_str());
     }
 
-    // n1 to n4 are members, and all neighbours are up.
+    // n1 to n4 are members, and all neighbors are up.
     void Form()
     {
         form(cluster, 4);
@@ -59,7 +59,7 @@ class Fastprobe : public ::testing::Test
         return cluster.now() - from;
     }
 
-    // How many PINGs went to neighbours at which moments.
+    // How many PINGs went to neighbors at which moments.
     std::map<uint64_t, uint64_t> Pings(uint64_t duration_ns)
     {
         std::map<uint64_t, uint64_t> at;
@@ -80,7 +80,7 @@ class Fastprobe : public ::testing::Test
     sl_fastprobe_config fastprobe_ = {};
 };
 
-TEST_F(Fastprobe, OnlyTheNamedMembersAreNeighbours)
+TEST_F(Fastprobe, OnlyTheNamedMembersAreNeighbors)
 {
     Name("n2");
     Name("n9");
@@ -108,7 +108,7 @@ TEST_F(Fastprobe, PingsAreIrregularAndAtMostAnIntervalApart)
     EXPECT_LE(*gaps.rbegin(), 10 * kMs);
 }
 
-TEST_F(Fastprobe, SomeNeighboursArePingedTogetherAndNotAlwaysTheSame)
+TEST_F(Fastprobe, SomeNeighborsArePingedTogetherAndNotAlwaysTheSame)
 {
     Name("n2");
     Name("n3");
@@ -139,7 +139,7 @@ TEST_F(Fastprobe, ACrashIsKnownAfterThreeIntervals)
     }
 }
 
-TEST_F(Fastprobe, ANeighbourThatHasNeverAnsweredIsDownAndAccusedByNobody)
+TEST_F(Fastprobe, ANeighborThatHasNeverAnsweredIsDownAndAccusedByNobody)
 {
     Name("n2");
     Form();
@@ -157,7 +157,7 @@ TEST_F(Fastprobe, ANeighbourThatHasNeverAnsweredIsDownAndAccusedByNobody)
 }
 
 // A routing daemon must learn of a cut path, though others still reach the member.
-TEST_F(Fastprobe, AMemberIsUpWhileItLivesAndIfItIsANeighbourWhileItAnswers)
+TEST_F(Fastprobe, AMemberIsUpWhileItLivesAndIfItIsANeighborWhileItAnswers)
 {
     auto is_up = [this](const std::string &name) {
         return sl_engine_member_is_up(cluster.node(1).engine, cluster.node(1).id_of(name));
@@ -176,7 +176,7 @@ TEST_F(Fastprobe, AMemberIsUpWhileItLivesAndIfItIsANeighbourWhileItAnswers)
     EXPECT_EQ(cluster.node(1).status_of("n3"), SL_DEAD);
 }
 
-TEST_F(Fastprobe, ANeighbourIsUpAgainWhenTheWayToItIsLongerThanItsIntervals)
+TEST_F(Fastprobe, ANeighborIsUpAgainWhenTheWayToItIsLongerThanItsIntervals)
 {
     Name("n2");
     Form();
@@ -201,7 +201,7 @@ TEST_F(Fastprobe, ANodeWhoseOwnPathWasCutForAMomentAccusesNobody)
     EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(Fastprobe, TheSuspicionOfACrashedNeighbourBeginsAtOnce)
+TEST_F(Fastprobe, TheSuspicionOfACrashedNeighborBeginsAtOnce)
 {
     Name("n2");
     Name("n3");
@@ -229,7 +229,7 @@ TEST_F(Fastprobe, APauseOfTwoIntervalsBringsNobodyDown)
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DEGRADED), 0u);
 }
 
-TEST_F(Fastprobe, ANeighbourThatPausesForLessThanMaxPauseIsNotDeclaredDead)
+TEST_F(Fastprobe, ANeighborThatPausesForLessThanMaxPauseIsNotDeclaredDead)
 {
     Name("n2");
     Name("n3");
@@ -294,7 +294,7 @@ TEST_F(Fastprobe, ASingleAnswerBringsNobodyUp)
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_UP), 1u) << "at the start";
 }
 
-TEST_F(Fastprobe, AFlappingNeighbourIsUpLaterEachTime)
+TEST_F(Fastprobe, AFlappingNeighborIsUpLaterEachTime)
 {
     Name("n2");
     Form();
@@ -338,7 +338,7 @@ TEST_F(Fastprobe, APathThatBecomesSlowIsReportedWithinASecond)
     EXPECT_LE(Until("n2", SL_FASTPROBE_DEGRADED), 1 * kS);
 }
 
-TEST_F(Fastprobe, AZoneAndATagMakeNeighbours)
+TEST_F(Fastprobe, AZoneAndATagMakeNeighbors)
 {
     fastprobe_.same_zone = 1;
     strcpy(fastprobe_.tag, "role=router");
@@ -356,7 +356,7 @@ TEST_F(Fastprobe, AZoneAndATagMakeNeighbours)
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
 }
 
-TEST_F(Fastprobe, ATagThatExpiresMakesNoNeighbourAnyMore)
+TEST_F(Fastprobe, ATagThatExpiresMakesNoNeighborAnyMore)
 {
     strcpy(fastprobe_.tag, "role=router");
     Form();
@@ -373,7 +373,7 @@ TEST_F(Fastprobe, ATagThatExpiresMakesNoNeighbourAnyMore)
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
 }
 
-TEST_F(Fastprobe, AMemberThatLeavesIsNoNeighbourAnyMore)
+TEST_F(Fastprobe, AMemberThatLeavesIsNoNeighborAnyMore)
 {
     Name("n2");
     Form();
@@ -384,7 +384,7 @@ TEST_F(Fastprobe, AMemberThatLeavesIsNoNeighbourAnyMore)
     EXPECT_EQ(cluster.node(1).stats().fastprobe_down, 0u);
 }
 
-TEST_F(Fastprobe, NeighboursBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
+TEST_F(Fastprobe, NeighborsBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
 {
     fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
@@ -403,7 +403,7 @@ TEST_F(Fastprobe, NeighboursBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
 }
 
 // Its replacement may be there before it is forgotten.
-TEST_F(Fastprobe, ADeadNeighbourLeavesItsPlaceToALiveMember)
+TEST_F(Fastprobe, ADeadNeighborLeavesItsPlaceToALiveMember)
 {
     fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
@@ -463,7 +463,7 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     Name("n3");
     EXPECT_NE(sl_config_check(&config, why, sizeof(why)), 0);
     EXPECT_STREQ(
-        why, "bandwidth_limit is 100000, must be at least 351085: PINGs of 2 fast neighbours every "
+        why, "bandwidth_limit is 100000, must be at least 351085: PINGs of 2 fast neighbors every "
              "10ms and their answers take 87771 bytes a second, and may take a quarter");
     config.bandwidth_limit = config.join_bandwidth_limit = 351085;
     EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
@@ -472,7 +472,7 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     fastprobe_.lanes = 4; // each has a quarter of the cap, and one may get all PINGs
     EXPECT_NE(sl_config_check(&config, why, sizeof(why)), 0);
     EXPECT_STREQ(
-        why, "bandwidth_limit is 351085, must be at least 702171: PINGs of 2 fast neighbours every "
+        why, "bandwidth_limit is 351085, must be at least 702171: PINGs of 2 fast neighbors every "
              "10ms and their answers take 87771 bytes a second, and may all come to one of 4 "
              "workers");
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Gives ports access to the fast neighbours. */
+/* Gives ports access to the fast neighbors. */
 #include <errno.h>
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/monitor/inspection_private.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/fastprobe/fast_neighbors.h"
 
-static int list(void *context, struct sl_node_neighbour out[SL_FASTPROBE_MAX])
+static int list(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX])
 {
     const struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
@@ -20,7 +20,7 @@ static int list(void *context, struct sl_node_neighbour out[SL_FASTPROBE_MAX])
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = sl_view_find(view, figures[i].id, NULL);
         const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
-        out[i] = (struct sl_node_neighbour){.figures = figures[i],
+        out[i] = (struct sl_node_neighbor){.figures = figures[i],
                                             .interval_ns = n->config->fastprobe->interval_ns};
         if (cold != NULL)
             memcpy(out[i].name, cold->text, cold->name_bytes);
@@ -29,7 +29,7 @@ static int list(void *context, struct sl_node_neighbour out[SL_FASTPROBE_MAX])
     return (int)count;
 }
 
-void sl_inspection_add_neighbours(struct sl_node_access *access)
+void sl_inspection_add_neighbors(struct sl_node_access *access)
 {
-    SL_NODE_EXPOSE(access, fastprobe, .neighbours = list);
+    SL_NODE_EXPOSE(access, fastprobe, .neighbors = list);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/gossip/rumour/parcels.h"
+#include "lib/gossip/rumor/parcels.h"
 
 #include <string.h>
 
-#include "lib/gossip/rumour/spread_state.h"
+#include "lib/gossip/rumor/spread_state.h"
 #include "lib/wire/record_prefix.h"
 
 /* A word is sent for SENT_PATIENCES times repair_delay, and remembered for KNOWN_PATIENCES
@@ -82,7 +82,7 @@ void sl_parcels_expire(struct sl_engine *e)
     for (uint32_t i = 0; p->count > 0 && i < SL_PARCELS_MAX; i++) {
         if (p->ids[i] == 0 || !is_over(e, &p->all[i]))
             continue;
-        sl_rumours_remove(&e->spread->rumours, sl_item(SL_ITEM_PARCEL, i));
+        sl_rumors_remove(&e->spread->rumors, sl_item(SL_ITEM_PARCEL, i));
         if (e->now_ns - p->all[i].taken_ns < KNOWN_PATIENCES * e->config.repair_delay_ns)
             continue;
         p->ids[i] = 0;

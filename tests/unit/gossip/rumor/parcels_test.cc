@@ -153,9 +153,9 @@ TEST_F(Parcels, PastTheBoundNewOnesAreRefusedUntilOldOnesAreForgotten)
     EXPECT_EQ(refused(), 1u);
 }
 
-TEST_F(Parcels, AFullQueueOfRumoursKeepsThoseOfMembers)
+TEST_F(Parcels, AFullQueueOfRumorsKeepsThoseOfMembers)
 {
-    config.max_rumours = 256;
+    config.max_rumors = 256;
     start();
     hear_updates(1, 256);
     run(speaker::kS);

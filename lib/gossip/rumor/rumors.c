@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/gossip/rumour/rumours.h"
+#include "lib/gossip/rumor/rumors.h"
 
 #include "lib/base/assert.h"
 
 _Static_assert(SL_SENDS_MAX == 64, "a bit of used_lists each");
 
-static const struct sl_rumour_list empty_list = {SL_ENTRY_NONE, SL_ENTRY_NONE};
+static const struct sl_rumor_list empty_list = {SL_ENTRY_NONE, SL_ENTRY_NONE};
 
-void sl_rumours_create(struct sl_rumours *r, struct sl_arena *arena, uint32_t capacity)
+void sl_rumors_create(struct sl_rumors *r, struct sl_arena *arena, uint32_t capacity)
 {
     sl_slot_map_create(&r->map, arena, capacity);
     r->all = sl_arena_take(arena, capacity, sizeof(r->all[0]));
@@ -21,53 +21,53 @@ void sl_rumours_create(struct sl_rumours *r, struct sl_arena *arena, uint32_t ca
     }
 }
 
-static struct sl_rumour_list *list_of(struct sl_rumours *r, const struct sl_rumour *rumour)
+static struct sl_rumor_list *list_of(struct sl_rumors *r, const struct sl_rumor *rumor)
 {
-    return rumour->pushed ? &r->lists[rumour->traffic][rumour->sends] : &r->pull_only;
+    return rumor->pushed ? &r->lists[rumor->traffic][rumor->sends] : &r->pull_only;
 }
 
-static void prepend(struct sl_rumours *r, uint32_t entry)
+static void prepend(struct sl_rumors *r, uint32_t entry)
 {
-    struct sl_rumour *rumour = &r->all[entry];
-    struct sl_rumour_list *list = list_of(r, rumour);
-    rumour->previous = SL_ENTRY_NONE;
-    rumour->next = list->head;
+    struct sl_rumor *rumor = &r->all[entry];
+    struct sl_rumor_list *list = list_of(r, rumor);
+    rumor->previous = SL_ENTRY_NONE;
+    rumor->next = list->head;
     *(list->head == SL_ENTRY_NONE ? &list->tail : &r->all[list->head].previous) = entry;
     list->head = entry;
-    r->pushed_count += rumour->pushed;
-    r->used_lists[rumour->traffic] |= (uint64_t)rumour->pushed << rumour->sends;
+    r->pushed_count += rumor->pushed;
+    r->used_lists[rumor->traffic] |= (uint64_t)rumor->pushed << rumor->sends;
 }
 
-static void unlink_entry(struct sl_rumours *r, uint32_t entry)
+static void unlink_entry(struct sl_rumors *r, uint32_t entry)
 {
-    struct sl_rumour *rumour = &r->all[entry];
-    struct sl_rumour_list *list = list_of(r, rumour);
-    uint32_t previous = rumour->previous, next = rumour->next;
+    struct sl_rumor *rumor = &r->all[entry];
+    struct sl_rumor_list *list = list_of(r, rumor);
+    uint32_t previous = rumor->previous, next = rumor->next;
     *(previous == SL_ENTRY_NONE ? &list->head : &r->all[previous].next) = next;
     *(next == SL_ENTRY_NONE ? &list->tail : &r->all[next].previous) = previous;
-    r->pushed_count -= rumour->pushed;
-    if (rumour->pushed && list->head == SL_ENTRY_NONE)
-        r->used_lists[rumour->traffic] &= ~(1ull << rumour->sends);
+    r->pushed_count -= rumor->pushed;
+    if (rumor->pushed && list->head == SL_ENTRY_NONE)
+        r->used_lists[rumor->traffic] &= ~(1ull << rumor->sends);
 }
 
-static void remove_entry(struct sl_rumours *r, uint32_t entry)
+static void remove_entry(struct sl_rumors *r, uint32_t entry)
 {
     unlink_entry(r, entry);
     sl_slot_map_remove(&r->map, entry);
     r->version++;
 }
 
-/* A held rumour is known to no other member, so any that has been sent gives way before it. */
-static uint32_t most_sends(const struct sl_rumours *r, int traffic)
+/* A held rumor is known to no other member, so any that has been sent gives way before it. */
+static uint32_t most_sends(const struct sl_rumors *r, int traffic)
 {
     const uint64_t used = r->used_lists[traffic], sent = used & ~(1ull << SL_SENDS_HELD | 1);
     return 63 - (uint32_t)__builtin_clzll(traffic == SL_CLASS_BULK && sent != 0 ? sent : used);
 }
 
-/* The most sent rumour of the least urgent class. News of members never replaces other such news.
+/* The most sent rumor of the least urgent class. News of members never replaces other such news.
  * Other kinds may replace their own, because one member could otherwise fill the table with
  * them. */
-static uint32_t find_lesser(const struct sl_rumours *r, enum sl_class traffic, uint32_t sends)
+static uint32_t find_lesser(const struct sl_rumors *r, enum sl_class traffic, uint32_t sends)
 {
     for (int c = SL_CLASS_COUNT - 1; c >= (int)traffic; c--) {
         if (r->used_lists[c] == 0)
@@ -80,8 +80,8 @@ static uint32_t find_lesser(const struct sl_rumours *r, enum sl_class traffic, u
     return SL_ENTRY_NONE;
 }
 
-/* The oldest pull-only rumour, unless it is of a member and the new one is not. */
-static uint32_t find_pull_only(const struct sl_rumours *r, enum sl_class traffic)
+/* The oldest pull-only rumor, unless it is of a member and the new one is not. */
+static uint32_t find_pull_only(const struct sl_rumors *r, enum sl_class traffic)
 {
     uint32_t oldest = r->pull_only.tail;
     bool may_give_way = traffic <= SL_CLASS_MEMBERSHIP || oldest == SL_ENTRY_NONE ||
@@ -89,7 +89,7 @@ static uint32_t find_pull_only(const struct sl_rumours *r, enum sl_class traffic
     return may_give_way ? oldest : SL_ENTRY_NONE;
 }
 
-static uint32_t make_room(struct sl_rumours *r, uint32_t item, enum sl_class traffic,
+static uint32_t make_room(struct sl_rumors *r, uint32_t item, enum sl_class traffic,
                           uint32_t sends)
 {
     if (r->map.count == r->map.capacity) {
@@ -103,7 +103,7 @@ static uint32_t make_room(struct sl_rumours *r, uint32_t item, enum sl_class tra
     return sl_slot_map_add(&r->map, item);
 }
 
-bool sl_rumours_add(struct sl_rumours *r, uint32_t item, uint8_t record_type, enum sl_class traffic,
+bool sl_rumors_add(struct sl_rumors *r, uint32_t item, uint8_t record_type, enum sl_class traffic,
                     uint64_t accuser_id, uint32_t sends)
 {
     SL_ASSERT(sends < SL_SENDS_MAX);
@@ -114,25 +114,25 @@ bool sl_rumours_add(struct sl_rumours *r, uint32_t item, uint8_t record_type, en
         entry = make_room(r, item, traffic, sends);
     if (entry == SL_ENTRY_NONE)
         return false;
-    struct sl_rumour *rumour = &r->all[entry];
-    rumour->accuser_id = accuser_id;
-    rumour->record_type = record_type;
-    rumour->traffic = (uint8_t)traffic;
-    rumour->sends = (uint8_t)sends;
-    rumour->pushed = true;
+    struct sl_rumor *rumor = &r->all[entry];
+    rumor->accuser_id = accuser_id;
+    rumor->record_type = record_type;
+    rumor->traffic = (uint8_t)traffic;
+    rumor->sends = (uint8_t)sends;
+    rumor->pushed = true;
     prepend(r, entry);
     r->version++;
     return true;
 }
 
-void sl_rumours_remove(struct sl_rumours *r, uint32_t item)
+void sl_rumors_remove(struct sl_rumors *r, uint32_t item)
 {
     uint32_t entry = sl_slot_map_find(&r->map, item);
     if (entry != SL_ENTRY_NONE)
         remove_entry(r, entry);
 }
 
-void sl_rumours_remove_class(struct sl_rumours *r, enum sl_class traffic)
+void sl_rumors_remove_class(struct sl_rumors *r, enum sl_class traffic)
 {
     while (r->used_lists[traffic] != 0)
         remove_entry(r, r->lists[traffic][__builtin_ctzll(r->used_lists[traffic])].head);
@@ -143,29 +143,29 @@ void sl_rumours_remove_class(struct sl_rumours *r, enum sl_class traffic)
     }
 }
 
-uint32_t sl_rumours_walk_from(const struct sl_rumours *r, enum sl_class traffic, uint32_t sends)
+uint32_t sl_rumors_walk_from(const struct sl_rumors *r, enum sl_class traffic, uint32_t sends)
 {
     uint64_t used = sends < SL_SENDS_MAX ? r->used_lists[traffic] >> sends : 0;
     return used == 0 ? SL_ENTRY_NONE
                      : r->lists[traffic][sends + (uint32_t)__builtin_ctzll(used)].head;
 }
 
-uint32_t sl_rumours_walk(const struct sl_rumours *r, enum sl_class traffic, uint32_t entry)
+uint32_t sl_rumors_walk(const struct sl_rumors *r, enum sl_class traffic, uint32_t entry)
 {
     if (entry == SL_ENTRY_NONE)
-        return sl_rumours_walk_from(r, traffic, 0);
-    const struct sl_rumour *rumour = &r->all[entry];
-    if (rumour->next != SL_ENTRY_NONE)
-        return rumour->next;
-    return sl_rumours_walk_from(r, traffic, rumour->sends + 1u);
+        return sl_rumors_walk_from(r, traffic, 0);
+    const struct sl_rumor *rumor = &r->all[entry];
+    if (rumor->next != SL_ENTRY_NONE)
+        return rumor->next;
+    return sl_rumors_walk_from(r, traffic, rumor->sends + 1u);
 }
 
-uint32_t sl_rumours_walk_pull_only(const struct sl_rumours *r, uint32_t entry)
+uint32_t sl_rumors_walk_pull_only(const struct sl_rumors *r, uint32_t entry)
 {
     return entry == SL_ENTRY_NONE ? r->pull_only.head : r->all[entry].next;
 }
 
-static void make_pull_only(struct sl_rumours *r, uint32_t entry, uint64_t pull_only_until_ns)
+static void make_pull_only(struct sl_rumors *r, uint32_t entry, uint64_t pull_only_until_ns)
 {
     unlink_entry(r, entry);
     r->all[entry].pushed = false;
@@ -174,29 +174,29 @@ static void make_pull_only(struct sl_rumours *r, uint32_t entry, uint64_t pull_o
     r->version++;
 }
 
-void sl_rumours_charge(struct sl_rumours *r, uint32_t entry, uint32_t sends, uint32_t limit,
+void sl_rumors_charge(struct sl_rumors *r, uint32_t entry, uint32_t sends, uint32_t limit,
                        uint64_t pull_only_until_ns)
 {
-    struct sl_rumour *rumour = &r->all[entry];
-    uint32_t total = rumour->sends + sends;
-    SL_ASSERT(rumour->pushed);
+    struct sl_rumor *rumor = &r->all[entry];
+    uint32_t total = rumor->sends + sends;
+    SL_ASSERT(rumor->pushed);
     if (total >= limit || total >= SL_SENDS_MAX) {
         make_pull_only(r, entry, pull_only_until_ns);
         return;
     }
     unlink_entry(r, entry);
-    rumour->sends = (uint8_t)total;
+    rumor->sends = (uint8_t)total;
     prepend(r, entry);
 }
 
-void sl_rumours_make_pull_only(struct sl_rumours *r, uint32_t item, uint64_t pull_only_until_ns)
+void sl_rumors_make_pull_only(struct sl_rumors *r, uint32_t item, uint64_t pull_only_until_ns)
 {
     uint32_t entry = sl_slot_map_find(&r->map, item);
     if (entry != SL_ENTRY_NONE && r->all[entry].pushed)
         make_pull_only(r, entry, pull_only_until_ns);
 }
 
-void sl_rumours_expire(struct sl_rumours *r, uint64_t now_ns, uint32_t most)
+void sl_rumors_expire(struct sl_rumors *r, uint64_t now_ns, uint32_t most)
 {
     while (most-- > 0 && r->pull_only.tail != SL_ENTRY_NONE &&
            r->all[r->pull_only.tail].pull_only_until_ns <= now_ns)

@@ -33,7 +33,7 @@ TEST_F(Speaker, AFrameHasNoMoreRecordsThanAStepMerges)
 
 TEST_F(Speaker, AFloodOfMembershipFillsTheQueueAndStillDelaysNoSuspicion)
 {
-    config.max_rumours = 256;
+    config.max_rumors = 256;
     start();
     hear_updates(1, 1500);
     hear({suspect(id_of(1900), kWord)});

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Items are what rumours are about, such as members. Each kind of item has its own store, in which
+/* Items are what rumors are about, such as members. Each kind of item has its own store, in which
  * an item has a number. spread/ knows only kinds and numbers. */
 #include <stdint.h>
 

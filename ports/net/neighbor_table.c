@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/net/neighbour_table.h"
+#include "ports/net/neighbor_table.h"
 
 #include <string.h>
 
@@ -15,18 +15,18 @@
 #define REPLACEMENT       (1ull << MAC_BITS)
 #define REPLACEMENTS_MASK (VALID - REPLACEMENT)
 
-uint32_t sl_neighbour_table_bucket(const struct sl_neighbour_table *t, const uint8_t ip[16])
+uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *t, const uint8_t ip[16])
 {
-    return rte_jhash(ip, 16, t->seed) & (SL_NEIGHBOUR_SLOTS - SL_NEIGHBOUR_WAYS);
+    return rte_jhash(ip, 16, t->seed) & (SL_NEIGHBOR_SLOTS - SL_NEIGHBOR_WAYS);
 }
 
-bool sl_neighbour_table_find(const struct sl_neighbour_table *t, const uint8_t ip[16],
+bool sl_neighbor_table_find(const struct sl_neighbor_table *t, const uint8_t ip[16],
                              struct rte_ether_addr *mac)
 {
     uint64_t wanted[2];
     memcpy(wanted, ip, sizeof(wanted));
-    struct sl_neighbour_slot *s = &t->slot[sl_neighbour_table_bucket(t, ip)];
-    for (unsigned i = 0; i < SL_NEIGHBOUR_WAYS; i++, s++) {
+    struct sl_neighbor_slot *s = &t->slot[sl_neighbor_table_bucket(t, ip)];
+    for (unsigned i = 0; i < SL_NEIGHBOR_WAYS; i++, s++) {
         /* If the MAC word is the same before and after, the address read in between belongs to it:
            the owner withdraws the word first and never reuses one, because it counts
            replacements. */
@@ -45,19 +45,19 @@ bool sl_neighbour_table_find(const struct sl_neighbour_table *t, const uint8_t i
     return false;
 }
 
-uint32_t sl_neighbour_table_lookup(const struct sl_neighbour_table *t, const uint8_t ip[16])
+uint32_t sl_neighbor_table_lookup(const struct sl_neighbor_table *t, const uint8_t ip[16])
 {
-    uint32_t first = sl_neighbour_table_bucket(t, ip);
-    for (uint32_t i = first; i < first + SL_NEIGHBOUR_WAYS; i++) {
+    uint32_t first = sl_neighbor_table_bucket(t, ip);
+    for (uint32_t i = first; i < first + SL_NEIGHBOR_WAYS; i++) {
         if (memcmp(t->slot[i].ip, ip, 16) == 0)
             return i;
     }
-    return SL_NEIGHBOUR_NONE;
+    return SL_NEIGHBOR_NONE;
 }
 
-void sl_neighbour_table_assign(struct sl_neighbour_table *t, uint32_t slot, const uint8_t ip[16])
+void sl_neighbor_table_assign(struct sl_neighbor_table *t, uint32_t slot, const uint8_t ip[16])
 {
-    struct sl_neighbour_slot *s = &t->slot[slot];
+    struct sl_neighbor_slot *s = &t->slot[slot];
     uint64_t halves[2];
     memcpy(halves, ip, sizeof(halves));
     uint64_t replacements = (s->mac + REPLACEMENT) & REPLACEMENTS_MASK;
@@ -67,27 +67,27 @@ void sl_neighbour_table_assign(struct sl_neighbour_table *t, uint32_t slot, cons
     __atomic_store_n(&s->used, 0, __ATOMIC_RELAXED);
 }
 
-void sl_neighbour_table_set_mac(struct sl_neighbour_table *t, uint32_t slot,
+void sl_neighbor_table_set_mac(struct sl_neighbor_table *t, uint32_t slot,
                                 const struct rte_ether_addr *mac)
 {
-    struct sl_neighbour_slot *s = &t->slot[slot];
+    struct sl_neighbor_slot *s = &t->slot[slot];
     uint64_t word = VALID | (s->mac & REPLACEMENTS_MASK) | sl_mac_pack(mac);
     __atomic_store_n(&s->mac, word, __ATOMIC_RELEASE);
 }
 
-bool sl_neighbour_table_mac(const struct sl_neighbour_table *t, uint32_t slot,
+bool sl_neighbor_table_mac(const struct sl_neighbor_table *t, uint32_t slot,
                             struct rte_ether_addr *mac)
 {
     sl_mac_unpack(t->slot[slot].mac & MAC_MASK, mac);
     return (t->slot[slot].mac & VALID) != 0;
 }
 
-void sl_neighbour_table_ip(const struct sl_neighbour_table *t, uint32_t slot, uint8_t ip[16])
+void sl_neighbor_table_ip(const struct sl_neighbor_table *t, uint32_t slot, uint8_t ip[16])
 {
     memcpy(ip, t->slot[slot].ip, 16);
 }
 
-bool sl_neighbour_table_take_used(struct sl_neighbour_table *t, uint32_t slot)
+bool sl_neighbor_table_take_used(struct sl_neighbor_table *t, uint32_t slot)
 {
     return __atomic_exchange_n(&t->slot[slot].used, 0, __ATOMIC_RELAXED) != 0;
 }
@@ -98,10 +98,10 @@ bool sl_neighbour_table_take_used(struct sl_neighbour_table *t, uint32_t slot)
  * cost an edge cluster its detection time. */
 #define RETRY_NS 250000000ull
 
-static struct sl_neighbour_queue *queue_of(struct sl_neighbours *n,
-                                           const struct sl_neighbour_entry *e)
+static struct sl_neighbor_queue *queue_of(struct sl_neighbors *n,
+                                           const struct sl_neighbor_entry *e)
 {
-    return e->state == SL_NEIGHBOUR_CONTESTED ? &n->contested : &n->asking;
+    return e->state == SL_NEIGHBOR_CONTESTED ? &n->contested : &n->asking;
 }
 
 static bool is_v4(const uint8_t ip[16])
@@ -109,18 +109,18 @@ static bool is_v4(const uint8_t ip[16])
     return memcmp(ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX)) == 0;
 }
 
-void sl_neighbour_entry_ask(struct sl_neighbours *n, struct sl_neighbour_entry *e, uint64_t now_ns)
+void sl_neighbor_entry_ask(struct sl_neighbors *n, struct sl_neighbor_entry *e, uint64_t now_ns)
 {
     struct rte_ether_addr mac;
     const struct rte_ether_addr *to = NULL;
-    if (e->state != SL_NEIGHBOUR_RESOLVING && e->tries < SL_NEIGHBOUR_UNICAST &&
-        sl_neighbour_table_mac(&n->table, sl_neighbour_entry_slot(n, e), &mac))
+    if (e->state != SL_NEIGHBOR_RESOLVING && e->tries < SL_NEIGHBOR_UNICAST &&
+        sl_neighbor_table_mac(&n->table, sl_neighbor_entry_slot(n, e), &mac))
         to = &mac;
 
     struct rte_mbuf *m = n->host.allocate(n->host.context);
     if (m) { /* without a buffer, the next try may find one */
         uint8_t ip[16];
-        sl_neighbour_table_ip(&n->table, sl_neighbour_entry_slot(n, e), ip);
+        sl_neighbor_table_ip(&n->table, sl_neighbor_entry_slot(n, e), ip);
         if (is_v4(ip))
             sl_arp_ask(n->net, m, ip + sizeof(SL_V4_PREFIX), to);
         else
@@ -129,95 +129,95 @@ void sl_neighbour_entry_ask(struct sl_neighbours *n, struct sl_neighbour_entry *
     }
     e->tries++;
     /* Until it is clear who has the address, its holder may be out of reach. */
-    e->retry_ns = now_ns + (e->state == SL_NEIGHBOUR_CONTESTED ? SL_ADDRESS_PROBE_NS : RETRY_NS);
+    e->retry_ns = now_ns + (e->state == SL_NEIGHBOR_CONTESTED ? SL_ADDRESS_PROBE_NS : RETRY_NS);
     TAILQ_INSERT_TAIL(queue_of(n, e), e, asking);
 }
 
-void sl_neighbour_entry_stop_asking(struct sl_neighbours *n, struct sl_neighbour_entry *e)
+void sl_neighbor_entry_stop_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e)
 {
-    if (sl_neighbour_entry_is_asking(e))
+    if (sl_neighbor_entry_is_asking(e))
         TAILQ_REMOVE(queue_of(n, e), e, asking);
 }
 
-void sl_neighbour_entry_start_asking(struct sl_neighbours *n, struct sl_neighbour_entry *e,
-                                     enum sl_neighbour_state state, uint64_t now_ns)
+void sl_neighbor_entry_start_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+                                     enum sl_neighbor_state state, uint64_t now_ns)
 {
-    sl_neighbour_entry_stop_asking(n, e);
+    sl_neighbor_entry_stop_asking(n, e);
     e->state = state;
     e->tries = 0;
-    sl_neighbour_entry_ask(n, e, now_ns);
+    sl_neighbor_entry_ask(n, e, now_ns);
 }
 
-void sl_neighbour_entry_forget(struct sl_neighbours *n, struct sl_neighbour_entry *e)
+void sl_neighbor_entry_forget(struct sl_neighbors *n, struct sl_neighbor_entry *e)
 {
     static const uint8_t nobody[16];
-    sl_neighbour_entry_stop_asking(n, e);
+    sl_neighbor_entry_stop_asking(n, e);
     __atomic_store_n(&n->unanswered, n->unanswered + e->held_count, __ATOMIC_RELAXED);
-    sl_neighbour_entry_drop_held(e);
-    sl_neighbour_table_assign(&n->table, sl_neighbour_entry_slot(n, e), nobody);
+    sl_neighbor_entry_drop_held(e);
+    sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), nobody);
     memset(e, 0, sizeof(*e));
     n->known--;
 }
 
 /* A free slot of the address's bucket, else its longest unused. */
-static struct sl_neighbour_entry *make_room(struct sl_neighbours *n, const uint8_t ip[16])
+static struct sl_neighbor_entry *make_room(struct sl_neighbors *n, const uint8_t ip[16])
 {
-    struct sl_neighbour_entry *first = &n->entry[sl_neighbour_table_bucket(&n->table, ip)];
-    struct sl_neighbour_entry *oldest = first;
-    for (struct sl_neighbour_entry *e = first; e < first + SL_NEIGHBOUR_WAYS; e++) {
-        if (e->state == SL_NEIGHBOUR_FREE)
+    struct sl_neighbor_entry *first = &n->entry[sl_neighbor_table_bucket(&n->table, ip)];
+    struct sl_neighbor_entry *oldest = first;
+    for (struct sl_neighbor_entry *e = first; e < first + SL_NEIGHBOR_WAYS; e++) {
+        if (e->state == SL_NEIGHBOR_FREE)
             return e;
         if (e->last_used_ns < oldest->last_used_ns)
             oldest = e;
     }
-    sl_neighbour_entry_forget(n, oldest);
+    sl_neighbor_entry_forget(n, oldest);
     return oldest;
 }
 
-struct sl_neighbour_entry *sl_neighbour_entry_add(struct sl_neighbours *n, const uint8_t ip[16],
+struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const uint8_t ip[16],
                                                   uint64_t now_ns)
 {
-    struct sl_neighbour_entry *e = make_room(n, ip);
-    sl_neighbour_table_assign(&n->table, sl_neighbour_entry_slot(n, e), ip);
+    struct sl_neighbor_entry *e = make_room(n, ip);
+    sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), ip);
     n->known++;
-    sl_neighbour_entry_start_asking(n, e, SL_NEIGHBOUR_RESOLVING, now_ns);
+    sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_RESOLVING, now_ns);
     return e;
 }
 
-struct sl_neighbour_entry *sl_neighbour_entry_find(struct sl_neighbours *n, const uint8_t ip[16])
+struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const uint8_t ip[16])
 {
-    uint32_t slot = sl_neighbour_table_lookup(&n->table, ip);
-    if (slot == SL_NEIGHBOUR_NONE || n->entry[slot].state == SL_NEIGHBOUR_FREE)
+    uint32_t slot = sl_neighbor_table_lookup(&n->table, ip);
+    if (slot == SL_NEIGHBOR_NONE || n->entry[slot].state == SL_NEIGHBOR_FREE)
         return NULL;
     return &n->entry[slot];
 }
 
-bool sl_neighbour_entry_hold(struct sl_neighbour_entry *e, struct rte_mbuf *m,
+bool sl_neighbor_entry_hold(struct sl_neighbor_entry *e, struct rte_mbuf *m,
                              const struct sl_endpoint *to, uint8_t lane)
 {
-    if (e->held_count == SL_NEIGHBOUR_HOLD) {
+    if (e->held_count == SL_NEIGHBOR_HOLD) {
         rte_pktmbuf_free(m);
         return false;
     }
-    struct sl_neighbour_held *h = &e->held[e->held_count++];
+    struct sl_neighbor_held *h = &e->held[e->held_count++];
     h->m = m;
     h->to = *to;
     h->lane = lane;
     return true;
 }
 
-void sl_neighbour_entry_drop_held(struct sl_neighbour_entry *e)
+void sl_neighbor_entry_drop_held(struct sl_neighbor_entry *e)
 {
     for (unsigned i = 0; i < e->held_count; i++)
         rte_pktmbuf_free(e->held[i].m);
     e->held_count = 0;
 }
 
-void sl_neighbour_entry_release_held(struct sl_neighbours *n, struct sl_neighbour_entry *e,
+void sl_neighbor_entry_release_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                                      const struct rte_ether_addr *mac)
 {
     for (unsigned i = 0; i < e->held_count; i++) {
-        struct sl_neighbour_held *h = &e->held[i];
+        struct sl_neighbor_held *h = &e->held[i];
         sl_net_wrap(n->net, h->m, &h->to, mac, h->lane);
         n->host.transmit(n->host.context, h->m);
     }

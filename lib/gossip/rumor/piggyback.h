@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Piggybacks are records of higher rooms, such as zone reports. They precede the rumours in every
- * frame that carries rumours. */
+/* Piggybacks are records of higher rooms, such as zone reports. They precede the rumors in every
+ * frame that carries rumors. */
 #include <stdbool.h>
 #include <stdint.h>
 

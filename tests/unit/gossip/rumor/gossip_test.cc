@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How long a rumour is pushed and then pull-only, and the modes of rounds.
+// How long a rumor is pushed and then pull-only, and the modes of rounds.
 #include <algorithm>
 
 #include "tests/unit/speaker.h"
@@ -40,7 +40,7 @@ TEST_F(Speaker, AClaimIsPassedOnWithFieldsThatThisNodeDoesNotKnow)
     EXPECT_GT(passed_on, 0u);
 }
 
-TEST_F(Speaker, ARumourIsPushedItsLimitOfSendsAndIsThenPullOnlyUntilRepairTakesOver)
+TEST_F(Speaker, ARumorIsPushedItsLimitOfSendsAndIsThenPullOnlyUntilRepairTakesOver)
 {
     start();
     hear_updates(1, 1);
@@ -54,7 +54,7 @@ TEST_F(Speaker, ARumourIsPushedItsLimitOfSendsAndIsThenPullOnlyUntilRepairTakesO
     EXPECT_EQ(block(), nullptr);
 }
 
-TEST_F(Speaker, InASmallClusterARumourIsPushedForTwoRounds)
+TEST_F(Speaker, InASmallClusterARumorIsPushedForTwoRounds)
 {
     start();
     for (uint32_t i = 4; i <= kMembers; i++)
@@ -76,7 +76,7 @@ TEST_F(Speaker, PushModeNeverPulls)
     EXPECT_GE(sl_engine_stats(e)->rumors_sent, 8u);
 }
 
-TEST_F(Speaker, PushPullModePushesWhileThereAreRumoursAndElsePullsFromOnePeer)
+TEST_F(Speaker, PushPullModePushesWhileThereAreRumorsAndElsePullsFromOnePeer)
 {
     config.gossip_mode = SL_GOSSIP_PUSH_PULL;
     start();
@@ -159,8 +159,8 @@ TEST_F(Speaker, ABlockThatAReaderMayHoldStaysAsItWasAndIsUsedAgainAfterwards)
 {
     grace_ns = 3600 * kS;
     start();
-    std::map<const sl_rumour_block *, Bytes> held;
-    auto bytes_of = [](const sl_rumour_block *b) {
+    std::map<const sl_rumor_block *, Bytes> held;
+    auto bytes_of = [](const sl_rumor_block *b) {
         const auto *at = (const uint8_t *)b;
         return Bytes(at, at + sizeof(*b));
     };
@@ -182,19 +182,19 @@ TEST_F(Speaker, ABlockThatAReaderMayHoldStaysAsItWasAndIsUsedAgainAfterwards)
     EXPECT_GE(block()->number, last + 3);
 }
 
-TEST_F(Speaker, ABlockHoldsWhatFitsOfManyRumours)
+TEST_F(Speaker, ABlockHoldsWhatFitsOfManyRumors)
 {
     start();
     hear_updates(1, kMembers);
     run(2 * config.gossip_interval_ns);
     ASSERT_NE(block(), nullptr);
     uint32_t bytes = (uint32_t)alive(1, kWord).size();
-    EXPECT_LE(block()->bytes, (uint32_t)SL_RUMOUR_BLOCK_BYTES);
-    EXPECT_GT(block()->bytes, SL_RUMOUR_BLOCK_BYTES - 2 * bytes);
+    EXPECT_LE(block()->bytes, (uint32_t)SL_RUMOR_BLOCK_BYTES);
+    EXPECT_GT(block()->bytes, SL_RUMOR_BLOCK_BYTES - 2 * bytes);
     EXPECT_GT(sl_engine_stats(e)->rumors_queued, block()->record_count);
 }
 
-TEST_F(Speaker, ARoundHasSeveralFramesWhileRumoursWaitAndTheCapAllows)
+TEST_F(Speaker, ARoundHasSeveralFramesWhileRumorsWaitAndTheCapAllows)
 {
     config.bandwidth_limit = config.join_bandwidth_limit = 2000000;
     start();

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A neighbour table, the frames that it sends and the hosts that it reports, with a clock of the
+/* A neighbor table, the frames that it sends and the hosts that it reports, with a clock of the
  * test's own. */
 #include <gtest/gtest.h>
 
-#include "ports/net/neighbour.h"
+#include "ports/net/neighbor.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/frames.h"
 
@@ -14,41 +14,41 @@ constexpr uint64_t MS = 1000000, S = 1000 * MS;
 const Bytes OTHER_MAC = {0x02, 0, 0, 0, 0, 9};
 const Bytes PAYLOAD = {1, 2, 3, 4};
 
-class Neighbour : public testing::Test
+class Neighbor : public testing::Test
 {
   protected:
-    Neighbour()
+    Neighbor()
     {
-        sl_neighbour_host host = {this, allocate, transmit, note_rival, nullptr};
-        table = sl_neighbours_create(&net, &host);
+        sl_neighbor_host host = {this, allocate, transmit, note_rival, nullptr};
+        table = sl_neighbors_create(&net, &host);
         now = 1000 * S;
     }
 
-    ~Neighbour() override
+    ~Neighbor() override
     {
-        sl_neighbours_destroy(table);
+        sl_neighbors_destroy(table);
     }
 
     static rte_mbuf *allocate(void *context)
     {
-        return static_cast<Neighbour *>(context)->pool.allocate();
+        return static_cast<Neighbor *>(context)->pool.allocate();
     }
 
     static void transmit(void *context, rte_mbuf *m)
     {
-        static_cast<Neighbour *>(context)->sent.push_back(mbuf_bytes(m));
+        static_cast<Neighbor *>(context)->sent.push_back(mbuf_bytes(m));
         rte_pktmbuf_free(m);
     }
 
     static void note_rival(void *context, const sl_rival *rival)
     {
-        static_cast<Neighbour *>(context)->rivals.push_back(*rival);
+        static_cast<Neighbor *>(context)->rivals.push_back(*rival);
     }
 
     bool send(const std::string &to, const Bytes &payload = PAYLOAD)
     {
         sl_endpoint e = endpoint(to, PEER_PORT);
-        return sl_neighbour_send(table, pool.allocate(payload), &e, 0, now);
+        return sl_neighbor_send(table, pool.allocate(payload), &e, 0, now);
     }
 
     void receive(const Bytes &frame)
@@ -56,7 +56,7 @@ class Neighbour : public testing::Test
         rte_mbuf *m = pool.allocate(frame);
         sl_net_rx rx = {};
         ASSERT_EQ(sl_net_classify(&net, m, &rx), SL_NET_NEIGHBOUR);
-        sl_neighbour_input(table, m, &rx.l3, now);
+        sl_neighbor_input(table, m, &rx.l3, now);
     }
 
     void receive_arp(unsigned opcode, const Bytes &mac, const std::string &from,
@@ -109,7 +109,7 @@ class Neighbour : public testing::Test
     {
         uint64_t end = now + duration;
         for (;;) {
-            uint64_t next = sl_neighbour_tick(table, now);
+            uint64_t next = sl_neighbor_tick(table, now);
             if (next > end)
                 break;
             ASSERT_GT(next, now) << "a deadline must move";
@@ -121,13 +121,13 @@ class Neighbour : public testing::Test
     bool found(const std::string &ip, const Bytes &mac)
     {
         rte_ether_addr got;
-        return sl_neighbour_find(table, hop(ip).data(), &got) && memcmp(&got, mac.data(), 6) == 0;
+        return sl_neighbor_find(table, hop(ip).data(), &got) && memcmp(&got, mac.data(), 6) == 0;
     }
 
     bool known(const std::string &ip)
     {
         rte_ether_addr got;
-        return sl_neighbour_find(table, hop(ip).data(), &got);
+        return sl_neighbor_find(table, hop(ip).data(), &got);
     }
 
     std::vector<Bytes> take_sent()
@@ -141,7 +141,7 @@ class Neighbour : public testing::Test
     sl_net net = node();
     std::vector<Bytes> sent;
     std::vector<sl_rival> rivals;
-    sl_neighbours *table;
+    sl_neighbors *table;
     uint64_t now;
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Gossip rounds, and rumours that other frames piggyback. One thread. */
+/* Gossip rounds, and rumors that other frames piggyback. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -30,29 +30,29 @@ void sl_gossip_spread(struct sl_engine *e, uint32_t item, uint8_t record_type,
 void sl_gossip_fire(struct sl_engine *e);
 /* Picks the peers of a round; none while this node joins. */
 void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out);
-/* Appends rumours to a frame, as far as room and byte budget allow, and lists them in *payload for
+/* Appends rumors to a frame, as far as room and byte budget allow, and lists them in *payload for
  * sl_gossip_charge(). */
 uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                         uint32_t limit_bytes, struct sl_payload *payload);
 void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends);
 
-/* The packed rumours, for sl_gossip_charge(). */
+/* The packed rumors, for sl_gossip_charge(). */
 struct sl_payload {
     uint32_t entries[SL_STEP_RECORDS_MAX];
     uint32_t count;
     uint32_t parcel_bytes; /* bytes of the parcels among them */
 };
 
-/* ---- the rumour block, which workers append to answers ---- */
+/* ---- the rumor block, which workers append to answers ---- */
 
-#define SL_BLOCKS 4 /* rumour blocks: one published, the others waiting for a grace period */
+#define SL_BLOCKS 4 /* rumor blocks: one published, the others waiting for a grace period */
 
 struct sl_block_slot {
-    struct sl_rumour_block block;
+    struct sl_rumor_block block;
     struct sl_retire_ticket ticket;
 };
 
-/* Publishes a block of the current rumours, if they have changed. */
+/* Publishes a block of the current rumors, if they have changed. */
 void sl_block_publish(struct sl_engine *e);
 
 __END_DECLS

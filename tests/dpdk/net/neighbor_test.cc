@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/net/neighbour.h"
+#include "ports/net/neighbor.h"
 
 #include <sched.h>
 #include <thread>
 
 #include "ports/net/nd.h"
-#include "ports/net/neighbour_table.h"
-#include "tests/dpdk/net/neighbour_fixture.h"
+#include "ports/net/neighbor_table.h"
+#include "tests/dpdk/net/neighbor_fixture.h"
 
 using namespace frames;
 
 namespace
 {
-TEST_F(Neighbour, AsksByArpHoldsThePacketAndReleasesIt)
+TEST_F(Neighbor, AsksByArpHoldsThePacketAndReleasesIt)
 {
     EXPECT_TRUE(send(PEER_V4));
     EXPECT_EQ(take_sent(), Frames{question_v4(PEER_V4)});
@@ -24,7 +24,7 @@ TEST_F(Neighbour, AsksByArpHoldsThePacketAndReleasesIt)
     EXPECT_EQ(take_sent(), Frames{datagram_to(PEER_V4, PEER_MAC)});
 }
 
-TEST_F(Neighbour, AsksByNeighbourDiscovery)
+TEST_F(Neighbor, AsksByNeighborDiscovery)
 {
     EXPECT_TRUE(send(PEER_V6));
     EXPECT_EQ(take_sent(),
@@ -42,14 +42,14 @@ TEST(LinkLocal, IsTheMacWithItsUniversalBitTurnedOverAndFffeInTheMiddle)
     EXPECT_EQ(Bytes(made, made + 16), address("fe80::3656:78ff:fe9a:bcde"));
 }
 
-TEST_F(Neighbour, AsksForLinkLocalAddressesFromTheLinkLocalOne)
+TEST_F(Neighbor, AsksForLinkLocalAddressesFromTheLinkLocalOne)
 {
     EXPECT_TRUE(send(PEER_LINK_LOCAL));
     EXPECT_EQ(take_sent(), Frames{question_v6(MY_LINK_LOCAL, "ff02::1:ff00:2",
                                               {0x33, 0x33, 0xff, 0, 0, 2}, PEER_LINK_LOCAL)});
 }
 
-TEST_F(Neighbour, TargetsBehindTheGatewayGoToItsMac)
+TEST_F(Neighbor, TargetsBehindTheGatewayGoToItsMac)
 {
     EXPECT_TRUE(send("192.168.7.7"));
     EXPECT_EQ(take_sent(), Frames{question_v4(GATEWAY_V4)});
@@ -57,75 +57,75 @@ TEST_F(Neighbour, TargetsBehindTheGatewayGoToItsMac)
     EXPECT_EQ(take_sent(), Frames{datagram_to("192.168.7.7", OTHER_MAC)});
 }
 
-TEST_F(Neighbour, SaysWhenANextHopLastAnswered)
+TEST_F(Neighbor, SaysWhenANextHopLastAnswered)
 {
     EXPECT_TRUE(send(PEER_V4));
-    EXPECT_EQ(sl_neighbour_confirmed_ns(table, hop(PEER_V4).data()), 0u);
+    EXPECT_EQ(sl_neighbor_confirmed_ns(table, hop(PEER_V4).data()), 0u);
     receive_arp(2, PEER_MAC, PEER_V4);
-    EXPECT_EQ(sl_neighbour_confirmed_ns(table, hop(PEER_V4).data()), now);
+    EXPECT_EQ(sl_neighbor_confirmed_ns(table, hop(PEER_V4).data()), now);
     uint64_t then = now;
     now += S;
     EXPECT_TRUE(send(PEER_V4));
-    EXPECT_EQ(sl_neighbour_confirmed_ns(table, hop(PEER_V4).data()), then);
+    EXPECT_EQ(sl_neighbor_confirmed_ns(table, hop(PEER_V4).data()), then);
 }
 
-TEST_F(Neighbour, RemembersTheLatestHostsThatSpokeAndToWhichNothingIsSent)
+TEST_F(Neighbor, RemembersTheLatestHostsThatSpokeAndToWhichNothingIsSent)
 {
     uint8_t hosts[SL_BYSTANDERS_MAX][16];
     EXPECT_TRUE(send(PEER_V4));
     receive_arp(1, PEER_MAC, PEER_V4);
     receive_arp(1, OTHER_MAC, "0.0.0.0");
-    EXPECT_EQ(sl_neighbours_bystanders(table, hosts), 0u);
+    EXPECT_EQ(sl_neighbors_bystanders(table, hosts), 0u);
     receive_arp(1, OTHER_MAC, "10.0.0.9");
     receive_arp(1, OTHER_MAC, "10.0.0.9");
-    ASSERT_EQ(sl_neighbours_bystanders(table, hosts), 1u);
+    ASSERT_EQ(sl_neighbors_bystanders(table, hosts), 1u);
     EXPECT_EQ(memcmp(hosts[0], hop("10.0.0.9").data(), 16), 0);
     for (int i = 0; i < SL_BYSTANDERS_MAX; i++)
         receive_arp(1, OTHER_MAC, "10.0.0.2" + std::to_string(i));
-    ASSERT_EQ(sl_neighbours_bystanders(table, hosts), (uint32_t)SL_BYSTANDERS_MAX);
+    ASSERT_EQ(sl_neighbors_bystanders(table, hosts), (uint32_t)SL_BYSTANDERS_MAX);
     for (auto &host : hosts)
         EXPECT_NE(memcmp(host, hop("10.0.0.9").data(), 16), 0);
 }
 
-TEST_F(Neighbour, WithoutAWayThePacketIsRefused)
+TEST_F(Neighbor, WithoutAWayThePacketIsRefused)
 {
     net.v4.has_gateway = false;
     EXPECT_FALSE(send("192.168.7.7"));
     EXPECT_TRUE(take_sent().empty());
 }
 
-TEST_F(Neighbour, HoldsAFewPacketsAndRefusesTheNext)
+TEST_F(Neighbor, HoldsAFewPacketsAndRefusesTheNext)
 {
-    for (uint8_t i = 0; i < SL_NEIGHBOUR_HOLD; i++)
+    for (uint8_t i = 0; i < SL_NEIGHBOR_HOLD; i++)
         EXPECT_TRUE(send(PEER_V4, {i}));
     EXPECT_FALSE(send(PEER_V4, {99}));
     EXPECT_EQ(take_sent(), Frames{question_v4(PEER_V4)}) << "one question for all";
     receive_arp(2, PEER_MAC, PEER_V4);
     Frames expected;
-    for (uint8_t i = 0; i < SL_NEIGHBOUR_HOLD; i++)
+    for (uint8_t i = 0; i < SL_NEIGHBOR_HOLD; i++)
         expected.push_back(datagram_to(PEER_V4, PEER_MAC, {i}));
     EXPECT_EQ(take_sent(), expected);
 }
 
-TEST_F(Neighbour, AsksAgainThenGivesUpAndCounts)
+TEST_F(Neighbor, AsksAgainThenGivesUpAndCounts)
 {
     EXPECT_TRUE(send(PEER_V4));
     run(5 * S);
     EXPECT_EQ(take_sent(), Frames(4, question_v4(PEER_V4)));
-    EXPECT_EQ(sl_neighbours_unanswered(table), 1u);
-    EXPECT_EQ(sl_neighbour_tick(table, now), UINT64_MAX) << "nothing left to do";
+    EXPECT_EQ(sl_neighbors_unanswered(table), 1u);
+    EXPECT_EQ(sl_neighbor_tick(table, now), UINT64_MAX) << "nothing left to do";
     EXPECT_TRUE(send(PEER_V4)) << "a later packet starts over";
     EXPECT_EQ(take_sent(), Frames{question_v4(PEER_V4)});
 }
 
-TEST_F(Neighbour, AnEmptyPoolOnlyDelaysTheQuestion)
+TEST_F(Neighbor, AnEmptyPoolOnlyDelaysTheQuestion)
 {
     std::vector<rte_mbuf *> all;
     sl_endpoint e = endpoint(PEER_V4, PEER_PORT);
     rte_mbuf *packet = pool.allocate(PAYLOAD);
     while (rte_mbuf *m = pool.allocate())
         all.push_back(m);
-    EXPECT_TRUE(sl_neighbour_send(table, packet, &e, 0, now));
+    EXPECT_TRUE(sl_neighbor_send(table, packet, &e, 0, now));
     EXPECT_TRUE(take_sent().empty());
     for (rte_mbuf *m : all)
         rte_pktmbuf_free(m);
@@ -133,7 +133,7 @@ TEST_F(Neighbour, AnEmptyPoolOnlyDelaysTheQuestion)
     EXPECT_EQ(take_sent(), Frames{question_v4(PEER_V4)});
 }
 
-TEST_F(Neighbour, AnswersArpForMe)
+TEST_F(Neighbor, AnswersArpForMe)
 {
     receive_arp(1, PEER_MAC, PEER_V4);
     EXPECT_EQ(take_sent(),
@@ -141,7 +141,7 @@ TEST_F(Neighbour, AnswersArpForMe)
     EXPECT_FALSE(known(PEER_V4)) << "a stranger's question takes no room";
 }
 
-TEST_F(Neighbour, AnswersArpWithMyTag)
+TEST_F(Neighbor, AnswersArpWithMyTag)
 {
     net.vlan_id = 5;
     receive(tagged(EVERYBODY_MAC, PEER_MAC, 5, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)) +
@@ -164,7 +164,7 @@ Bytes solicitation(const std::string &from, const std::string &target, unsigned 
                     ipv6(ip, nd(ip, 135, 0, target, option, PEER_MAC)));
 }
 
-TEST_F(Neighbour, AnswersSolicitationsForBothOfMyAddresses)
+TEST_F(Neighbor, AnswersSolicitationsForBothOfMyAddresses)
 {
     for (const std::string &mine : {MY_V6, MY_LINK_LOCAL}) {
         receive(solicitation(PEER_V6, mine, 1));
@@ -174,7 +174,7 @@ TEST_F(Neighbour, AnswersSolicitationsForBothOfMyAddresses)
     }
 }
 
-TEST_F(Neighbour, TellsEverybodyWhenSomeoneWithoutAnAddressWantsMine)
+TEST_F(Neighbor, TellsEverybodyWhenSomeoneWithoutAnAddressWantsMine)
 {
     receive(solicitation("::", MY_V6, 0));
     Ip ip = nd_ip(MY_V6, "ff02::1", 48 << 2);
@@ -182,7 +182,7 @@ TEST_F(Neighbour, TellsEverybodyWhenSomeoneWithoutAnAddressWantsMine)
                                            ipv6(ip, nd(ip, 136, 0x20, MY_V6, 2, MY_MAC)))});
 }
 
-TEST_F(Neighbour, LearnsFromAQuestionAboutWhomItAskedItself)
+TEST_F(Neighbor, LearnsFromAQuestionAboutWhomItAskedItself)
 {
     EXPECT_TRUE(send(PEER_V4));
     receive_arp(1, PEER_MAC, PEER_V4);
@@ -192,7 +192,7 @@ TEST_F(Neighbour, LearnsFromAQuestionAboutWhomItAskedItself)
     EXPECT_TRUE(found(PEER_V6, PEER_MAC));
 }
 
-TEST_F(Neighbour, FollowsAnAnnouncedMoveOnceTheOldPlaceIsSilent)
+TEST_F(Neighbor, FollowsAnAnnouncedMoveOnceTheOldPlaceIsSilent)
 {
     for (bool v6 : {false, true}) {
         const std::string peer = v6 ? PEER_V6 : PEER_V4;
@@ -220,7 +220,7 @@ TEST_F(Neighbour, FollowsAnAnnouncedMoveOnceTheOldPlaceIsSilent)
     }
 }
 
-TEST_F(Neighbour, AClaimWithoutTheOverrideFlagAsksNobody)
+TEST_F(Neighbor, AClaimWithoutTheOverrideFlagAsksNobody)
 {
     send(PEER_V6);
     receive(advertisement(PEER_V6, 0x40, PEER_MAC));
@@ -230,7 +230,7 @@ TEST_F(Neighbour, AClaimWithoutTheOverrideFlagAsksNobody)
     EXPECT_TRUE(found(PEER_V6, PEER_MAC));
 }
 
-TEST_F(Neighbour, FalseClaimsDoNotReplaceWhatAnswersAndAreToldOnce)
+TEST_F(Neighbor, FalseClaimsDoNotReplaceWhatAnswersAndAreToldOnce)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
@@ -252,7 +252,7 @@ TEST_F(Neighbour, FalseClaimsDoNotReplaceWhatAnswersAndAreToldOnce)
     EXPECT_FALSE(rivals[0].mine);
 }
 
-TEST_F(Neighbour, AFalseClaimThatTookOverIsFoundOutWithinASecond)
+TEST_F(Neighbor, AFalseClaimThatTookOverIsFoundOutWithinASecond)
 {
     send(PEER_V4);
     receive_arp(2, OTHER_MAC, PEER_V4);
@@ -265,7 +265,7 @@ TEST_F(Neighbour, AFalseClaimThatTookOverIsFoundOutWithinASecond)
     EXPECT_TRUE(found(PEER_V4, PEER_MAC));
 }
 
-TEST_F(Neighbour, IgnoresGroupAddressesAndBrokenOptions)
+TEST_F(Neighbor, IgnoresGroupAddressesAndBrokenOptions)
 {
     send(PEER_V6);
     Ip ip = nd_ip(PEER_V6, MY_V6);
@@ -283,7 +283,7 @@ TEST_F(Neighbour, IgnoresGroupAddressesAndBrokenOptions)
     EXPECT_FALSE(known(PEER_V6));
 }
 
-TEST_F(Neighbour, RefreshesWhatIsInUseBeforeAskingEverybody)
+TEST_F(Neighbor, RefreshesWhatIsInUseBeforeAskingEverybody)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
@@ -296,7 +296,7 @@ TEST_F(Neighbour, RefreshesWhatIsInUseBeforeAskingEverybody)
     EXPECT_FALSE(known(PEER_V4)) << "no answer: gone";
 }
 
-TEST_F(Neighbour, AnAnswerToARefreshKeepsTheEntry)
+TEST_F(Neighbor, AnAnswerToARefreshKeepsTheEntry)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
@@ -311,7 +311,7 @@ TEST_F(Neighbour, AnAnswerToARefreshKeepsTheEntry)
     EXPECT_TRUE(found(PEER_V4, PEER_MAC));
 }
 
-TEST_F(Neighbour, AWorkersLookupCountsAsUse)
+TEST_F(Neighbor, AWorkersLookupCountsAsUse)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
@@ -324,7 +324,7 @@ TEST_F(Neighbour, AWorkersLookupCountsAsUse)
     EXPECT_EQ(asked[0], question_v4(PEER_V4, PEER_MAC));
 }
 
-TEST_F(Neighbour, UnusedEntriesAreKeptWithoutAsking)
+TEST_F(Neighbor, UnusedEntriesAreKeptWithoutAsking)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
@@ -334,13 +334,13 @@ TEST_F(Neighbour, UnusedEntriesAreKeptWithoutAsking)
     EXPECT_TRUE(found(PEER_V4, PEER_MAC));
 }
 
-TEST_F(Neighbour, PastItsRoomTheLongestUnusedAreReplaced)
+TEST_F(Neighbor, PastItsRoomTheLongestUnusedAreReplaced)
 {
     net.v4.prefix_bits = 8;
     auto ip = [](unsigned i) {
         return "10.1." + std::to_string(i / 256) + "." + std::to_string(i % 256);
     };
-    const unsigned many = 4 * SL_NEIGHBOURS_MAX;
+    const unsigned many = 4 * SL_NEIGHBORS_MAX;
     for (unsigned i = 0; i < many; i++) {
         now += MS;
         ASSERT_TRUE(send(ip(i)));
@@ -348,27 +348,27 @@ TEST_F(Neighbour, PastItsRoomTheLongestUnusedAreReplaced)
         sent.clear();
     }
     unsigned kept_old = 0, kept_new = 0;
-    for (unsigned i = 0; i < SL_NEIGHBOURS_MAX; i++) {
+    for (unsigned i = 0; i < SL_NEIGHBORS_MAX; i++) {
         kept_old += known(ip(i));
         kept_new += known(ip(many - 1 - i));
     }
-    EXPECT_LT(kept_old, SL_NEIGHBOURS_MAX / 10);
-    EXPECT_GT(kept_new, SL_NEIGHBOURS_MAX * 9 / 10);
+    EXPECT_LT(kept_old, SL_NEIGHBORS_MAX / 10);
+    EXPECT_GT(kept_new, SL_NEIGHBORS_MAX * 9 / 10);
 }
 
-TEST_F(Neighbour, HoldsAllNextHopsThatItPromises)
+TEST_F(Neighbor, HoldsAllNextHopsThatItPromises)
 {
     net.v4.prefix_bits = 8;
-    for (unsigned i = 0; i < SL_NEIGHBOURS_MAX; i++)
+    for (unsigned i = 0; i < SL_NEIGHBORS_MAX; i++)
         ASSERT_TRUE(send("10.1." + std::to_string(i / 256) + "." + std::to_string(i % 256)));
-    EXPECT_LT(sl_neighbours_unanswered(table), SL_NEIGHBOURS_MAX / 20) << "full buckets are rare";
-    sl_neighbours_destroy(table); /* with thousands of packets held */
+    EXPECT_LT(sl_neighbors_unanswered(table), SL_NEIGHBORS_MAX / 20) << "full buckets are rare";
+    sl_neighbors_destroy(table); /* with thousands of packets held */
     table = nullptr;
 }
 
-TEST_F(Neighbour, AnnouncesItsAddresses)
+TEST_F(Neighbor, AnnouncesItsAddresses)
 {
-    sl_neighbour_announce(table);
+    sl_neighbor_announce(table);
     Frames expected = {question_v4(MY_V4)};
     for (const std::string &mine : {MY_V6, MY_LINK_LOCAL}) {
         Ip ip = nd_ip(mine, "ff02::1", 48 << 2);
@@ -380,15 +380,15 @@ TEST_F(Neighbour, AnnouncesItsAddresses)
 
 /* The writer moves one slot between two addresses as fast as it can, so a reader that mixes one's
    address with the other's MAC fails at once. */
-TEST(NeighbourTable, ReadersNeverSeeAnotherAddressesMac)
+TEST(NeighborTable, ReadersNeverSeeAnotherAddressesMac)
 {
-    std::vector<sl_neighbour_slot> slots(SL_NEIGHBOUR_SLOTS);
-    sl_neighbour_table table = {slots.data(), 1};
+    std::vector<sl_neighbor_slot> slots(SL_NEIGHBOR_SLOTS);
+    sl_neighbor_table table = {slots.data(), 1};
     std::vector<std::array<uint8_t, 16>> address = {hop("fd00::1")};
-    uint32_t slot = sl_neighbour_table_bucket(&table, address[0].data());
+    uint32_t slot = sl_neighbor_table_bucket(&table, address[0].data());
     for (unsigned i = 2; address.size() < 2; i++) {
         auto other = hop("fd00::" + std::to_string(i % 10000) + ":" + std::to_string(i / 10000));
-        if (sl_neighbour_table_bucket(&table, other.data()) == slot)
+        if (sl_neighbor_table_bucket(&table, other.data()) == slot)
             address.push_back(other);
     }
     const rte_ether_addr mac[2] = {{{2, 0, 0, 0, 0, 0}}, {{2, 0, 0, 0, 0, 1}}};
@@ -402,15 +402,15 @@ TEST(NeighbourTable, ReadersNeverSeeAnotherAddressesMac)
         sched_setaffinity(0, sizeof(any), &any);
         for (unsigned i = 0; !__atomic_load_n(&stop, __ATOMIC_RELAXED); i ^= 1) {
             rte_ether_addr got;
-            if (!sl_neighbour_table_find(&table, address[i].data(), &got))
+            if (!sl_neighbor_table_find(&table, address[i].data(), &got))
                 continue;
             __atomic_store_n(&hits, hits + 1, __ATOMIC_RELAXED);
             wrong += !rte_is_same_ether_addr(&got, &mac[i]);
         }
     });
     for (unsigned i = 0; i < 3000000 || __atomic_load_n(&hits, __ATOMIC_RELAXED) < 1000; i++) {
-        sl_neighbour_table_assign(&table, slot, address[i & 1].data());
-        sl_neighbour_table_set_mac(&table, slot, &mac[i & 1]);
+        sl_neighbor_table_assign(&table, slot, address[i & 1].data());
+        sl_neighbor_table_set_mac(&table, slot, &mac[i & 1]);
     }
     __atomic_store_n(&stop, true, __ATOMIC_RELAXED);
     reader.join();

@@ -28,16 +28,16 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 {
     static const char *const headings[] = {"NAME", "STATE", "INTERVAL", "RTT",
                                            "LOSS", "FLAPS", NULL};
-    json_auto_t *neighbours = NULL;
+    json_auto_t *neighbors = NULL;
     sl_cli_no_arguments(cli, argc, argv);
-    const int code = sl_cli_list(cli, "neighbors", NULL, &neighbours);
+    const int code = sl_cli_list(cli, "neighbors", NULL, &neighbors);
     if (code != SL_CLI_OK)
         return code;
-    return cli->json ? sl_cli_print_list(cli, "neighbors", neighbours)
-                     : sl_cli_print_table(cli, headings, 0x3c, neighbours, add_row);
+    return cli->json ? sl_cli_print_list(cli, "neighbors", neighbors)
+                     : sl_cli_print_table(cli, headings, 0x3c, neighbors, add_row);
 }
 
-const struct sl_cli_command sl_cli_neighbours = {
+const struct sl_cli_command sl_cli_neighbors = {
     .name = "neighbors",
     .group = SL_CLI_GROUP_FAILOVER,
     .arguments = "",
@@ -48,4 +48,4 @@ const struct sl_cli_command sl_cli_neighbours = {
     .run = run,
 };
 
-const struct sl_cli_command *const sl_fastprobe_commands[] = {&sl_cli_neighbours, NULL};
+const struct sl_cli_command *const sl_fastprobe_commands[] = {&sl_cli_neighbors, NULL};

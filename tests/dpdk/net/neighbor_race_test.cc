@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "bench/prng.h"
-#include "ports/net/neighbour_table.h"
+#include "ports/net/neighbor_table.h"
 
 namespace
 {
@@ -23,8 +23,8 @@ struct Life {
 };
 
 struct Race {
-    std::vector<sl_neighbour_slot> slots = std::vector<sl_neighbour_slot>(SL_NEIGHBOUR_SLOTS);
-    sl_neighbour_table table = {};
+    std::vector<sl_neighbor_slot> slots = std::vector<sl_neighbor_slot>(SL_NEIGHBOR_SLOTS);
+    sl_neighbor_table table = {};
     std::vector<Life> lives = std::vector<Life>(LIVES + 1);
     std::atomic<bool> ended{false};
     std::atomic<uint32_t> ready{0};
@@ -51,7 +51,7 @@ struct Race {
             uint32_t hop = sl_prng_below(&prng, HOPS), life = 0;
             rte_ether_addr mac = {};
             ip_of(hop, ip);
-            if (!sl_neighbour_table_find(&table, ip, &mac))
+            if (!sl_neighbor_table_find(&table, ip, &mac))
                 continue;
             memcpy(&life, mac.addr_bytes, sizeof(life));
             wrong += lives[life].hop != hop;
@@ -67,22 +67,22 @@ struct Race {
             uint32_t hop = sl_prng_below(&prng, HOPS);
             uint8_t ip[16];
             ip_of(hop, ip);
-            uint32_t slot = sl_neighbour_table_lookup(&table, ip);
-            if (slot == SL_NEIGHBOUR_NONE) {
-                slot = sl_neighbour_table_bucket(&table, ip) + sl_prng_below(&prng, 2);
-                sl_neighbour_table_assign(&table, slot, ip);
+            uint32_t slot = sl_neighbor_table_lookup(&table, ip);
+            if (slot == SL_NEIGHBOR_NONE) {
+                slot = sl_neighbor_table_bucket(&table, ip) + sl_prng_below(&prng, 2);
+                sl_neighbor_table_assign(&table, slot, ip);
             }
             lives[life].hop = hop;
             rte_ether_addr mac = {};
             memcpy(mac.addr_bytes, &life, sizeof(life));
-            sl_neighbour_table_set_mac(&table, slot, &mac);
+            sl_neighbor_table_set_mac(&table, slot, &mac);
             if (life % 64 == 0)
                 std::this_thread::yield();
         }
     }
 };
 
-TEST(NeighbourRace, AMacThatIsFoundIsThatOfTheNextHopAskedFor)
+TEST(NeighborRace, AMacThatIsFoundIsThatOfTheNextHopAskedFor)
 {
     Race race;
     std::vector<std::thread> readers;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Fast neighbours: members that this node probes every few milliseconds. Most nodes have none.
+// Fast neighbors: members that this node probes every few milliseconds. Most nodes have none.
 
 import { read } from "./source.js";
 import { mark } from "./status.js";
@@ -19,8 +19,8 @@ function row(one) {
   );
 }
 
-/** Requests the neighbours only if there are any. stats: the answer to `starling stats`. */
-export async function showNeighbours({ section, body }, { neighbors: { up, degraded, down } }) {
+/** Requests the neighbors only if there are any. stats: the answer to `starling stats`. */
+export async function showNeighbors({ section, body }, { neighbors: { up, degraded, down } }) {
   section.hidden = up + degraded + down === 0;
   if (section.hidden) return;
   const { neighbors } = await read("neighbors").catch(() => ({ neighbors: [] }));

@@ -4,16 +4,16 @@
 #include <stdint.h>
 
 #include "lib/gossip/node/core.h"
-#include "lib/gossip/rumour/gossip.h"
-#include "lib/gossip/rumour/item.h"
-#include "lib/gossip/rumour/parcels.h"
-#include "lib/gossip/rumour/piggyback.h"
-#include "lib/gossip/rumour/rumours.h"
+#include "lib/gossip/rumor/gossip.h"
+#include "lib/gossip/rumor/item.h"
+#include "lib/gossip/rumor/parcels.h"
+#include "lib/gossip/rumor/piggyback.h"
+#include "lib/gossip/rumor/rumors.h"
 
 struct sl_spread_state {
-    struct sl_rumours rumours;
+    struct sl_rumors rumors;
     struct sl_parcels parcels;
-    uint32_t own_item; /* this node itself, whose rumour goes first */
+    uint32_t own_item; /* this node itself, whose rumor goes first */
     struct sl_timer gossip_timer;
     uint64_t last_round_ns;
     uint64_t leave_sends; /* sends of `own_item`, while leaving */

@@ -7,20 +7,20 @@ namespace
 
 using namespace cli_test;
 
-class CliNeighbours : public Cli
+class CliNeighbors : public Cli
 {
   protected:
     void Add(const char *name, enum sl_fastprobe_state state, uint64_t round_trip_ns)
     {
-        struct sl_node_neighbour n = {};
-        n.figures = {fake_.neighbours.size() + 1, state, round_trip_ns, 90000, 12500, 2};
+        struct sl_node_neighbor n = {};
+        n.figures = {fake_.neighbors.size() + 1, state, round_trip_ns, 90000, 12500, 2};
         n.interval_ns = 3300000;
         snprintf(n.name, sizeof(n.name), "%s", name);
-        fake_.neighbours.push_back(n);
+        fake_.neighbors.push_back(n);
     }
 };
 
-TEST_F(CliNeighbours, AreShownByName)
+TEST_F(CliNeighbors, AreShownByName)
 {
     Add("n3", SL_FASTPROBE_DOWN, 0);
     Add("n2", SL_FASTPROBE_DEGRADED, 123456);
@@ -41,14 +41,14 @@ TEST_F(CliNeighbours, AreShownByName)
     EXPECT_TRUE(json_is_null(json_object_get(n3, "rtt_ns")));
 }
 
-TEST_F(CliNeighbours, ANodeWithoutAnySaysHowToHaveSome)
+TEST_F(CliNeighbors, ANodeWithoutAnySaysHowToHaveSome)
 {
     serve();
     EXPECT_EQ(run({"neighbors"}), 1);
     EXPECT_NE(err_.find("[fast_probe]"), std::string::npos) << err_;
 }
 
-TEST_F(CliNeighbours, TheEventOfABadPathSaysWhatIsWrong)
+TEST_F(CliNeighbors, TheEventOfABadPathSaysWhatIsWrong)
 {
     struct sl_feed_event event = {};
     event.type = SL_EVENT_NEIGHBOR_DEGRADED;

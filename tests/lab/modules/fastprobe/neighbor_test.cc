@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-/* Fast neighbours of real nodes. `scripts/demo --fast-probe` shows how soon a crash is known. */
+/* Fast neighbors of real nodes. `scripts/demo --fast-probe` shows how soon a crash is known. */
 #include "tests/lab/fixture/node.h"
 
 namespace lab
@@ -9,7 +9,7 @@ namespace
 const Flags WATCHFUL = {"--protocol.max_pause=500ms", "--fast_probe.members=n2",
                         "--protocol.bandwidth_limit=10MB", "--protocol.join_bandwidth_limit=10MB"};
 
-class Neighbours : public LabTest
+class Neighbors : public LabTest
 {
   protected:
     static bool is_shown(const Node &node, const std::string &state)
@@ -18,7 +18,7 @@ class Neighbours : public LabTest
     }
 };
 
-TEST_F(Neighbours, ACrashIsReportedAndSoIsTheReturn)
+TEST_F(Neighbors, ACrashIsReportedAndSoIsTheReturn)
 {
     build(3);
     Cluster cluster = start_cluster(net(), 3, WATCHFUL);
@@ -32,7 +32,7 @@ TEST_F(Neighbours, ACrashIsReportedAndSoIsTheReturn)
     victim.start(WATCHFUL);
     EXPECT_TRUE(await("n2 is up again", [&] { return is_shown(viewer, "up"); }));
     EXPECT_EQ(victim.ask({"neighbors"})->out().find("n2"), std::string::npos)
-        << "a node is no neighbour of itself";
+        << "a node is no neighbor of itself";
 }
 } // namespace
 } // namespace lab

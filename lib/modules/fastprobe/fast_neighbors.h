@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Fast neighbours: a few chosen members that this node probes every 3.3 to 50 ms, so that it knows
+ * Fast neighbors: a few chosen members that this node probes every 3.3 to 50 ms, so that it knows
  * within some tens of milliseconds that one does not answer. Whether the member is dead is decided
  * as always (SWIM), but its suspicion begins at once. A path that loses single frames, or became
  * slow, is reported without accusing anybody.
@@ -16,11 +16,11 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* A member is a neighbour if its name, its zone or a tag matches. */
+/* A member is a neighbor if its name, its zone or a tag matches. */
 struct sl_fastprobe_config {
-    uint64_t interval_ns; /* between PINGs to one neighbour */
+    uint64_t interval_ns; /* between PINGs to one neighbor */
     uint32_t lanes;       /* workers of this node; 0 is 1 */
-    uint32_t multiplier;  /* intervals without an answer after which a neighbour is down */
+    uint32_t multiplier;  /* intervals without an answer after which a neighbor is down */
     uint32_t same_zone;    /* 1: all members of this node's zone */
     char
         tag[SL_FASTPROBE_TAG_BYTES_MAX + 1]; /* all members with this tag, key=value; empty: none */
@@ -29,7 +29,7 @@ struct sl_fastprobe_config {
 };
 
 enum sl_fastprobe_state {
-    SL_FASTPROBE_NONE,     /* no neighbour */
+    SL_FASTPROBE_NONE,     /* no neighbor */
     SL_FASTPROBE_STARTING, /* has not answered often enough yet */
     SL_FASTPROBE_UP,
     SL_FASTPROBE_DEGRADED, /* up, but its path loses frames or became slow */
@@ -50,19 +50,19 @@ struct sl_fastprobe_figures {
 /* The state of the member with this id. Any thread. */
 enum sl_fastprobe_state sl_fastprobe_state(const struct sl_engine *engine, uint64_t id);
 
-/* Writes the figures of all neighbours, and returns how many. Any thread. */
+/* Writes the figures of all neighbors, and returns how many. Any thread. */
 uint32_t sl_fastprobe_list(const struct sl_engine *engine,
                            struct sl_fastprobe_figures out[SL_FASTPROBE_MAX]);
 
 /* Returns a name such as "up". */
 const char *sl_fastprobe_state_name(enum sl_fastprobe_state state);
 
-/* The least byte cap with which a node may have `count` neighbours. Neighbours probe each other, so
+/* The least byte cap with which a node may have `count` neighbors. Neighbors probe each other, so
  * PINGs and answers count in both directions. They take at most a quarter of the cap. If they all
  * arrive at one worker, they take at most half of that worker's part. */
 uint64_t sl_fastprobe_cap_bytes(const struct sl_fastprobe_config *config, uint32_t count);
 
-struct sl_node_neighbour {
+struct sl_node_neighbor {
     struct sl_fastprobe_figures figures;
     uint64_t interval_ns;
     char name[SL_NAME_BYTES_MAX + 1]; /* empty: the member is no longer known */
@@ -70,8 +70,8 @@ struct sl_node_neighbour {
 
 /* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
 struct sl_fastprobe_access {
-    /* Copies the fast neighbours, and returns how many. -EOPNOTSUPP: the configuration has none. */
-    int (*neighbours)(void *context, struct sl_node_neighbour out[SL_FASTPROBE_MAX]);
+    /* Copies the fast neighbors, and returns how many. -EOPNOTSUPP: the configuration has none. */
+    int (*neighbors)(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX]);
 };
 
 __END_DECLS

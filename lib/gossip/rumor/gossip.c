@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Dissemination: gossip rounds to random peers while there are rumours (Demers et al. 1987; SWIM,
+/* Dissemination: gossip rounds to random peers while there are rumors (Demers et al. 1987; SWIM,
  * section 4.1). */
-#include "lib/gossip/rumour/spread_state.h"
+#include "lib/gossip/rumor/spread_state.h"
 
-/* ---- packing rumours into frames, the most urgent first ---- */
+/* ---- packing rumors into frames, the most urgent first ---- */
 
 /* A frame is full after this many records that did not fit. */
 #define MISFITS_MAX 8
@@ -18,15 +18,15 @@ static const uint32_t shares[SL_CLASS_COUNT] = {[SL_CLASS_REFUTATION] = 3,
                                                 [SL_CLASS_POLICY] = 1,
                                                 [SL_CLASS_STATE] = 1};
 
-static uint32_t sum_of_shares(const struct sl_rumours *rumours)
+static uint32_t sum_of_shares(const struct sl_rumors *rumors)
 {
     uint32_t sum = SHARES_OF_MEMBERS;
     for (int c = SL_CLASS_MEMBERSHIP + 1; c < SL_CLASS_COUNT; c++)
-        sum += rumours->used_lists[c] != 0 ? shares[c] : 0;
+        sum += rumors->used_lists[c] != 0 ? shares[c] : 0;
     return sum;
 }
 
-/* A frame being filled with rumours. */
+/* A frame being filled with rumors. */
 struct load {
     uint8_t *frame;
     uint32_t length_bytes;
@@ -39,17 +39,17 @@ struct load {
 /* false: it does not fit. */
 static bool load_one(struct sl_engine *e, struct load *load, uint32_t entry)
 {
-    const struct sl_rumours *rumours = &e->spread->rumours;
-    const struct sl_rumour *rumour = &rumours->all[entry];
-    uint32_t item = sl_rumour_item(rumours, entry);
+    const struct sl_rumors *rumors = &e->spread->rumors;
+    const struct sl_rumor *rumor = &rumors->all[entry];
+    uint32_t item = sl_rumor_item(rumors, entry);
     uint32_t bytes = sl_item_writers[item >> SL_ITEM_KIND_SHIFT](
         e, load->frame + load->length_bytes, load->limit_bytes - load->length_bytes,
-        sl_item_number(item), rumour->record_type, rumour->accuser_id);
+        sl_item_number(item), rumor->record_type, rumor->accuser_id);
     if (bytes == 0)
         return false;
     load->length_bytes += bytes;
     load->payload->entries[load->payload->count++] = entry;
-    load->payload->parcel_bytes += rumour->traffic > SL_CLASS_MEMBERSHIP ? bytes : 0;
+    load->payload->parcel_bytes += rumor->traffic > SL_CLASS_MEMBERSHIP ? bytes : 0;
     return true;
 }
 
@@ -74,7 +74,7 @@ static uint32_t load_class(struct sl_engine *e, struct load *load, enum sl_class
 {
     uint32_t misfits = 0;
     while (load->payload->count < SL_STEP_RECORDS_MAX && misfits < MISFITS_MAX) {
-        uint32_t next = sl_rumours_walk(&e->spread->rumours, traffic, entry);
+        uint32_t next = sl_rumors_walk(&e->spread->rumors, traffic, entry);
         if (next == SL_ENTRY_NONE || load->length_bytes >= until_bytes || is_over(load, traffic))
             break;
         entry = next;
@@ -92,18 +92,18 @@ static bool pack_puts_deaths_first(const struct sl_engine *e)
     return e->evidence.is_signed && !sl_health_is_mass_death(&e->health);
 }
 
-/* Appends rumours to a frame of length_bytes, up to limit_bytes. Returns the new length. */
-static uint32_t pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+/* Appends rumors to a frame of length_bytes, up to limit_bytes. Returns the new length. */
+static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                              uint32_t limit_bytes, struct sl_payload *payload)
 {
     uint32_t reached[SL_CLASS_COUNT];
-    const struct sl_rumours *rumours = &e->spread->rumours;
+    const struct sl_rumors *rumors = &e->spread->rumors;
     struct load load = begin(e, frame, length_bytes, limit_bytes, payload);
     /* This node's own claim goes first, because no other node can begin to spread it. */
-    load.first = sl_slot_map_find(&rumours->map, e->spread->own_item);
-    if (sl_rumours_class(rumours, e->spread->own_item) != SL_CLASS_COUNT)
+    load.first = sl_slot_map_find(&rumors->map, e->spread->own_item);
+    if (sl_rumors_class(rumors, e->spread->own_item) != SL_CLASS_COUNT)
         load_one(e, &load, load.first);
-    uint32_t room = load.limit_bytes - load.length_bytes, sum = sum_of_shares(rumours);
+    uint32_t room = load.limit_bytes - load.length_bytes, sum = sum_of_shares(rumors);
     for (int c = 0; c < SL_CLASS_COUNT; c++)
         reached[c] = SL_ENTRY_NONE;
     if (pack_puts_deaths_first(e))
@@ -121,24 +121,24 @@ static uint32_t pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t lengt
     return load.length_bytes;
 }
 
-/* Appends pull-only rumours. Call it after pack_rumours(), because pushed ones go first. */
+/* Appends pull-only rumors. Call it after pack_rumors(), because pushed ones go first. */
 static uint32_t pack_pull_only(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                                uint32_t limit_bytes, struct sl_payload *payload)
 {
-    const struct sl_rumours *rumours = &e->spread->rumours;
+    const struct sl_rumors *rumors = &e->spread->rumors;
     struct load load = begin(e, frame, length_bytes, limit_bytes, payload);
     uint32_t misfits = 0;
-    uint32_t entry = sl_rumours_walk_pull_only(rumours, SL_ENTRY_NONE);
+    uint32_t entry = sl_rumors_walk_pull_only(rumors, SL_ENTRY_NONE);
     while (entry != SL_ENTRY_NONE && payload->count < SL_STEP_RECORDS_MAX &&
-           misfits < MISFITS_MAX && rumours->all[entry].pull_only_until_ns > e->now_ns) {
-        if (!is_over(&load, rumours->all[entry].traffic))
+           misfits < MISFITS_MAX && rumors->all[entry].pull_only_until_ns > e->now_ns) {
+        if (!is_over(&load, rumors->all[entry].traffic))
             misfits += !load_one(e, &load, entry);
-        entry = sl_rumours_walk_pull_only(rumours, entry);
+        entry = sl_rumors_walk_pull_only(rumors, entry);
     }
     return load.length_bytes;
 }
 
-/* ---- the rumour block, which workers copy into answers that are sent anyway ---- */
+/* ---- the rumor block, which workers copy into answers that are sent anyway ---- */
 
 static void withdraw_block(struct sl_engine *e)
 {
@@ -161,29 +161,29 @@ static uint32_t free_block(const struct sl_engine *e)
 
 void sl_block_publish(struct sl_engine *e)
 {
-    if (e->spread->block_version == e->spread->rumours.version)
+    if (e->spread->block_version == e->spread->rumors.version)
         return;
     uint32_t index = free_block(e);
     if (index == SL_BLOCKS)
         return;
-    struct sl_rumour_block *block = &e->spread->blocks[index].block;
+    struct sl_rumor_block *block = &e->spread->blocks[index].block;
     struct sl_payload payload = {.count = 0};
-    uint32_t bytes = pack_rumours(e, block->records, 0, SL_RUMOUR_BLOCK_BYTES, &payload);
-    bytes = pack_pull_only(e, block->records, bytes, SL_RUMOUR_BLOCK_BYTES, &payload);
+    uint32_t bytes = pack_rumors(e, block->records, 0, SL_RUMOR_BLOCK_BYTES, &payload);
+    bytes = pack_pull_only(e, block->records, bytes, SL_RUMOR_BLOCK_BYTES, &payload);
     block->bytes = (uint16_t)bytes;
     block->record_count = (uint16_t)payload.count;
     block->number = ++e->spread->block_number;
-    e->spread->block_version = e->spread->rumours.version;
-    const struct sl_rumour_block *published = block->bytes > 0 ? block : NULL;
+    e->spread->block_version = e->spread->rumors.version;
+    const struct sl_rumor_block *published = block->bytes > 0 ? block : NULL;
     __atomic_store_n(&e->fast.block, published, __ATOMIC_RELEASE);
     withdraw_block(e);
     if (published != NULL)
         e->spread->published_block = index;
 }
 
-/* ---- starting a rumour, and how often it is sent ---- */
+/* ---- starting a rumor, and how often it is sent ---- */
 
-/* Sends per rumour: multiplier * ceil(log10(n + 1)), memberlist's retransmit limit, but at least
+/* Sends per rumor: multiplier * ceil(log10(n + 1)), memberlist's retransmit limit, but at least
  * two rounds, because in a small cluster one round may miss its only peers. */
 static uint32_t sends_limit(const struct sl_engine *e)
 {
@@ -202,7 +202,7 @@ static uint32_t sends_limit(const struct sl_engine *e)
  * has not suspected before. */
 static uint32_t limit_of(const struct sl_engine *e, uint32_t entry)
 {
-    bool once = e->spread->rumours.all[entry].record_type == SL_RECORD_SUSPECT &&
+    bool once = e->spread->rumors.all[entry].record_type == SL_RECORD_SUSPECT &&
                 sl_health_is_mass_death(&e->health);
     return once ? e->config.gossip_fanout : sends_limit(e);
 }
@@ -210,17 +210,17 @@ static uint32_t limit_of(const struct sl_engine *e, uint32_t entry)
 void sl_gossip_spread(struct sl_engine *e, uint32_t item, uint8_t record_type,
                       enum sl_class traffic, uint64_t accuser_id)
 {
-    struct sl_rumours *rumours = &e->spread->rumours;
+    struct sl_rumors *rumors = &e->spread->rumors;
     bool behind = record_type == SL_RECORD_SUSPECT && !sl_health_is_mass_death(&e->health);
     uint32_t sends = behind ? sends_limit(e) - e->config.gossip_fanout : 0;
-    if (!sl_rumours_add(rumours, item, record_type, traffic, accuser_id, sends)) {
+    if (!sl_rumors_add(rumors, item, record_type, traffic, accuser_id, sends)) {
         sl_engine_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return;
     }
     /* A leaving node cannot wait until others pull. */
     if (e->config.gossip_mode == SL_GOSSIP_PULL && e->phase < SL_PHASE_LEAVING)
-        sl_rumours_make_pull_only(rumours, item, e->now_ns + e->config.repair_delay_ns);
-    __atomic_store_n(&e->stats.rumors_queued, sl_rumours_count(rumours), __ATOMIC_RELAXED);
+        sl_rumors_make_pull_only(rumors, item, e->now_ns + e->config.repair_delay_ns);
+    __atomic_store_n(&e->stats.rumors_queued, sl_rumors_count(rumors), __ATOMIC_RELAXED);
     sl_gossip_hasten(e);
 }
 
@@ -254,8 +254,8 @@ static bool are_piggybacks_news(const struct sl_engine *e)
 
 static uint32_t budget_of(struct sl_engine *e)
 {
-    const uint64_t *used = e->spread->rumours.used_lists;
-    return sl_budget_rumours(e, used[SL_CLASS_REFUTATION] != 0 ||
+    const uint64_t *used = e->spread->rumors.used_lists;
+    return sl_budget_rumors(e, used[SL_CLASS_REFUTATION] != 0 ||
                                     (used[SL_CLASS_SUSPICION] != 0 && pack_puts_deaths_first(e)));
 }
 
@@ -263,32 +263,32 @@ uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_byt
                         uint32_t limit_bytes, struct sl_payload *payload)
 {
     length_bytes = write_piggybacks(e, frame, length_bytes);
-    if (sl_rumours_count(&e->spread->rumours) == 0)
+    if (sl_rumors_count(&e->spread->rumors) == 0)
         return length_bytes;
     /* The share of one peer of a gossip round. */
     uint32_t limit = length_bytes + budget_of(e) / e->config.gossip_fanout;
     if (limit > limit_bytes)
         limit = limit_bytes;
-    uint32_t loaded_bytes = pack_rumours(e, frame, length_bytes, limit, payload);
-    sl_meter_add(&e->rumour_meter, e->now_ns, loaded_bytes - length_bytes);
+    uint32_t loaded_bytes = pack_rumors(e, frame, length_bytes, limit, payload);
+    sl_meter_add(&e->rumor_meter, e->now_ns, loaded_bytes - length_bytes);
     return loaded_bytes;
 }
 
 void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends)
 {
     struct sl_spread_state *s = e->spread;
-    /* Answers carry the rumour until repair takes over. */
+    /* Answers carry the rumor until repair takes over. */
     uint64_t pull_only_until_ns = e->now_ns + e->config.repair_delay_ns;
     for (uint32_t i = 0; i < payload->count; i++) {
         if (e->phase == SL_PHASE_LEAVING &&
-            sl_rumour_item(&s->rumours, payload->entries[i]) == s->own_item)
+            sl_rumor_item(&s->rumors, payload->entries[i]) == s->own_item)
             s->leave_sends += sends;
         uint32_t limit = limit_of(e, payload->entries[i]);
-        sl_rumours_charge(&s->rumours, payload->entries[i], sends, limit, pull_only_until_ns);
+        sl_rumors_charge(&s->rumors, payload->entries[i], sends, limit, pull_only_until_ns);
     }
     sl_meter_add(&s->parcels.meter, e->now_ns, payload->parcel_bytes * (uint64_t)sends);
     sl_count(&e->stats.rumors_sent, (uint64_t)payload->count * sends);
-    __atomic_store_n(&e->stats.rumors_queued, sl_rumours_count(&s->rumours), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.rumors_queued, sl_rumors_count(&s->rumors), __ATOMIC_RELAXED);
 }
 
 /* ---- rounds ---- */
@@ -333,7 +333,7 @@ void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers
 
 struct round {
     uint32_t budget;
-    uint32_t waiting;    /* rumours for which the round had no room so far */
+    uint32_t waiting;    /* rumors for which the round had no room so far */
     uint32_t pmtu_bytes; /* longest frame that reaches all of its peers */
 };
 
@@ -349,15 +349,15 @@ static uint32_t fill_round(struct sl_engine *e, const struct round *round, uint8
     if (limit > round->pmtu_bytes)
         limit = round->pmtu_bytes;
     uint32_t length = write_piggybacks(e, frame, *length_bytes);
-    length = pack_rumours(e, frame, length, limit > length ? limit : length, payload);
+    length = pack_rumors(e, frame, length, limit > length ? limit : length, payload);
     *length_bytes = length;
     uint32_t affordable = budget > length ? budget / length : 1;
     count = affordable < count ? affordable : count;
-    sl_meter_add(&e->rumour_meter, e->now_ns, (uint64_t)length * count);
+    sl_meter_add(&e->rumor_meter, e->now_ns, (uint64_t)length * count);
     return count;
 }
 
-/* Sends one frame to `fanout` peers, and lowers the round's budget. true: rumours did not fit. */
+/* Sends one frame to `fanout` peers, and lowers the round's budget. true: rumors did not fit. */
 static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_type type,
                        uint32_t fanout)
 {
@@ -386,10 +386,10 @@ static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_t
 /* Bounds the time of a step. */
 #define ROUND_FRAMES_MAX 16
 
-/* While rumours wait and the budget pays for whole frames, further ones go to other peers. */
+/* While rumors wait and the budget pays for whole frames, further ones go to other peers. */
 static void send_round(struct sl_engine *e, enum sl_frame_type type, uint32_t fanout)
 {
-    struct round round = {.budget = budget_of(e), .waiting = sl_rumours_count(&e->spread->rumours)};
+    struct round round = {.budget = budget_of(e), .waiting = sl_rumors_count(&e->spread->rumors)};
     for (uint32_t i = 0; i < ROUND_FRAMES_MAX; i++) {
         if (!send_frame(e, &round, type, fanout) || round.budget < fanout * e->config.frame_bytes)
             break;
@@ -402,10 +402,10 @@ void sl_gossip_fire(struct sl_engine *e)
         return;
     e->spread->last_round_ns = e->now_ns;
     sl_budget_publish(e);
-    sl_rumours_expire(&e->spread->rumours, e->now_ns, SL_STEP_RECORDS_MAX);
+    sl_rumors_expire(&e->spread->rumors, e->now_ns, SL_STEP_RECORDS_MAX);
     sl_parcels_expire(e);
     sl_block_publish(e);
-    bool pushing = sl_rumours_count(&e->spread->rumours) > 0;
+    bool pushing = sl_rumors_count(&e->spread->rumors) > 0;
     /* A node that only pulls cannot know when there is something to pull. */
     bool busy = pushing || e->config.gossip_mode == SL_GOSSIP_PULL;
     bool asks = e->config.gossip_mode != SL_GOSSIP_PUSH && !pushing;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/net/neighbour.h"
+#include "ports/net/neighbor.h"
 
 #include <rte_malloc.h>
 #include <rte_random.h>
@@ -7,27 +7,27 @@
 
 #include "ports/net/arp.h"
 #include "ports/net/nd.h"
-#include "ports/net/neighbour_table.h"
+#include "ports/net/neighbor_table.h"
 #include "ports/net/next_hop.h"
 
 #define REACHABLE_NS     30000000000ull /* RFC 4861's REACHABLE_TIME */
 #define SWEEP_NS         50000000ull
 #define SWEEP_SLOTS      64 /* the whole table in 6.4 s */
 #define RETRIES_PER_TICK 64
-/* However many false claims come in, we ask a neighbour at most this often. */
+/* However many false claims come in, we ask a neighbor at most this often. */
 #define CONTEST_NS       250000000ull
 
-struct sl_neighbours *sl_neighbours_create(const struct sl_net *net,
-                                           const struct sl_neighbour_host *host)
+struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
+                                           const struct sl_neighbor_host *host)
 {
-    struct sl_neighbours *n = rte_zmalloc("neighbours", sizeof(*n), 0);
+    struct sl_neighbors *n = rte_zmalloc("neighbors", sizeof(*n), 0);
     if (n) {
-        n->table.slot = rte_zmalloc("neighbour slots", SL_NEIGHBOUR_SLOTS * sizeof(*n->table.slot),
+        n->table.slot = rte_zmalloc("neighbor slots", SL_NEIGHBOR_SLOTS * sizeof(*n->table.slot),
                                     RTE_CACHE_LINE_SIZE);
-        n->entry = rte_zmalloc("neighbour entries", SL_NEIGHBOUR_SLOTS * sizeof(*n->entry), 0);
+        n->entry = rte_zmalloc("neighbor entries", SL_NEIGHBOR_SLOTS * sizeof(*n->entry), 0);
     }
     if (!n || !n->table.slot || !n->entry) {
-        sl_neighbours_destroy(n);
+        sl_neighbors_destroy(n);
         return NULL;
     }
     n->table.seed = (uint32_t)rte_rand();
@@ -38,35 +38,35 @@ struct sl_neighbours *sl_neighbours_create(const struct sl_net *net,
     return n;
 }
 
-void sl_neighbours_destroy(struct sl_neighbours *n)
+void sl_neighbors_destroy(struct sl_neighbors *n)
 {
     if (!n)
         return;
-    sl_neighbours_drop_held(n);
+    sl_neighbors_drop_held(n);
     rte_free(n->entry);
     rte_free(n->table.slot);
     rte_free(n);
 }
 
-void sl_neighbours_drop_held(struct sl_neighbours *n)
+void sl_neighbors_drop_held(struct sl_neighbors *n)
 {
-    for (uint32_t i = 0; n->entry && i < SL_NEIGHBOUR_SLOTS; i++)
-        sl_neighbour_entry_drop_held(&n->entry[i]);
+    for (uint32_t i = 0; n->entry && i < SL_NEIGHBOR_SLOTS; i++)
+        sl_neighbor_entry_drop_held(&n->entry[i]);
 }
 
-bool sl_neighbour_find(const struct sl_neighbours *n, const uint8_t next_hop[16],
+bool sl_neighbor_find(const struct sl_neighbors *n, const uint8_t next_hop[16],
                        struct rte_ether_addr *mac)
 {
     return n->host.resolve != NULL ? n->host.resolve(n->host.context, next_hop, mac)
-                                   : sl_neighbour_table_find(&n->table, next_hop, mac);
+                                   : sl_neighbor_table_find(&n->table, next_hop, mac);
 }
 
-uint64_t sl_neighbours_unanswered(const struct sl_neighbours *n)
+uint64_t sl_neighbors_unanswered(const struct sl_neighbors *n)
 {
     return __atomic_load_n(&n->unanswered, __ATOMIC_RELAXED);
 }
 
-static bool send_resolved(struct sl_neighbours *n, struct rte_mbuf *m, const struct sl_endpoint *to,
+static bool send_resolved(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_endpoint *to,
                           const uint8_t next_hop[16], uint8_t lane)
 {
     struct rte_ether_addr mac;
@@ -79,7 +79,7 @@ static bool send_resolved(struct sl_neighbours *n, struct rte_mbuf *m, const str
     return true;
 }
 
-bool sl_neighbour_send(struct sl_neighbours *n, struct rte_mbuf *m, const struct sl_endpoint *to,
+bool sl_neighbor_send(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_endpoint *to,
                        uint8_t lane, uint64_t now_ns)
 {
     uint8_t next_hop[16];
@@ -89,90 +89,90 @@ bool sl_neighbour_send(struct sl_neighbours *n, struct rte_mbuf *m, const struct
     }
     if (n->host.resolve != NULL)
         return send_resolved(n, m, to, next_hop, lane);
-    struct sl_neighbour_entry *e = sl_neighbour_entry_find(n, next_hop);
+    struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, next_hop);
     if (!e)
-        e = sl_neighbour_entry_add(n, next_hop, now_ns);
+        e = sl_neighbor_entry_add(n, next_hop, now_ns);
     e->last_used_ns = now_ns;
-    if (e->state == SL_NEIGHBOUR_RESOLVING)
-        return sl_neighbour_entry_hold(e, m, to, lane);
+    if (e->state == SL_NEIGHBOR_RESOLVING)
+        return sl_neighbor_entry_hold(e, m, to, lane);
 
     struct rte_ether_addr mac;
-    sl_neighbour_table_mac(&n->table, sl_neighbour_entry_slot(n, e), &mac);
+    sl_neighbor_table_mac(&n->table, sl_neighbor_entry_slot(n, e), &mac);
     sl_net_wrap(n->net, m, to, &mac, lane);
     n->host.transmit(n->host.context, m);
-    if (e->state == SL_NEIGHBOUR_REACHABLE && now_ns >= e->confirmed_ns + REACHABLE_NS)
-        sl_neighbour_entry_start_asking(n, e, SL_NEIGHBOUR_REFRESHING, now_ns);
+    if (e->state == SL_NEIGHBOR_REACHABLE && now_ns >= e->confirmed_ns + REACHABLE_NS)
+        sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_REFRESHING, now_ns);
     return true;
 }
 
-void sl_neighbour_resolve(struct sl_neighbours *n, const uint8_t next_hop[16], uint64_t now_ns)
+void sl_neighbor_resolve(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns)
 {
-    struct sl_neighbour_entry *e = sl_neighbour_entry_find(n, next_hop);
+    struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, next_hop);
     if (!e)
-        e = sl_neighbour_entry_add(n, next_hop, now_ns);
+        e = sl_neighbor_entry_add(n, next_hop, now_ns);
     e->last_used_ns = now_ns;
 }
 
-void sl_neighbour_doubt(struct sl_neighbours *n, const uint8_t next_hop[16], uint64_t now_ns)
+void sl_neighbor_doubt(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns)
 {
-    struct sl_neighbour_entry *e = sl_neighbour_entry_find(n, next_hop);
-    if (!e || e->state != SL_NEIGHBOUR_REACHABLE)
+    struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, next_hop);
+    if (!e || e->state != SL_NEIGHBOR_REACHABLE)
         return;
     e->rival = (struct rte_ether_addr){{0}};
-    sl_neighbour_entry_start_asking(n, e, SL_NEIGHBOUR_CONTESTED, now_ns);
+    sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
 }
 
-uint64_t sl_neighbour_confirmed_ns(struct sl_neighbours *n, const uint8_t next_hop[16])
+uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop[16])
 {
-    const struct sl_neighbour_entry *e = sl_neighbour_entry_find(n, next_hop);
+    const struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, next_hop);
     return e != NULL ? e->confirmed_ns : 0;
 }
 
-static void confirm(struct sl_neighbours *n, struct sl_neighbour_entry *e,
+static void confirm(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                     const struct rte_ether_addr *mac, uint64_t now_ns)
 {
     struct sl_rival rival = {.mac = e->rival};
-    sl_neighbour_entry_stop_asking(n, e);
-    e->state = SL_NEIGHBOUR_REACHABLE;
+    sl_neighbor_entry_stop_asking(n, e);
+    e->state = SL_NEIGHBOR_REACHABLE;
     e->confirmed_ns = now_ns;
-    sl_neighbour_entry_release_held(n, e, mac);
+    sl_neighbor_entry_release_held(n, e, mac);
     bool reported =
         e->rival_reported_ns != 0 && now_ns - e->rival_reported_ns < SL_ADDRESS_RIVAL_NS;
     if (rte_is_zero_ether_addr(&e->rival) || reported)
         return;
     e->rival_reported_ns = now_ns;
-    sl_neighbour_table_ip(&n->table, sl_neighbour_entry_slot(n, e), rival.ip);
+    sl_neighbor_table_ip(&n->table, sl_neighbor_entry_slot(n, e), rival.ip);
     n->host.rival(n->host.context, &rival);
 }
 
 /* The known MAC keeps the address while it answers, else one false frame would cut us off. If it is
  * silent, the new MAC gets the address and is itself asked at once. */
-static void contradict(struct sl_neighbours *n, struct sl_neighbour_entry *e,
+static void contradict(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                        const struct rte_ether_addr *mac, uint64_t now_ns)
 {
-    if (e->state == SL_NEIGHBOUR_CONTESTED)
+    if (e->state == SL_NEIGHBOR_CONTESTED)
         return;
-    if (e->state == SL_NEIGHBOUR_REFRESHING && e->tries > SL_NEIGHBOUR_UNICAST) {
-        sl_neighbour_table_set_mac(&n->table, sl_neighbour_entry_slot(n, e), mac);
+    if (e->state == SL_NEIGHBOR_REFRESHING && e->tries > SL_NEIGHBOR_UNICAST) {
+        sl_neighbor_table_set_mac(&n->table, sl_neighbor_entry_slot(n, e), mac);
         e->rival = (struct rte_ether_addr){{0}};
-        sl_neighbour_entry_start_asking(n, e, SL_NEIGHBOUR_CONTESTED, now_ns);
+        sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
         return;
     }
     e->rival = *mac;
     if (e->contested_ns != 0 && now_ns - e->contested_ns < CONTEST_NS)
         return;
     e->contested_ns = now_ns;
-    sl_neighbour_entry_start_asking(n, e, SL_NEIGHBOUR_CONTESTED, now_ns);
+    sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
 }
 
-uint32_t sl_neighbours_bystanders(const struct sl_neighbours *n, uint8_t out[SL_BYSTANDERS_MAX][16])
+uint32_t sl_neighbors_bystanders(const struct sl_neighbors *n, uint8_t out[SL_BYSTANDERS_MAX][16])
 {
     uint32_t count = RTE_MIN(n->bystander_count, (uint32_t)SL_BYSTANDERS_MAX);
     memcpy(out, n->bystanders, count * sizeof(out[0]));
     return count;
 }
 
-static void note_bystander(struct sl_neighbours *n, const uint8_t ip[16])
+static void note_bystander(struct sl_neighbors *n, const uint8_t ip[16])
 {
     static const uint8_t none[4];
     if (memcmp(ip + 12, none, sizeof(none)) == 0) /* a host without an address, yet */
@@ -186,27 +186,27 @@ static void note_bystander(struct sl_neighbours *n, const uint8_t ip[16])
 }
 
 /* Learns only next hops that we asked for: claims of bystanders take no room in the table. */
-static void learn(struct sl_neighbours *n, const struct sl_neighbour_claim *claim, uint64_t now_ns)
+static void learn(struct sl_neighbors *n, const struct sl_neighbor_claim *claim, uint64_t now_ns)
 {
-    struct sl_neighbour_entry *e = sl_neighbour_entry_find(n, claim->ip);
+    struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, claim->ip);
     if (!e) {
         note_bystander(n, claim->ip);
         return;
     }
     struct rte_ether_addr known;
-    if (e->state == SL_NEIGHBOUR_RESOLVING)
-        sl_neighbour_table_set_mac(&n->table, sl_neighbour_entry_slot(n, e), &claim->mac);
-    sl_neighbour_table_mac(&n->table, sl_neighbour_entry_slot(n, e), &known);
+    if (e->state == SL_NEIGHBOR_RESOLVING)
+        sl_neighbor_table_set_mac(&n->table, sl_neighbor_entry_slot(n, e), &claim->mac);
+    sl_neighbor_table_mac(&n->table, sl_neighbor_entry_slot(n, e), &known);
     if (rte_is_same_ether_addr(&known, &claim->mac))
         confirm(n, e, &known, now_ns);
     else if (claim->overrides)
         contradict(n, e, &claim->mac, now_ns);
 }
 
-void sl_neighbour_input(struct sl_neighbours *n, struct rte_mbuf *m, const struct sl_net_l3 *l3,
+void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_net_l3 *l3,
                         uint64_t now_ns)
 {
-    struct sl_neighbour_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(n->net, m, l3);
+    struct sl_neighbor_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(n->net, m, l3);
     claim.to_many =
         rte_is_multicast_ether_addr(&rte_pktmbuf_mtod(m, const struct rte_ether_hdr *)->dst_addr);
     sl_address_guard_note(n, &claim, now_ns);
@@ -223,53 +223,53 @@ void sl_neighbour_input(struct sl_neighbours *n, struct rte_mbuf *m, const struc
     n->host.transmit(n->host.context, m);
 }
 
-static void retry(struct sl_neighbours *n, const struct sl_neighbour_queue *queue, uint64_t now_ns)
+static void retry(struct sl_neighbors *n, const struct sl_neighbor_queue *queue, uint64_t now_ns)
 {
     for (unsigned i = 0; i < RETRIES_PER_TICK; i++) {
-        struct sl_neighbour_entry *e = TAILQ_FIRST(queue);
+        struct sl_neighbor_entry *e = TAILQ_FIRST(queue);
         if (!e || e->retry_ns > now_ns)
             return;
-        if (e->tries == SL_NEIGHBOUR_TRIES) {
-            sl_neighbour_entry_forget(n, e);
+        if (e->tries == SL_NEIGHBOR_TRIES) {
+            sl_neighbor_entry_forget(n, e);
             continue;
         }
-        sl_neighbour_entry_stop_asking(n, e);
-        if (e->tries == SL_NEIGHBOUR_UNICAST && e->state == SL_NEIGHBOUR_CONTESTED)
-            e->state = SL_NEIGHBOUR_REFRESHING; /* the known MAC is silent: everybody is asked */
-        sl_neighbour_entry_ask(n, e, now_ns);
+        sl_neighbor_entry_stop_asking(n, e);
+        if (e->tries == SL_NEIGHBOR_UNICAST && e->state == SL_NEIGHBOR_CONTESTED)
+            e->state = SL_NEIGHBOR_REFRESHING; /* the known MAC is silent: everybody is asked */
+        sl_neighbor_entry_ask(n, e, now_ns);
     }
 }
 
-static uint64_t first_retry_ns(const struct sl_neighbour_queue *queue)
+static uint64_t first_retry_ns(const struct sl_neighbor_queue *queue)
 {
-    const struct sl_neighbour_entry *first = TAILQ_FIRST(queue);
+    const struct sl_neighbor_entry *first = TAILQ_FIRST(queue);
     return first ? first->retry_ns : UINT64_MAX;
 }
 
 /* Only the slots show use by workers, so each call looks at a part of them. */
-static void sweep(struct sl_neighbours *n, uint64_t now_ns)
+static void sweep(struct sl_neighbors *n, uint64_t now_ns)
 {
     for (unsigned i = 0; i < SWEEP_SLOTS; i++) {
-        struct sl_neighbour_entry *e = &n->entry[n->sweep_at];
+        struct sl_neighbor_entry *e = &n->entry[n->sweep_at];
         uint32_t slot = n->sweep_at;
-        n->sweep_at = (n->sweep_at + 1) & (SL_NEIGHBOUR_SLOTS - 1);
-        if (e->state == SL_NEIGHBOUR_FREE)
+        n->sweep_at = (n->sweep_at + 1) & (SL_NEIGHBOR_SLOTS - 1);
+        if (e->state == SL_NEIGHBOR_FREE)
             continue;
-        if (sl_neighbour_table_take_used(&n->table, slot))
+        if (sl_neighbor_table_take_used(&n->table, slot))
             e->last_used_ns = now_ns;
-        if (e->state == SL_NEIGHBOUR_REACHABLE && now_ns >= e->confirmed_ns + REACHABLE_NS &&
+        if (e->state == SL_NEIGHBOR_REACHABLE && now_ns >= e->confirmed_ns + REACHABLE_NS &&
             e->last_used_ns > e->confirmed_ns)
-            sl_neighbour_entry_start_asking(n, e, SL_NEIGHBOUR_REFRESHING, now_ns);
+            sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_REFRESHING, now_ns);
     }
 }
 
-void sl_neighbour_start(struct sl_neighbours *n, uint64_t now_ns)
+void sl_neighbor_start(struct sl_neighbors *n, uint64_t now_ns)
 {
     if (n->host.resolve == NULL)
         sl_address_guard_start(n, now_ns);
 }
 
-uint64_t sl_neighbour_tick(struct sl_neighbours *n, uint64_t now_ns)
+uint64_t sl_neighbor_tick(struct sl_neighbors *n, uint64_t now_ns)
 {
     uint64_t next_ns = sl_address_guard_tick(n, now_ns);
     if (n->guard.state == SL_ADDRESS_TAKEN)
@@ -286,7 +286,7 @@ uint64_t sl_neighbour_tick(struct sl_neighbours *n, uint64_t now_ns)
     return RTE_MIN(next_ns, RTE_MIN(first_retry_ns(&n->contested), first_retry_ns(&n->asking)));
 }
 
-static void announce_v6(struct sl_neighbours *n, const uint8_t address[16])
+static void announce_v6(struct sl_neighbors *n, const uint8_t address[16])
 {
     struct rte_mbuf *m = n->host.allocate(n->host.context);
     if (!m)
@@ -295,7 +295,7 @@ static void announce_v6(struct sl_neighbours *n, const uint8_t address[16])
     n->host.transmit(n->host.context, m);
 }
 
-void sl_neighbour_announce(struct sl_neighbours *n)
+void sl_neighbor_announce(struct sl_neighbors *n)
 {
     struct rte_mbuf *m = n->net->v4.set ? n->host.allocate(n->host.context) : NULL;
     if (m) {
