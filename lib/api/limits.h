@@ -33,10 +33,10 @@
 #define SL_CELL_PROBE_MAX          64 /* cells looked at before a lookup gives up */
 #define SL_UNVALIDATED_SHARE \
     4 /* eighths of the table for members that only unvalidated senders reported */
-#define SL_SECONDHAND_SHARE   7 /* eighths of the table for all members known only second-hand */
+#define SL_PROVISIONAL_SHARE   7 /* eighths of the table for all members known only second-hand */
 #define SL_NEWCOMERS_SHARE    4 /* in one second, second-hand members may fill 1/4 of the table */
 #define SL_NEWCOMERS_FEW      1024 /* newcomers allowed even in a smaller table */
-#define SL_SECONDHAND_FEW     16   /* second-hand members allowed even in a small table */
+#define SL_PROVISIONAL_FEW     16   /* second-hand members allowed even in a small table */
 #define SL_WORKERS_MAX        32
 #define SL_RUMOR_BLOCK_BYTES 1024 /* records that answers may carry, published at once */
 

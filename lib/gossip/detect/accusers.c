@@ -73,7 +73,7 @@ static bool is_settled(const struct sl_engine *e, uint32_t slot)
 bool sl_accusers_is_real(const struct sl_engine *e, uint32_t slot)
 {
     return !e->evidence.is_signed || e->evidence.is_certified ||
-           !sl_admission_is_secondhand(e, slot) || is_settled(e, slot);
+           !sl_admission_is_provisional(e, slot) || is_settled(e, slot);
 }
 
 /* Anybody can invent an id, so an accuser must be a live member that has said so itself. */

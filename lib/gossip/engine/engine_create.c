@@ -176,7 +176,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     e->spread->published_block = SL_BLOCKS;
     bool whole = carve(e, arena, layout);
     if (!whole || e->view == NULL || e->timers.heap == NULL ||
-        e->member->admission.secondhand == NULL || e->member->ages.since_s == NULL)
+        e->member->admission.provisional == NULL || e->member->ages.since_s == NULL)
         return NULL;
     sl_engine_name_timers(e);
     sl_self_create(e, wall_s);

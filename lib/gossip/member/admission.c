@@ -9,7 +9,7 @@
 void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
                          uint64_t cold_bytes)
 {
-    a->secondhand = sl_arena_take(arena, (max_members + 63) / 64, sizeof(*a->secondhand));
+    a->provisional = sl_arena_take(arena, (max_members + 63) / 64, sizeof(*a->provisional));
     a->cold_bytes_max = cold_bytes;
 }
 
@@ -79,10 +79,10 @@ void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_
 static bool has_share(const struct sl_engine *e, enum standing standing, uint64_t cold_bytes)
 {
     const struct sl_admission *a = &e->member->admission;
-    uint64_t eighths = standing == UNVALIDATED ? SL_UNVALIDATED_SHARE : SL_SECONDHAND_SHARE;
+    uint64_t eighths = standing == UNVALIDATED ? SL_UNVALIDATED_SHARE : SL_PROVISIONAL_SHARE;
     uint64_t members = e->config.max_members * eighths / 8;
-    if (members < SL_SECONDHAND_FEW)
-        members = SL_SECONDHAND_FEW;
+    if (members < SL_PROVISIONAL_FEW)
+        members = SL_PROVISIONAL_FEW;
     return a->count < members && a->cold_bytes + cold_bytes <= a->cold_bytes_max * eighths / 16;
 }
 
@@ -100,27 +100,27 @@ static bool is_too_soon(struct sl_engine *e)
     return a->newcomers >= (most > SL_NEWCOMERS_FEW ? most : SL_NEWCOMERS_FEW);
 }
 
-bool sl_admission_is_secondhand(const struct sl_engine *e, uint32_t slot)
+bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot)
 {
-    return (e->member->admission.secondhand[slot / 64] >> slot % 64 & 1) != 0;
+    return (e->member->admission.provisional[slot / 64] >> slot % 64 & 1) != 0;
 }
 
-bool sl_admission_clear_secondhand(struct sl_engine *e, uint32_t slot)
+bool sl_admission_clear_provisional(struct sl_engine *e, uint32_t slot)
 {
     struct sl_admission *a = &e->member->admission;
-    if (!sl_admission_is_secondhand(e, slot))
+    if (!sl_admission_is_provisional(e, slot))
         return false;
-    a->secondhand[slot / 64] &= ~(1ull << slot % 64);
+    a->provisional[slot / 64] &= ~(1ull << slot % 64);
     a->count--;
     a->cold_bytes -= sl_view_cold_bytes(e->view, slot);
     return true;
 }
 
-void sl_admission_mark_secondhand(struct sl_engine *e, uint32_t slot)
+void sl_admission_mark_provisional(struct sl_engine *e, uint32_t slot)
 {
     struct sl_admission *a = &e->member->admission;
-    SL_ASSERT(!sl_admission_is_secondhand(e, slot));
-    a->secondhand[slot / 64] |= 1ull << slot % 64;
+    SL_ASSERT(!sl_admission_is_provisional(e, slot));
+    a->provisional[slot / 64] |= 1ull << slot % 64;
     a->count++;
     a->cold_bytes += sl_view_cold_bytes(e->view, slot);
 }
@@ -181,7 +181,7 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
      * address does not show that the member exists. */
     bool is_known = standing == FIRST_HAND && (!e->evidence.is_signed || source->asked_for);
     if (!is_known)
-        sl_admission_mark_secondhand(e, *slot);
+        sl_admission_mark_provisional(e, *slot);
     e->member->admission.newcomers += standing != FIRST_HAND;
     return true;
 }

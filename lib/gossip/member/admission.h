@@ -25,7 +25,7 @@ struct sl_member_source;
 struct sl_record;
 
 struct sl_admission {
-    uint64_t *secondhand; /* a bit per slot: known only second-hand and not validated */
+    uint64_t *provisional; /* a bit per slot: known only second-hand and not validated */
     uint32_t count;       /* second-hand members */
     uint64_t cold_bytes;  /* bytes of their cold records */
     uint64_t cold_bytes_max;
@@ -49,11 +49,11 @@ uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id,
                                const struct sl_endpoint *at);
 /* A claim was refused because there is no room. */
 void sl_admission_refused(struct sl_engine *e, int error);
-bool sl_admission_is_secondhand(const struct sl_engine *e, uint32_t slot);
+bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot);
 /* Call it when the member has answered, and before it is forgotten or its description changes.
  * true: it was second-hand. */
-bool sl_admission_clear_secondhand(struct sl_engine *e, uint32_t slot);
-void sl_admission_mark_secondhand(struct sl_engine *e, uint32_t slot);
+bool sl_admission_clear_provisional(struct sl_engine *e, uint32_t slot);
+void sl_admission_mark_provisional(struct sl_engine *e, uint32_t slot);
 
 /* Asks the frame's sender for the claim of the member with this id. */
 void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_t id);

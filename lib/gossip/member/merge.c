@@ -220,10 +220,10 @@ void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
 
 int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity)
 {
-    bool was_secondhand = sl_admission_clear_secondhand(e, slot);
+    bool was_provisional = sl_admission_clear_provisional(e, slot);
     int error = sl_view_describe(e->view, slot, identity);
-    if (was_secondhand)
-        sl_admission_mark_secondhand(e, slot);
+    if (was_provisional)
+        sl_admission_mark_provisional(e, slot);
     return error;
 }
 
@@ -321,7 +321,7 @@ void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoi
     if (!is_there)
         return;
     sl_view_validate_in(e->view, slot, from->plane);
-    (void)sl_admission_clear_secondhand(e, slot);
+    (void)sl_admission_clear_provisional(e, slot);
 }
 
 /* Removal of a member by an operator. A member that is revoked or in maintenance may be removed

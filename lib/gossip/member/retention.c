@@ -23,7 +23,7 @@ void sl_retention_forget(struct sl_engine *e, uint32_t slot)
     } else {
         e->member->gone_count--;
     }
-    (void)sl_admission_clear_secondhand(e, slot);
+    (void)sl_admission_clear_provisional(e, slot);
     sl_view_forget(e->view, slot);
 }
 
@@ -35,13 +35,13 @@ void sl_retention_forget(struct sl_engine *e, uint32_t slot)
 /* Order in which members are forgotten, the highest first; 0: never. LEFT members come first, then
  * dead ones that never answered this node, because they may be invented, then other dead ones, then
  * live second-hand ones. */
-static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_secondhand)
+static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_provisional)
 {
     uint64_t word = sl_view_slot_word(e->view, slot);
     if (word == 0 || slot == e->self_slot)
         return 0;
     if (sl_word_is_live(word))
-        return or_secondhand && sl_admission_is_secondhand(e, slot) ? 1 : 0;
+        return or_provisional && sl_admission_is_provisional(e, slot) ? 1 : 0;
     if (e->peers.count > 0 && sl_rumors_class(&e->spread->rumors, slot) != SL_CLASS_COUNT)
         return 0; /* its peers may not know yet */
     if (sl_word_status(word) == SL_LEFT)
@@ -49,14 +49,14 @@ static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_seco
     return sl_view_is_validated(e->view, slot) ? 2 : 3;
 }
 
-bool sl_retention_make_room(struct sl_engine *e, bool or_secondhand)
+bool sl_retention_make_room(struct sl_engine *e, bool or_provisional)
 {
     uint32_t best = SL_SLOT_NONE, best_readiness = 0;
-    bool any = e->member->gone_count > 0 || (or_secondhand && e->member->admission.count > 0);
+    bool any = e->member->gone_count > 0 || (or_provisional && e->member->admission.count > 0);
     for (uint32_t i = 0; any && i < SLOTS_PER_PLACE && i < e->config.max_members; i++) {
         uint32_t slot = e->member->room_cursor;
         e->member->room_cursor = (e->member->room_cursor + 1) % e->config.max_members;
-        uint32_t r = readiness(e, slot, or_secondhand);
+        uint32_t r = readiness(e, slot, or_provisional);
         if (r > best_readiness || (r != 0 && r == best_readiness &&
                                    e->member->ages.since_s[slot] < e->member->ages.since_s[best])) {
             best = slot;

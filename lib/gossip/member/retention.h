@@ -15,9 +15,9 @@ void sl_retention_fire(struct sl_engine *e);
 /* Removes the slot's member from the view. */
 void sl_retention_forget(struct sl_engine *e, uint32_t slot);
 /* Makes room in a full table: forgets the oldest LEFT member, or else a dead one, or else, if
- * or_secondhand, a second-hand one. Members with a rumor are kept. The place is free after a grace
+ * or_provisional, a second-hand one. Members with a rumor are kept. The place is free after a grace
  * period. false: there is no such member. */
-bool sl_retention_make_room(struct sl_engine *e, bool or_secondhand);
+bool sl_retention_make_room(struct sl_engine *e, bool or_provisional);
 
 /* ---- counting recent changes of the view: those younger than the spread time ---- */
 

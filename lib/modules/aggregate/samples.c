@@ -15,7 +15,7 @@ static bool is_younger(const struct sl_sample *a, const struct sl_sample *b)
 #define DIRECT_MS 5000
 
 /* Second-hand samples from one member fill at most a 16th of all places. */
-#define SECONDHAND_SHARE 16
+#define PROVISIONAL_SHARE 16
 
 static bool is_direct(const struct sl_sample *sample)
 {
@@ -30,12 +30,12 @@ static bool may_replace(const struct sl_sample *sample, const struct sl_sample *
     return is_younger(sample, held);
 }
 
-static uint32_t secondhand_most(const struct sl_samples *s)
+static uint32_t provisional_most(const struct sl_samples *s)
 {
     uint32_t members = 0;
     for (uint32_t zone = 0; zone < s->zone_count; zone++)
         members += s->zone_members[zone];
-    const uint32_t most = (members < SL_SAMPLES_MAX ? members : SL_SAMPLES_MAX) / SECONDHAND_SHARE;
+    const uint32_t most = (members < SL_SAMPLES_MAX ? members : SL_SAMPLES_MAX) / PROVISIONAL_SHARE;
     return most == 0 ? 1 : most;
 }
 
@@ -55,7 +55,7 @@ static struct sl_sample *place_for(struct sl_samples *s, const struct sl_sample 
         if (oldest_alike == NULL || is_younger(oldest_alike, held))
             oldest_alike = held;
     }
-    if (alike != 0 && alike >= secondhand_most(s))
+    if (alike != 0 && alike >= provisional_most(s))
         return oldest_alike;
     return s->count < SL_SAMPLES_MAX ? &s->all[s->count] : oldest;
 }

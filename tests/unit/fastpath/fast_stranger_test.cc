@@ -155,7 +155,7 @@ TEST_F(Strangers, MembersQuestionsWaitWhenMuchWasServedToStrangersButNoFloodRefu
     EXPECT_GT(flooded, calm / 16);
 }
 
-TEST_F(Strangers, SecondHandReportsValidateNoAddress)
+TEST_F(Strangers, ProvisionalReportsValidateNoAddress)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A), accuse(A, word(2, SL_SUSPECT), B)});
     hear_of(STRANGER, 50);

@@ -400,10 +400,10 @@ const std::set<std::string> elsewhere = {
     "SL_FASTPROBE_MAX",      // Options.AListOfNeighborsIsBounded
     "SL_FASTPROBE_TAG_BYTES_MAX", // Options.AListOfNeighborsIsBounded
     "SL_UNVALIDATED_SHARE",       // Admission.AStrangerFillsAShareOfTheTableAtMost
-    "SL_SECONDHAND_SHARE",        // Admission.AMemberThatAnsweredMayTellOfMoreButNotOfAll
+    "SL_PROVISIONAL_SHARE",        // Admission.AMemberThatAnsweredMayTellOfMoreButNotOfAll
     "SL_NEWCOMERS_FEW",           // Admission.ASecondBringsAQuarterOfTheTableAtMost
     "SL_NEWCOMERS_SHARE",         // Admission.ASecondBringsAQuarterOfTheTableAtMost
-    "SL_SECONDHAND_FEW",          // Admission.OfASmallTableSecondHandMembersMayFillAFewPlaces
+    "SL_PROVISIONAL_FEW",          // Admission.OfASmallTableSecondHandMembersMayFillAFewPlaces
     "SL_PARCEL_SHARE",            // Parcels.TheyTakeABoundedPartOfTheByteCap
     "SL_RUMOR_BLOCK_BYTES",      // Speaker.ABlockHoldsWhatFitsOfManyRumors
     "SL_USER_EVENT_KEPT_NS", // UserEvents.AMemberThatWasOutOfReachForAlmostAsLongAsTheyAreKeptGetsThem

@@ -11,7 +11,7 @@ namespace
 
 constexpr uint32_t kMembers = 64;
 constexpr uint32_t kShare = kMembers * SL_UNVALIDATED_SHARE / 8;
-constexpr uint32_t kMemberShare = kMembers * SL_SECONDHAND_SHARE / 8;
+constexpr uint32_t kMemberShare = kMembers * SL_PROVISIONAL_SHARE / 8;
 
 class Admission : public ::testing::Test
 {
@@ -91,7 +91,7 @@ TEST_F(Admission, ASecondBringsAQuarterOfTheTableAtMost)
     EXPECT_GT(node->live_count(), 2 + max_members / SL_NEWCOMERS_SHARE);
 }
 
-TEST_F(Admission, AnAnswerThatNobodyAskedForIsSecondHand)
+TEST_F(Admission, AnAnswerThatNobodyAskedForIsProvisional)
 {
     start();
     for (int i = 0; i < 200; i++)
@@ -99,12 +99,12 @@ TEST_F(Admission, AnAnswerThatNobodyAskedForIsSecondHand)
     EXPECT_EQ(node->live_count(), 1 + kShare);
 }
 
-TEST_F(Admission, OfASmallTableSecondHandMembersMayFillAFewPlaces)
+TEST_F(Admission, OfASmallTableProvisionalMembersMayFillAFewPlaces)
 {
-    max_members = SL_SECONDHAND_FEW + 4;
+    max_members = SL_PROVISIONAL_FEW + 4;
     start();
     report(stranger, 0, 200);
-    EXPECT_EQ(node->live_count(), 1u + SL_SECONDHAND_FEW);
+    EXPECT_EQ(node->live_count(), 1u + SL_PROVISIONAL_FEW);
 }
 
 TEST_F(Admission, AStrangerFillsAShareOfTheColdRecordsAtMost)
@@ -137,7 +137,7 @@ TEST_F(Admission, AMemberThatAnsweredMayTellOfMoreButNotOfAll)
     EXPECT_NE(node->word_of("joiner"), 0u);
 }
 
-TEST_F(Admission, WhoAnsweredIsNotSecondHandAnyMore)
+TEST_F(Admission, WhoAnsweredIsNotProvisionalAnyMore)
 {
     start();
     std::deque<Puppet> there;
@@ -191,7 +191,7 @@ TEST_F(Admission, AnotherZoneIsCountedAnew)
     EXPECT_GT(node->live_count(), before);
 }
 
-TEST_F(Admission, InAFullTableSecondHandMembersGiveWayToWhoComesItself)
+TEST_F(Admission, InAFullTableProvisionalMembersGiveWayToWhoComesItself)
 {
     start();
     report(stranger, 0, (int)kShare);

@@ -29,7 +29,7 @@ class Validation : public ::testing::Test
     Puppet puppet;
 };
 
-TEST_F(Validation, SecondHandReportsAreNone)
+TEST_F(Validation, ProvisionalReportsAreNone)
 {
     puppet.introduce(node);
     cluster.run(2 * kS);
