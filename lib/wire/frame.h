@@ -31,7 +31,7 @@ __BEGIN_DECLS
     X(1, PING, PROBE, PROBE, sl_refute_ping)        /* asks whether the target is alive */      \
     X(2, ACK, PROBE, PROBE, take_ack)               /* the target's answer */                   \
     X(3, NACK, PROBE, PROBE, sl_probe_helper_heard) /* a helper's receipt for a PING_REQ */     \
-    X(4, PING_REQ, PROBE, PROBE, sl_probe_receipt)  /* asks a helper to probe the target */     \
+    X(4, PING_REQ, PROBE, PROBE, sl_probe_handle_nack)  /* asks a helper to probe the target */     \
     X(5, GOSSIP, NONE, MEMBERSHIP, NULL)            /* records */                               \
     X(6, SYNC_REQUEST, SYNC, BULK, NULL)   /* asks what the receiver holds in a range of ids */ \
     X(7, SYNC, SYNC, BULK, sl_join_answer) /* the answer to a SYNC_REQUEST */                   \

@@ -107,7 +107,7 @@ void Puppet::take(const ClusterPacket &packet)
         return;
     sl_probe_body_read(packet.bytes.data(), &body);
     bool pinged = header.type == SL_FRAME_PING && answers && body.target_id == id_of(name);
-    bool asked = header.type == SL_FRAME_PING_REQ && receipts;
+    bool asked = header.type == SL_FRAME_PING_REQ && nacks;
     if (!pinged && !asked)
         return;
     if (pinged)

@@ -213,7 +213,7 @@ static void start_over(struct sl_engine *e, struct sl_probe *p, uint64_t at_ns)
     p->helper_rounds = 0;
     p->helper_count = 0;
     p->near_helpers = p->second_helpers = 0;
-    p->receipts = 0;
+    p->nacks = 0;
     sl_timer_set(&e->timers, &p->timer, at_ns);
 }
 
@@ -241,7 +241,7 @@ static int32_t health_of_failure(const struct sl_probe *p)
     uint32_t all = (1u << p->helper_count) - 1;
     uint32_t due = p->near_helpers != 0 ? p->near_helpers : all;
     return sl_health_of_failure((uint32_t)__builtin_popcount(due),
-                                (uint32_t)__builtin_popcount(due & p->receipts));
+                                (uint32_t)__builtin_popcount(due & p->nacks));
 }
 
 static bool is_where_probed(const struct sl_engine *e, const struct sl_probe *p)
@@ -347,7 +347,7 @@ static bool needs_another_try(struct sl_engine *e, const struct sl_probe *p)
 {
     const bool is_weak = p->is_bare || e->phase == SL_PHASE_JOINING;
     return is_weak && sl_probe_measures_health(p) && p->tries < SL_TRIES_MAX &&
-           p->tries + (uint32_t)__builtin_popcount(p->receipts) < pings_wanted(e, p);
+           p->tries + (uint32_t)__builtin_popcount(p->nacks) < pings_wanted(e, p);
 }
 
 /* A member that shares no address family with this node is silent if no bridge exists, or if one
@@ -356,7 +356,7 @@ static void end_by_bridges(struct sl_engine *e, struct sl_probe *p)
 {
     const struct sl_probe silent = *p;
     sl_probe_release(e, p);
-    if (silent.bridges.has_found ? silent.receipts != 0 && is_evidence(e, &silent)
+    if (silent.bridges.has_found ? silent.nacks != 0 && is_evidence(e, &silent)
                                  : still_accuses(e, &silent))
         accuse(e, &silent);
 }

@@ -57,7 +57,7 @@ struct sl_probe {
     uint32_t helper_rounds;
     uint32_t helper_count;
     uint16_t near_helpers;               /* one bit per helper: it is in this node's own zone */
-    uint16_t receipts;                   /* one bit per helper: it has sent a NACK */
+    uint16_t nacks;                   /* one bit per helper: it has sent a NACK */
     uint16_t second_helpers;             /* one bit per helper: it was asked in plane b */
     uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
@@ -124,6 +124,6 @@ void sl_probe_validate(struct sl_engine *e, uint32_t slot);
 uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
                        uint32_t number, bool may_be_long);
 /* Called in a helper: sends the prober a receipt. */
-void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input);
+void sl_probe_handle_nack(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

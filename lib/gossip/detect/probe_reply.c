@@ -221,6 +221,6 @@ void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input)
     if (input->from.plane == (p->second_helpers >> place & 1) && slot != SL_SLOT_NONE &&
         sl_engine_is_validated_at(e, slot, &input->from))
         sl_member_validate(e, input->header.sender_id, &input->from);
-    p->receipts |= (uint16_t)(1u << place);
+    p->nacks |= (uint16_t)(1u << place);
     sl_zone_rule_answered(e, slot);
 }

@@ -210,7 +210,7 @@ static void prefer_plane(struct sl_engine *e, const struct sl_input *input)
         sl_path_tests_begin(e, slot, input->from.plane, SL_TEST_TURN);
 }
 
-void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input)
+void sl_probe_handle_nack(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_buffer buffer;
     uint32_t length;

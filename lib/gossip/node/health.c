@@ -66,8 +66,8 @@ uint64_t sl_health_scale(const struct sl_health *health, uint64_t duration_ns)
     return duration_ns * (score + 1);
 }
 
-int32_t sl_health_of_failure(uint32_t receipts_expected, uint32_t receipts_got)
+int32_t sl_health_of_failure(uint32_t nacks_expected, uint32_t nacks_got)
 {
-    SL_ASSERT(receipts_got <= receipts_expected);
-    return receipts_expected == 0 ? 1 : (int32_t)(receipts_expected - receipts_got);
+    SL_ASSERT(nacks_got <= nacks_expected);
+    return nacks_expected == 0 ? 1 : (int32_t)(nacks_expected - nacks_got);
 }

@@ -31,7 +31,7 @@ void sl_health_add(struct sl_health *health, int32_t delta);
 
 /* Points by which a failed probe raises the score: one for each helper that sent no receipt, or one
  * if no helper could be asked (memberlist, state.go: probeNode). */
-int32_t sl_health_of_failure(uint32_t receipts_expected, uint32_t receipts_got);
+int32_t sl_health_of_failure(uint32_t nacks_expected, uint32_t nacks_got);
 
 void sl_health_contradicted(struct sl_health *health);
 

@@ -167,7 +167,7 @@ TEST_F(LoneDeath, OnTheWordOfAnAccuserThatIsGoneCountsOnceNobodyAnswers)
     Accuse(helpers[0], SL_DEAD);
     helpers[1].gossip(node(), {m.left("h1", Word(SL_LEFT))});
     m.answers = false;
-    helpers[1].receipts = helpers[2].receipts = true; // so that the silence is m's alone
+    helpers[1].nacks = helpers[2].nacks = true; // so that the silence is m's alone
     cluster.run(node().config.suspicion_max_ns / 2);
     EXPECT_TRUE(Suspected());
     cluster.run(2 * node().config.suspicion_max_ns);

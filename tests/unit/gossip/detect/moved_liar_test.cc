@@ -55,7 +55,7 @@ class MovedLiar : public testing::Test
     bool is_held_now = false;
 };
 
-TEST_F(MovedLiar, ValidatesNoNewAddressByItsReceiptAsAHelper)
+TEST_F(MovedLiar, ValidatesNoNewAddressByItsNackAsAHelper)
 {
     form(cluster, 5);
     cluster.run(10 * kS);

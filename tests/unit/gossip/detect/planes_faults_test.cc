@@ -71,22 +71,22 @@ class PlanesLiar : public Planes
     }
 };
 
-TEST_F(PlanesLiar, CannotValidateANewAddressByItsReceiptAsAHelper)
+TEST_F(PlanesLiar, CannotValidateANewAddressByItsNackAsAHelper)
 {
     claimed = second_of(liar);
     Form(5);
-    ClusterPacket receipt = {};
+    ClusterPacket nack = {};
     cluster.tap = [&](const ClusterPacket &p) {
         if (p.from.ip[15] == liar && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_NACK && p.to.plane == 1)
-            receipt = p;
+            nack = p;
     };
     cluster.passes = [&](int from, int to, int plane) {
-        return plane == 1 || (from != liar && to != liar) || !receipt.bytes.empty();
+        return plane == 1 || (from != liar && to != liar) || !nack.bytes.empty();
     };
     cluster.run(5 * kS);
     cluster.kill(5);
-    ASSERT_TRUE(cluster.run_until([&] { return !receipt.bytes.empty(); }, 5 * kS));
-    const ClusterPacket forged = receipt;
+    ASSERT_TRUE(cluster.run_until([&] { return !nack.bytes.empty(); }, 5 * kS));
+    const ClusterPacket forged = nack;
     const int asker = forged.to.ip[15];
     Claim(second_of(kVictim));
     ASSERT_TRUE(cluster.run_until([&] { return Path(asker, liar, 1) != SL_PATH_UP; }, kS));

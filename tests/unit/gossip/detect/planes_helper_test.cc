@@ -62,7 +62,7 @@ TEST_F(PlanesHelper, TestsASilentPathAtOnceIfARequestArrivesByIt)
     input.from = Cluster::address_of(2);
     input.header.sender_id = Id(2);
     input.body.probe = {Id(3), Id(2), 0};
-    sl_probe_receipt(engine(), &input);
+    sl_probe_handle_nack(engine(), &input);
     cluster.run(5 * kMs);
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
 }

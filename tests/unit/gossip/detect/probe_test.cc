@@ -7,7 +7,7 @@ using Al8nProbe = ProbeFixture;
 TEST_F(Al8nProbe, ForgedAckFromAWrongSourceIsRejected)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     Puppet forger(cluster, 60, "m"); // m's name, another address
     Probe();
     cluster.run(50 * kMs);
@@ -22,7 +22,7 @@ TEST_F(Al8nProbe, RelayedAckOnlyFromAChosenHelper)
     helper_count = 1;
     Start();
     for (Puppet &h : helpers)
-        h.receipts = true;
+        h.nacks = true;
     Probe();
     auto any = [&] { return Asked(helpers[0]) + Asked(helpers[1]) + Asked(helpers[2]) == 1; };
     ASSERT_TRUE(cluster.run_until(any, 2 * kS));
@@ -42,7 +42,7 @@ TEST_F(Al8nProbe, RelayedAckOnlyFromAChosenHelper)
 TEST_F(Al8nProbe, NackFloodFromOnePeerDoesNotSuppressTheHealthPenalty)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Asked(helpers[0]) == 1; }, 2 * kS));
     for (int i = 0; i < 10; i++)
@@ -117,7 +117,7 @@ TEST_F(Al8nProbe, HelpersAreDistinctByAddressAndNeverAnAliasOfTargetOrSelf)
 TEST_F(Al8nProbe, LateTickDoesNotExtendTheProbeWindow)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     uint64_t from = cluster.now(), window = Window();
     Probe();
     const uint64_t tick = 40 * kMs; // below what counts as an own stall
@@ -146,7 +146,7 @@ TEST_F(Al8nProbe, LateDirectAckInsideTheCumulativeWindowCounts)
 TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatRefuted)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     Probe();
     cluster.run(300 * kMs);
     m.word = sl_word_refute(sl_word_with_status(m.word, SL_SUSPECT));
@@ -159,7 +159,7 @@ TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatRefuted)
 TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatWasReaddressed)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     Probe();
     cluster.run(300 * kMs);
     m.gossip(node(), {m.alive("m", m.word + 4, 61)}); // the next incarnation
@@ -173,7 +173,7 @@ TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatWasReaddressed)
 TEST_F(Al8nProbe, ExpiredCheckDoesNotSuspectATargetThatMovedMeanwhile)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     node().step(nullptr);
     uint64_t later = m.word + 4; // the next incarnation
     ASSERT_TRUE(sl_probe_start(&engine(), SlotOf("m"), SL_PROBE_CHECK, later));
@@ -188,7 +188,7 @@ TEST_F(Al8nProbe, ExpiredCheckDoesNotSuspectATargetThatMovedMeanwhile)
 TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatCameBack)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     Probe();
     cluster.run(300 * kMs);
     m.gossip(node(), {m.left("m", sl_word_with_status(m.word, SL_LEFT))});
@@ -222,7 +222,7 @@ using Probes = ProbeFixture;
 TEST_F(Probes, AMemberForgottenMeanwhileIsNotLookedAtWhenItsProbeFails)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     Probe();
     uint32_t slot = SlotOf("m");
     engine().config.left_retention_ns = 1;

@@ -26,7 +26,7 @@ class Stall : public ProbeFixture
 TEST_F(Stall, OverflowMakesProbesAskAgainAndHealthFall)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     Probe();
     cluster.run(150 * kMs);
     uint32_t number = NumberOfPing();
@@ -44,7 +44,7 @@ TEST_F(Stall, NodeThatOverflowsAllTheTimeAccusesNobodyForABoundedTime)
 {
     Start();
     for (Puppet &h : helpers)
-        h.receipts = true;
+        h.nacks = true;
     Probe();
     uint64_t from = cluster.now();
     while (!Suspected() && cluster.now() < from + 60 * kS) {
@@ -61,7 +61,7 @@ TEST_F(Stall, NodeThatOverflowsAllTheTimeAccusesNobodyForABoundedTime)
 TEST_F(Stall, MissedPollsPutTheVerdictOff)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     uint64_t from = cluster.now(), window = Window();
     Probe();
     cluster.run(150 * kMs);
@@ -75,7 +75,7 @@ TEST_F(Stall, OwnAccusationsGetTheTimeAddedAndTheFinalProbeStartsOver)
 {
     Start();
     for (Puppet &h : helpers)
-        h.receipts = h.answers = true;
+        h.nacks = h.answers = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     auto final_is_on = [&] {
@@ -111,7 +111,7 @@ TEST_F(Stall, OthersAccusationsArePutOffByNothing)
 TEST_F(Stall, ANodeThatWasDeadForOthersAsksAnew)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     Probe();
     cluster.run(150 * kMs);
     uint32_t probe = NumberOfPing() / SL_TRIES_MAX;
@@ -143,7 +143,7 @@ TEST_F(Stall, ANodeThatWasDeadForOthersTellsNoDeathsThatItFound)
 {
     Start();
     for (Puppet &h : helpers)
-        h.receipts = h.answers = true;
+        h.nacks = h.answers = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return node().status_of("m") == SL_DEAD; }, 10 * kS));
     std::vector<uint8_t> death = m.accusation("m", sl_word_with_status(m.word, SL_DEAD), "n1");
@@ -167,14 +167,14 @@ TEST_F(Stall, FinalProbeDuringWhichNobodyWasHeardIsNoVerdict)
 {
     Start();
     for (Puppet &h : helpers)
-        h.receipts = h.answers = true;
+        h.nacks = h.answers = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     cluster.run(100 * kMs);
     // A frame has arrived since the suspicion began.
     helpers[0].gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
     for (Puppet &h : helpers)
-        h.receipts = h.answers = false;
+        h.nacks = h.answers = false;
     cluster.run(4 * node().config.suspicion_max_ns);
     EXPECT_TRUE(Suspected());
     EXPECT_EQ(node().stats().deaths_declared, 0u);

@@ -50,7 +50,7 @@ class Dogpile : public ProbeFixture
         Meet(m);
         for (int i = 0; i < n - 2; i++) {
             others.push_back(std::make_unique<Puppet>(cluster, 70 + i, "o" + std::to_string(i)));
-            others.back()->answers = others.back()->receipts = true;
+            others.back()->answers = others.back()->nacks = true;
             Meet(*others.back());
         }
         Probe();
@@ -95,7 +95,7 @@ TEST_F(Dogpile, WhereManyAreSuspectedAccusersAreNotReliedOn)
     Start();
     engine().config.suspicion_confirmations = 3;
     for (Puppet &h : helpers)
-        h.receipts = h.answers = true;
+        h.nacks = h.answers = true;
     uint64_t word = sl_word_with_status(m.word, SL_SUSPECT);
     for (int i = 0; i < 4; i++)
         helpers[0].gossip(node(), {m.accusation("m", word, "far" + std::to_string(i))});
@@ -110,7 +110,7 @@ TEST_P(Accusers, AreEnoughOnceThereIsOneMoreThanShortensASuspicion)
     Start();
     engine().config.suspicion_confirmations = 3;
     for (Puppet &h : helpers)
-        h.receipts = h.answers = true;
+        h.nacks = h.answers = true;
     uint64_t word = sl_word_with_status(m.word, SL_SUSPECT);
     for (int i = 0; i < GetParam(); i++)
         helpers[0].gossip(node(), {m.accusation("m", word, "far" + std::to_string(i))});
@@ -158,7 +158,7 @@ TEST_F(Dogpile, ConfirmationPastTheDeadlineFiresAtOnce)
 {
     Start();
     for (Puppet &h : helpers)
-        h.receipts = h.answers = true;
+        h.nacks = h.answers = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     const sl_config &c = node().config;
@@ -177,7 +177,7 @@ class FinalProbe : public ProbeFixture
 TEST_F(FinalProbe, IsWaitedForAndNotAskedForAgainWhileItIsUnderWay)
 {
     Start();
-    helpers[0].receipts = true;
+    helpers[0].nacks = true;
     Probe();
     uint32_t slot = SlotOf("m");
     ASSERT_TRUE(cluster.run_until(

@@ -48,7 +48,7 @@ TEST_F(WeakProbe, ThePingsOfHelpersCount)
 {
     StartUnvalidated();
     for (Puppet &h : helpers)
-        h.receipts = true;
+        h.nacks = true;
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 

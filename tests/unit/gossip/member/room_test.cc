@@ -66,7 +66,7 @@ class Room : public ::testing::Test
 
 TEST_F(Room, TheOldestThatLeftGivesWayFirst)
 {
-    listener.answers = listener.receipts = true;
+    listener.answers = listener.nacks = true;
     fill();
     end(3, SL_LEFT);
     cluster.run(2 * kS);
@@ -79,7 +79,7 @@ TEST_F(Room, TheOldestThatLeftGivesWayFirst)
 
 TEST_F(Room, OneThatGivesWayIsEnough)
 {
-    listener.answers = listener.receipts = true;
+    listener.answers = listener.nacks = true;
     for (int i = 1; i <= 6; i++)
         claim(i);
     puppet.gossip(*node, {puppet.alive(name_of(7), puppet.word, 107)});
@@ -95,7 +95,7 @@ TEST_F(Room, OneThatGivesWayIsEnough)
 
 TEST_F(Room, WhereNobodyLeftTheDeadGiveWay)
 {
-    puppet.answers = puppet.receipts = true; // one member answers and receives the others' deaths
+    puppet.answers = puppet.nacks = true; // one member answers and receives the others' deaths
     puppet.introduce(*node);
     for (int i = 1; i <= 6; i++)
         claim(i);

@@ -90,7 +90,7 @@ TEST(Health, FewSurvivorsProbeMore)
     EXPECT_EQ(sl_health_probes_per_period(&health), 1u);
 }
 
-TEST(Health, FailureCountsMissedReceiptsOrOneIfNobodyCouldBeAsked)
+TEST(Health, FailureCountsMissedNacksOrOneIfNobodyCouldBeAsked)
 {
     EXPECT_EQ(sl_health_of_failure(0, 0), 1);
     EXPECT_EQ(sl_health_of_failure(3, 3), 0);
@@ -104,7 +104,7 @@ TEST_F(HealthOfProbe, AwarenessDegradedStaysAndProbesTakeTwiceAsLong)
 {
     Start();
     for (Puppet &h : helpers)
-        h.receipts = true;
+        h.nacks = true;
     uint64_t well_ns = Window();
     sl_engine_contradicted(&engine());
     uint64_t from = cluster.now();
@@ -132,7 +132,7 @@ TEST_F(HealthOfProbe, AwarenessImprovedByAnAnswer)
 TEST_F(HealthOfProbe, AwarenessMissedNackRaisesTheScore)
 {
     Start();
-    helpers[0].receipts = helpers[1].receipts = true;
+    helpers[0].nacks = helpers[1].nacks = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 10 * kS));
     EXPECT_EQ(engine().health.score, 1u);

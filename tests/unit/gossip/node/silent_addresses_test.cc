@@ -141,7 +141,7 @@ TEST(SilentAddresses, ShareOneRateLimitForAllKindsOfPing)
     };
     form(cluster, 5);
     Puppet liar(cluster, 9, "liar");
-    liar.answers = liar.receipts = true;
+    liar.answers = liar.nacks = true;
     liar.introduce(cluster.node(1));
     int count = 0;
     expect_bare_pings(cluster, &count);
