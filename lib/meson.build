@@ -80,7 +80,7 @@ other_sources = lib_tables + files(
   'gossip/detect/accusation.c',
   'gossip/detect/answers.c',
   'gossip/detect/bridges.c',
-  'gossip/detect/errands.c',
+  'gossip/detect/deferred_relays.c',
   'gossip/detect/evict.c',
   'gossip/detect/indirect.c',
   'gossip/detect/name_conflict.c',

@@ -208,7 +208,7 @@ enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id
     pass->io->to = address_of(pass, type, slot, cold);
     if (!sl_endpoint_is_set(&pass->io->to))
         return sl_pass_drop(pass, SL_DROP_RELAY_UNREACHABLE);
-    /* An address that has not answered is left to the engine: lib/gossip/detect/errands.h. */
+    /* An address that has not answered is left to the engine: lib/gossip/detect/deferred_relays.h. */
     if (type == SL_FRAME_PING && !sl_view_is_validated_in(fast->view, slot, pass->io->to.plane))
         return SL_VERDICT_DONE;
     pass->frame->relay_id = to_id;

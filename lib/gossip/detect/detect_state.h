@@ -7,7 +7,7 @@
 #include "lib/gossip/detect/accusation.h"
 #include "lib/gossip/detect/accusers.h"
 #include "lib/gossip/detect/answers.h"
-#include "lib/gossip/detect/errands.h"
+#include "lib/gossip/detect/deferred_relays.h"
 #include "lib/gossip/detect/evict.h"
 #include "lib/gossip/detect/indirect.h"
 #include "lib/gossip/detect/name_conflict.h"
@@ -27,7 +27,7 @@ struct sl_detect_state {
     struct sl_probe probes[SL_PROBES_MAX];
     struct sl_round_trip *round_trips; /* to each zone, by its index */
     struct sl_indirect detours[SL_DETOURS_MAX];
-    struct sl_errands errands;
+    struct sl_deferred_relays deferred_relays;
     struct sl_path_tests tests;
     uint64_t validating_ns; /* time of the last sl_probe_validate() */
     struct sl_slot_map suspicion_map;

@@ -104,7 +104,7 @@ static void validate_target(struct sl_engine *e, const struct sl_probe *p, bool 
     sl_count(&e->detect->counts.answered_v4, sl_endpoint_is_v4(at));
     sl_member_validate(e, p->target_id, at);
     if (p->is_bare)
-        sl_errands_run(e, p->target_id, at);
+        sl_deferred_relays_run(e, p->target_id, at);
     sl_probe_hand_over(e, p, is_by_other);
 }
 

@@ -216,7 +216,7 @@ void sl_probe_handle_nack(struct sl_engine *e, const struct sl_input *input)
     uint32_t length;
     if (e->planes != NULL)
         prefer_plane(e, input);
-    sl_errands_take(e, input);
+    sl_deferred_relays_take(e, input);
     if (sl_engine_answer_bytes(e, input, SL_CLASS_PROBE) < sl_frame_records_at(SL_FRAME_NACK) ||
         !sl_engine_begin(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
         return;

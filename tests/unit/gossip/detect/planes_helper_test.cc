@@ -23,7 +23,7 @@ class PlanesHelper : public Planes
         input.header.sender_id = Id(2);
         input.body.probe = {Id(3), Id(2), 0};
         const uint64_t before = engine()->counters.relays;
-        sl_errands_take(engine(), &input);
+        sl_deferred_relays_take(engine(), &input);
         return engine()->counters.relays - before;
     }
 };

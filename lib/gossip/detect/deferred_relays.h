@@ -14,22 +14,22 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-#define SL_ERRANDS_MAX 8 /* the oldest gives way */
+#define SL_DEFERRED_RELAYS_MAX 8 /* the oldest gives way */
 
-struct sl_errand {
+struct sl_deferred_relay {
     struct sl_probe_body body;
     uint64_t until_ns; /* its asker waits no longer; 0: none */
     uint32_t number;
 };
 
-struct sl_errands {
-    struct sl_errand all[SL_ERRANDS_MAX];
+struct sl_deferred_relays {
+    struct sl_deferred_relay all[SL_DEFERRED_RELAYS_MAX];
     uint32_t next;
 };
 
 /* Takes a PING_REQ that a worker has accepted. */
-void sl_errands_take(struct sl_engine *e, const struct sl_input *input);
+void sl_deferred_relays_take(struct sl_engine *e, const struct sl_input *input);
 /* The member has answered from this address. */
-void sl_errands_run(struct sl_engine *e, uint64_t member_id, const struct sl_endpoint *at);
+void sl_deferred_relays_run(struct sl_engine *e, uint64_t member_id, const struct sl_endpoint *at);
 
 __END_DECLS

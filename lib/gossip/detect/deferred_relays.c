@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/gossip/detect/errands.h"
+#include "lib/gossip/detect/deferred_relays.h"
 
 #include "lib/gossip/detect/detect_state.h"
 
 /* The PING, and its ACK in and out. */
-#define ERRAND_BYTES (3 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
+#define DEFERRED_RELAY_BYTES (3 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
-static struct sl_errand errand_of(const struct sl_engine *e, const struct sl_input *input)
+static struct sl_deferred_relay deferred_relay_of(const struct sl_engine *e, const struct sl_input *input)
 {
-    return (struct sl_errand){
+    return (struct sl_deferred_relay){
         .body = input->body.probe,
         .until_ns = e->now_ns + SL_WAIT_STRETCH_MAX * e->config.probe_helper_wait_ns,
         /* The PING is sealed as a worker would seal it: see answers.h. */
@@ -16,15 +16,15 @@ static struct sl_errand errand_of(const struct sl_engine *e, const struct sl_inp
     };
 }
 
-static bool relay(struct sl_engine *e, const struct sl_errand *errand, const struct sl_endpoint *to)
+static bool relay(struct sl_engine *e, const struct sl_deferred_relay *deferred_relay, const struct sl_endpoint *to)
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_engine_begin(e, SL_FRAME_PING, errand->number, &buffer, &length))
+    if (!sl_engine_begin(e, SL_FRAME_PING, deferred_relay->number, &buffer, &length))
         return false;
-    sl_probe_body_write(buffer.bytes, &errand->body);
+    sl_probe_body_write(buffer.bytes, &deferred_relay->body);
     sl_count(&e->counters.relays, 1);
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to, errand->body.target_id);
+    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to, deferred_relay->body.target_id);
     return true;
 }
 
@@ -38,15 +38,15 @@ static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *inp
     const struct sl_endpoint to = sl_engine_endpoint_in(e, slot, plane);
     if (!sl_endpoint_is_set(&to) || !sl_view_is_validated_in(e->view, slot, plane) ||
         sl_paths_is_down(&e->planes->paths, slot, plane) ||
-        !sl_engine_is_from_validated(e, input) || !sl_engine_has_room(e, ERRAND_BYTES))
+        !sl_engine_is_from_validated(e, input) || !sl_engine_has_room(e, DEFERRED_RELAY_BYTES))
         return;
-    const struct sl_errand errand = errand_of(e, input);
-    (void)relay(e, &errand, &to);
+    const struct sl_deferred_relay deferred_relay = deferred_relay_of(e, input);
+    (void)relay(e, &deferred_relay, &to);
 }
 
-void sl_errands_take(struct sl_engine *e, const struct sl_input *input)
+void sl_deferred_relays_take(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_errands *errands = &e->detect->errands;
+    struct sl_deferred_relays *deferred_relays = &e->detect->deferred_relays;
     const uint32_t slot = sl_view_find(e->view, input->body.probe.target_id, NULL);
     if (slot == SL_SLOT_NONE || slot == e->self_slot)
         return;
@@ -58,16 +58,16 @@ void sl_errands_take(struct sl_engine *e, const struct sl_input *input)
     const struct sl_endpoint at = sl_engine_endpoint(e, slot);
     if (sl_silent_addresses_is_crowded(&e->silent, &at, e->now_ns))
         return;
-    errands->all[errands->next++ % SL_ERRANDS_MAX] = errand_of(e, input);
+    deferred_relays->all[deferred_relays->next++ % SL_DEFERRED_RELAYS_MAX] = deferred_relay_of(e, input);
     (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 
-void sl_errands_run(struct sl_engine *e, uint64_t member_id, const struct sl_endpoint *at)
+void sl_deferred_relays_run(struct sl_engine *e, uint64_t member_id, const struct sl_endpoint *at)
 {
-    for (uint32_t i = 0; i < SL_ERRANDS_MAX; i++) {
-        struct sl_errand *errand = &e->detect->errands.all[i];
-        if (errand->body.target_id == member_id && e->now_ns < errand->until_ns &&
-            relay(e, errand, at))
-            errand->until_ns = 0;
+    for (uint32_t i = 0; i < SL_DEFERRED_RELAYS_MAX; i++) {
+        struct sl_deferred_relay *deferred_relay = &e->detect->deferred_relays.all[i];
+        if (deferred_relay->body.target_id == member_id && e->now_ns < deferred_relay->until_ns &&
+            relay(e, deferred_relay, at))
+            deferred_relay->until_ns = 0;
     }
 }
