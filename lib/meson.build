@@ -79,7 +79,7 @@ other_sources = lib_tables + files(
   'crypto/sign/signature.c',
   'gossip/detect/accusation.c',
   'gossip/detect/answers.c',
-  'gossip/detect/bridges.c',
+  'gossip/detect/dual_stack_peers.c',
   'gossip/detect/deferred_relays.c',
   'gossip/detect/evict.c',
   'gossip/detect/indirect.c',

@@ -176,7 +176,7 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
         sl_count(&e->detect->counts.started_v4, sl_endpoint_is_v4(&endpoint));
         sl_probe_send_try(e, p, e->now_ns);
     } else {
-        sl_bridges_begin(e, &p->bridges, slot);
+        sl_dual_stack_begin(e, &p->dual_stack_peers, slot);
         sl_timer_set(&e->timers, &p->timer, e->now_ns);
     }
     return true;
@@ -352,29 +352,29 @@ static bool needs_another_try(struct sl_engine *e, const struct sl_probe *p)
 
 /* A member that shares no address family with this node is silent if no bridge exists, or if one
  * has asked it without success. */
-static void end_by_bridges(struct sl_engine *e, struct sl_probe *p)
+static void end_by_dual_stack_peers(struct sl_engine *e, struct sl_probe *p)
 {
     const struct sl_probe silent = *p;
     sl_probe_release(e, p);
-    if (silent.bridges.has_found ? silent.nacks != 0 && is_evidence(e, &silent)
+    if (silent.dual_stack_peers.has_found ? silent.nacks != 0 && is_evidence(e, &silent)
                                  : still_accuses(e, &silent))
         accuse(e, &silent);
 }
 
 /* Bridges probe such a member in their own turns, and with more tries. So they are asked only if it
  * is accused already. Without bridges, the probe lasts as long as any other. */
-static void step_by_bridges(struct sl_engine *e, struct sl_probe *p)
+static void step_by_dual_stack_peers(struct sl_engine *e, struct sl_probe *p)
 {
     const bool needs_help = p->purpose != SL_PROBE_ROUND;
     uint64_t wait_ns = 0;
-    if (!sl_bridges_search(e, &p->bridges, needs_help))
-        wait_ns = SL_BRIDGE_STEP_NS;
-    else if (p->bridges.has_found)
+    if (!sl_dual_stack_find(e, &p->dual_stack_peers, needs_help))
+        wait_ns = SL_DUAL_STACK_STEP_NS;
+    else if (p->dual_stack_peers.has_found)
         wait_ns = needs_help ? sl_probe_send_indirect(e, p) : 0;
     else if (p->tries++ == 0)
         wait_ns = sl_probe_plan_window_ns(&p->plan);
     if (wait_ns == 0)
-        end_by_bridges(e, p);
+        end_by_dual_stack_peers(e, p);
     else
         sl_timer_set(&e->timers, &p->timer, e->now_ns + wait_ns);
 }
@@ -385,7 +385,7 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
     uint64_t due_ns = p->timer.deadline_ns; /* a late step does not make the probe longer */
     SL_ASSERT(p->purpose != SL_PROBE_FREE);
     if (!sl_endpoint_is_set(&p->endpoint)) {
-        step_by_bridges(e, p);
+        step_by_dual_stack_peers(e, p);
         return;
     }
     if (p->tries < p->plan.tries) {

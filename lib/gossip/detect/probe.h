@@ -7,7 +7,7 @@
 #include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
 #include "lib/base/timers.h"
-#include "lib/gossip/detect/bridges.h"
+#include "lib/gossip/detect/dual_stack_peers.h"
 #include "lib/gossip/detect/probe_plan.h"
 #include "lib/gossip/node/round_trip.h"
 
@@ -52,7 +52,7 @@ struct sl_probe {
     bool is_bare;                   /* the target has not answered from its address:
                                        lib/gossip/node/silent_addresses.h */
     bool cheap; /* to a dead member or a silent zone: it has one try, and accuses nobody */
-    struct sl_bridge_search bridges; /* only if `endpoint` is not set */
+    struct sl_dual_stack_search dual_stack_peers; /* only if `endpoint` is not set */
     uint32_t tries;
     uint32_t helper_rounds;
     uint32_t helper_count;

@@ -119,7 +119,7 @@ static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint
                              uint32_t wanted)
 {
     if (!sl_endpoint_is_set(&p->endpoint))
-        return sl_bridges_pick(e, &p->bridges, slots, wanted);
+        return sl_dual_stack_pick(e, &p->dual_stack_peers, slots, wanted);
     uint32_t picked = p->purpose == SL_PROBE_CANARY ? sl_choice_outsiders(e, p->slot, slots, wanted)
                                                     : sl_choice_helpers(e, p->slot, slots, wanted);
     return sl_choice_validated(e, p->slot, slots, picked);

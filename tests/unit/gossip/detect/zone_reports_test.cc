@@ -8,7 +8,7 @@ namespace
 
 using namespace zone_test;
 
-TEST_F(ZoneRule, ACutThatAThirdZoneBridgesIsNone)
+TEST_F(ZoneRule, ACutThatAThirdZoneDualStackPeersIsNone)
 {
     form(10, 10, 10);
     cluster.reachable = [](int from, int to) {
@@ -20,7 +20,7 @@ TEST_F(ZoneRule, ACutThatAThirdZoneBridgesIsNone)
     EXPECT_EQ(events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(ZoneRule, ABridgeThatComesLaterEndsIt)
+TEST_F(ZoneRule, ADualStackPeerThatComesLaterEndsIt)
 {
     form(10, 10, 10);
     cut("a");

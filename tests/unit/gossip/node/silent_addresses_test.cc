@@ -213,7 +213,7 @@ void claim_only_v6(Puppet &member, ClusterNode &to)
     member.gossip(to, {claim});
 }
 
-TEST(Bridges, WithoutOneAMemberOfTheOtherFamilyIsFoundDead)
+TEST(DualStackPeers, WithoutOneAMemberOfTheOtherFamilyIsFoundDead)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) { c.max_members = 3000; };
@@ -223,7 +223,7 @@ TEST(Bridges, WithoutOneAMemberOfTheOtherFamilyIsFoundDead)
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "six", SL_DEAD); }, 5 * kS));
 }
 
-TEST(Bridges, OneKeepsAMemberOfTheOtherFamilyAliveUntilItEnds)
+TEST(DualStackPeers, OneKeepsAMemberOfTheOtherFamilyAliveUntilItEnds)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) {

@@ -13,22 +13,22 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-#define SL_BRIDGE_STEP_NS 1000000ull /* between two steps of a search */
+#define SL_DUAL_STACK_STEP_NS 1000000ull /* between two steps of a search */
 
-struct sl_bridge_search {
+struct sl_dual_stack_search {
     uint32_t slot;
     uint32_t slots_left;
     uint8_t own_networks, target_networks; /* a bit for each plane and address family */
     bool has_found;
 };
 
-void sl_bridges_begin(struct sl_engine *e, struct sl_bridge_search *s, uint32_t target_slot);
+void sl_dual_stack_begin(struct sl_engine *e, struct sl_dual_stack_search *s, uint32_t target_slot);
 /* Takes one step. true: the search is over. needs_help: it goes on until it finds a validated
  * bridge, because no other is asked to help. */
-bool sl_bridges_search(struct sl_engine *e, struct sl_bridge_search *s, bool needs_help);
+bool sl_dual_stack_find(struct sl_engine *e, struct sl_dual_stack_search *s, bool needs_help);
 /* Validated bridges from where the search has ended. Returns how many were found, at most `count`.
  */
-uint32_t sl_bridges_pick(const struct sl_engine *e, const struct sl_bridge_search *s, uint32_t *out,
+uint32_t sl_dual_stack_pick(const struct sl_engine *e, const struct sl_dual_stack_search *s, uint32_t *out,
                          uint32_t count);
 
 __END_DECLS

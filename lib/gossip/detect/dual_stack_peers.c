@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/gossip/detect/bridges.h"
+#include "lib/gossip/detect/dual_stack_peers.h"
 
 #include "lib/gossip/detect/detect_state.h"
 
@@ -18,7 +18,7 @@ static uint8_t networks_of(const struct sl_engine *e, uint32_t slot)
     return networks(cold->v4_port != 0, cold->v6_port != 0, sl_cold_second(cold));
 }
 
-static bool is_bridge(const struct sl_engine *e, const struct sl_bridge_search *s, uint32_t slot)
+static bool is_dual_stack_peer(const struct sl_engine *e, const struct sl_dual_stack_search *s, uint32_t slot)
 {
     if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies_slot(e, slot) ||
         sl_engine_slot_is_expired(e, slot))
@@ -27,20 +27,20 @@ static bool is_bridge(const struct sl_engine *e, const struct sl_bridge_search *
     return (its & s->own_networks) != 0 && (its & s->target_networks) != 0;
 }
 
-void sl_bridges_begin(struct sl_engine *e, struct sl_bridge_search *s, uint32_t target_slot)
+void sl_dual_stack_begin(struct sl_engine *e, struct sl_dual_stack_search *s, uint32_t target_slot)
 {
     const struct sl_config *c = &e->config;
-    *s = (struct sl_bridge_search){.slot = sl_random_below(&e->random, e->config.max_members),
+    *s = (struct sl_dual_stack_search){.slot = sl_random_below(&e->random, e->config.max_members),
                                    .slots_left = e->config.max_members,
                                    .own_networks =
                                        networks(c->v4.port != 0, c->v6.port != 0, c->second),
                                    .target_networks = networks_of(e, target_slot)};
 }
 
-bool sl_bridges_search(struct sl_engine *e, struct sl_bridge_search *s, bool needs_help)
+bool sl_dual_stack_find(struct sl_engine *e, struct sl_dual_stack_search *s, bool needs_help)
 {
     for (uint32_t i = 0; i < SLOTS_PER_STEP && s->slots_left > 0; i++, s->slots_left--) {
-        if (is_bridge(e, s, s->slot)) {
+        if (is_dual_stack_peer(e, s, s->slot)) {
             s->has_found = true;
             if (!needs_help || sl_view_is_validated(e->view, s->slot))
                 return true;
@@ -51,13 +51,13 @@ bool sl_bridges_search(struct sl_engine *e, struct sl_bridge_search *s, bool nee
     return s->slots_left == 0;
 }
 
-uint32_t sl_bridges_pick(const struct sl_engine *e, const struct sl_bridge_search *s, uint32_t *out,
+uint32_t sl_dual_stack_pick(const struct sl_engine *e, const struct sl_dual_stack_search *s, uint32_t *out,
                          uint32_t count)
 {
     uint32_t picked = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && i < s->slots_left && picked < count; i++) {
         const uint32_t slot = (s->slot + i) % e->config.max_members;
-        if (is_bridge(e, s, slot) && sl_view_is_validated(e->view, slot))
+        if (is_dual_stack_peer(e, s, slot) && sl_view_is_validated(e->view, slot))
             out[picked++] = slot;
     }
     return picked;
