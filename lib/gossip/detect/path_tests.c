@@ -51,9 +51,9 @@ static bool test_next(struct sl_engine *e, uint32_t plane, bool is_reported)
 {
     uint32_t *cursor = &e->detect->tests.turns[plane].cursor;
     for (uint32_t i = 0; i < SLOTS_PER_STEP; i++) {
-        const uint32_t slot = *cursor, strikes = sl_paths_strikes(&e->planes->paths, slot, plane);
+        const uint32_t slot = *cursor, fail_count = sl_paths_fail_count(&e->planes->paths, slot, plane);
         *cursor = slot + 1 < e->config.max_members ? slot + 1 : 0;
-        if (strikes == 0 || (strikes == SL_STRIKES_REPORTED) != is_reported)
+        if (fail_count == 0 || (fail_count == SL_PATH_FAILURES_REPORTED) != is_reported)
             continue;
         const struct sl_endpoint at = sl_engine_endpoint_in(e, slot, plane);
         if (!sl_endpoint_is_set(&at))
@@ -71,7 +71,7 @@ static void draw(struct sl_engine *e, uint32_t plane)
     const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_endpoint at = sl_engine_endpoint_in(e, slots[i], plane);
-        if (sl_endpoint_is_set(&at) && sl_paths_strikes(&e->planes->paths, slots[i], plane) == 0) {
+        if (sl_endpoint_is_set(&at) && sl_paths_fail_count(&e->planes->paths, slots[i], plane) == 0) {
             sl_path_tests_begin(e, slots[i], plane, SL_TEST_DRAW);
             return;
         }
@@ -218,16 +218,16 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
 
 /* In its turn a member is asked in one plane only, so its silence cannot be the first strike. If
  * this node has stalled, the answer may be waiting in its own queue. */
-static bool is_strike(const struct sl_engine *e, const struct sl_path_test *t)
+static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test *t)
 {
-    const bool is_silent = sl_paths_strikes(&e->planes->paths, t->slot, t->at.plane) != 0;
+    const bool is_silent = sl_paths_fail_count(&e->planes->paths, t->slot, t->at.plane) != 0;
     return (t->kind == SL_TEST_DOUBT || is_silent) && t->judged_ns > e->detect->stalled_ns;
 }
 
 /* If nobody has answered in the plane since, some more members are probed at once. Their probes
  * begin in that plane, and show whether it is silent for many. That verdict is checked at once,
  * because a few members can bring it about by falling silent together. */
-static void strike(struct sl_engine *e, const struct sl_path_test *t)
+static void path_failure(struct sl_engine *e, const struct sl_path_test *t)
 {
     const struct sl_plane *plane = &e->planes->all[t->at.plane];
     const bool is_first = t->kind == SL_TEST_DOUBT && plane->is_doubted && (plane->recent & 1) == 0;
@@ -251,8 +251,8 @@ static void step(struct sl_engine *e, struct sl_path_test *t)
     if (!is_current(e, t))
         return;
     if (t->pings_left == 0) {
-        if (is_strike(e, t))
-            strike(e, t);
+        if (is_path_failure(e, t))
+            path_failure(e, t);
     } else if (send_ping(e, t)) {
         /* This test takes seconds, and a busy node stalls more often than that. Answers to the
          * earlier PINGs have long been read. */

@@ -14,7 +14,7 @@
 #define FOUND_NS      (10 * SL_SECOND_NS)
 #define FOUND_PERIODS 8
 
-_Static_assert(SL_STRIKES_REPORTED < 1 << SL_STRIKE_BITS, "a member's byte holds the strikes");
+_Static_assert(SL_PATH_FAILURES_REPORTED < 1 << SL_PATH_FAILURE_BITS, "a member's byte holds the strikes");
 
 void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays)
 {
@@ -50,24 +50,24 @@ static void notify_path(struct sl_engine *e, enum sl_event_type type, uint32_t s
     e->host.event(e->host.context, &event);
 }
 
-static void count(struct sl_plane *p, uint32_t strikes, uint32_t change)
+static void count(struct sl_plane *p, uint32_t fail_count, uint32_t change)
 {
-    if (strikes == SL_STRIKES_REPORTED)
+    if (fail_count == SL_PATH_FAILURES_REPORTED)
         p->reported += change;
-    else if (strikes != 0)
+    else if (fail_count != 0)
         p->fresh += change;
 }
 
-static void set_strikes(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t strikes)
+static void set_fail_count(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t fail_count)
 {
     struct sl_plane *p = &e->planes->all[plane];
     uint8_t *byte = &e->planes->paths.of_slot[slot];
-    const uint32_t before = sl_paths_strikes(&e->planes->paths, slot, plane);
-    if (strikes == before)
+    const uint32_t before = sl_paths_fail_count(&e->planes->paths, slot, plane);
+    if (fail_count == before)
         return;
     count(p, before, UINT32_MAX);
-    count(p, strikes, 1);
-    __atomic_store_n(byte, (uint8_t)(*byte ^ (before ^ strikes) << plane * SL_STRIKE_BITS),
+    count(p, fail_count, 1);
+    __atomic_store_n(byte, (uint8_t)(*byte ^ (before ^ fail_count) << plane * SL_PATH_FAILURE_BITS),
                      __ATOMIC_RELAXED);
     __atomic_store_n(plane == 0 ? &e->stats.paths_a_down : &e->stats.paths_b_down,
                      p->fresh + p->reported, __ATOMIC_RELAXED);
@@ -76,7 +76,7 @@ static void set_strikes(struct sl_engine *e, uint32_t slot, uint32_t plane, uint
 
 void sl_planes_forget(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
-    set_strikes(e, slot, plane, 0);
+    set_fail_count(e, slot, plane, 0);
 }
 
 void sl_planes_prefer(struct sl_planes *planes, uint32_t slot, uint32_t plane)
@@ -130,8 +130,8 @@ void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
     p->is_doubted = false;
     p->recent <<= 1;
     if (slot != SL_SLOT_NONE) {
-        const bool was_reported = sl_paths_strikes(paths, slot, plane) == SL_STRIKES_REPORTED;
-        set_strikes(e, slot, plane, 0);
+        const bool was_reported = sl_paths_fail_count(paths, slot, plane) == SL_PATH_FAILURES_REPORTED;
+        set_fail_count(e, slot, plane, 0);
         sl_planes_prefer(e->planes, slot, plane);
         if (was_reported)
             notify_path(e, SL_EVENT_PATH_UP, slot, plane);
@@ -167,14 +167,14 @@ static bool is_plane_spared(const struct sl_engine *e, const struct sl_plane *p)
 }
 
 /* A path is not reported by itself if its plane is about to be, or its member to be found dead. */
-static void strike_again(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t strikes)
+static void path_failure_again(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t fail_count)
 {
     const bool is_alone = is_plane_spared(e, &e->planes->all[plane]);
-    if (strikes + 1 < SL_STRIKES_REPORTED) {
-        set_strikes(e, slot, plane, strikes + 1);
-    } else if (strikes < SL_STRIKES_REPORTED && is_alone &&
+    if (fail_count + 1 < SL_PATH_FAILURES_REPORTED) {
+        set_fail_count(e, slot, plane, fail_count + 1);
+    } else if (fail_count < SL_PATH_FAILURES_REPORTED && is_alone &&
                sl_word_status(sl_view_slot_word(e->view, slot)) == SL_ALIVE) {
-        set_strikes(e, slot, plane, SL_STRIKES_REPORTED);
+        set_fail_count(e, slot, plane, SL_PATH_FAILURES_REPORTED);
         notify_path(e, SL_EVENT_PATH_DOWN, slot, plane);
     }
 }
@@ -182,9 +182,9 @@ static void strike_again(struct sl_engine *e, uint32_t slot, uint32_t plane, uin
 void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     struct sl_plane *p = &e->planes->all[plane];
-    const uint32_t strikes = sl_paths_strikes(&e->planes->paths, slot, plane);
-    if (strikes == 0) {
-        set_strikes(e, slot, plane, 1);
+    const uint32_t fail_count = sl_paths_fail_count(&e->planes->paths, slot, plane);
+    if (fail_count == 0) {
+        set_fail_count(e, slot, plane, 1);
         p->recent = p->recent << 1 | 1;
         p->fresh_most = p->fresh > p->fresh_most ? p->fresh : p->fresh_most;
     }
@@ -192,8 +192,8 @@ void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane)
         return;
     if (is_silent_for_many(e, plane))
         set_state(e, plane, SL_PLANE_SILENT);
-    else if (strikes != 0)
-        strike_again(e, slot, plane, strikes);
+    else if (fail_count != 0)
+        path_failure_again(e, slot, plane, fail_count);
 }
 
 void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link)

@@ -14,7 +14,7 @@ __BEGIN_DECLS
 struct sl_engine;
 
 /* A path with one strike is avoided. With this many it is reported as an event. */
-#define SL_STRIKES_REPORTED 5
+#define SL_PATH_FAILURES_REPORTED 5
 
 struct sl_plane {
     uint32_t fresh;      /* silent paths that are not reported yet */

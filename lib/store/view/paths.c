@@ -20,7 +20,7 @@ static uint32_t weigh(const struct sl_fast *fast, uint32_t slot, const struct sl
     uint32_t weight = state == SL_PLANE_NO_LINK  ? NO_LINK
                       : state == SL_PLANE_SILENT ? PLANE_SILENT
                                                  : 0;
-    if (sl_paths_strikes(fast->paths, slot, at->plane) != 0)
+    if (sl_paths_fail_count(fast->paths, slot, at->plane) != 0)
         weight |= PATH_SILENT;
     if (!sl_view_is_validated_in(fast->view, slot, at->plane))
         weight |= is_for_probe ? UNVALIDATED : FORBIDDEN;

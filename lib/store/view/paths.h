@@ -18,7 +18,7 @@ enum sl_plane_state {
 };
 
 /* A member's byte has the strikes of each path, and the plane in which it answered last. */
-#define SL_STRIKE_BITS     3
+#define SL_PATH_FAILURE_BITS     3
 #define SL_PATHS_LAST_IS_B 0x80u
 
 /* The engine stores each field relaxed, and others load it so. */
@@ -29,10 +29,10 @@ struct sl_paths {
 };
 
 /* Tests in a row that a path has failed; 0: it is not known to be silent. */
-static inline uint32_t sl_paths_strikes(const struct sl_paths *paths, uint32_t slot, uint32_t plane)
+static inline uint32_t sl_paths_fail_count(const struct sl_paths *paths, uint32_t slot, uint32_t plane)
 {
     const uint32_t all = __atomic_load_n(&paths->of_slot[slot], __ATOMIC_RELAXED);
-    return all >> plane * SL_STRIKE_BITS & ((1u << SL_STRIKE_BITS) - 1);
+    return all >> plane * SL_PATH_FAILURE_BITS & ((1u << SL_PATH_FAILURE_BITS) - 1);
 }
 
 static inline enum sl_plane_state sl_paths_state(const struct sl_paths *paths, uint32_t plane)
@@ -49,7 +49,7 @@ static inline bool sl_paths_are_all_down(const struct sl_paths *paths, uint32_t 
 /* Is the path silent, or its whole plane down? */
 static inline bool sl_paths_is_down(const struct sl_paths *paths, uint32_t slot, uint32_t plane)
 {
-    return sl_paths_are_all_down(paths, plane) || sl_paths_strikes(paths, slot, plane) != 0;
+    return sl_paths_are_all_down(paths, plane) || sl_paths_fail_count(paths, slot, plane) != 0;
 }
 
 /* The member's address in a plane; port 0: it and this node have none of one family there. */

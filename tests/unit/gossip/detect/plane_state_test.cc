@@ -186,7 +186,7 @@ TEST_F(PlaneState, OnceMembersHaveAnsweredThereEightSilentPathsInARowTakeAllPath
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PLANE_DOWN), 1u);
 }
 
-TEST_F(PlaneState, AFewMembersThatAnswerInADownPlaneBringNoOtherPathUpAndNoStrikes)
+TEST_F(PlaneState, AFewMembersThatAnswerInADownPlaneBringNoOtherPathUpAndNoFailCount)
 {
     Form(12);
     Cut(2, 10);
@@ -195,7 +195,7 @@ TEST_F(PlaneState, AFewMembersThatAnswerInADownPlaneBringNoOtherPathUpAndNoStrik
     EXPECT_EQ(Silent(), 4u);
 }
 
-TEST_F(PlaneState, ATestDuringWhichThisNodeStalledIsNoStrike)
+TEST_F(PlaneState, ATestDuringWhichThisNodeStalledIsNoPathFailure)
 {
     Form(8);
     Cut(2, 2);
@@ -215,7 +215,7 @@ TEST_F(PlaneState, TheFirstSilentPathHasFourMoreMembersProbedAtOnce)
     Cut(2, 6);
     ASSERT_TRUE(cluster.run_until([&] { return Silent() > 0; }, 2 * kS));
     for (int other = 2; other <= 6; other++)
-        EXPECT_TRUE(sl_paths_strikes(&engine()->planes->paths, Slot(other), 1) != 0 ||
+        EXPECT_TRUE(sl_paths_fail_count(&engine()->planes->paths, Slot(other), 1) != 0 ||
                     sl_probe_is_under_way(engine(), Slot(other), SL_PROBE_ROUND));
 }
 } // namespace
