@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/datapath/alone_check.h"
+#include "dataplane/datapath/isolation_check.h"
 #include "dataplane/datapath/clock.h"
 #include "dataplane/datapath/engine_host.h"
 #include "dataplane/datapath/handoff.h"
@@ -43,7 +43,7 @@ struct sl_engine_loop {
     uint32_t
         unannounced; /* a bit for each plane on whose link our addresses are not announced yet */
     struct sl_self_watch watch;
-    struct sl_alone_check alone_checks[SL_PLANES];
+    struct sl_isolation_check alone_checks[SL_PLANES];
     struct sl_step step; /* result of the last step */
     uint64_t generation; /* sl_engine_generation() after the last step */
 };

@@ -289,7 +289,7 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
     return 0;
 }
 
-static void runtime_alone_check(struct sl_runtime *r, uint32_t plane, struct sl_ping *ping)
+static void runtime_isolation_check(struct sl_runtime *r, uint32_t plane, struct sl_ping *ping)
 {
     const struct sl_engine_port *p = &r->host.ports[plane];
     /* If another program resolves MAC addresses, this node cannot query hosts by ARP or neighbor
@@ -297,7 +297,7 @@ static void runtime_alone_check(struct sl_runtime *r, uint32_t plane, struct sl_
     if (p->resolve != NULL && ping == NULL)
         return;
     r->loop.alone_checks[plane] =
-        (struct sl_alone_check){.engine = r->loop.engine,
+        (struct sl_isolation_check){.engine = r->loop.engine,
                                 .plane = plane,
                                 .way = ping != NULL ? &sl_alone_by_ping : &sl_alone_by_neighbors,
                                 .neighbors = p->neighbors,
@@ -319,7 +319,7 @@ static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *
         w->loads[i] = &r->workers[i]->load;
     }
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
-        runtime_alone_check(r, plane, plane == 0 ? c->ping : c->second.ping);
+        runtime_isolation_check(r, plane, plane == 0 ? c->ping : c->second.ping);
 }
 
 static void runtime_checker(struct sl_runtime *r, const struct sl_runtime_config *c)

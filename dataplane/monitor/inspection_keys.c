@@ -13,7 +13,7 @@ _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "room for a whole ring");
 #define MEMBERS_AT_ONCE 512
 
 /* Within this time, a node that no member can read any more suspects one of them. */
-#define CUT_OFF_NS (10 * SL_SECOND_NS)
+#define ISOLATED_NS (10 * SL_SECOND_NS)
 
 struct survey {
     const struct sl_engine *engine;
@@ -117,7 +117,7 @@ static struct sl_key_note add_own(const struct sl_seal_node *sealing, uint64_t n
         snprintf(out->keys[i].suite, sizeof(out->keys[i].suite), "%s",
                  sl_suite_name((enum sl_suite)ring->keys[i].suite));
     }
-    if (ring->skipped_ns != 0 && now_ns < ring->skipped_ns + CUT_OFF_NS)
+    if (ring->skipped_ns != 0 && now_ns < ring->skipped_ns + ISOLATED_NS)
         out->obstacle = SL_KEYS_STEP_SKIPPED;
     urcu_qsbr_thread_offline();
     return note;

@@ -55,7 +55,7 @@ static bool has_alarm(const struct sl_node_info *info, const char *kind, const c
 
 /* The engine suspects its own node while several live members are silent at once. One silent member
  * does not show whose fault it is, and those that are dead or in maintenance need not answer. */
-static bool is_cut_off(const struct sl_node_info *info)
+static bool is_isolated(const struct sl_node_info *info)
 {
     return has_alarm(info, ALONE, NULL) &&
            sl_node_live_count(info) - info->members_by_status[SL_STATUS_MAINTENANCE] > 2;
@@ -301,7 +301,7 @@ static void say_without_failures(json_t *title, const struct survey *s)
 static json_t *title_of(const struct survey *s)
 {
     json_t *title = json_array();
-    if (is_cut_off(&s->info)) {
+    if (is_isolated(&s->info)) {
         say_marked(title, "name", s->info.self.name);
         say(title, " is isolated: no other member responds to it");
     } else {
@@ -319,13 +319,13 @@ static json_t *title_of(const struct survey *s)
 static json_t *judge(const struct survey *s)
 {
     json_t *list = json_array();
-    if (is_cut_off(&s->info))
+    if (is_isolated(&s->info))
         add_alarms(list, &s->info, ALONE);
     add_alarms(list, &s->info, OWNER);
     add_alarms(list, &s->info, ZONE);
     for (uint32_t zone = 0; zone <= ZONES_MAX; zone++)
         add_deaths(list, &s->dead[zone], zone < ZONES_MAX);
-    if (!is_cut_off(&s->info))
+    if (!is_isolated(&s->info))
         add_alarms(list, &s->info, ALONE);
     const bool is_bad = json_array_size(list) > 0;
     add_paths(list, s);

@@ -117,7 +117,7 @@ static inline enum sl_net_kind classify_v4_upper(const struct sl_net *net, const
 
 /* Counts a packet whose end is missing. No link carries a packet that exceeds the MTU, so a kernel
  * has merged several into one, and the driver's buffer has cut that off. */
-static enum sl_net_kind drop_cut_off(const struct sl_net *net, struct sl_net_rx *rx, uint8_t upper,
+static enum sl_net_kind drop_isolated(const struct sl_net *net, struct sl_net_rx *rx, uint8_t upper,
                                      uint32_t bytes)
 {
     bool is_merged = upper == IPPROTO_UDP && bytes > net->mtu && net->mtu != 0;
@@ -135,7 +135,7 @@ static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struc
     uint32_t header = (ip->version_ihl & 15u) * V4_HEADER_WORDS;
     if (unlikely(ip->version_ihl >> 4 != 4 || header < sizeof(*ip) || total < header ||
                  total > room))
-        return drop_cut_off(net, rx, ip->next_proto_id, total);
+        return drop_isolated(net, rx, ip->next_proto_id, total);
 
     if (unlikely(!to_my_mac || !net->v4.set || memcmp(&ip->dst_addr, net->v4.address, 4) != 0) &&
         !may_be_bfd(net, to_my_mac, ip->next_proto_id, ip + 1, total - header))
@@ -228,7 +228,7 @@ static inline enum sl_net_kind classify_v6(const struct sl_net *net, const struc
         return drop(rx, SL_DROP_IP_MALFORMED);
     uint32_t bytes = rte_be_to_cpu_16(ip->payload_len);
     if (unlikely(rte_be_to_cpu_32(ip->vtc_flow) >> 28 != 6 || bytes > room - sizeof(*ip)))
-        return drop_cut_off(net, rx, ip->proto, bytes);
+        return drop_isolated(net, rx, ip->proto, bytes);
 
     const uint8_t *to = sl_ipv6_destination(ip);
     bool to_me = to_my_mac && is_my_v6(net, to);

@@ -30,7 +30,7 @@ test('attach', executable('attach-tests', 'embed/attach_test.cc', 'embed/attach_
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk', timeout: 300)
 
 # With an engine of its own.
-test('alone-check', executable('alone-check-tests', 'datapath/alone_check_test.cc', '../../dataplane/datapath/alone_check.c',
+test('alone-check', executable('alone-check-tests', 'datapath/isolation_check_test.cc', '../../dataplane/datapath/isolation_check.c',
     dependencies: [dep_dpdk.partial_dependency(compile_args: true), gtest], include_directories: root_inc, kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 

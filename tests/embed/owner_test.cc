@@ -33,7 +33,7 @@ TEST_F(Owner, KeepsItsGroupWhileTheNumbersOfItsAsksWrap)
     }
 }
 
-TEST_F(Owner, AnOwnerThatIsCutOffStopsBeforeTheNextBeginsAndDoesNotTakeTheGroupBack)
+TEST_F(Owner, AnOwnerThatIsIsolatedStopsBeforeTheNextBeginsAndDoesNotTakeTheGroupBack)
 {
     Form();
     Cut(d);

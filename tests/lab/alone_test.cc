@@ -33,7 +33,7 @@ class Alone : public LabTest
     }
 };
 
-TEST_F(Alone, IsNotCutOffWhileItsGatewayAnswers)
+TEST_F(Alone, IsNotIsolatedWhileItsGatewayAnswers)
 {
     Cluster cluster = start_cluster(net(), NODES, GATEWAY);
     ASSERT_TRUE(formed(cluster));
@@ -42,7 +42,7 @@ TEST_F(Alone, IsNotCutOffWhileItsGatewayAnswers)
     EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
-TEST_F(Alone, IsNotCutOffWhileAHostAnswersThatSpokeToIt)
+TEST_F(Alone, IsNotIsolatedWhileAHostAnswersThatSpokeToIt)
 {
     Cluster cluster = start_cluster(net(), NODES);
     ASSERT_TRUE(formed(cluster));
@@ -53,7 +53,7 @@ TEST_F(Alone, IsNotCutOffWhileAHostAnswersThatSpokeToIt)
 }
 
 /* There the kernel answers for a machine whose node is gone, and nobody for one without power. */
-TEST_F(Alone, IsNotCutOffOnTheMachinesAddressWhetherTheOthersCrashOrLoseTheirPower)
+TEST_F(Alone, IsNotIsolatedOnTheMachinesAddressWhetherTheOthersCrashOrLoseTheirPower)
 {
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
     net().bash("ip -n \"${LAB}1\" route add default via 10.77.0.4");
@@ -65,7 +65,7 @@ TEST_F(Alone, IsNotCutOffOnTheMachinesAddressWhetherTheOthersCrashOrLoseTheirPow
 }
 
 /* Many machines have their default route in another network than the one of their cluster. */
-TEST_F(Alone, IsCutOffThoughAGatewayOfAnotherNetworkAnswers)
+TEST_F(Alone, IsIsolatedThoughAGatewayOfAnotherNetworkAnswers)
 {
     net().bash("lab_manage; ip -n \"${LAB}1\" route add default via 10.78.0.254");
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
@@ -75,7 +75,7 @@ TEST_F(Alone, IsCutOffThoughAGatewayOfAnotherNetworkAnswers)
     EXPECT_FALSE(cluster[0]->reported("dead", "n2"));
 }
 
-TEST_F(Alone, IsNotCutOffWhileItsGatewayAnswersOverIpv6Alone)
+TEST_F(Alone, IsNotIsolatedWhileItsGatewayAnswersOverIpv6Alone)
 {
     net().bash(
         "for i in 1 2 3 4; do\n"
@@ -98,7 +98,7 @@ TEST_F(Alone, IsNotCutOffWhileItsGatewayAnswersOverIpv6Alone)
     EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
-TEST_F(Alone, IsCutOffIfTheOthersMachinesAnswerAndOnlyGossipIsLost)
+TEST_F(Alone, IsIsolatedIfTheOthersMachinesAnswerAndOnlyGossipIsLost)
 {
     Cluster cluster = start_cluster(net(), NODES, GATEWAY);
     ASSERT_TRUE(formed(cluster));

@@ -61,7 +61,7 @@ class Planes : public LabTest
     Cluster cluster;
 };
 
-TEST_F(Planes, ANodeThatIsCutOffInOnePlaneStaysUpAndSaysSoUntilItIsRepaired)
+TEST_F(Planes, ANodeThatIsIsolatedInOnePlaneStaysUpAndSaysSoUntilItIsRepaired)
 {
     add("udp", "af_packet").start(patient);
     add("af_packet", "udp").start(patient);

@@ -108,7 +108,7 @@ TEST(SimFaults, AFlappingLinkIsCutAndHealedAgainAndAgain)
     EXPECT_EQ(run.world.watch.news[SIM_NEWS_REACHABLE].count, 4u);
 }
 
-TEST(SimFaults, ANodeThatIsCutOffAloneDiesAndComesBack)
+TEST(SimFaults, ANodeThatIsIsolatedAloneDiesAndComesBack)
 {
     Played run(std::string(kTwenty) + "run 40s\nat 2s cut n7\nat 20s heal n7\n"
                                       "expect false_dead == 0\n"

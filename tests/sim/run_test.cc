@@ -320,7 +320,7 @@ TEST(SimRun, ALieThatReturnsToItsSenderIsNotThatEnginesAccusation)
         Played run(
             "nodes 5\nstart formed\nat 1s maintain n3 for 25s\nat 4s lie n4 for 2s\nrun 7s\n",
             seed);
-        EXPECT_EQ(run.world.invariants.broken[SIM_RULE_EXCUSED], 0u) << seed;
+        EXPECT_EQ(run.world.invariants.broken[SIM_RULE_EXEMPT], 0u) << seed;
     }
 }
 

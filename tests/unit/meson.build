@@ -64,7 +64,7 @@ unit_sources = files(
   'gossip/detect/late_word_test.cc',
   'gossip/detect/lies_test.cc',
   'gossip/detect/lone_death_test.cc',
-  'gossip/detect/mass_death_test.cc',
+  'gossip/detect/mass_failure_test.cc',
   'gossip/engine/limits_test.cc',
   'gossip/engine/member_up_test.cc',
   'gossip/engine/traffic_test.cc',

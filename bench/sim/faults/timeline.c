@@ -207,7 +207,7 @@ static void clog_links(struct sim_node *node, const struct sim_action *a, struct
     uint64_t quarter_ns = a->duration_ns / 4;
     node->clog_from_ns = w->now_ns + quarter_ns * rank.index / rank.count;
     node->clog_until_ns = w->now_ns + 3 * quarter_ns + sl_prng_next(&w->prng) % (quarter_ns + 1);
-    node->excused_until_ns = node->clog_until_ns + sim_world_echo_ns(w);
+    node->exempt_until_ns = node->clog_until_ns + sim_world_echo_ns(w);
     hears_nothing(node, node->clog_from_ns, node->clog_until_ns);
 }
 
@@ -430,12 +430,12 @@ static void report_zones(struct sim_world *w, const struct sim_action *a, const 
         uint32_t of_a = count_in(set_a, first, count), of_b = count_in(set_b, first, count);
         bool cut = a->verb == SIM_CUT && !a->one_way && sim_pick_is_all(&a->b, s->node_count) &&
                    of_a == count && in_a == count;
-        bool heals = a->verb == SIM_HEAL && w->is_cut_off[zone] && of_a + of_b > 0;
+        bool heals = a->verb == SIM_HEAL && w->is_isolated[zone] && of_a + of_b > 0;
         if (cut)
             zone_news(w, SIM_NEWS_UNREACHABLE, zone);
         if (heals)
             zone_news(w, SIM_NEWS_REACHABLE, zone);
-        w->is_cut_off[zone] = (w->is_cut_off[zone] || cut) && !heals;
+        w->is_isolated[zone] = (w->is_isolated[zone] || cut) && !heals;
     }
 }
 

@@ -201,7 +201,7 @@ static int create(struct sim_node *node, const struct sl_config *base, uint64_t 
     node->born_ns = w->now_ns;
     node->joined_ns = node->young_until_ns = SIM_NEVER;
     node->has_left = node->was_full = false;
-    node->excused_until_ns = node->away.until_ns = node->up_sum = 0;
+    node->exempt_until_ns = node->away.until_ns = node->up_sum = 0;
     node->is_starved = false;
     node->reported_unplugged = 0;
     node->overflowed = 0;
@@ -674,7 +674,7 @@ void sim_node_resume(struct sim_node *node)
     node->state = SIM_NODE_UP;
     node->resumed_ns = w->now_ns;
     if (w->now_ns - node->paused_ns > w->scenario->options.config.max_pause_ns) {
-        node->excused_until_ns = w->now_ns + sim_world_echo_ns(w);
+        node->exempt_until_ns = w->now_ns + sim_world_echo_ns(w);
         sim_node_is_young_until(node, w->now_ns + AWAKE_NS);
     }
     catch_up(node);

@@ -75,7 +75,7 @@ struct sim_node {
     uint32_t life;                        /* number of starts */
     uint64_t joined_ns;                   /* when it joined in this life; SIM_NEVER until it has */
     uint64_t down_ns, paused_ns, resumed_ns;
-    uint64_t excused_until_ns; /* until then its deaths are not false, because it was paused for
+    uint64_t exempt_until_ns; /* until then its deaths are not false, because it was paused for
                                   longer than is tolerated */
     uint64_t issued;           /* the highest word of all lives */
     uint64_t cut_word;   /* the highest word declared dead because of a cut; such news travels on */

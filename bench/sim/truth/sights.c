@@ -116,12 +116,12 @@ static bool is_cut(const struct sim_world *w, uint32_t a, uint32_t b)
            sim_authority_lets_refuse(w, b) || still_refuses(w, a, b) || still_refuses(w, b, a);
 }
 
-static bool is_excused(const struct sim_node *member)
+static bool is_exempt(const struct sim_node *member)
 {
     const struct sim_world *w = member->world;
     uint64_t tolerated = w->scenario->options.config.max_pause_ns;
     bool paused = member->state == SIM_NODE_PAUSED && w->now_ns - member->paused_ns > tolerated;
-    return paused || w->now_ns < member->excused_until_ns;
+    return paused || w->now_ns < member->exempt_until_ns;
 }
 
 /* After the retention time an old packet may bring a life back, until it is found dead again. */
@@ -223,7 +223,7 @@ static void saw_dead(struct sim_world *w, const struct sim_node *viewer, struct 
                is_cut(w, viewer->number, member->number)) {
         member->cut_word = known ? member->cut_word : event->word;
         count_death(w, viewer, member, SIM_METRIC_cut_dead);
-    } else if (!is_excused(member)) {
+    } else if (!is_exempt(member)) {
         count_death(w, viewer, member, SIM_METRIC_false_dead);
         bool own = event->accuser_id == w->directory.entries[viewer->number].id;
         if (own)
@@ -298,7 +298,7 @@ static void check_away(struct sim_world *w, const struct sim_node *viewer,
     /* A lie in the viewer's name can reach the viewer, and looks like its own accusation. */
     if (event->type == SL_EVENT_MEMBER_SUSPECT && away->service == SL_SERVICE_MAINTENANCE &&
         event->accuser_id == w->directory.entries[viewer->number].id && !viewer->has_lied)
-        sim_check_fails(&w->invariants, SIM_RULE_EXCUSED, sim_world_ns(w), viewer->number,
+        sim_check_fails(&w->invariants, SIM_RULE_EXEMPT, sim_world_ns(w), viewer->number,
                         member->number);
 }
 

@@ -62,7 +62,7 @@ struct sim_world {
     struct sim_authority authority;
     struct sim_repairs repairs;
     struct sim_node *nodes;
-    bool is_cut_off[SIM_ZONES_MAX]; /* from all others */
+    bool is_isolated[SIM_ZONES_MAX]; /* from all others */
     uint64_t healed_ns;             /* end of the last cut; 0: there was none */
     uint64_t disturbed_ns;          /* end of the last fault, other than that nodes come and go */
     uint64_t disconnected_ns;       /* latest sample at which the nodes were unable to merge */

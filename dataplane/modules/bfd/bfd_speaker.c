@@ -367,12 +367,12 @@ static void look_at_sources(struct sl_bfd_speaker *s)
     if (lasted_ns < SL_BFD_STOOD_NS)
         return;
     uint64_t lost = __atomic_load_n(&s->host->handoff->bfd_lost, __ATOMIC_RELAXED);
-    bool is_excused = lost != s->lost;
+    bool is_exempt = lost != s->lost;
     for (unsigned i = 0; i < s->source_count; i++)
-        is_excused |= has_stood(&s->sources[i]);
+        is_exempt |= has_stood(&s->sources[i]);
     s->lost = lost;
     s->looked_ns = s->now_ns;
-    if (is_excused)
+    if (is_exempt)
         sl_bfd_excuse(s->sessions, lasted_ns);
 }
 

@@ -16,7 +16,7 @@ enum {
     AUTHENTIC = 8,   /* the accuser itself has said so; always true where members do not sign */
     SIGNED = 16,     /* members sign, so a death needs several accusers */
     UNCLAIMED = 32,  /* members sign, and no claim has shown the accused incarnation here */
-    MASS_DEATH = 64, /* a mass death is under way or just over, and many members are dead here */
+    MASS_FAILURE = 64, /* a mass death is under way or just over, and many members are dead here */
 };
 
 enum verdict {
@@ -52,7 +52,7 @@ static const struct {
     {.unless = AUTHENTIC, .then = IGNORE},
     /* After a cut, each side has declared the other's live members dead. After a mass death there
      * is no time for a probe of each. */
-    {.when = BY_SYNC | OPEN, .unless = MASS_DEATH, .then = PROBE},
+    {.when = BY_SYNC | OPEN, .unless = MASS_FAILURE, .then = PROBE},
     /* A probe would fail. The accuser is in the zone, or has waited for it for zone_timeout_ns.
      * Where members sign, it is only one accuser of several. */
     {.when = BY_SYNC, .unless = OPEN | SIGNED, .then = DEAD_QUIETLY},
@@ -173,7 +173,7 @@ void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *s
         sl_rumors_class(&e->spread->rumors, slot) == SL_CLASS_SUSPICION)
         return;
     bool open = sl_zones_is_open(&e->zones, slot);
-    if (!sl_word_is_live(held) || sl_engine_is_excused(e, slot))
+    if (!sl_word_is_live(held) || sl_engine_is_exempt(e, slot))
         sl_merge_gone(e, slot, r->word, r->accuser_id, sl_merge_rumor_of(source));
     else if (source->by_sync && open)
         check_death(e, source, slot, r->word);
@@ -185,10 +185,10 @@ void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *s
  * lead to that, because the accused members refute them. */
 #define MANY_SHARE 8
 
-static bool is_after_mass_death(const struct sl_engine *e)
+static bool is_after_mass_failure(const struct sl_engine *e)
 {
     const struct sl_view_summary *s = sl_view_summary(e->view);
-    return sl_health_had_mass_death(&e->health) &&
+    return sl_health_had_mass_failure(&e->health) &&
            s->count_by_status[SL_DEAD] > s->member_count / MANY_SHARE;
 }
 
@@ -218,7 +218,7 @@ static bool must_stand_in(struct sl_engine *e, const struct sl_record *r, uint64
 {
     return r->signature != NULL && e->evidence.is_signed && sl_signing_is_ahead(e, held, r->word) &&
            sl_word_generation(r->word) == sl_word_generation(held) &&
-           !sl_health_is_mass_death(&e->health) && !has_room_to_check(e);
+           !sl_health_is_mass_failure(&e->health) && !has_room_to_check(e);
 }
 
 /* A DEAD that does not count may still be a reason to probe a member that is live here:
@@ -251,7 +251,7 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
                       BY_SYNC * source->by_sync | AUTHENTIC * accuser.is_authentic |
                       SIGNED * e->evidence.is_signed |
                       UNCLAIMED * sl_signing_is_ahead(e, held, r->word) |
-                      MASS_DEATH * is_after_mass_death(e);
+                      MASS_FAILURE * is_after_mass_failure(e);
     const enum verdict verdict = judge(facts);
     sl_answers_note_death(e, slot);
     if (verdict == PROBE && must_stand_in(e, r, held))

@@ -217,7 +217,7 @@ static void start_over(struct sl_engine *e, struct sl_probe *p, uint64_t at_ns)
     sl_timer_set(&e->timers, &p->timer, at_ns);
 }
 
-void sl_probe_put_off_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
+void sl_probe_postpone_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
                           uint64_t patience_ns)
 {
     for (uint64_t left = e->detect->probes_used; left != 0; left &= left - 1) {
@@ -274,7 +274,7 @@ static bool is_evidence(struct sl_engine *e, const struct sl_probe *p)
     bool final = p->purpose == SL_PROBE_FINAL;
     return !p->cheap && still_accuses(e, p) &&
            sl_zone_rule_lets_accuse(e, p->slot, p->word, p->started_ns, final) &&
-           (final || !sl_engine_is_cut_off(e, p->started_ns));
+           (final || !sl_engine_is_isolated(e, p->started_ns));
 }
 
 static void accuse(struct sl_engine *e, const struct sl_probe *p)

@@ -82,7 +82,7 @@ uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone);
 struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot);
 /* Gives the probes under way more time, or restarts them if answers were lost. Those that began
  * more than `patience_ns` ago get none. */
-void sl_probe_put_off_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
+void sl_probe_postpone_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
                           uint64_t patience_ns);
 
 void sl_probe_release(struct sl_engine *e, struct sl_probe *p);

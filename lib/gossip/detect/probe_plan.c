@@ -16,7 +16,7 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct 
     uint64_t try_ns = c->probe_try_interval_ns / (hasty ? 2 : 1);
     uint64_t helper_ns = c->probe_helper_wait_ns / (hasty ? 2 : 1);
     /* In a mass death many helpers are dead too, and the bytes are needed for rumors. */
-    uint32_t rounds = sl_health_is_mass_death(health) ? 1 : c->probe_helper_rounds;
+    uint32_t rounds = sl_health_is_mass_failure(health) ? 1 : c->probe_helper_rounds;
     uint32_t helpers = c->probe_helpers * rounds;
     struct sl_probe_plan plan = {
         .tries = sl_round_trip_tries(trip, c->probe_tries, SL_TRIES_MAX),

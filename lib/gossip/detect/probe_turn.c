@@ -13,7 +13,7 @@
 
 static bool is_left_to_accusers(struct sl_engine *e, uint32_t slot)
 {
-    if (!sl_health_is_mass_death(&e->health))
+    if (!sl_health_is_mass_failure(&e->health))
         return false;
     const struct sl_suspicion *s = sl_suspicion_of(e, slot);
     uint32_t accusers = s == NULL ? 0 : s->accuser_count;
@@ -27,7 +27,7 @@ static bool is_left_to_accusers(struct sl_engine *e, uint32_t slot)
 
 static uint32_t probes_wanted(const struct sl_engine *e)
 {
-    return e->peers.count <= FEW_PEERS && sl_health_is_mass_death(&e->health)
+    return e->peers.count <= FEW_PEERS && sl_health_is_mass_failure(&e->health)
                ? PROBES_AMONG_FEW
                : sl_health_probes_per_period(&e->health);
 }

@@ -20,7 +20,7 @@ static uint64_t most_answered(const struct sl_engine *e, uint64_t word)
  * many of this node's own probes have failed, too. */
 static bool is_borne_out(const struct sl_engine *e)
 {
-    return !e->evidence.is_signed || e->health.had_mass_death;
+    return !e->evidence.is_signed || e->health.had_mass_failure;
 }
 
 /* Does the word lie so far ahead that this node must leave its generation? That number of
@@ -100,7 +100,7 @@ void sl_refute_claim(struct sl_engine *e, uint64_t word)
  * and rising above it would let a liar answer for this node as if it were new (answers.h). */
 static bool is_invented(const struct sl_engine *e, uint64_t word)
 {
-    return e->evidence.is_signed && e->phase == SL_PHASE_MEMBER && !e->health.had_mass_death &&
+    return e->evidence.is_signed && e->phase == SL_PHASE_MEMBER && !e->health.had_mass_failure &&
            sl_word_incarnation(word) > sl_word_incarnation(e->self_word) &&
            e->now_ns - e->started_ns >= YOUNG_GRACES * e->config.join_grace_ns;
 }

@@ -80,9 +80,9 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
         record_backlog(e, evidence, lasted_ns);
     }
     sl_engine_contradicted(e);
-    sl_probe_put_off_all(e, lasted_ns, lost, most_ns);
-    sl_suspicion_put_off_all(e, lasted_ns, most_ns);
-    sl_zone_rule_put_off_all(e, lasted_ns);
+    sl_probe_postpone_all(e, lasted_ns, lost, most_ns);
+    sl_suspicion_postpone_all(e, lasted_ns, most_ns);
+    sl_zone_rule_postpone_all(e, lasted_ns);
 }
 
 /* While this node's frames did not arrive, those of others may not have arrived either. So its
@@ -97,7 +97,7 @@ void sl_stall_held_dead(struct sl_engine *e)
     e->detect->held_dead_ns = e->now_ns;
     SL_STAT(e, stalls);
     e->detect->stalled_ns = e->now_ns;
-    sl_probe_put_off_all(e, 0, true, patience_ns(e));
+    sl_probe_postpone_all(e, 0, true, patience_ns(e));
     sl_suspicion_restart(e, SL_ZONES_MAX);
     sl_rumors_remove_class(&e->spread->rumors, SL_CLASS_SUSPICION);
     sl_block_publish(e); /* answers still carry the old block */
@@ -108,7 +108,7 @@ void sl_stall_held_dead(struct sl_engine *e)
 /* Time for which a node that receives nothing accuses no member: the longest time by which a stall
  * puts accusations off, plus the longest suspicion time, because no member can confirm or
  * refute the first accusation. */
-static uint64_t cut_off_patience_ns(const struct sl_engine *e)
+static uint64_t isolated_patience_ns(const struct sl_engine *e)
 {
     return (SL_HEALTH_MAX + 2) * e->config.suspicion_max_ns;
 }
@@ -146,17 +146,17 @@ bool sl_stall_are_others_down(const struct sl_engine *e)
            e->now_ns - e->detect->others_down_ns < e->config.suspicion_max_ns;
 }
 
-bool sl_engine_is_cut_off(const struct sl_engine *e, uint64_t since_ns)
+bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns)
 {
     /* If there is only one other member, its silence does not show whose fault it is. */
     return e->peers.count > 1 && e->detect->heard_ns < since_ns &&
-           e->now_ns - e->detect->heard_ns < cut_off_patience_ns(e) && !sl_stall_are_others_down(e);
+           e->now_ns - e->detect->heard_ns < isolated_patience_ns(e) && !sl_stall_are_others_down(e);
 }
 
-static void publish_cut_off(struct sl_engine *e, bool is_cut_off)
+static void publish_isolated(struct sl_engine *e, bool is_isolated)
 {
-    __atomic_store_n(&e->stats.isolated, is_cut_off, __ATOMIC_RELAXED);
-    sl_member_notify(e, is_cut_off ? SL_EVENT_ISOLATED : SL_EVENT_RECONNECTED, SL_SLOT_NONE,
+    __atomic_store_n(&e->stats.isolated, is_isolated, __ATOMIC_RELAXED);
+    sl_member_notify(e, is_isolated ? SL_EVENT_ISOLATED : SL_EVENT_RECONNECTED, SL_SLOT_NONE,
                      e->self_word, 0, 0);
 }
 
@@ -164,7 +164,7 @@ void sl_stall_heard(struct sl_engine *e)
 {
     __atomic_store_n(&e->detect->heard_ns, e->now_ns, __ATOMIC_RELAXED);
     if (e->stats.isolated != 0)
-        publish_cut_off(e, false);
+        publish_isolated(e, false);
 }
 
 void sl_stall_unanswered(struct sl_engine *e, uint64_t since_ns)
@@ -172,5 +172,5 @@ void sl_stall_unanswered(struct sl_engine *e, uint64_t since_ns)
     uint64_t heard_ns = e->detect->heard_ns;
     if (e->stats.isolated == 0 && e->phase == SL_PHASE_MEMBER && heard_ns < since_ns &&
         e->now_ns - heard_ns >= e->config.suspicion_min_ns && !sl_stall_are_others_down(e))
-        publish_cut_off(e, true);
+        publish_isolated(e, true);
 }

@@ -14,7 +14,7 @@ void sl_engine_contradicted(struct sl_engine *e);
 void sl_engine_publish_paths(struct sl_engine *e);
 /* true: this node has received nothing from any member since since_ns, so it is probably cut off
  * itself. This ends after a bounded time, so that a last survivor notices that it is alone. */
-bool sl_engine_is_cut_off(const struct sl_engine *e, uint64_t since_ns);
+bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns);
 /* No member answers, but this node's link works: the others are down. */
 bool sl_stall_are_others_down(const struct sl_engine *e);
 /* A frame of another member has arrived. */

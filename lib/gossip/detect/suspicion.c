@@ -34,7 +34,7 @@ uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirm
 
 uint32_t sl_suspicion_confirmations(const struct sl_engine *e)
 {
-    if (sl_health_is_mass_death(&e->health))
+    if (sl_health_is_mass_failure(&e->health))
         return 0;
     uint32_t others = e->peers.count > 1 ? e->peers.count - 1 : 0;
     uint32_t wanted = e->config.suspicion_confirmations;
@@ -76,7 +76,7 @@ static uint64_t others_limit_ns(const struct sl_engine *e, const struct sl_suspi
 /* An accuser that is dead here was probably cut off, and its accusations are wrong: a node that
  * sends but does not receive accuses all others, and there may be no room for all the refutations.
  * An accuser that has come back since was cut off, too. */
-static bool was_accuser_cut_off(const struct sl_engine *e, const struct sl_suspicion *s)
+static bool was_accuser_isolated(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     uint64_t then = s->death_accuser_word, now = sl_view_word(e->view, s->death_accuser_id);
     return now != 0 &&
@@ -87,7 +87,7 @@ static bool was_accuser_cut_off(const struct sl_engine *e, const struct sl_suspi
  * DEAD of an accuser that was probably cut off remains a suspicion. */
 static uint64_t suspicion_death_ns(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    if (s->death_accuser_id == 0 || was_accuser_cut_off(e, s) || !sl_accusers_suffice(e, s))
+    if (s->death_accuser_id == 0 || was_accuser_isolated(e, s) || !sl_accusers_suffice(e, s))
         return UINT64_MAX;
     return s->started_ns + hold_ns(e, s);
 }
@@ -239,7 +239,7 @@ void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t asked)
     uint64_t word = sl_word_with_status(sl_view_slot_word(e->view, slot), SL_SUSPECT);
     /* The greatest incarnation leaves no room for a refutation, and receivers would refuse it. */
     if (!sl_word_is_acceptable(word) || is_left_to_accusers(e, slot) ||
-        sl_engine_is_excused(e, slot) || sl_reachability_is_exempt(e, slot))
+        sl_engine_is_exempt(e, slot) || sl_reachability_is_exempt(e, slot))
         return;
     struct sl_suspicion *s = accuse(e, slot, word, (struct sl_accuser){e->self_id, NULL, true});
     if (s == NULL)
@@ -340,7 +340,7 @@ void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, b
     if (answered) {
         /* The member is alive. It will refute, because the probe showed it the suspicion. */
         begin_again(e, s, slot, false);
-    } else if (sl_engine_is_cut_off(e, began_ns) || sl_engine_is_excused(e, slot)) {
+    } else if (sl_engine_is_isolated(e, began_ns) || sl_engine_is_exempt(e, slot)) {
         begin_again(e, s, slot, s->mine);
     } else if (is_early(e, s)) {
         s->mine = true;
@@ -374,7 +374,7 @@ void sl_suspicion_restart(struct sl_engine *e, uint32_t zone)
     }
 }
 
-void sl_suspicion_put_off_all(struct sl_engine *e, uint64_t by_ns, uint64_t patience_ns)
+void sl_suspicion_postpone_all(struct sl_engine *e, uint64_t by_ns, uint64_t patience_ns)
 {
     for (uint32_t i = 0; e->detect->suspicion_map.count > 0 && i < e->config.max_suspicions; i++) {
         struct sl_suspicion *s = &e->detect->suspicions[i];

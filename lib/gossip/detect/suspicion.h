@@ -73,7 +73,7 @@ void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, b
 void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot);
 /* Gives more time to the members that this node accuses, and to those whose deaths are held back,
  * unless they have been suspected for `patience_ns`. */
-void sl_suspicion_put_off_all(struct sl_engine *e, uint64_t by_ns, uint64_t patience_ns);
+void sl_suspicion_postpone_all(struct sl_engine *e, uint64_t by_ns, uint64_t patience_ns);
 /* Restarts the suspicions of a zone's members, or of all (SL_ZONES_MAX), because the zone, or this
  * node, was out of reach. */
 void sl_suspicion_restart(struct sl_engine *e, uint32_t zone);

@@ -418,7 +418,7 @@ void sl_zone_rule_fire(struct sl_engine *e)
                      e->now_ns + (amid ? DEATHS_INTERVAL_NS : e->config.gossip_interval_ns));
 }
 
-void sl_zone_rule_put_off_all(struct sl_engine *e, uint64_t by_ns)
+void sl_zone_rule_postpone_all(struct sl_engine *e, uint64_t by_ns)
 {
     for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++)
         e->detect->zone_watches[zone].silent_ns += by_ns;

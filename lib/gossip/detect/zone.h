@@ -67,7 +67,7 @@ void sl_zone_reopen(struct sl_engine *e, uint32_t zone);
 /* Compares the view hash of a frame from a zone that has just come back. */
 void sl_zone_note_hash(struct sl_engine *e, const struct sl_input *input);
 void sl_zone_rule_fire(struct sl_engine *e);
-void sl_zone_rule_put_off_all(struct sl_engine *e, uint64_t by_ns);
+void sl_zone_rule_postpone_all(struct sl_engine *e, uint64_t by_ns);
 
 /* ---- does a zone answer? ---- */
 

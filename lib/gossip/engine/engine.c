@@ -298,7 +298,7 @@ struct sl_contact sl_engine_contact(const struct sl_engine *e)
         .patience_ns = e->config.probe_period_ns + e->config.suspicion_min_ns,
         .recovery_ns = RECOVERY_RECONNECTS * e->config.reconnect_interval_ns,
         .is_joining = __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) < SL_PHASE_MEMBER,
-        .is_cut_off = __atomic_load_n(&e->stats.isolated, __ATOMIC_RELAXED) != 0,
+        .is_isolated = __atomic_load_n(&e->stats.isolated, __ATOMIC_RELAXED) != 0,
         .are_others_down = __atomic_load_n(&e->detect->others_down_ns, __ATOMIC_RELAXED) > heard_ns,
     };
 }

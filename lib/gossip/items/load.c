@@ -160,7 +160,7 @@ static uint32_t sends_limit(const struct sl_engine *e, const struct sl_owned *o,
 {
     const uint64_t word = sl_store_slot_word(&o->store, sl_rumor_item(&o->rumors, entry));
     uint32_t namings = 1 + o->wants.unanswered * LOSS_PER_NAMING / SL_WANTS_ALL;
-    if (namings > NAMINGS_MAX || word & SL_ITEM_HIDDEN || sl_health_is_mass_death(&e->health))
+    if (namings > NAMINGS_MAX || word & SL_ITEM_HIDDEN || sl_health_is_mass_failure(&e->health))
         namings = NAMINGS_MAX;
     return SL_SENDS_WHOLE + namings * SENDS_NAMED;
 }

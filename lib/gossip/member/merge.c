@@ -336,7 +336,7 @@ int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uin
         return -EINVAL;
     if (slot == SL_SLOT_NONE)
         return -ENOENT;
-    if (sl_word_is_live(held) && !sl_engine_is_excused(e, slot))
+    if (sl_word_is_live(held) && !sl_engine_is_exempt(e, slot))
         return -EBUSY;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;

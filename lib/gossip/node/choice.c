@@ -61,7 +61,7 @@ static uint32_t draw_canary(struct sl_engine *e, uint32_t zone, uint32_t except,
 /* The member's zone is reachable, and the member is not a suspect during a mass death. */
 static bool is_probably_reachable(const struct sl_engine *e, uint32_t slot)
 {
-    bool may_be_dead = sl_health_is_mass_death(&e->health) &&
+    bool may_be_dead = sl_health_is_mass_failure(&e->health) &&
                        sl_word_status(sl_view_slot_word(e->view, slot)) == SL_SUSPECT;
     return !may_be_dead && sl_zones_is_open(&e->zones, slot);
 }
@@ -118,7 +118,7 @@ static uint32_t add(uint32_t *out, uint32_t count, uint32_t slot)
 /* There is nothing to choose by, or there are too few peers to choose from. */
 static bool is_plain(const struct sl_engine *e, uint32_t count)
 {
-    bool are_alike = e->zones.count == 1 && !sl_health_is_mass_death(&e->health);
+    bool are_alike = e->zones.count == 1 && !sl_health_is_mass_failure(&e->health);
     return are_alike || e->peers.count <= 2 * count;
 }
 

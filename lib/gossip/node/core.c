@@ -147,7 +147,7 @@ void sl_engine_note_member(struct sl_engine *e, uint32_t slot)
 
 /* The key that this node waits for may announce maintenance. A node that keeps no keys leaves the
  * verdict to the others. */
-bool sl_engine_is_excused(const struct sl_engine *e, uint32_t slot)
+bool sl_engine_is_exempt(const struct sl_engine *e, uint32_t slot)
 {
     const uint8_t service = e->services[slot];
     const uint8_t wait = e->pending.states == NULL ? SL_PENDING_AWAITED : e->pending.states[slot];

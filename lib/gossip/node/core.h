@@ -245,7 +245,7 @@ static inline bool sl_engine_id_is_expired(const struct sl_engine *e, uint64_t i
     return e->is_expired != NULL && sl_engine_slot_is_expired(e, sl_view_find(e->view, id, NULL));
 }
 /* Is the member excused for its silence, because it announced maintenance or is revoked? */
-bool sl_engine_is_excused(const struct sl_engine *e, uint32_t slot);
+bool sl_engine_is_exempt(const struct sl_engine *e, uint32_t slot);
 /* Returns the duration plus or minus up to 1/8, so that nodes do not act at the same time. */
 uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns);
 

@@ -37,17 +37,17 @@ void sl_health_note_probe(struct sl_health *health, bool answered)
     health->silence -= health->silence >> SILENCE_SHIFT;
     if (!answered)
         health->silence += ONE >> SILENCE_SHIFT;
-    health->had_mass_death = health->silence > (health->had_mass_death ? ONE / 64 : ONE / 4);
+    health->had_mass_failure = health->silence > (health->had_mass_failure ? ONE / 64 : ONE / 4);
 }
 
-bool sl_health_is_mass_death(const struct sl_health *health)
+bool sl_health_is_mass_failure(const struct sl_health *health)
 {
     return health->silence > ONE / 4 && health->contradicted == 0;
 }
 
-bool sl_health_had_mass_death(const struct sl_health *health)
+bool sl_health_had_mass_failure(const struct sl_health *health)
 {
-    return health->had_mass_death && health->contradicted == 0;
+    return health->had_mass_failure && health->contradicted == 0;
 }
 
 bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *random)
@@ -57,7 +57,7 @@ bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *ran
 
 uint32_t sl_health_probes_per_period(const struct sl_health *health)
 {
-    return sl_health_is_mass_death(health) && health->silence > ONE / 4 * 3 ? PROBES_OF_FEW : 1;
+    return sl_health_is_mass_failure(health) && health->silence > ONE / 4 * 3 ? PROBES_OF_FEW : 1;
 }
 
 uint64_t sl_health_scale(const struct sl_health *health, uint64_t duration_ns)

@@ -23,7 +23,7 @@ struct sl_health {
      * it, or it stood still. Falls with every answered probe, as the score does. */
     uint32_t contradicted;
     uint32_t silence;    /* share of recent probes without an answer, in 1/65536 */
-    bool had_mass_death; /* `silence` was above 1/4 and has not yet fallen below 1/64 */
+    bool had_mass_failure; /* `silence` was above 1/4 and has not yet fallen below 1/64 */
 };
 
 /* Adds to the score, within 0..SL_HEALTH_MAX. */
@@ -39,15 +39,15 @@ void sl_health_contradicted(struct sl_health *health);
 void sl_health_note_probe(struct sl_health *health, bool answered);
 
 /* More than a quarter of the members is silent, and nothing contradicts this node. */
-bool sl_health_is_mass_death(const struct sl_health *health);
+bool sl_health_is_mass_failure(const struct sl_health *health);
 
 /* A mass death is under way, or ended less than about twenty answers ago, so that some members may
  * not know of all deaths yet. Without this hysteresis, half_dead_lan detects the last deaths 17%
  * later. */
-bool sl_health_had_mass_death(const struct sl_health *health);
+bool sl_health_had_mass_failure(const struct sl_health *health);
 
 /* Returns true with the probability that a member is silent, if that exceeds a quarter. With
- * sl_health_is_mass_death() instead, found/back_from_a_clog has 5% more false positives. */
+ * sl_health_is_mass_failure() instead, found/back_from_a_clog has 5% more false positives. */
 bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *random);
 
 /* Number of members to probe in one period. */

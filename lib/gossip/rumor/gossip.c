@@ -89,7 +89,7 @@ static uint32_t load_class(struct sl_engine *e, struct load *load, enum sl_class
  * death the load is the deaths' own. */
 static bool pack_puts_deaths_first(const struct sl_engine *e)
 {
-    return e->evidence.is_signed && !sl_health_is_mass_death(&e->health);
+    return e->evidence.is_signed && !sl_health_is_mass_failure(&e->health);
 }
 
 /* Appends rumors to a frame of length_bytes, up to limit_bytes. Returns the new length. */
@@ -203,7 +203,7 @@ static uint32_t sends_limit(const struct sl_engine *e)
 static uint32_t limit_of(const struct sl_engine *e, uint32_t entry)
 {
     bool once = e->spread->rumors.all[entry].record_type == SL_RECORD_SUSPECT &&
-                sl_health_is_mass_death(&e->health);
+                sl_health_is_mass_failure(&e->health);
     return once ? e->config.gossip_fanout : sends_limit(e);
 }
 
@@ -211,7 +211,7 @@ void sl_gossip_spread(struct sl_engine *e, uint32_t item, uint8_t record_type,
                       enum sl_class traffic, uint64_t accuser_id)
 {
     struct sl_rumors *rumors = &e->spread->rumors;
-    bool behind = record_type == SL_RECORD_SUSPECT && !sl_health_is_mass_death(&e->health);
+    bool behind = record_type == SL_RECORD_SUSPECT && !sl_health_is_mass_failure(&e->health);
     uint32_t sends = behind ? sends_limit(e) - e->config.gossip_fanout : 0;
     if (!sl_rumors_add(rumors, item, record_type, traffic, accuser_id, sends)) {
         sl_engine_drop(e, SL_DROP_RUMOR_QUEUE_FULL);

@@ -85,7 +85,7 @@ static bool is_seed_monitored(const struct sl_engine *e, uint32_t index)
 {
     if (e->is_revoked || !sl_join_seed_is_live(e, index))
         return false;
-    return !sl_engine_is_excused(e, sl_view_find(e->view, e->sync->join.seed_ids[index], NULL));
+    return !sl_engine_is_exempt(e, sl_view_find(e->view, e->sync->join.seed_ids[index], NULL));
 }
 
 /* Other nodes cannot be relied on to find a seed that is not in the view: this node may be the only

@@ -159,7 +159,7 @@ static bool counts(const struct sl_engine *e, const struct sl_sync *sync)
 static void close_session(struct sl_engine *e, struct sl_sync *sync)
 {
     count_session(e, sync);
-    bool is_churning = sync->joining && sl_health_is_mass_death(&e->health);
+    bool is_churning = sync->joining && sl_health_is_mass_failure(&e->health);
     uint32_t share = is_churning ? AGREEMENT_SHARE_SILENT : AGREEMENT_SHARE;
     uint32_t few =
         sl_sync_is_of_members(sync) ? 1 + sl_sync_totals(e, sync)->live_count / share : FEW_ITEMS;
@@ -274,7 +274,7 @@ static bool is_last(const struct sl_sync *sync, const struct sl_pull *pull)
 
 /* Retries later, with another member of this view. A repair's first retry goes to the same address:
  * that may be a seed of another cluster, which is not in this view. */
-static void put_off(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
+static void postpone(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
 {
     bool is_span = pull->kind == SL_PULL_SPAN;
     uint64_t most_ns = sl_sync_patience_ns(e, sync);
@@ -324,5 +324,5 @@ void sl_sync_fire(struct sl_engine *e, uint32_t index)
         sl_sync_fill_window(e, sync);
         return;
     }
-    put_off(e, sync, pull);
+    postpone(e, sync, pull);
 }

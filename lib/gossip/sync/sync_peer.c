@@ -72,7 +72,7 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
     if (pick_unequal(e, sync, out, zone))
         return true;
     /* During a mass failure, all random picks may be dead or invented. */
-    if (sl_health_is_mass_death(&e->health) && pick_responder(e, out, zone))
+    if (sl_health_is_mass_failure(&e->health) && pick_responder(e, out, zone))
         return true;
     bool wants_seed = sync->joining && e->peers.count < FEW_MEMBERS && silences <= SILENCES_BORNE;
     uint32_t slots[SL_PICK_MAX];

@@ -458,20 +458,20 @@ void sl_bfd_note_time(struct sl_bfd_sessions *t, uint64_t now_ns)
     uint64_t due_ns = sl_timers_next_ns(&t->timers);
     uint64_t awaited_ns = due_ns > t->called_ns ? due_ns : t->called_ns;
     if (now_ns > awaited_ns && now_ns - awaited_ns > SL_BFD_LATE_NS)
-        t->stood_still_ns += now_ns - awaited_ns;
+        t->stalled_ns += now_ns - awaited_ns;
     t->called_ns = now_ns;
 }
 
 void sl_bfd_excuse(struct sl_bfd_sessions *t, uint64_t lost_ns)
 {
-    t->stood_still_ns += lost_ns;
+    t->stalled_ns += lost_ns;
 }
 
 /* Checks the Detection Time (6.8.4). Once the other side is forgotten, packets go out at this
  * side's own rate again (6.8.18). */
 static void check_silence(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
-    uint64_t end_ns = s->heard_ns + s->detection_ns + t->stood_still_ns - s->stood_still_ns;
+    uint64_t end_ns = s->heard_ns + s->detection_ns + t->stalled_ns - s->stalled_ns;
     if (now_ns < end_ns) {
         sl_timer_set(&t->timers, &s->detect_timer, end_ns);
         return;
@@ -629,7 +629,7 @@ enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *t, const uint8_t *bytes,
     s->status.received.packets++;
     s->status.received.bytes += SL_BFD_PACKET_BYTES + packet.auth_bytes;
     s->heard_ns = now_ns;
-    s->stood_still_ns = t->stood_still_ns;
+    s->stalled_ns = t->stalled_ns;
     memcpy(s->heard_at, path->local, sizeof(s->heard_at));
     resume(s, &packet);
     bool is_news = learn(s, &packet);

@@ -80,7 +80,7 @@ static uint64_t silent_ns(const struct sl_bfd_sessions *t, const struct sl_bfd_s
 {
     const struct sl_bfd_echo *e = &s->echo;
     uint64_t detection_ns = 1000ull * s->config.detect_multiplier * s->status.echo_us;
-    return detection_ns != 0 ? e->heard_ns + detection_ns + t->stood_still_ns - e->stood_still_ns
+    return detection_ns != 0 ? e->heard_ns + detection_ns + t->stalled_ns - e->stalled_ns
                              : UINT64_MAX;
 }
 
@@ -116,7 +116,7 @@ static enum sl_bfd_drop take_own(struct sl_bfd_sessions *t, struct sl_bfd_sessio
     sl_bfd_note_time(t, now_ns);
     e->heard = number;
     e->heard_ns = now_ns;
-    e->stood_still_ns = t->stood_still_ns;
+    e->stalled_ns = t->stalled_ns;
     s->status.echo_received.packets++;
     s->status.echo_received.bytes += ECHO_BYTES;
     if (s->status.echo_us == 0) {

@@ -104,7 +104,7 @@ static void accuse(struct sl_engine *e, const struct sl_fastprobe_peer *p)
     /* Frames of others may have arrived a moment later than this neighbor's, even if all fell
      * silent together. */
     const struct sl_fastprobe_config *c = e->fastprobe->config;
-    if (sl_engine_is_cut_off(e, e->now_ns - (c->multiplier - 1) * c->interval_ns))
+    if (sl_engine_is_isolated(e, e->now_ns - (c->multiplier - 1) * c->interval_ns))
         (void)sl_probe_start(e, p->slot, SL_PROBE_ROUND, word);
     else if (sl_zone_rule_lets_accuse(e, p->slot, word, p->heard_ns, false))
         sl_suspicion_raise_own(e, p->slot, word);

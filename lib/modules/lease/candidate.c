@@ -379,7 +379,7 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
     if (g->config->quorum != SL_QUORUM_OPTIONAL || l->now_ns - l->started_ns < SL_LEASE_WAIT_NS)
         return false;
     if (votes->answers == 0)
-        return sl_lease_is_cut_off(l);
+        return sl_lease_is_isolated(l);
     return votes->rival_votes == 0 && votes->free > 0 &&
            (l->short_ns == 0 || sl_lease_has_been_short(l, SL_LEASE_SENDS * l->step_ns));
 }
@@ -471,7 +471,7 @@ static enum sl_owner_reason observe(struct sl_engine *e, struct sl_group *g,
     const struct sl_lease *l = e->lease;
     const uint32_t majority = sl_lease_majority(l);
     const uint64_t known_id = g->report.owner_id;
-    const bool is_short = sl_lease_is_cut_off(l);
+    const bool is_short = sl_lease_is_isolated(l);
     const uint32_t least = g->config->quorum == SL_QUORUM_OPTIONAL && !g->is_wanted ? 1 : majority;
     const uint32_t possible =
         l->voter_count - votes->answers + (votes->rival_id == known_id ? votes->rival_votes : 0);
@@ -592,7 +592,7 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
     const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
     const enum sl_owner_reason obstacle = sl_group_obstacle(e, g);
     const bool is_eligible = obstacle == SL_LEASE_ELIGIBLE;
-    if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_cut_off(l))
+    if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_isolated(l))
         g->take_back_ns = l->now_ns + g->config->preempt_delay_ns;
     if (!is_eligible)
         step_aside(e, g, obstacle);

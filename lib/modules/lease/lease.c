@@ -296,7 +296,7 @@ static void watch(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *
     } else if (holder != NULL) {
         sl_report_owner(e, g, holder->id, 1, holder->until_ns);
         due->turn_ns = sl_lease_least(due->turn_ns, holder->until_ns);
-    } else if (l->short_ns == 0 || sl_lease_is_cut_off(l) || !l->is_candidate) {
+    } else if (l->short_ns == 0 || sl_lease_is_isolated(l) || !l->is_candidate) {
         sl_report_owner(e, g, 0, 0, 0);
     }
 }

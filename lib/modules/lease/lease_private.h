@@ -253,7 +253,7 @@ static inline bool sl_lease_has_been_short(const struct sl_lease *l, uint64_t fo
 }
 
 /* Answers are missing for longer than a loss of frames explains. */
-static inline bool sl_lease_is_cut_off(const struct sl_lease *l)
+static inline bool sl_lease_is_isolated(const struct sl_lease *l)
 {
     return sl_lease_has_been_short(l, l->promise_ns / 2);
 }

@@ -20,7 +20,7 @@ static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
     if (g->is_wanted || l->now_ns - l->started_ns < l->promise_ns)
         return SL_ROLE_WANTS;
     const bool is_sound = sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(l) &&
-                          (g->config->quorum == SL_QUORUM_OPTIONAL || !sl_lease_is_cut_off(l));
+                          (g->config->quorum == SL_QUORUM_OPTIONAL || !sl_lease_is_isolated(l));
     return is_sound ? SL_ROLE_STANDBY : SL_ROLE_NONE;
 }
 

@@ -134,7 +134,7 @@ TEST_F(Net, EveryTruncationIsDroppedForItsLayer)
 
 /* A kernel that forwards merges frames of one flow, and the driver's buffer takes their beginning.
  */
-TEST_F(Net, WhatExceedsTheMtuAndIsCutOffWasMerged)
+TEST_F(Net, WhatExceedsTheMtuAndIsIsolatedWasMerged)
 {
     net.mtu = 1500;
     for (const Ip &ip : {v4(), v6()}) {

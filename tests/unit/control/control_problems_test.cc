@@ -93,7 +93,7 @@ TEST_F(Problems, TheWorstComesFirstInTheTitleAndInTheList)
     EXPECT_EQ(texts_.size(), 5u);
 }
 
-TEST_F(Problems, ANodeThatIsCutOffSaysSoBeforeAllElse)
+TEST_F(Problems, ANodeThatIsIsolatedSaysSoBeforeAllElse)
 {
     add_alarm("bandwidth-limited");
     EXPECT_EQ(judge(), "warn: <me> has 1 alarm.");
@@ -107,7 +107,7 @@ TEST_F(Problems, ANodeThatIsCutOffSaysSoBeforeAllElse)
     EXPECT_EQ(texts_, (Texts{"isolated", texts_[1], "seed-unreachable", "bandwidth-limited"}));
 }
 
-TEST_F(Problems, TheSurvivorNamesTheDeadAndIsNotCutOff)
+TEST_F(Problems, TheSurvivorNamesTheDeadAndIsNotIsolated)
 {
     add("b", SL_STATUS_DEAD);
     add_alarm("isolated");

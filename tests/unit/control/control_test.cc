@@ -90,7 +90,7 @@ TEST_F(Control, PipelinedRequestsAreAnsweredInOrderAfterTheClientClosedItsHalf)
     EXPECT_EQ(counts().ended_protocol, 0u);
 }
 
-TEST_F(Control, ARequestCutOffByTheEndIsForgotten)
+TEST_F(Control, ARequestIsolatedByTheEndIsForgotten)
 {
     int fd = greeted();
     std::string all = request("leave");

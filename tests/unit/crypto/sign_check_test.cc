@@ -88,7 +88,7 @@ TEST_F(SignCheck, OnlyClaimsAreLeftOfAFrameThatDidNotWait)
     EXPECT_TRUE(input_->is_checked);
 }
 
-TEST_F(SignCheck, WhatIsCutOffIsNotRead)
+TEST_F(SignCheck, WhatIsIsolatedIsNotRead)
 {
     Bytes cut = good_;
     cut.resize(cut.size() - 1);

@@ -86,8 +86,8 @@ static void saw_down(struct sim_world *w, const struct sim_node *viewer,
         return;
     }
     bool pauses = member->state == SIM_NODE_PAUSED || w->now_ns - member->resumed_ns < AWAKE_NS;
-    bool is_excused = pauses && w->now_ns - member->paused_ns > promised_ns(viewer);
-    sim_world_count(w, SIM_METRIC_neighbors_false_down, !is_excused && !member->has_left);
+    bool is_exempt = pauses && w->now_ns - member->paused_ns > promised_ns(viewer);
+    sim_world_count(w, SIM_METRIC_neighbors_false_down, !is_exempt && !member->has_left);
 }
 
 void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,

@@ -75,7 +75,7 @@ static bool counts(const struct sim_world *w, uint32_t group, uint32_t candidate
 {
     return end_ns(w, group, candidate) > w->now_ns &&
            w->fences.groups[group].fences[candidate].until_ns >
-               node_of(w, group, candidate)->leases.excused_until_ns;
+               node_of(w, group, candidate)->leases.exempt_until_ns;
 }
 
 static void check_alone(struct sim_world *w, uint32_t group, uint32_t candidate)
@@ -258,7 +258,7 @@ void sim_leases_excuse(struct sim_node *node)
     const uint64_t promise_ns = s->owners.promise_ns != 0
                                     ? s->owners.promise_ns
                                     : sl_ownership_usual_promise_ns(s->options.config.max_pause_ns);
-    node->leases.excused_until_ns = sim_node_now_ns(node) + promise_ns / 5 * 4;
+    node->leases.exempt_until_ns = sim_node_now_ns(node) + promise_ns / 5 * 4;
 }
 
 void sim_leases_set_fit(struct sim_node *node, bool is_fit)

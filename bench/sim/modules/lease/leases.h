@@ -24,7 +24,7 @@ struct sim_leases {
     uint32_t starts;
     uint32_t reload_list;      /* index of the list that a pending reload proposes */
     uint64_t reload_until_ns;  /* when that reload times out; 0 if none is pending */
-    uint64_t excused_until_ns; /* latest deadline that an ASK from before a freeze can bring */
+    uint64_t exempt_until_ns; /* latest deadline that an ASK from before a freeze can bring */
     uint64_t bytes[2];         /* sent and received in this life, on the wire */
 };
 

@@ -197,7 +197,7 @@ TEST_F(LoneDeath, OfALaterLifeOfTheDeadMakesNobodyASuspect)
     EXPECT_EQ(node().word_of("m"), sl_word(2000, 0, SL_DEAD));
 }
 
-TEST_F(LoneDeath, IsPutOffByAnOwnStall)
+TEST_F(LoneDeath, IsPostponeByAnOwnStall)
 {
     Accuse(helpers[0], SL_DEAD);
     cluster.run(100 * kMs);

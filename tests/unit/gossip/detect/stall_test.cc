@@ -93,7 +93,7 @@ TEST_F(Stall, OwnAccusationsGetTheTimeAddedAndTheFinalProbeStartsOver)
 }
 
 // Other nodes' evidence does not depend on whether this node could receive.
-TEST_F(Stall, OthersAccusationsArePutOffByNothing)
+TEST_F(Stall, OthersAccusationsArePostponeByNothing)
 {
     Start();
     m.gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
@@ -195,7 +195,7 @@ TEST_F(Stall, OwnPauseIsNotTakenForASlowPath)
     EXPECT_NE(node().stats().path_rtt_ns, 0u);
 }
 
-TEST(CutOff, NodeWhoseLinkIsDownAccusesNobodyHoweverLong)
+TEST(Isolated, NodeWhoseLinkIsDownAccusesNobodyHoweverLong)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -213,7 +213,7 @@ TEST(CutOff, NodeWhoseLinkIsDownAccusesNobodyHoweverLong)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
 }
 
-TEST(CutOff, NodeThatHearsNobodyAtAllSaysSoAsSoonAsOthersFindADeath)
+TEST(Isolated, NodeThatHearsNobodyAtAllSaysSoAsSoonAsOthersFindADeath)
 {
     for (int size : {2, 5, 40}) {
         Cluster cluster("lan");
@@ -233,7 +233,7 @@ TEST(CutOff, NodeThatHearsNobodyAtAllSaysSoAsSoonAsOthersFindADeath)
     }
 }
 
-TEST(CutOff, NodeWhoseClusterMostlyDiesIsNotCutOff)
+TEST(Isolated, NodeWhoseClusterMostlyDiesIsNotIsolated)
 {
     Cluster cluster("lan");
     form(cluster, 20);
@@ -254,7 +254,7 @@ static void run_with_host(Cluster &cluster, ClusterNode &alone, uint64_t duratio
     }
 }
 
-TEST(CutOff, NodeWhoseLinkWorksFindsAllOthersDeadAsSoonAsOneDeath)
+TEST(Isolated, NodeWhoseLinkWorksFindsAllOthersDeadAsSoonAsOneDeath)
 {
     for (int size : {3, 5}) {
         Cluster cluster("lan");
@@ -270,7 +270,7 @@ TEST(CutOff, NodeWhoseLinkWorksFindsAllOthersDeadAsSoonAsOneDeath)
     }
 }
 
-TEST(CutOff, ThatTheOthersAreDownHoldsUntilOneIsHeardOrForALongestSuspicion)
+TEST(Isolated, ThatTheOthersAreDownHoldsUntilOneIsHeardOrForALongestSuspicion)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -288,7 +288,7 @@ TEST(CutOff, ThatTheOthersAreDownHoldsUntilOneIsHeardOrForALongestSuspicion)
     EXPECT_FALSE(sl_stall_are_others_down(alone.engine)) << "the host said nothing more";
 }
 
-TEST(CutOff, NodeThatHearsNobodyAtAllHoldsItsVerdictBack)
+TEST(Isolated, NodeThatHearsNobodyAtAllHoldsItsVerdictBack)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -302,7 +302,7 @@ TEST(CutOff, NodeThatHearsNobodyAtAllHoldsItsVerdictBack)
     EXPECT_EQ(alone.count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST(CutOff, LinkThatIsBackWithinNineLongestSuspicionsKillsNobody)
+TEST(Isolated, LinkThatIsBackWithinNineLongestSuspicionsKillsNobody)
 {
     Cluster cluster("lan");
     form(cluster, 30);
@@ -314,7 +314,7 @@ TEST(CutOff, LinkThatIsBackWithinNineLongestSuspicionsKillsNobody)
     EXPECT_EQ(alone.count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST(CutOff, LastSurvivorNoticesThatItIsAloneInABoundedTime)
+TEST(Isolated, LastSurvivorNoticesThatItIsAloneInABoundedTime)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -330,7 +330,7 @@ TEST(CutOff, LastSurvivorNoticesThatItIsAloneInABoundedTime)
     EXPECT_EQ(last.stats().deaths_declared, 5u);
 }
 
-TEST(CutOff, OfTwoTheSurvivorDoesNotWait)
+TEST(Isolated, OfTwoTheSurvivorDoesNotWait)
 {
     Cluster cluster("lan");
     form(cluster, 2);
@@ -340,7 +340,7 @@ TEST(CutOff, OfTwoTheSurvivorDoesNotWait)
     EXPECT_LE(cluster.now() - from, 3 * kS);
 }
 
-TEST(CutOff, DeathOfAMemberThatWasAwayForLongIsNotFalse)
+TEST(Isolated, DeathOfAMemberThatWasAwayForLongIsNotFalse)
 {
     for (auto [away_ns, is_false] : {std::pair{5 * kS, true}, {60 * kS, false}}) {
         Cluster cluster("lan");

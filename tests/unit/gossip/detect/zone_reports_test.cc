@@ -60,7 +60,7 @@ TEST_F(ZoneRule, OfTwoZonesOneThatIsNotHeardKillsNobodyEither)
     }
 }
 
-TEST_F(ZoneRule, OneNodeThatIsCutOffDeclaresNoZoneUnreachable)
+TEST_F(ZoneRule, OneNodeThatIsIsolatedDeclaresNoZoneUnreachable)
 {
     helpless = 101;
     patience_ns = 20 * kS;

@@ -347,7 +347,7 @@ TEST_F(ZoneRule, ALoneSurvivorWaitsForNobody)
     ASSERT_TRUE(cluster.run_until([this] { return cluster.node(101).live_count() == 1; }, 40 * kS));
 }
 
-TEST_F(ZoneRule, ANodeThatStoodStillDoesNotCountThatTimeAsPatience)
+TEST_F(ZoneRule, ANodeThatStalledDoesNotCountThatTimeAsPatience)
 {
     patience_ns = 30 * kS;
     form(10, 10, 10);

@@ -290,7 +290,7 @@ TEST(MemberUp, AllAreSoonAfterEachOfThreeCutsBetweenTwoHalves)
 }
 
 /* A switch that starts again and again. */
-TEST(MemberUp, MembersAreAfterThisNodeWasCutOffAgainAndAgain)
+TEST(MemberUp, MembersAreAfterThisNodeWasIsolatedAgainAndAgain)
 {
     Cluster cluster;
     form(cluster, 4);

@@ -273,7 +273,7 @@ TEST_F(UserEvents, AWorkersAnswerDoesNotSayThatOneLivesForLongerThanItsOwnerSaid
 }
 
 // Events that waited in its queues carry the lifetime that they had when they were sent.
-TEST_F(UserEvents, AMemberThatStoodStillForLongBringsNoneBack)
+TEST_F(UserEvents, AMemberThatStalledForLongBringsNoneBack)
 {
     form(cluster, 5);
     cluster.pause(5);

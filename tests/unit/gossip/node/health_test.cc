@@ -39,42 +39,42 @@ TEST(Health, SilenceAloneStretchesNothing)
     EXPECT_EQ(sl_health_scale(&health, kS), kS);
 }
 
-TEST(Health, MassDeathIsAQuarterOfSilenceThatNobodyContradicts)
+TEST(Health, MassFailureIsAQuarterOfSilenceThatNobodyContradicts)
 {
     sl_health health = {};
-    EXPECT_FALSE(sl_health_is_mass_death(&health));
+    EXPECT_FALSE(sl_health_is_mass_failure(&health));
     for (int i = 0; i < 2; i++)
         sl_health_note_probe(&health, false);
-    EXPECT_FALSE(sl_health_is_mass_death(&health));
+    EXPECT_FALSE(sl_health_is_mass_failure(&health));
     sl_health_note_probe(&health, false);
-    EXPECT_TRUE(sl_health_is_mass_death(&health));
+    EXPECT_TRUE(sl_health_is_mass_failure(&health));
     sl_health_contradicted(&health);
-    EXPECT_FALSE(sl_health_is_mass_death(&health));
+    EXPECT_FALSE(sl_health_is_mass_failure(&health));
     sl_health_add(&health, -1);
-    EXPECT_TRUE(sl_health_is_mass_death(&health));
+    EXPECT_TRUE(sl_health_is_mass_failure(&health));
     for (int i = 0; i < 3; i++)
         sl_health_note_probe(&health, true);
-    EXPECT_FALSE(sl_health_is_mass_death(&health));
+    EXPECT_FALSE(sl_health_is_mass_failure(&health));
 }
 
 TEST(Health, ThatManyDiedIsRememberedForSomeTwentyAnswers)
 {
     sl_health health = {};
     sl_health_note_probe(&health, false);
-    EXPECT_FALSE(sl_health_had_mass_death(&health));
+    EXPECT_FALSE(sl_health_had_mass_failure(&health));
     for (int i = 0; i < 2; i++)
         sl_health_note_probe(&health, false);
-    EXPECT_TRUE(sl_health_had_mass_death(&health));
+    EXPECT_TRUE(sl_health_had_mass_failure(&health));
     for (int i = 0; i < 18; i++)
         sl_health_note_probe(&health, true);
-    EXPECT_FALSE(sl_health_is_mass_death(&health));
-    EXPECT_TRUE(sl_health_had_mass_death(&health));
+    EXPECT_FALSE(sl_health_is_mass_failure(&health));
+    EXPECT_TRUE(sl_health_had_mass_failure(&health));
     sl_health_contradicted(&health);
-    EXPECT_FALSE(sl_health_had_mass_death(&health));
+    EXPECT_FALSE(sl_health_had_mass_failure(&health));
     sl_health_add(&health, -1);
     for (int i = 0; i < 10; i++)
         sl_health_note_probe(&health, true);
-    EXPECT_FALSE(sl_health_had_mass_death(&health));
+    EXPECT_FALSE(sl_health_had_mass_failure(&health));
 }
 
 TEST(Health, FewSurvivorsProbeMore)

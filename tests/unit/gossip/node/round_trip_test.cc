@@ -36,7 +36,7 @@ TEST(RoundTrip, SteadyPathHasATimeoutJustAboveItsRoundTrip)
     EXPECT_LT(sl_round_trip_timeout_ns(&path), 46 * kMs);
 }
 
-TEST(RoundTrip, OneAnswerOfAMemberThatStoodStillStretchesLittle)
+TEST(RoundTrip, OneAnswerOfAMemberThatStalledStretchesLittle)
 {
     sl_round_trip path = {};
     for (int i = 0; i < 100; i++)

@@ -276,7 +276,7 @@ TEST(SampleRecord, GivesBackWhatWasWritten)
     EXPECT_FALSE(sl_samples_next(&cursor, &s));
 }
 
-TEST(SampleRecord, ACutOffSampleIsNotRead)
+TEST(SampleRecord, AIsolatedSampleIsNotRead)
 {
     Record record;
     record.add(sl_wire_sample{1, 0, 1000, true});

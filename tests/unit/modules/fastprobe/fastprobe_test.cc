@@ -246,7 +246,7 @@ TEST_F(Fastprobe, ANeighborThatPausesForLessThanMaxPauseIsNotDeclaredDead)
         EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_DEAD), 0u) << number;
 }
 
-TEST_F(Fastprobe, ANodeThatStoodStillBlamesNobody)
+TEST_F(Fastprobe, ANodeThatStalledBlamesNobody)
 {
     Name("n2");
     Name("n3");

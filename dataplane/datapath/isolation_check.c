@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/datapath/alone_check.h"
+#include "dataplane/datapath/isolation_check.h"
 
 /* The members and the gateway are asked again after WAITS_A_ROUND times `wait_ns`. */
 #define WAITS_A_ROUND 3
 
 /* Returns whether all live members were considered. */
-static bool choose_members(struct sl_alone_check *c)
+static bool choose_members(struct sl_isolation_check *c)
 {
     struct sl_endpoint picked[SL_ALONE_MEMBERS_MAX];
     uint32_t count = sl_engine_pick_members(c->engine, c->plane, picked, SL_ALONE_MEMBERS_MAX);
@@ -22,7 +22,7 @@ static bool choose_members(struct sl_alone_check *c)
     return count < SL_ALONE_MEMBERS_MAX;
 }
 
-static bool is_member(const struct sl_alone_check *c, const struct sl_endpoint *host)
+static bool is_member(const struct sl_isolation_check *c, const struct sl_endpoint *host)
 {
     for (uint32_t i = 0; i < c->member_count; i++) {
         if (sl_ip_equal(&c->members[i], host))
@@ -31,7 +31,7 @@ static bool is_member(const struct sl_alone_check *c, const struct sl_endpoint *
     return false;
 }
 
-static void choose_hosts(struct sl_alone_check *c, bool are_members_known)
+static void choose_hosts(struct sl_isolation_check *c, bool are_members_known)
 {
     struct sl_endpoint found[SL_ALONE_HOSTS_MAX];
     uint32_t count = c->way->find_hosts(c, are_members_known, found);
@@ -42,7 +42,7 @@ static void choose_hosts(struct sl_alone_check *c, bool are_members_known)
     }
 }
 
-static void begin(struct sl_alone_check *c, uint64_t now_ns)
+static void begin(struct sl_isolation_check *c, uint64_t now_ns)
 {
     c->asked_ns = now_ns;
     choose_hosts(c, choose_members(c));
@@ -53,7 +53,7 @@ static void begin(struct sl_alone_check *c, uint64_t now_ns)
         c->way->ask(c, &c->members[i], now_ns);
 }
 
-static bool has_any_answered(struct sl_alone_check *c, const struct sl_endpoint *all,
+static bool has_any_answered(struct sl_isolation_check *c, const struct sl_endpoint *all,
                              uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
@@ -63,7 +63,7 @@ static bool has_any_answered(struct sl_alone_check *c, const struct sl_endpoint 
     return false;
 }
 
-bool sl_alone_check_look(struct sl_alone_check *c, uint64_t now_ns)
+bool sl_isolation_check_look(struct sl_isolation_check *c, uint64_t now_ns)
 {
     if (c->engine == NULL || !sl_engine_hears_nobody(c->engine) ||
         (c->port != NULL && sl_port_is_lost(c->port))) {

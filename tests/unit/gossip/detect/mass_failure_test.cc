@@ -11,7 +11,7 @@ namespace
 
 using namespace speaker;
 
-class MassDeath : public Speaker
+class MassFailure : public Speaker
 {
   protected:
     void SetUp() override
@@ -85,7 +85,7 @@ class MassDeath : public Speaker
     }
 };
 
-TEST_F(MassDeath, ThoseWhomNobodyAccusesYetAreAskedFirst)
+TEST_F(MassFailure, ThoseWhomNobodyAccusesYetAreAskedFirst)
 {
     suspect_all(kMembers / 2, 1);
     EXPECT_NEAR(asked_suspects(400), 50, 10);
@@ -93,23 +93,23 @@ TEST_F(MassDeath, ThoseWhomNobodyAccusesYetAreAskedFirst)
     EXPECT_NEAR(asked_suspects(400), 20, 8) << "one accuser is enough in three turns of four";
 }
 
-TEST_F(MassDeath, WhomTwoAccuseIsAskedByNobodyElse)
+TEST_F(MassFailure, WhomTwoAccuseIsAskedByNobodyElse)
 {
     suspect_all(kMembers / 2, 2);
     silence(4);
     EXPECT_EQ(asked_suspects(400), 0);
 }
 
-TEST_F(MassDeath, TurnsThatAreLeftToAccusersCountAsSilent)
+TEST_F(MassFailure, TurnsThatAreLeftToAccusersCountAsSilent)
 {
     suspect_all(kMembers, 2);
     silence(4);
     for (int i = 0; i < 10; i++)
         sl_probe_period_fire(e);
-    EXPECT_TRUE(sl_health_is_mass_death(&e->health));
+    EXPECT_TRUE(sl_health_is_mass_failure(&e->health));
 }
 
-TEST_F(MassDeath, RumorsGoToThoseWhoMayHearThem)
+TEST_F(MassFailure, RumorsGoToThoseWhoMayHearThem)
 {
     suspect_all(kMembers / 2, 1);
     for (bool many : {false, true}) {
@@ -125,7 +125,7 @@ TEST_F(MassDeath, RumorsGoToThoseWhoMayHearThem)
     }
 }
 
-TEST_F(MassDeath, OneThatAnsweredLatelyIsTurnedToAsOftenAsTheOthersAreSilent)
+TEST_F(MassFailure, OneThatAnsweredLatelyIsTurnedToAsOftenAsTheOthersAreSilent)
 {
     sl_endpoint there = address(7);
     sl_responders_note(&e->responders, id_of(7), &there);
@@ -146,7 +146,7 @@ TEST_F(MassDeath, OneThatAnsweredLatelyIsTurnedToAsOftenAsTheOthersAreSilent)
     EXPECT_EQ(helps_itself, 0u);
 }
 
-TEST_F(MassDeath, WordOfASuspicionGoesBeforeWordOfDeaths)
+TEST_F(MassFailure, WordOfASuspicionGoesBeforeWordOfDeaths)
 {
     hear({dead(1900)});
     run(config.spread_ns + 10 * kMs);
@@ -159,7 +159,7 @@ TEST_F(MassDeath, WordOfASuspicionGoesBeforeWordOfDeaths)
     EXPECT_GT(round->records.size(), 10u) << "suspicions";
 }
 
-TEST_F(MassDeath, ASuspicionIsPushedForOneRound)
+TEST_F(MassFailure, ASuspicionIsPushedForOneRound)
 {
     silence(4);
     hear_suspicions(7, 1);
@@ -168,7 +168,7 @@ TEST_F(MassDeath, ASuspicionIsPushedForOneRound)
     EXPECT_LE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout + 1u);
 }
 
-TEST_F(MassDeath, WhatASessionTellsIsASuspicionThatBecomesTheDeath)
+TEST_F(MassFailure, WhatASessionTellsIsASuspicionThatBecomesTheDeath)
 {
     kill(kMembers / 8 + 1);
     silence(4);
@@ -179,7 +179,7 @@ TEST_F(MassDeath, WhatASessionTellsIsASuspicionThatBecomesTheDeath)
 }
 
 // A liar can cause many suspicions, which are refuted, but hardly a death.
-TEST_F(MassDeath, WhatASessionTellsIsOnlyAskedAboutWhereFewAreDead)
+TEST_F(MassFailure, WhatASessionTellsIsOnlyAskedAboutWhereFewAreDead)
 {
     kill(kMembers / 16);
     suspect_all(kMembers / 2, 1);
@@ -188,14 +188,14 @@ TEST_F(MassDeath, WhatASessionTellsIsOnlyAskedAboutWhereFewAreDead)
     EXPECT_EQ(status_of(kMembers / 2 + 7), SL_ALIVE);
 }
 
-TEST_F(MassDeath, WhatASessionTellsOtherwiseIsOnlyAskedAbout)
+TEST_F(MassFailure, WhatASessionTellsOtherwiseIsOnlyAskedAbout)
 {
     declared_dead_by_session(7);
     EXPECT_EQ(status_of(7), SL_ALIVE);
 }
 
 // The session's records may come from a node that did not receive the refutation.
-TEST_F(MassDeath, WhatASessionTellsOfAMemberLongSuspectedHereIsDecidedByOneLook)
+TEST_F(MassFailure, WhatASessionTellsOfAMemberLongSuspectedHereIsDecidedByOneLook)
 {
     suspect_all(7, 1);
     uint64_t began_ns = now;

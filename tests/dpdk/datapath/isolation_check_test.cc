@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How a node that receives from no member judges its state by which hosts answer on its link. */
-#include "dataplane/datapath/alone_check.h"
+#include "dataplane/datapath/isolation_check.h"
 
 #include <gtest/gtest.h>
 
@@ -56,25 +56,25 @@ void sl_engine_note_others_down(struct sl_engine *, uint64_t)
 namespace
 {
 const sl_alone_way WAY = {
-    [](sl_alone_check *, bool are_members_known, sl_endpoint *out) {
+    [](sl_isolation_check *, bool are_members_known, sl_endpoint *out) {
         link_now->are_members_known = are_members_known;
         uint32_t count = 0;
         for (int host : link_now->hosts)
             out[count++] = at(host);
         return count;
     },
-    [](const sl_alone_check *, const sl_endpoint *who) { return !has(link_now->far, who); },
-    [](sl_alone_check *, const sl_endpoint *who, uint64_t) {
+    [](const sl_isolation_check *, const sl_endpoint *who) { return !has(link_now->far, who); },
+    [](sl_isolation_check *, const sl_endpoint *who, uint64_t) {
         link_now->asked.push_back(who->ip[15]);
     },
-    [](sl_alone_check *, const sl_endpoint *who) {
+    [](sl_isolation_check *, const sl_endpoint *who) {
         return link_now->answering.count(who->ip[15]) != 0;
     }};
 
-class AloneCheck : public testing::Test
+class IsolationCheck : public testing::Test
 {
   protected:
-    AloneCheck()
+    IsolationCheck()
     {
         link_now = &link;
         check.engine = reinterpret_cast<sl_engine *>(this); /* never dereferenced */
@@ -84,16 +84,16 @@ class AloneCheck : public testing::Test
     /* Sends the probes, and judges when the answers are due. */
     bool finds_others_down()
     {
-        EXPECT_FALSE(sl_alone_check_look(&check, now_ns));
+        EXPECT_FALSE(sl_isolation_check_look(&check, now_ns));
         now_ns += WAIT_NS;
-        return sl_alone_check_look(&check, now_ns);
+        return sl_isolation_check_look(&check, now_ns);
     }
     Link link;
-    sl_alone_check check = {};
+    sl_isolation_check check = {};
     uint64_t now_ns = 5 * WAIT_NS;
 };
 
-TEST_F(AloneCheck, OthersAreDownIfAHostAnswersAndNoMemberDoes)
+TEST_F(IsolationCheck, OthersAreDownIfAHostAnswersAndNoMemberDoes)
 {
     link.answering = {9};
     EXPECT_TRUE(finds_others_down());
@@ -102,20 +102,20 @@ TEST_F(AloneCheck, OthersAreDownIfAHostAnswersAndNoMemberDoes)
     EXPECT_TRUE(link.are_members_known);
 }
 
-TEST_F(AloneCheck, NobodyIsJudgedBeforeTheAnswersAreDueOrTwice)
+TEST_F(IsolationCheck, NobodyIsJudgedBeforeTheAnswersAreDueOrTwice)
 {
     link.answering = {9};
-    EXPECT_FALSE(sl_alone_check_look(&check, now_ns));
-    EXPECT_FALSE(sl_alone_check_look(&check, now_ns + WAIT_NS - 1));
-    EXPECT_TRUE(sl_alone_check_look(&check, now_ns + WAIT_NS));
-    EXPECT_FALSE(sl_alone_check_look(&check, now_ns + 3 * WAIT_NS - 1));
+    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns));
+    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + WAIT_NS - 1));
+    EXPECT_TRUE(sl_isolation_check_look(&check, now_ns + WAIT_NS));
+    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + 3 * WAIT_NS - 1));
     EXPECT_EQ(link.asked.size(), 3u);
-    EXPECT_FALSE(sl_alone_check_look(&check, now_ns + 3 * WAIT_NS)) << "the next round";
+    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + 3 * WAIT_NS)) << "the next round";
     EXPECT_EQ(link.asked.size(), 6u);
-    EXPECT_TRUE(sl_alone_check_look(&check, now_ns + 4 * WAIT_NS));
+    EXPECT_TRUE(sl_isolation_check_look(&check, now_ns + 4 * WAIT_NS));
 }
 
-TEST_F(AloneCheck, ThisNodeMayBeCutOffIfAMemberAnswersOrNoHostDoes)
+TEST_F(IsolationCheck, ThisNodeMayBeIsolatedIfAMemberAnswersOrNoHostDoes)
 {
     for (const std::set<int> &answering : {std::set<int>{9, 3}, {9, 2}, {}, {2, 3}}) {
         link.answering = answering;
@@ -125,7 +125,7 @@ TEST_F(AloneCheck, ThisNodeMayBeCutOffIfAMemberAnswersOrNoHostDoes)
     EXPECT_EQ(link.reports, 0);
 }
 
-TEST_F(AloneCheck, AHostThatIsAMemberSaysNothingOfThisNode)
+TEST_F(IsolationCheck, AHostThatIsAMemberSaysNothingOfThisNode)
 {
     for (int member : link.members) {
         link.hosts = {member};
@@ -139,7 +139,7 @@ TEST_F(AloneCheck, AHostThatIsAMemberSaysNothingOfThisNode)
     EXPECT_TRUE(finds_others_down());
 }
 
-TEST_F(AloneCheck, MembersBehindAGatewayAreNotAsked)
+TEST_F(IsolationCheck, MembersBehindAGatewayAreNotAsked)
 {
     link.answering = {9};
     link.far = {2, 3};
@@ -151,25 +151,25 @@ TEST_F(AloneCheck, MembersBehindAGatewayAreNotAsked)
     EXPECT_EQ(link.asked, (std::vector<int>{9, 3}));
 }
 
-TEST_F(AloneCheck, AHostMayBeAMemberIfThereAreMoreThanAreAsked)
+TEST_F(IsolationCheck, AHostMayBeAMemberIfThereAreMoreThanAreAsked)
 {
     link.members = {10, 11, 12, 13, 14, 15, 16, 17, 18};
     (void)finds_others_down();
     EXPECT_FALSE(link.are_members_known);
 }
 
-TEST_F(AloneCheck, WhoHearsAMemberAgainBeginsAnewTheNextTime)
+TEST_F(IsolationCheck, WhoHearsAMemberAgainBeginsAnewTheNextTime)
 {
     link.answering = {9};
-    EXPECT_FALSE(sl_alone_check_look(&check, now_ns));
+    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns));
     link.hears_nobody = false;
-    EXPECT_FALSE(sl_alone_check_look(&check, now_ns + WAIT_NS));
+    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + WAIT_NS));
     link.hears_nobody = true;
-    EXPECT_FALSE(sl_alone_check_look(&check, now_ns + WAIT_NS)) << "the old answers do not count";
-    EXPECT_TRUE(sl_alone_check_look(&check, now_ns + 2 * WAIT_NS));
+    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + WAIT_NS)) << "the old answers do not count";
+    EXPECT_TRUE(sl_isolation_check_look(&check, now_ns + 2 * WAIT_NS));
 }
 
-TEST_F(AloneCheck, WithoutAnEngineNobodyIsAsked)
+TEST_F(IsolationCheck, WithoutAnEngineNobodyIsAsked)
 {
     check.engine = nullptr;
     EXPECT_FALSE(finds_others_down());

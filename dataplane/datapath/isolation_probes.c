@@ -2,12 +2,12 @@
 /* The two ways to query hosts of the link when no member answers. */
 #include <string.h>
 
-#include "dataplane/datapath/alone_check.h"
+#include "dataplane/datapath/isolation_check.h"
 #include "ports/net/next_hop.h"
 
 /* ---- by ARP and neighbor discovery ---- */
 
-static uint32_t find_neighbors(struct sl_alone_check *c, bool are_members_known,
+static uint32_t find_neighbors(struct sl_isolation_check *c, bool are_members_known,
                                 struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
 {
     uint8_t all[SL_ALONE_HOSTS_MAX][16];
@@ -20,20 +20,20 @@ static uint32_t find_neighbors(struct sl_alone_check *c, bool are_members_known,
 }
 
 /* Members behind the gateway have no MAC address on this link. */
-static bool has_mac(const struct sl_alone_check *c, const struct sl_endpoint *who)
+static bool has_mac(const struct sl_isolation_check *c, const struct sl_endpoint *who)
 {
     uint8_t next_hop[16];
     return sl_net_next_hop(c->net, who, next_hop) &&
            memcmp(next_hop, who->ip, sizeof(next_hop)) == 0;
 }
 
-static void ask_neighbor(struct sl_alone_check *c, const struct sl_endpoint *who, uint64_t now_ns)
+static void ask_neighbor(struct sl_isolation_check *c, const struct sl_endpoint *who, uint64_t now_ns)
 {
     sl_neighbor_resolve(c->neighbors, who->ip, now_ns);
     sl_neighbor_doubt(c->neighbors, who->ip, now_ns);
 }
 
-static bool has_neighbor_answered(struct sl_alone_check *c, const struct sl_endpoint *who)
+static bool has_neighbor_answered(struct sl_isolation_check *c, const struct sl_endpoint *who)
 {
     return sl_neighbor_confirmed_ns(c->neighbors, who->ip) >= c->asked_ns;
 }
@@ -44,7 +44,7 @@ const struct sl_alone_way sl_alone_by_neighbors = {find_neighbors, has_mac, ask_
 /* ---- by ICMP ---- */
 
 /* Only a gateway on the members' network shows that this node still reaches that network. */
-static uint32_t find_gateways(struct sl_alone_check *c, bool are_members_known,
+static uint32_t find_gateways(struct sl_isolation_check *c, bool are_members_known,
                               struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
 {
     (void)are_members_known;
@@ -53,19 +53,19 @@ static uint32_t find_gateways(struct sl_alone_check *c, bool are_members_known,
 }
 
 /* All members that are asked are on the link of the first one. */
-static bool is_near(const struct sl_alone_check *c, const struct sl_endpoint *who)
+static bool is_near(const struct sl_isolation_check *c, const struct sl_endpoint *who)
 {
     const uint32_t link = sl_ping_link_of(who);
     return link != 0 && (c->member_count == 0 || link == sl_ping_link_of(&c->members[0]));
 }
 
-static void ping(struct sl_alone_check *c, const struct sl_endpoint *who, uint64_t now_ns)
+static void ping(struct sl_isolation_check *c, const struct sl_endpoint *who, uint64_t now_ns)
 {
     sl_ping_ask(c->ping, who, now_ns);
 }
 
 /* A machine on which the node's process is gone counts as down. */
-static bool has_pinged_answered(struct sl_alone_check *c, const struct sl_endpoint *who)
+static bool has_pinged_answered(struct sl_isolation_check *c, const struct sl_endpoint *who)
 {
     return sl_ping_has_answered(c->ping, who, c->asked_ns) &&
            !sl_udp_socket_is_refused(c->port->udp[0], who->ip);

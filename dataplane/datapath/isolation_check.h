@@ -19,23 +19,23 @@ __BEGIN_DECLS
 #define SL_ALONE_MEMBERS_MAX 8 /* asked at a time */
 #define SL_ALONE_HOSTS_MAX   (2 + SL_BYSTANDERS_MAX)
 
-struct sl_alone_check;
+struct sl_isolation_check;
 
 /* How hosts of the link are asked. */
 struct sl_alone_way {
     /* Finds hosts that are probably not members, and returns their number. are_members_known: the
      * check covers all members, so no other host can be a member. */
-    uint32_t (*find_hosts)(struct sl_alone_check *check, bool are_members_known,
+    uint32_t (*find_hosts)(struct sl_isolation_check *check, bool are_members_known,
                            struct sl_endpoint out[SL_ALONE_HOSTS_MAX]);
     /* Whether the host is on this link. Only such hosts can be asked. */
-    bool (*is_near)(const struct sl_alone_check *check, const struct sl_endpoint *who);
-    void (*ask)(struct sl_alone_check *check, const struct sl_endpoint *who, uint64_t now_ns);
+    bool (*is_near)(const struct sl_isolation_check *check, const struct sl_endpoint *who);
+    void (*ask)(struct sl_isolation_check *check, const struct sl_endpoint *who, uint64_t now_ns);
     /* Whether the host has answered since it was asked. A machine that reports that the node's
      * process is gone counts as silent. */
-    bool (*has_answered)(struct sl_alone_check *check, const struct sl_endpoint *who);
+    bool (*has_answered)(struct sl_isolation_check *check, const struct sl_endpoint *who);
 };
 
-struct sl_alone_check {
+struct sl_isolation_check {
     struct sl_engine *engine; /* NULL: nobody is asked */
     uint32_t plane;           /* each has a check of its own */
     const struct sl_alone_way *way;
@@ -58,6 +58,6 @@ extern const struct sl_alone_way sl_alone_by_neighbors;
 extern const struct sl_alone_way sl_alone_by_ping;
 
 /* To be called every few milliseconds. True: the engine got a report and must be stepped. */
-bool sl_alone_check_look(struct sl_alone_check *check, uint64_t now_ns);
+bool sl_isolation_check_look(struct sl_isolation_check *check, uint64_t now_ns);
 
 __END_DECLS
