@@ -148,7 +148,7 @@ other_sources = lib_tables + files(
   'gossip/node/work.c',
   'gossip/node/zones.c',
   'gossip/rumor/gossip.c',
-  'gossip/rumor/parcels.c',
+  'gossip/rumor/transitives.c',
   'gossip/rumor/rumors.c',
   'gossip/sync/join.c',
   'gossip/sync/key_mismatch.c',

@@ -6,7 +6,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
-#include "lib/gossip/rumor/parcels.h"
+#include "lib/gossip/rumor/transitives.h"
 #include "lib/wire/record_prefix.h"
 
 #define BANNER_ID 1                  /* all banners have one id, so each replaces the one before */
@@ -39,7 +39,7 @@ static void spread(struct sl_engine *e, const void *text, uint32_t bytes)
     sl_be64_store(record + SL_RECORD_AT_ID, BANNER_ID);
     sl_be64_store(record + SL_RECORD_AT_WORD, e->banner->word + 1);
     memcpy(record + SL_RECORD_PREFIX_BYTES, text, bytes);
-    sl_parcels_put(e, record, SL_RECORD_PREFIX_BYTES + bytes);
+    sl_transitives_put(e, record, SL_RECORD_PREFIX_BYTES + bytes);
     sl_timer_set(&e->timers, &e->banner->again, e->now_ns + AGAIN_NS);
 }
 

@@ -23,9 +23,9 @@
 #define SL_ACCUSERS_MAX            8    /* distinct accusers remembered per suspicion */
 #define SL_ZONES_MAX               4096 /* zones that are distinguished; at most max_members / 8 */
 #define SL_ZONE_REPORTS_MAX        8    /* zone reports that one frame carries */
-#define SL_PARCELS_MAX             512  /* records of unknown types that are passed on at once */
-#define SL_PARCEL_BYTES_MAX        276  /* one parcel: 20 bytes and its contents */
-#define SL_PARCEL_SHARE            4 /* parcels take at most this fraction (1/4) of rumors' bytes */
+#define SL_TRANSITIVES_MAX             512  /* records of unknown types that are passed on at once */
+#define SL_TRANSITIVE_BYTES_MAX        276  /* one parcel: 20 bytes and its contents */
+#define SL_TRANSITIVE_SHARE            4 /* parcels take at most this fraction (1/4) of rumors' bytes */
 #define SL_STEP_RECORDS_MAX        64 /* records merged in one engine step */
 #define SL_STEP_TIMERS_MAX         64 /* timers fired in one engine step */
 #define SL_STEP_RETURNS_MAX        32 /* cold records freed per step: 0.2 us each with 1 M members */

@@ -175,7 +175,7 @@ static void hand_over(struct sl_pass *pass)
         input->body.sync = pass->body.sync;
     input->from = pass->io->from;
     input->urgent = pass->urgent;
-    input->has_parcels = pass->has_parcels;
+    input->has_transitives = pass->has_transitives;
     input->is_checked = input->is_by_group = false;
     if (pass->lane->seal != NULL)
         sl_sealed_note_key(pass->lane->seal, input);
@@ -378,7 +378,7 @@ void sl_fast_act(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_
     pass.own = fast->own;
     pass.self_word = __atomic_load_n(&pass.own->self_word, __ATOMIC_RELAXED);
     pass.is_load_low = pass.to_engine = pass.urgent = false;
-    pass.has_parcels = pass.has_prefetched = false;
+    pass.has_transitives = pass.has_prefetched = false;
     pass.novel_count = pass.novel_bytes = pass.digest_bytes = 0;
     pass.stale_count = pass.over_count = pass.unknown_count = pass.ahead_count =
         pass.confirmed_count = 0;

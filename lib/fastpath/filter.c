@@ -83,7 +83,7 @@ static __attribute__((noinline)) void take_state(struct sl_pass *pass, const uin
         return;
     }
     pass->novel_count++;
-    pass->has_parcels = true;
+    pass->has_transitives = true;
 }
 
 /* Anti-entropy frames are checked for conflicting contents. Most records in other frames are
@@ -318,24 +318,24 @@ static __attribute__((noinline)) void take_zone_reports(struct sl_pass *pass,
 
 /* Parcels are passed on only for validated members, so an unvalidated sender's one frame never
  * becomes many. */
-static void take_parcel(struct sl_pass *pass, const uint8_t *at, uint32_t length)
+static void take_transitive(struct sl_pass *pass, const uint8_t *at, uint32_t length)
 {
-    if (length > SL_PARCEL_BYTES_MAX || pass->novel_bytes + length > pass->fast->frame_bytes ||
+    if (length > SL_TRANSITIVE_BYTES_MAX || pass->novel_bytes + length > pass->fast->frame_bytes ||
         !sl_pass_sender_is_validated(pass)) {
         sl_count(&pass->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
     }
     uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID), word = sl_be64_load(at + SL_RECORD_AT_WORD);
     if (is_first(pass, sl_mix(sl_mix(*at, id), word)))
-        pass->has_parcels = pass->to_engine = sl_pass_keep(pass, at, length);
+        pass->has_transitives = pass->to_engine = sl_pass_keep(pass, at, length);
 }
 
 /* Takes a record that is not about a member. Returns its length; 0: there is none. */
 static uint32_t take_other(struct sl_pass *pass, const uint8_t *at, size_t left)
 {
     uint32_t length = sl_record_skippable_bytes(at, left);
-    if (length >= SL_RECORD_PREFIX_BYTES && *at >= SL_RECORD_PARCEL && !sl_record_is_state(*at))
-        take_parcel(pass, at, length);
+    if (length >= SL_RECORD_PREFIX_BYTES && *at >= SL_RECORD_TRANSITIVE && !sl_record_is_state(*at))
+        take_transitive(pass, at, length);
     return length;
 }
 

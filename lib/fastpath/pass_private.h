@@ -35,7 +35,7 @@ struct sl_pass {
     /* Zero at first, from here to confirmed_count; side by side, so that few stores clear them. */
     bool to_engine;
     bool urgent;
-    bool has_parcels;     /* among the novel records */
+    bool has_transitives;     /* among the novel records */
     bool has_prefetched;  /* the cells of the following records were prefetched */
     uint16_t novel_count; /* records copied to input->records */
     uint16_t novel_bytes;

@@ -27,7 +27,7 @@ struct sl_input {
     uint32_t unanswered_bytes; /* the frame's length, less what the worker has sent because of it */
     bool urgent;      /* ACK, NACK or news of this node: goes through a ring of its own that record
                          floods cannot fill */
-    bool has_parcels; /* there are parcels among its records */
+    bool has_transitives; /* there are parcels among its records */
     bool is_checked;  /* the signatures of its claims are good (lib/crypto/sign/check.h) */
     bool is_by_group; /* sealed by the group key alone, though members share keys in pairs: any
                          holder of the group key could have sent it in its sender's name */

@@ -175,7 +175,7 @@ void sl_record_write_pad(uint8_t *out, uint32_t length_bytes)
     sl_be32_store(out, (uint32_t)SL_RECORD_PAD << 24 | length_bytes);
 }
 
-uint32_t sl_record_next_parcel(struct sl_record_cursor *cursor)
+uint32_t sl_record_next_transitive(struct sl_record_cursor *cursor)
 {
     while (cursor->end - cursor->at >= SL_RECORD_HEAD_BYTES) {
         const uint8_t *record = cursor->at;
@@ -183,7 +183,7 @@ uint32_t sl_record_next_parcel(struct sl_record_cursor *cursor)
         if (length < SL_RECORD_HEAD_BYTES || length > (size_t)(cursor->end - record))
             return 0;
         cursor->at += length;
-        if (*record >= SL_RECORD_PARCEL && length >= SL_RECORD_PREFIX_BYTES)
+        if (*record >= SL_RECORD_TRANSITIVE && length >= SL_RECORD_PREFIX_BYTES)
             return length;
     }
     return 0;
@@ -214,7 +214,7 @@ static __attribute__((unused)) void check_numbers(uint8_t type)
     switch (type) {
         SL_MEMBER_RECORDS(CASE)
         SL_FRAME_RECORDS(CASE)
-        SL_PARCEL_RECORDS(CASE)
+        SL_TRANSITIVE_TYPES(CASE)
         SL_STATE_RECORDS(CASE)
         break;
     }

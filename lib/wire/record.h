@@ -34,7 +34,7 @@ __BEGIN_DECLS
 enum sl_record_type {
 #define SL_RECORD_ENUM(number, name, ...) SL_RECORD_##name = number,
     SL_MEMBER_RECORDS(SL_RECORD_ENUM) SL_FRAME_RECORDS(SL_RECORD_ENUM)
-        SL_PARCEL_RECORDS(SL_RECORD_ENUM) SL_STATE_RECORDS(SL_RECORD_ENUM)
+        SL_TRANSITIVE_TYPES(SL_RECORD_ENUM) SL_STATE_RECORDS(SL_RECORD_ENUM)
 #undef SL_RECORD_ENUM
 };
 
@@ -82,9 +82,9 @@ uint32_t sl_record_write_signed_accusation(uint8_t *out, uint32_t room_bytes, ui
 /* Fills exactly length_bytes (4..65535) with one PAD record: type, flags, length, then zeroes. */
 void sl_record_write_pad(uint8_t *out, uint32_t length_bytes);
 
-/* Moves past the next parcel (a record of a type from 192 up; parcels.h), after any other records.
+/* Moves past the next parcel (a record of a type from 192 up; transitives.h), after any other records.
  * Returns its length; 0: there is none. The records must be valid, as they are after the filter. */
-uint32_t sl_record_next_parcel(struct sl_record_cursor *cursor);
+uint32_t sl_record_next_transitive(struct sl_record_cursor *cursor);
 
 /* Usual class of a rumor that spreads this type. */
 static inline enum sl_class sl_record_class(uint8_t type)
@@ -96,7 +96,7 @@ static inline enum sl_class sl_record_class(uint8_t type)
         SL_MEMBER_RECORDS(SL_RECORD_CASE)
 #undef SL_RECORD_CASE
     default:
-        return type < SL_RECORD_PARCEL_SOFT ? SL_CLASS_POLICY : SL_CLASS_STATE;
+        return type < SL_RECORD_TRANSITIVE_SOFT ? SL_CLASS_POLICY : SL_CLASS_STATE;
     }
 }
 

@@ -164,7 +164,7 @@ static void hear(struct run *r)
     r->at += copied;
     input->records_bytes = (uint16_t)wanted;
     input->record_count = (uint16_t)take(r, 1);
-    input->has_parcels = true;
+    input->has_transitives = true;
     if (is_admitted(input))
         step(r, input);
     free(input);

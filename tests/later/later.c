@@ -16,7 +16,7 @@ static void spread_note(struct sl_engine *e)
     sl_be64_store(note + 4, e->self_id);
     sl_be64_store(note + 12, e->now_ns >> 31);
     memcpy(note + SL_RECORD_PREFIX_BYTES, "note", 4);
-    sl_parcels_put(e, note, sizeof(note));
+    sl_transitives_put(e, note, sizeof(note));
 }
 
 static uint32_t write_hint(uint8_t *out)

@@ -7,7 +7,7 @@
 #define SL_LATER_MEMBER_RECORDS(X) \
     X(6, ORDER, OTHER, 28, 28, ALIVE, MEMBERSHIP, 1, later_take_order)
 /* Older nodes pass it on unread. */
-#define SL_LATER_PARCEL_RECORDS(X) X(200, NOTE, later_read_note)
+#define SL_LATER_TRANSITIVE_TYPES(X) X(200, NOTE, later_read_note)
 
 /* It reads notes. */
 #define SL_ABILITIES 0x01

@@ -77,7 +77,7 @@ unit_sources = files(
   'os/number_test.cc',
   'crypto/sign_check_test.cc',
   'modules/aggregate/outline_test.cc',
-  'gossip/rumor/parcels_test.cc',
+  'gossip/rumor/transitives_test.cc',
   'gossip/node/pmtu_test.cc',
   'gossip/node/peers_test.cc',
   'gossip/detect/plane_state_test.cc',

@@ -22,7 +22,7 @@ static void record(struct sim_lie *l, const struct sim_tapped *t)
         if (length < SL_RECORD_HEAD_BYTES || length > t->length_bytes - at)
             return;
         struct sim_recorded *r =
-            recorded_of(l, (uint32_t)(type >= SL_RECORD_SKIPPABLE) + (type >= SL_RECORD_PARCEL));
+            recorded_of(l, (uint32_t)(type >= SL_RECORD_SKIPPABLE) + (type >= SL_RECORD_TRANSITIVE));
         if (length > SIM_RECORDED_BYTES || (r->length_bytes != 0 && sim_lie_chance(l, 90)))
             continue;
         r->length_bytes = length;

@@ -533,11 +533,11 @@ static uint32_t write_fact(struct sim_lie *l)
     return length;
 }
 
-static uint32_t write_parcel(struct sim_lie *l)
+static uint32_t write_transitive(struct sim_lie *l)
 {
     uint8_t *out = sim_lie_end(l);
     const uint32_t type = (sim_lie_chance(l, 50) ? 193u : 226u) + sim_lie_below(l, 30);
-    const uint32_t length = SL_RECORD_PREFIX_BYTES + sim_lie_below(l, SL_PARCEL_BYTES_MAX);
+    const uint32_t length = SL_RECORD_PREFIX_BYTES + sim_lie_below(l, SL_TRANSITIVE_BYTES_MAX);
     if (length > sim_lie_room(l))
         return 0;
     lie_fill(l, out, length);
@@ -550,7 +550,7 @@ static uint32_t write_parcel(struct sim_lie *l)
 void sim_lie_of_state(struct sim_lie *l)
 {
     static uint32_t (*const kinds[])(struct sim_lie * l) = {
-        write_value, write_deletion, write_floor, write_event, write_fact, write_parcel,
+        write_value, write_deletion, write_floor, write_event, write_fact, write_transitive,
     };
     const uint32_t i = sim_lie_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
     l->length_bytes += kinds[i](l);

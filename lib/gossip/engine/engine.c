@@ -55,7 +55,7 @@ static bool has_signed_records(const struct sl_engine *e)
 static bool is_state_gossip(const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
-    const uint32_t length = sl_record_next_parcel(&cursor);
+    const uint32_t length = sl_record_next_transitive(&cursor);
     const uint8_t *record = cursor.at - length;
     return input->header.type == SL_FRAME_GOSSIP && length != 0 &&
            (*record == SL_RECORD_STATE || *record == SL_RECORD_EVENT);
@@ -91,7 +91,7 @@ static bool is_checked_apart(struct sl_engine *e, const struct sl_input *input)
     if (is_held)
         return false;
     sl_records_merge(e, input);
-    if (input->has_parcels)
+    if (input->has_transitives)
         sl_records_take_others(e, input);
     return true;
 }
@@ -118,12 +118,12 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
         if (m->take_frame(e, input))
             return;
     }
-    if (input->has_parcels && !input->is_checked)
+    if (input->has_transitives && !input->is_checked)
         sl_events_ask_for_sender(e, input);
     if (has_signed_records(e) && is_checked_apart(e, input))
         return;
     sl_records_merge(e, input);
-    if (input->has_parcels)
+    if (input->has_transitives)
         sl_records_take_others(e, input);
     sl_zone_reports_heard(e, input);
     if (input->header.sender_id == e->self_id)

@@ -97,7 +97,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     sl_admission_create(&e->member->admission, arrays, c->max_members,
                         (uint64_t)c->max_members * view.member_record_bytes);
     (void)sl_ages_create(&e->member->ages, arrays, c->max_members);
-    sl_parcels_create(&e->spread->parcels, arrays);
+    sl_transitives_create(&e->spread->transitives, arrays);
     sl_planes_create(e, arena, arrays);
     sl_path_tests_create(e, arena);
     bool whole = sl_soft_create(e, arena, layout->shared_items);

@@ -185,10 +185,10 @@ void sl_records_take_others(struct sl_engine *e, const struct sl_input *input)
     uint32_t length;
     const struct sl_merge_source source = {input->is_checked, is_by_sync(input)};
     sl_owned_merge(e, input->records, input->records_bytes, source);
-    while ((length = sl_record_next_parcel(&cursor)) != 0) {
+    while ((length = sl_record_next_transitive(&cursor)) != 0) {
         if (!sl_record_is_state(cursor.at[-(int)length]) &&
             !sl_cert_expiry_refuses(e, input->header.sender_id))
-            sl_parcels_put(e, cursor.at - length, length);
+            sl_transitives_put(e, cursor.at - length, length);
     }
 }
 

@@ -6,7 +6,7 @@
 
 sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT] = {
     [SL_ITEM_MEMBER] = sl_accusers_write,
-    [SL_ITEM_PARCEL] = sl_parcels_write,
+    [SL_ITEM_TRANSITIVE] = sl_transitives_write,
 };
 
 const struct sl_piggyback sl_piggybacks[] = {

@@ -368,7 +368,7 @@ void sl_owned_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
     uint32_t length;
     do {
         uint32_t count = 0;
-        while (count < AHEAD && (length = sl_record_next_parcel(&cursor)) != 0) {
+        while (count < AHEAD && (length = sl_record_next_transitive(&cursor)) != 0) {
             const uint8_t *record = cursor.at - length;
             count += sl_record_is_state(*record) &&
                      read(e, record, length, source.is_checked, &in[count]);

@@ -103,7 +103,7 @@ void sl_events_ask_for_sender(struct sl_engine *e, const struct sl_input *input)
     uint32_t length;
     if (input->header.type != SL_FRAME_STATE && input->header.type != SL_FRAME_STATE_REQUEST)
         return;
-    while ((length = sl_record_next_parcel(&cursor)) != 0) {
+    while ((length = sl_record_next_transitive(&cursor)) != 0) {
         const uint8_t *record = cursor.at - length;
         if (*record == SL_RECORD_EVENT && sl_state_record_read(record, length, &r) &&
             sl_view_word(e->view, r.owner_id) == 0)

@@ -33,7 +33,7 @@ struct load {
     uint32_t limit_bytes;
     struct sl_payload *payload;
     uint32_t first;        /* entry that was loaded before all others */
-    uint32_t parcels_most; /* no further parcel once they take this many bytes */
+    uint32_t transitives_most; /* no further parcel once they take this many bytes */
 };
 
 /* false: it does not fit. */
@@ -49,21 +49,21 @@ static bool load_one(struct sl_engine *e, struct load *load, uint32_t entry)
         return false;
     load->length_bytes += bytes;
     load->payload->entries[load->payload->count++] = entry;
-    load->payload->parcel_bytes += rumor->traffic > SL_CLASS_MEMBERSHIP ? bytes : 0;
+    load->payload->transitive_bytes += rumor->traffic > SL_CLASS_MEMBERSHIP ? bytes : 0;
     return true;
 }
 
 /* Have parcels used up their share of this frame? */
 static bool is_over(const struct load *load, uint32_t traffic)
 {
-    return traffic > SL_CLASS_MEMBERSHIP && load->payload->parcel_bytes >= load->parcels_most;
+    return traffic > SL_CLASS_MEMBERSHIP && load->payload->transitive_bytes >= load->transitives_most;
 }
 
 static struct load begin(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                          uint32_t limit_bytes, struct sl_payload *payload)
 {
-    uint32_t most = (limit_bytes - length_bytes) / SL_PARCEL_SHARE;
-    uint32_t affordable = sl_parcels_budget(e);
+    uint32_t most = (limit_bytes - length_bytes) / SL_TRANSITIVE_SHARE;
+    uint32_t affordable = sl_transitives_budget(e);
     return (struct load){frame,   length_bytes,  limit_bytes,
                          payload, SL_ENTRY_NONE, most < affordable ? most : affordable};
 }
@@ -286,7 +286,7 @@ void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uin
         uint32_t limit = limit_of(e, payload->entries[i]);
         sl_rumors_charge(&s->rumors, payload->entries[i], sends, limit, pull_only_until_ns);
     }
-    sl_meter_add(&s->parcels.meter, e->now_ns, payload->parcel_bytes * (uint64_t)sends);
+    sl_meter_add(&s->transitives.meter, e->now_ns, payload->transitive_bytes * (uint64_t)sends);
     sl_count(&e->stats.rumors_sent, (uint64_t)payload->count * sends);
     __atomic_store_n(&e->stats.rumors_queued, sl_rumors_count(&s->rumors), __ATOMIC_RELAXED);
 }
@@ -403,7 +403,7 @@ void sl_gossip_fire(struct sl_engine *e)
     e->spread->last_round_ns = e->now_ns;
     sl_budget_publish(e);
     sl_rumors_expire(&e->spread->rumors, e->now_ns, SL_STEP_RECORDS_MAX);
-    sl_parcels_expire(e);
+    sl_transitives_expire(e);
     sl_block_publish(e);
     bool pushing = sl_rumors_count(&e->spread->rumors) > 0;
     /* A node that only pulls cannot know when there is something to pull. */

@@ -40,7 +40,7 @@ void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uin
 struct sl_payload {
     uint32_t entries[SL_STEP_RECORDS_MAX];
     uint32_t count;
-    uint32_t parcel_bytes; /* bytes of the parcels among them */
+    uint32_t transitive_bytes; /* bytes of the parcels among them */
 };
 
 /* ---- the rumor block, which workers append to answers ---- */

@@ -6,13 +6,13 @@
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/rumor/gossip.h"
 #include "lib/gossip/rumor/item.h"
-#include "lib/gossip/rumor/parcels.h"
+#include "lib/gossip/rumor/transitives.h"
 #include "lib/gossip/rumor/piggyback.h"
 #include "lib/gossip/rumor/rumors.h"
 
 struct sl_spread_state {
     struct sl_rumors rumors;
-    struct sl_parcels parcels;
+    struct sl_transitives transitives;
     uint32_t own_item; /* this node itself, whose rumor goes first */
     struct sl_timer gossip_timer;
     uint64_t last_round_ns;

@@ -84,33 +84,33 @@ TEST_F(FastTest, AConfirmationInADroppedFrameIsNotRemembered)
     EXPECT_TRUE(is_novel(confirmation));
 }
 
-Bytes parcel(uint8_t bytes, uint64_t its_word)
+Bytes transitive(uint8_t bytes, uint64_t its_word)
 {
     Bytes r(bytes);
-    r[0] = SL_RECORD_PARCEL + 1; // an unknown type
+    r[0] = SL_RECORD_TRANSITIVE + 1; // an unknown type
     sl_be16_store(&r[2], bytes);
     sl_be64_store(&r[4], 7);
     sl_be64_store(&r[12], its_word);
     return r;
 }
 
-TEST_F(FastTest, EachWordOfAParcelIsHandedOverOnceWithTheRecordsAroundIt)
+TEST_F(FastTest, EachWordOfATransitiveIsHandedOverOnceWithTheRecordsAroundIt)
 {
-    Bytes first = parcel(40, 1), news = alive(A, word(2, SL_ALIVE), 1);
-    run(gossip() + first + news + parcel(60, 2));
-    EXPECT_TRUE(io.to_engine && input->has_parcels);
+    Bytes first = transitive(40, 1), news = alive(A, word(2, SL_ALIVE), 1);
+    run(gossip() + first + news + transitive(60, 2));
+    EXPECT_TRUE(io.to_engine && input->has_transitives);
     EXPECT_EQ(Bytes(input->records, input->records + input->records_bytes),
-              first + news + parcel(60, 2));
+              first + news + transitive(60, 2));
     EXPECT_EQ(input->record_count, 1);
     run(gossip() + first);
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, AStrangersParcelIsRefusedAndTheRestOfItsFrameTaken)
+TEST_F(FastTest, AStrangersTransitiveIsRefusedAndTheRestOfItsFrameTaken)
 {
     from = v4(200);
-    run(gossip() + parcel(40, 1) + alive(A, word(2, SL_ALIVE), 1));
-    EXPECT_TRUE(io.to_engine && !input->has_parcels);
+    run(gossip() + transitive(40, 1) + alive(A, word(2, SL_ALIVE), 1));
+    EXPECT_TRUE(io.to_engine && !input->has_transitives);
     EXPECT_EQ(input->record_count, 1);
     EXPECT_EQ(counters.drops[SL_DROP_TRANSITIVE_REJECTED], 1u);
 }

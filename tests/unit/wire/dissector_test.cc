@@ -36,7 +36,7 @@ Names names_in(const std::string &table)
 
 TEST(Dissector, NamesEachTypeOfRecord)
 {
-    const Names types = {SL_MEMBER_RECORDS(NAMED) SL_FRAME_RECORDS(NAMED) SL_PARCEL_RECORDS(NAMED)
+    const Names types = {SL_MEMBER_RECORDS(NAMED) SL_FRAME_RECORDS(NAMED) SL_TRANSITIVE_TYPES(NAMED)
                              SL_STATE_RECORDS(NAMED)};
     EXPECT_EQ(names_in("RECORDS"), types);
 }

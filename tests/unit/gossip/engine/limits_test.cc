@@ -174,31 +174,31 @@ Outcome offer_zones(uint64_t count)
     return {zones.count, refused};
 }
 
-uint64_t put_parcel(sl_engine *e, uint64_t id, size_t bytes)
+uint64_t put_transitive(sl_engine *e, uint64_t id, size_t bytes)
 {
     std::vector<uint8_t> record(bytes);
-    record[0] = SL_RECORD_PARCEL + 1; // an unknown type
+    record[0] = SL_RECORD_TRANSITIVE + 1; // an unknown type
     sl_be64_store(&record[4], id);
     sl_be64_store(&record[12], 1);
-    sl_parcels_put(e, record.data(), (uint32_t)bytes);
+    sl_transitives_put(e, record.data(), (uint32_t)bytes);
     return sl_engine_counters(e)->drops[SL_DROP_TRANSITIVE_REJECTED];
 }
 
-Outcome offer_parcels(uint64_t count)
+Outcome offer_transitives(uint64_t count)
 {
     Node n;
     uint64_t refused = 0;
     for (uint64_t i = 1; i <= count; i++)
-        refused = put_parcel(n.node->engine, i, SL_RECORD_PREFIX_BYTES);
-    return {n.node->engine->spread->parcels.count, refused > 0};
+        refused = put_transitive(n.node->engine, i, SL_RECORD_PREFIX_BYTES);
+    return {n.node->engine->spread->transitives.count, refused > 0};
 }
 
-Outcome offer_parcel_bytes(uint64_t bytes)
+Outcome offer_transitive_bytes(uint64_t bytes)
 {
     Node n;
-    bool refused = put_parcel(n.node->engine, 1, bytes) > 0;
-    EXPECT_EQ(n.node->engine->spread->parcels.count, refused ? 0u : 1u);
-    return {refused ? SL_PARCEL_BYTES_MAX : bytes, refused};
+    bool refused = put_transitive(n.node->engine, 1, bytes) > 0;
+    EXPECT_EQ(n.node->engine->spread->transitives.count, refused ? 0u : 1u);
+    return {refused ? SL_TRANSITIVE_BYTES_MAX : bytes, refused};
 }
 
 // ---- soft state and user events
@@ -353,8 +353,8 @@ const Bound bounds[] = {
     {"SL_PROBES_MAX", SL_PROBES_MAX, offer_probes},
     {"SL_ACCUSERS_MAX", SL_ACCUSERS_MAX, offer_accusers},
     {"SL_ZONES_MAX", SL_ZONES_MAX, offer_zones},
-    {"SL_PARCELS_MAX", SL_PARCELS_MAX, offer_parcels},
-    {"SL_PARCEL_BYTES_MAX", SL_PARCEL_BYTES_MAX, offer_parcel_bytes},
+    {"SL_TRANSITIVES_MAX", SL_TRANSITIVES_MAX, offer_transitives},
+    {"SL_TRANSITIVE_BYTES_MAX", SL_TRANSITIVE_BYTES_MAX, offer_transitive_bytes},
     {"SL_ZONE_REPORTS_MAX", SL_ZONE_REPORTS_MAX, offer_zone_reports},
     {"SL_STEP_RECORDS_MAX", SL_STEP_RECORDS_MAX, offer_records},
     {"SL_STEP_TIMERS_MAX", SL_STEP_TIMERS_MAX, offer_timers},
@@ -404,7 +404,7 @@ const std::set<std::string> elsewhere = {
     "SL_NEWCOMERS_FEW",           // Admission.ASecondBringsAQuarterOfTheTableAtMost
     "SL_NEWCOMERS_SHARE",         // Admission.ASecondBringsAQuarterOfTheTableAtMost
     "SL_PROVISIONAL_FEW",          // Admission.OfASmallTableSecondHandMembersMayFillAFewPlaces
-    "SL_PARCEL_SHARE",            // Parcels.TheyTakeABoundedPartOfTheByteCap
+    "SL_TRANSITIVE_SHARE",            // Parcels.TheyTakeABoundedPartOfTheByteCap
     "SL_RUMOR_BLOCK_BYTES",      // Speaker.ABlockHoldsWhatFitsOfManyRumors
     "SL_USER_EVENT_KEPT_NS", // UserEvents.AMemberThatWasOutOfReachForAlmostAsLongAsTheyAreKeptGetsThem
     "SL_AGGREGATES_MAX",     // Aggregate.TheNumberOfKeysIsBounded

@@ -96,7 +96,7 @@ TEST_P(TtlStall, KeyThatExpiredDuringStallIsNotServedToAPeer)
         sl_record_cursor cursor = {p.bytes.data() + SL_HEADER_BYTES + SL_SYNC_BODY_BYTES,
                                    p.bytes.data() + p.bytes.size()};
         sl_state_record record;
-        while (const uint32_t length = sl_record_next_parcel(&cursor)) {
+        while (const uint32_t length = sl_record_next_transitive(&cursor)) {
             if (sl_state_record_read(cursor.at - length, length, &record) && record.has_ttl)
                 served_ttls_ms.push_back(record.left_ms);
         }

@@ -78,8 +78,8 @@ inline std::map<const sl_engine *, Items *> held_by;
 // Merges the items of a frame, as the module of their kind would, and then takes the engine's step.
 inline sl_step merge_and_step(sl_engine *e, uint64_t now_ns, const sl_input *input)
 {
-    if (input != nullptr && input->has_parcels) {
-        const_cast<sl_input *>(input)->has_parcels = false;
+    if (input != nullptr && input->has_transitives) {
+        const_cast<sl_input *>(input)->has_transitives = false;
         const uint8_t *at = input->records, *end = at + input->records_bytes;
         for (; end - at >= 4; at += sl_be16_load(at + 2)) {
             if (*at == kType && held_by.count(e) != 0)

@@ -16,28 +16,28 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-struct sl_parcel {
+struct sl_transitive {
     uint64_t taken_ns; /* when its word arrived */
     uint16_t length_bytes;
-    uint8_t record[SL_PARCEL_BYTES_MAX];
+    uint8_t record[SL_TRANSITIVE_BYTES_MAX];
 };
 
-struct sl_parcels {
+struct sl_transitives {
     uint64_t *ids; /* 0: the place is free */
-    struct sl_parcel *all;
+    struct sl_transitive *all;
     uint32_t count;
     struct sl_meter meter; /* bytes of parcels in rounds and PINGs */
 };
 
-void sl_parcels_create(struct sl_parcels *parcels, struct sl_arena *arena);
+void sl_transitives_create(struct sl_transitives *transitives, struct sl_arena *arena);
 /* Stores a record and spreads it if its word is new. Without room it is refused and counted. */
-void sl_parcels_put(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes);
+void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes);
 /* Stops spreading old parcels, and forgets still older ones. */
-void sl_parcels_expire(struct sl_engine *e);
+void sl_transitives_expire(struct sl_engine *e);
 /* Bytes of parcels that a frame may carry now. The last parcel may exceed them. */
-uint32_t sl_parcels_budget(struct sl_engine *e);
+uint32_t sl_transitives_budget(struct sl_engine *e);
 /* The sl_item_write_fn of parcels. */
-uint32_t sl_parcels_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t number,
+uint32_t sl_transitives_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t number,
                           uint8_t record_type, uint64_t accuser_id);
 
 __END_DECLS
