@@ -12,7 +12,7 @@
 #include "bench/rate/session.h"
 #include "bench/rate/trial.h"
 
-enum system { STARLING, FLOOR, STARLING_UDP, KERNEL, MEMBERLIST, SYSTEMS };
+enum system { STARLING, BASELINE, STARLING_UDP, KERNEL, MEMBERLIST, SYSTEMS };
 
 static const char *const names[SYSTEMS] = {"starling", "floor", "starling_udp", "kernel_udp",
                                            "memberlist"};
@@ -69,10 +69,10 @@ static int run_node(struct comparison *c)
     urcu_qsbr_thread_online();
     int rc = bench_trial_run(c->node, NULL, &trials, &closed);
     urcu_qsbr_thread_offline();
-    if (rc != 0 || closed.pps[BENCH_NODE][0] <= 0 || closed.pps[BENCH_FLOOR][0] <= 0)
+    if (rc != 0 || closed.pps[BENCH_NODE][0] <= 0 || closed.pps[BENCH_BASELINE][0] <= 0)
         return -1;
     note(&c->rows[STARLING], closed.pps[BENCH_NODE][0], 1e9 / closed.pps[BENCH_NODE][0]);
-    note(&c->rows[FLOOR], closed.pps[BENCH_FLOOR][0], 1e9 / closed.pps[BENCH_FLOOR][0]);
+    note(&c->rows[BASELINE], closed.pps[BENCH_BASELINE][0], 1e9 / closed.pps[BENCH_BASELINE][0]);
     return 0;
 }
 

@@ -4,7 +4,7 @@ bench_sources = files(
   'compare.c',
   'crowd.c',
   'emulated_members.c',
-  'floor.c',
+  'baseline.c',
   'flow.c',
   'frames.c',
   'generate.c',

@@ -196,8 +196,8 @@ static void put_data(FILE *out, const json_t *search, const char *key, int side)
 static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
 {
     static const char *const names[] = {"Starling", "floor"};
-    const json_t *const searches[] = {r->search, r->floor_search};
-    const int sides = r->floor_search != NULL ? 2 : 1;
+    const json_t *const searches[] = {r->search, r->baseline_search};
+    const int sides = r->baseline_search != NULL ? 2 : 1;
     fprintf(out,
             "set terminal svg size 1100,480 noenhanced font 'sans-serif,12' background 'white'\n"
             "set output '/dev/fd/%d'\nset linetype 1 lc '#0b62a4' lw 2 pt 7 ps 0.5\n"

@@ -57,7 +57,7 @@ int bench_files_check(const struct bench_files *files);
 
 struct bench_report {
     const char *title;
-    const json_t *search, *floor_search; /* the floor's may be NULL */
+    const json_t *search, *baseline_search; /* the floor's may be NULL */
     const struct sl_hdr_entry *latencies;
     uint32_t latency_count;
     double latency_s; /* time in which latency was measured */

@@ -27,7 +27,7 @@ struct bench_trials {
 
 /* The responders that take turns, in this order. */
 enum bench_side {
-    BENCH_FLOOR,
+    BENCH_BASELINE,
     BENCH_CLEAR, /* a second node, whose frames are in the clear */
     BENCH_NODE,
     BENCH_SIDES

@@ -153,7 +153,7 @@ static __rte_always_inline unsigned respond_sealed(struct bench_worker *worker, 
     for (unsigned i = 0; i < b.in_count; i++) {
         const struct view v = view_of(b.in[i], v6);
         const uint32_t place = bench_frames_of(&worker->frames, b.in[i])->place;
-        sl_envelope_text(&texts[i], bench_keys_find(&worker->floor_keys, place, v.payload),
+        sl_envelope_text(&texts[i], bench_keys_find(&worker->baseline_keys, place, v.payload),
                          v.payload, b.in[i]->data_len - v.header_bytes);
     }
     sl_aead_open_n(aead, texts, b.in_count);
@@ -228,7 +228,7 @@ static __rte_always_inline unsigned respond_with_sums(struct bench_worker *worke
     return send_burst(worker, &b);
 }
 
-unsigned bench_floor(struct bench_worker *worker)
+unsigned bench_baseline(struct bench_worker *worker)
 {
     const struct bench_load *load = &worker->node->load;
     if (load->suite != 0)
