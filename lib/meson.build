@@ -112,7 +112,7 @@ other_sources = lib_tables + files(
   'gossip/feed/watch.c',
   'gossip/items/delays.c',
   'gossip/items/expiry.c',
-  'gossip/items/floor.c',
+  'gossip/items/manifest.c',
   'gossip/items/item.c',
   'gossip/items/load.c',
   'gossip/items/merge.c',

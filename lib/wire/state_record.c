@@ -24,42 +24,42 @@ uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t owner_id, const c
 
 /* ---- floors ---- */
 
-uint64_t sl_floor_part_id(const struct sl_cluster *cluster, uint64_t owner_id, uint32_t index)
+uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t owner_id, uint32_t index)
 {
     uint8_t bytes[8 + 2];
     sl_be64_store(bytes, owner_id);
     sl_be16_store(bytes + 8, (uint16_t)index);
-    return index == 0 ? owner_id : sl_derive_id(cluster, SL_HASH_FLOOR_ID, bytes, sizeof(bytes));
+    return index == 0 ? owner_id : sl_derive_id(cluster, SL_HASH_MANIFEST_ID, bytes, sizeof(bytes));
 }
 
-uint16_t sl_floor_part_begin(uint8_t *value, uint32_t bits, uint32_t index)
+uint16_t sl_manifest_part_begin(uint8_t *value, uint32_t bits, uint32_t index)
 {
     value[0] = (uint8_t)bits;
     sl_be16_store(value + 1, (uint16_t)index);
-    return SL_FLOOR_HEAD_BYTES;
+    return SL_MANIFEST_HEAD_BYTES;
 }
 
-uint16_t sl_floor_mark_write(uint8_t *out, uint64_t id)
+uint16_t sl_manifest_mark_write(uint8_t *out, uint64_t id)
 {
     sl_be32_store(out, (uint32_t)id);
-    return SL_FLOOR_MARK_BYTES;
+    return SL_MANIFEST_MARK_BYTES;
 }
 
-bool sl_floor_part_omits(const struct sl_state_record *part, uint64_t id)
+bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id)
 {
-    for (uint32_t at = SL_FLOOR_HEAD_BYTES; at < part->value_bytes; at += SL_FLOOR_MARK_BYTES) {
+    for (uint32_t at = SL_MANIFEST_HEAD_BYTES; at < part->value_bytes; at += SL_MANIFEST_MARK_BYTES) {
         if (sl_be32_load((const uint8_t *)part->text + at) == (uint32_t)id)
             return false;
     }
-    return sl_floor_index_of(id, sl_floor_part_bits(part)) == sl_floor_part_index(part);
+    return sl_manifest_index_of(id, sl_manifest_part_bits(part)) == sl_manifest_part_index(part);
 }
 
-static bool is_floor_part(const struct sl_state_record *r)
+static bool is_manifest_part(const struct sl_state_record *r)
 {
-    return r->value_bytes % SL_FLOOR_MARK_BYTES == SL_FLOOR_HEAD_BYTES &&
-           r->value_bytes / SL_FLOOR_MARK_BYTES <= SL_FLOOR_MARKS_MAX && !r->has_ttl &&
-           !r->is_number && sl_floor_part_bits(r) <= SL_FLOOR_BITS_MAX &&
-           sl_floor_part_index(r) >> sl_floor_part_bits(r) == 0;
+    return r->value_bytes % SL_MANIFEST_MARK_BYTES == SL_MANIFEST_HEAD_BYTES &&
+           r->value_bytes / SL_MANIFEST_MARK_BYTES <= SL_MANIFEST_MARKS_MAX && !r->has_ttl &&
+           !r->is_number && sl_manifest_part_bits(r) <= SL_MANIFEST_BITS_MAX &&
+           sl_manifest_part_index(r) >> sl_manifest_part_bits(r) == 0;
 }
 
 /* ---- records ---- */
@@ -69,8 +69,8 @@ static bool is_consistent(const struct sl_state_record *r)
 {
     const uint32_t status = r->word & SL_ITEM_STATUS;
     const bool is_plain = r->value_bytes == 0 && !r->has_ttl;
-    const bool has_its_parts = sl_state_record_is_floor(r)
-                                   ? is_floor_part(r)
+    const bool has_its_parts = sl_state_record_is_manifest(r)
+                                   ? is_manifest_part(r)
                                    : r->id != r->owner_id && (status == 0 || is_plain);
     return r->id != 0 && r->owner_id != 0 && (status == 0 || status == SL_ITEM_DELETED) &&
            sl_item_version(r->word) != 0 && sl_item_version(r->word) <= SL_ITEM_VERSION_MAX &&

@@ -91,36 +91,36 @@ void sl_state_record_blank(uint8_t *record);
  * expired so far back that it must be a replay. */
 bool sl_state_record_bound(uint8_t *record, const struct sl_state_record *read, uint64_t wall_us);
 
-/* The value of a part of a floor (lib/gossip/items/floor.h): bits (1 byte), index (2), marks. A
+/* The value of a part of a floor (lib/gossip/items/manifest.h): bits (1 byte), index (2), marks. A
  * part fits the shortest frame, also with a signature. */
-#define SL_FLOOR_HEAD_BYTES 3
-#define SL_FLOOR_MARK_BYTES 4
-#define SL_FLOOR_MARKS_MAX  88
-#define SL_FLOOR_BITS_MAX   16
+#define SL_MANIFEST_HEAD_BYTES 3
+#define SL_MANIFEST_MARK_BYTES 4
+#define SL_MANIFEST_MARKS_MAX  88
+#define SL_MANIFEST_BITS_MAX   16
 
-static inline bool sl_state_record_is_floor(const struct sl_state_record *r)
+static inline bool sl_state_record_is_manifest(const struct sl_state_record *r)
 {
     return r->key_bytes == 0 && !(r->word & SL_ITEM_DELETED);
 }
-static inline uint32_t sl_floor_part_bits(const struct sl_state_record *part)
+static inline uint32_t sl_manifest_part_bits(const struct sl_state_record *part)
 {
     return (uint8_t)part->text[0];
 }
-static inline uint32_t sl_floor_part_index(const struct sl_state_record *part)
+static inline uint32_t sl_manifest_part_index(const struct sl_state_record *part)
 {
     return sl_be16_load((const uint8_t *)part->text + 1);
 }
 /* The part to which an item belongs, in a floor of 2^bits parts. */
-static inline uint32_t sl_floor_index_of(uint64_t id, uint32_t bits)
+static inline uint32_t sl_manifest_index_of(uint64_t id, uint32_t bits)
 {
     return (uint32_t)(id >> 32) & ((1u << bits) - 1);
 }
-uint64_t sl_floor_part_id(const struct sl_cluster *cluster, uint64_t owner_id, uint32_t index);
+uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t owner_id, uint32_t index);
 /* Does the item belong to this part, and have no mark in it? */
-bool sl_floor_part_omits(const struct sl_state_record *part, uint64_t id);
+bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id);
 /* These two return the bytes written. */
-uint16_t sl_floor_part_begin(uint8_t *value, uint32_t bits, uint32_t index);
-uint16_t sl_floor_mark_write(uint8_t *out, uint64_t id);
+uint16_t sl_manifest_part_begin(uint8_t *value, uint32_t bits, uint32_t index);
+uint16_t sl_manifest_mark_write(uint8_t *out, uint64_t id);
 
 /* Numbers as values: two's complement in network byte order, without needless bytes; 0 has none. */
 uint32_t sl_number_write(uint8_t out[8], int64_t number);

@@ -108,7 +108,7 @@ TEST(Bench, SealedAndClearFramesTakeTurnsInOneRun)
     EXPECT_EQ(bench("sealed --suite none").code, 2);
 }
 
-TEST(Bench, ARunBecomesOnePictureWithItsFloorAndMachine)
+TEST(Bench, ARunBecomesOnePictureWithItsManifestAndMachine)
 {
     const std::string path = testing::TempDir() + std::to_string(getpid()) + ".svg";
     Outcome run = bench("packet --repetitions 1 --svg " + path + QUICK);
@@ -177,7 +177,7 @@ TEST(Bench, UnknownOptionIsRejectedWithPointerToHelp)
     EXPECT_TRUE(has(run, "see --help")) << run.output;
 }
 
-TEST(Bench, ComparesWithTheFloorAndAKernelSocketInOneRun)
+TEST(Bench, ComparesWithTheManifestAndAKernelSocketInOneRun)
 {
     Outcome run =
         bench("compare --no-huge --members 1000 --trial-time 20ms --repetitions 1 --json");

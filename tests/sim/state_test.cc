@@ -95,7 +95,7 @@ TEST(State, ALaterVersionCountsForTheEarlierOnes)
     EXPECT_LT(run.metric(SIM_METRIC_state_age_max), 2000000000u);
 }
 
-TEST(State, DeletedKeysStayDeletedWhenTheOwnerRaisesItsFloor)
+TEST(State, DeletedKeysStayDeletedWhenTheOwnerRaisesItsManifest)
 {
     Played run(std::string(kQuiet) + "at 1s set n1 load*40 40 times\n"
                                      "at 3s delete n1 load*40 30 times\n"

@@ -100,7 +100,7 @@ unit_sources = files(
   'gossip/member/remove_test.cc',
   'modules/aggregate/samples_test.cc',
   'gossip/node/silent_addresses_test.cc',
-  'gossip/kv/soft_floor_test.cc',
+  'gossip/kv/soft_manifest_test.cc',
     'gossip/kv/soft_pending_test.cc',
     'gossip/kv/soft_wants_test.cc',
   'gossip/kv/soft_rate_test.cc',

@@ -483,14 +483,14 @@ static uint32_t write_deletion(struct sim_lie *l)
     return write_item(l, &item, draw_type(l));
 }
 
-static uint32_t write_floor(struct sim_lie *l)
+static uint32_t write_manifest(struct sim_lie *l)
 {
     struct item item;
     begin_item(l, &item);
     struct sl_state_record *r = &item.record;
     const uint32_t bits = sim_lie_below(l, 3), index = sim_lie_below(l, 1u << bits);
-    r->id = sl_floor_part_id(&l->world->directory.cluster, r->owner_id, index);
-    r->value_bytes = sl_floor_part_begin((uint8_t *)item.text, bits, index);
+    r->id = sl_manifest_part_id(&l->world->directory.cluster, r->owner_id, index);
+    r->value_bytes = sl_manifest_part_begin((uint8_t *)item.text, bits, index);
     if (sim_lie_is_wild(l))
         lie_fill(l, (uint8_t *)item.text, r->value_bytes);
     return write_item(l, &item, draw_type(l));
@@ -550,7 +550,7 @@ static uint32_t write_transitive(struct sim_lie *l)
 void sim_lie_of_state(struct sim_lie *l)
 {
     static uint32_t (*const kinds[])(struct sim_lie * l) = {
-        write_value, write_deletion, write_floor, write_event, write_fact, write_transitive,
+        write_value, write_deletion, write_manifest, write_event, write_fact, write_transitive,
     };
     const uint32_t i = sim_lie_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
     l->length_bytes += kinds[i](l);

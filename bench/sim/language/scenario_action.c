@@ -280,7 +280,7 @@ static bool is_again(const struct sim_scenario *s, uint32_t action)
  * reach. */
 #define RELAYS_KEYS 256
 
-/* Each owner may also have a floor (lib/gossip/items/floor.h). A node that asks for an aggregate
+/* Each owner may also have a floor (lib/gossip/items/manifest.h). A node that asks for an aggregate
  * sets a key, too. */
 uint32_t sim_state_keys(const struct sim_scenario *s)
 {

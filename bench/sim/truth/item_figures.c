@@ -35,7 +35,7 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
         const struct sim_item *item = &items->all[v->item];
         uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
         bool is_refused = v->held == 0 && v->reached == 0 && took_ns == SIM_NEVER;
-        if (item->is_event || sim_item_is_floor(w, item) || is_refused ||
+        if (item->is_event || sim_item_is_manifest(w, item) || is_refused ||
             !sim_world_has(w, who, item->owner) || (took_ns == SIM_NEVER && is_over(w, v)))
             continue;
         values[(*count)++] = took_ns;

@@ -95,7 +95,7 @@ static const struct sim_version *version_find(const struct sim_items *items,
     return NULL;
 }
 
-bool sim_item_is_floor(const struct sim_world *w, const struct sim_item *item)
+bool sim_item_is_manifest(const struct sim_world *w, const struct sim_item *item)
 {
     return w->items.versions[item->latest].cold->key_bytes == 0;
 }
@@ -359,7 +359,7 @@ static void check_forgotten(const struct sim_node *node, const struct sim_item *
     struct sim_world *w = node->world;
     const uint64_t owner_id = w->directory.entries[item->owner].id;
     if (is_live(before) && !(before & SL_ITEM_HIDDEN) && !item->is_event &&
-        !sim_item_is_floor(w, item) &&
+        !sim_item_is_manifest(w, item) &&
         sl_word_is_live(sl_view_word(sl_engine_view(node->engine), owner_id)) &&
         !sim_world_may_be_forged(w, item->owner) && has_lasted(w, item, before))
         sim_check_fails(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,

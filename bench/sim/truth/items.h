@@ -71,8 +71,8 @@ void sim_items_stop(struct sim_node *node);
 void sim_items_sample(struct sim_world *world);
 /* An engine has reported a user's event. */
 void sim_items_event(struct sim_node *viewer, const struct sl_event *event);
-/* Is it a part of an owner's floor (lib/gossip/items/floor.h)? */
-bool sim_item_is_floor(const struct sim_world *world, const struct sim_item *item);
+/* Is it a part of an owner's floor (lib/gossip/items/manifest.h)? */
+bool sim_item_is_manifest(const struct sim_world *world, const struct sim_item *item);
 /* The version that made the item void: its own deletion, or its owner's floor; NULL: none has. */
 const struct sim_version *sim_item_end(const struct sim_world *world, const struct sim_item *item);
 /* Returns how many running nodes have equal soft stores, if these are a majority. *of_all: the

@@ -46,7 +46,7 @@ static void end_search(struct sl_engine *e, struct sl_signing_change *c)
     } else if (!c->has_written_state) {
         c->has_written_state = true;
         if (state != NULL)
-            sl_floor_renew(e, state);
+            sl_manifest_renew(e, state);
     }
     c->has_found = false;
     c->next_slot = 0;

@@ -121,8 +121,8 @@ void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o)
     bool more = sl_eviction_sweep(e, o, &items);
     more |= sl_owners_sweep(e, o, &items);
     more |= expiry_sweep(e, o, &items);
-    sl_floor_check(e, o);
-    more |= sl_floor_sweep(e, o, &items);
+    sl_manifest_check(e, o);
+    more |= sl_manifest_sweep(e, o, &items);
     if (more)
         sl_owned_hasten_sweep(e, o);
     else

@@ -14,8 +14,8 @@
 static bool is_urgent(const struct sl_owned *o, const struct sl_owner *owner,
                       const struct sl_state_record *r)
 {
-    if (sl_state_record_is_floor(r))
-        return sl_floor_part_index(r) * KEYS_PER_PART <= owner->item_count;
+    if (sl_state_record_is_manifest(r))
+        return sl_manifest_part_index(r) * KEYS_PER_PART <= owner->item_count;
     return o->config.is_urgent != NULL && o->config.is_urgent(r->text, r->key_bytes);
 }
 
@@ -25,7 +25,7 @@ static bool is_urgent(const struct sl_owned *o, const struct sl_owner *owner,
 static uint32_t deleted_most(const struct sl_owned *o)
 {
     return o->config.kept_ms == 0
-               ? o->config.max_items_each + SL_FLOOR_GONE_MIN + o->floor.parts_most
+               ? o->config.max_items_each + SL_MANIFEST_GONE_MIN + o->floor.parts_most
                : 0;
 }
 
@@ -36,8 +36,8 @@ static bool owner_has_room(const struct sl_owned *o, const struct sl_owner *owne
     uint32_t most = o->config.max_items_each;
     bool grows = after_bytes > before_bytes,
          revives = sl_owned_is_kept(r->word) && !sl_owned_is_kept(held);
-    if (sl_state_record_is_floor(r))
-        return sl_floor_part_index(r) < o->floor.parts_most;
+    if (sl_state_record_is_manifest(r))
+        return sl_manifest_part_index(r) < o->floor.parts_most;
     if (is_urgent(o, owner, r))
         most += o->config.urgent_items;
     else if (grows && owner->bytes - before_bytes + after_bytes > o->config.bytes_each)
@@ -52,7 +52,7 @@ static bool has_little(const struct sl_owned *o, const struct sl_owner *owner,
                        const struct sl_state_record *r, uint64_t held, uint32_t before_bytes)
 {
     const uint32_t bytes = owner->bytes - before_bytes + r->key_bytes + r->value_bytes;
-    return o->config.sole_owner_id == 0 && !sl_state_record_is_floor(r) &&
+    return o->config.sole_owner_id == 0 && !sl_state_record_is_manifest(r) &&
            bytes <= SL_OWNED_LITTLE_BYTES &&
            owner->live_count + !sl_owned_is_kept(held) <= SL_OWNED_LITTLE_ITEMS;
 }
@@ -129,9 +129,9 @@ static enum sl_store_kind kind_of(uint8_t type)
 static bool is_valid(const struct sl_engine *e, const struct sl_owned *o,
                      const struct sl_state_record *r)
 {
-    if (sl_state_record_is_floor(r))
+    if (sl_state_record_is_manifest(r))
         return o->floor.parts_most != 0 &&
-               r->id == sl_floor_part_id(&e->cluster, r->owner_id, sl_floor_part_index(r));
+               r->id == sl_manifest_part_id(&e->cluster, r->owner_id, sl_manifest_part_index(r));
     return r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes) &&
            sl_owned_fits_frame(e, r, r->tail != NULL) &&
            (o->config.keeps_limits == NULL || o->config.keeps_limits(r));
@@ -235,7 +235,7 @@ static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *
     if (way != BY_REPAIR)
         note_age(e, o, r);
     note_delay(e, o, r);
-    if (sl_state_record_is_floor(r))
+    if (sl_state_record_is_manifest(r))
         sl_owners_note(e, o, place->owner_slot);
     /* Receivers drop a rumor whose word they already have, unless its originator is gone. */
     if (r->word > place->held || (place->held & SL_ITEM_HIDDEN) != 0)
@@ -277,15 +277,15 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
         return;
     /* A held item is not void, unless the sweep after a new floor is still due. */
     const bool may_be_void = is_new || sl_owners_is_due(in->o, in->owner_slot);
-    if (!is_update(e, in->o, &place, r) || (may_be_void && sl_floor_voids(in->o, r)))
+    if (!is_update(e, in->o, &place, r) || (may_be_void && sl_manifest_voids(in->o, r)))
         return;
     /* An expired record does not show whose id it has, so it cannot add an item: a member could
      * take the id of another one's key that way. Events expire by each node's own clock. */
-    const bool is_expired = r->key_bytes == 0 && !sl_state_record_is_floor(r);
+    const bool is_expired = r->key_bytes == 0 && !sl_state_record_is_manifest(r);
     if (!is_expired && !is_valid(e, in->o, r))
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
     else if (r->owner_id == e->self_id && in->o->config.kept_ms == 0)
-        sl_floor_heard(e, in->o, r);
+        sl_manifest_heard(e, in->o, r);
     else if (is_expired && is_new)
         sl_engine_drop(e, SL_DROP_MEMBER_UNKNOWN);
     else if (!is_expired || in->o->config.kept_ms == 0)

@@ -86,7 +86,7 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
     if (config->kept_ms == 0 && config->sole_owner_id == 0) {
         const uint32_t each = config->max_items_each + config->urgent_items;
         o->floor.parts_most =
-            1u << sl_floor_bits(each < of_store.max_items ? each : of_store.max_items);
+            1u << sl_manifest_bits(each < of_store.max_items ? each : of_store.max_items);
         o->floor.parts = sl_arena_take(arena, o->floor.parts_most, sizeof(*o->floor.parts));
     }
     sl_rumors_create(&o->rumors, arena, config->max_rumors);

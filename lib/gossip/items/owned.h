@@ -7,7 +7,7 @@
  *
  * An item's id is the hash of its owner and key, so items of one owner lie anywhere in the table.
  * They are linked by their slots instead. Items leave the store only when their owner's floor
- * passes them (floor.h) or when the owner is forgotten.
+ * passes them (manifest.h) or when the owner is forgotten.
  *
  * Threads: the engine writes; any thread may read, by sl_owned_read() in item.h.
  */
@@ -19,7 +19,7 @@
 #include "lib/base/timers.h"
 #include "lib/gossip/items/cold.h"
 #include "lib/gossip/items/delays.h"
-#include "lib/gossip/items/floor.h"
+#include "lib/gossip/items/manifest.h"
 #include "lib/gossip/items/pace.h"
 #include "lib/gossip/items/ring.h"
 #include "lib/gossip/items/wants.h"
@@ -174,7 +174,7 @@ struct sl_owned {
     /* This node's own items. */
     uint64_t version;  /* the latest version of this node's items that it wrote or received */
     uint32_t own_gone; /* deleted or expired */
-    struct sl_floor floor;
+    struct sl_manifest floor;
 
     uint64_t lamport_time; /* the greatest seen in any event */
 

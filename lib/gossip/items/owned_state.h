@@ -4,7 +4,7 @@
  * comes later in this list: delays, pace, owned, record, item, news, owners, eviction, expiry, put,
  * ring, wants, load, rounds, own, floor, haves, merge, sweep. */
 #include "lib/gossip/items/expiry.h"
-#include "lib/gossip/items/floor.h"
+#include "lib/gossip/items/manifest.h"
 #include "lib/gossip/items/haves.h"
 #include "lib/gossip/items/item.h"
 #include "lib/gossip/items/merge.h"

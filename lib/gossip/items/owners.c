@@ -182,7 +182,7 @@ static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
     const struct sl_state_record item = sl_owned_record(cold, word, e->now_ns);
     const bool is_live = sl_owned_owner_lives(o, o->walk.owner_slot);
-    if ((owner->is_evicted && !is_live) || sl_floor_voids(o, &item) ||
+    if ((owner->is_evicted && !is_live) || sl_manifest_voids(o, &item) ||
         sl_owned_is_over(o, cold, word, e->now_ns)) {
         owner->digest -= sl_owned_digest(e, o, cold, word);
         owner->bytes -= sl_owned_text_bytes(cold, word);

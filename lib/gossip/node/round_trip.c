@@ -9,8 +9,8 @@
 /* At 5 % loss that average is too low for a fifth of the time, and most false suspicions arise
  * then. A slower average is its floor. The floor asks for at most one more try and one more helper,
  * so it costs little after a heavy loss has ended. */
-#define FLOOR_SHIFT 8
-#define FLOOR_MAX   (ONE / 8)
+#define MANIFEST_SHIFT 8
+#define MANIFEST_MAX   (ONE / 8)
 
 static uint64_t distance(uint64_t a, uint64_t b)
 {
@@ -40,14 +40,14 @@ static uint32_t averaged(uint32_t share, bool lost, uint32_t shift)
 
 static void note_try(struct sl_round_trip *trip, bool lost)
 {
-    const uint32_t slow = averaged(trip->lost_floor, lost, FLOOR_SHIFT);
+    const uint32_t slow = averaged(trip->lost_manifest, lost, MANIFEST_SHIFT);
     trip->lost = averaged(trip->lost, lost, LOSS_SHIFT);
-    trip->lost_floor = slow < FLOOR_MAX ? slow : FLOOR_MAX;
+    trip->lost_manifest = slow < MANIFEST_MAX ? slow : MANIFEST_MAX;
 }
 
 static uint32_t expected_loss(const struct sl_round_trip *trip)
 {
-    return trip->lost > trip->lost_floor ? trip->lost : trip->lost_floor;
+    return trip->lost > trip->lost_manifest ? trip->lost : trip->lost_manifest;
 }
 
 void sl_round_trip_note_tries(struct sl_round_trip *trip, uint32_t lost, uint32_t answered)

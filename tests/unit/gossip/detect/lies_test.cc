@@ -77,7 +77,7 @@ TEST_F(Lies, ADeletionCannotTakeTheIdOfAnotherMembersKey)
     EXPECT_TRUE(cluster.run_until([&] { return get(2, 1, "load") == "7"; }, 5 * kS));
 }
 
-TEST_F(Lies, ADeletionCannotTakeTheIdOfAnotherMembersFloor)
+TEST_F(Lies, ADeletionCannotTakeTheIdOfAnotherMembersManifest)
 {
     deliver(item(id_of("n1"), SL_ITEM_DELETED));
     ASSERT_EQ(set(1, "load", "7"), 0);
@@ -85,13 +85,13 @@ TEST_F(Lies, ADeletionCannotTakeTheIdOfAnotherMembersFloor)
 }
 
 // Honest members cause this, too, if a floor overtakes a value.
-TEST_F(Lies, ADeletedKeyDoesNotReturnBetweenAFloorAndItsSweep)
+TEST_F(Lies, ADeletedKeyDoesNotReturnBetweenAManifestAndItsSweep)
 {
     const sl_state_record deletion = item(item_id("n3", "load"), SL_ITEM_DELETED, "load");
     sl_state_record value = item(deletion.id, 0, "load"), floor = item(id_of("n3"), 0);
     value.word += 1ull << SL_ITEM_STATUS_BITS;
     floor.text = "\0\0\0";
-    floor.value_bytes = SL_FLOOR_HEAD_BYTES;
+    floor.value_bytes = SL_MANIFEST_HEAD_BYTES;
     floor.word += 2ull << SL_ITEM_STATUS_BITS;
     deliver(deletion);
     merge(1, floor);

@@ -171,12 +171,12 @@ TEST_F(Pending, TagsThatReplaceAFullNoteAreNamed)
     EXPECT_EQ(sl_identity_tag_note(&claimed).count, (uint32_t)SL_TAGS_NAMED_MAX);
 }
 
-TEST_F(Pending, ADeletedTagIsNotWaitedForAfterAFloorHasEndedIt)
+TEST_F(Pending, ADeletedTagIsNotWaitedForAfterAManifestHasEndedIt)
 {
     start(4, "role=web\nrack=7");
     cluster.run(2 * kS);
     ASSERT_EQ(del(4, "tag/role"), 0);
-    for (int i = 0; i < SL_FLOOR_GONE_MIN; i++) {
+    for (int i = 0; i < SL_MANIFEST_GONE_MIN; i++) {
         ASSERT_EQ(set(4, "key" + std::to_string(i), "v"), 0);
         ASSERT_EQ(del(4, "key" + std::to_string(i)), 0);
     }

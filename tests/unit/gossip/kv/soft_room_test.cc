@@ -164,7 +164,7 @@ TEST_F(SoftRoom, DeletedKeysAreForgottenOnceThereAreMoreOfThemThanOfOthers)
     EXPECT_EQ(get(2, 1, "key50"), "x");
 }
 
-TEST_F(SoftRoom, AFloorIsRaisedWhileTheKeysBelowTheLastOneAreForgotten)
+TEST_F(SoftRoom, AManifestIsRaisedWhileTheKeysBelowTheLastOneAreForgotten)
 {
     start(2, 1000, 100);
     sl_engine *engine = cluster.node(1).engine;
@@ -172,9 +172,9 @@ TEST_F(SoftRoom, AFloorIsRaisedWhileTheKeysBelowTheLastOneAreForgotten)
         set(1, key, "x");
         del(1, key);
         uint32_t items = 100;
-        sl_floor_renew(engine, owned(1));
-        ASSERT_FALSE(sl_floor_sweep(engine, owned(1), &items));
-        sl_floor_renew(engine, owned(1));
+        sl_manifest_renew(engine, owned(1));
+        ASSERT_FALSE(sl_manifest_sweep(engine, owned(1), &items));
+        sl_manifest_renew(engine, owned(1));
         cluster.run(5 * kS);
         EXPECT_EQ(owned(1)->store.totals.item_count, 1u) << "only the floor";
     }

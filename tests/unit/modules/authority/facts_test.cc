@@ -182,7 +182,7 @@ TEST_F(Facts, AStrangerCannotMakeARevisionUp)
 }
 
 // Each would take a revocation back.
-TEST_F(Facts, AreNeitherDeletedNorOverNorUnderAFloor)
+TEST_F(Facts, AreNeitherDeletedNorOverNorUnderAManifest)
 {
     form(cluster, 2);
     sl_cluster c = sl_cluster_from_name("test");

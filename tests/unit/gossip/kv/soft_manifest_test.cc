@@ -4,7 +4,7 @@
 #include "lib/gossip/feed/watch.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
-class Floors : public SoftCluster
+class Manifests : public SoftCluster
 {
   protected:
     void SetUp() override
@@ -49,7 +49,7 @@ class Floors : public SoftCluster
     }
 };
 
-TEST_F(Floors, UntouchedKeysKeepTheirVersionsAndAreNeverAbsent)
+TEST_F(Manifests, UntouchedKeysKeepTheirVersionsAndAreNeverAbsent)
 {
     set_many("route", 300, std::string(200, 'r'));
     ASSERT_TRUE(settle());
@@ -66,7 +66,7 @@ TEST_F(Floors, UntouchedKeysKeepTheirVersionsAndAreNeverAbsent)
     EXPECT_EQ(items(2), 300u + 8) << "the routes, and a floor of eight parts";
 }
 
-TEST_F(Floors, ANodeThatMissedTheDeletionsForgetsExactlyTheDeletedKeys)
+TEST_F(Manifests, ANodeThatMissedTheDeletionsForgetsExactlyTheDeletedKeys)
 {
     set_many("route", 200);
     set_many("session", 250);
@@ -81,7 +81,7 @@ TEST_F(Floors, ANodeThatMissedTheDeletionsForgetsExactlyTheDeletedKeys)
     EXPECT_EQ(count_held(2, "session", 250), 0);
 }
 
-TEST_F(Floors, ASmallerFloorEndsThePartsOfALargerOne)
+TEST_F(Manifests, ASmallerManifestEndsThePartsOfALargerOne)
 {
     set_many("route", 200);
     set_many("session", 250);
@@ -92,7 +92,7 @@ TEST_F(Floors, ASmallerFloorEndsThePartsOfALargerOne)
     EXPECT_TRUE(cluster.run_until([&] { return items(2) == 1 && items(1) == 1; }, 60 * kS));
 }
 
-TEST_F(Floors, ItsPartsTakeNoneOfTheKeysThatAMemberMayHave)
+TEST_F(Manifests, ItsPartsTakeNoneOfTheKeysThatAMemberMayHave)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_member_keys = 100; };
     for (int i = 1; i <= 3; i++)
@@ -112,13 +112,13 @@ TEST_F(Floors, ItsPartsTakeNoneOfTheKeysThatAMemberMayHave)
     EXPECT_EQ(count_held(2, "more", 50), 50);
 }
 
-TEST_F(Floors, AKeyForWhichItsPartHasNoRoomStays)
+TEST_F(Manifests, AKeyForWhichItsPartHasNoRoomStays)
 {
     std::vector<std::string> crowded;
     const sl_soft *soft = sl_engine_soft(cluster.node(1).engine);
-    for (int i = 0; crowded.size() < SL_FLOOR_MARKS_MAX + 10; i++) {
+    for (int i = 0; crowded.size() < SL_MANIFEST_MARKS_MAX + 10; i++) {
         const std::string name = key("route", i);
-        if (sl_floor_index_of(sl_soft_id(soft, id_of(1), name.data(), name.size()), 2) == 3)
+        if (sl_manifest_index_of(sl_soft_id(soft, id_of(1), name.data(), name.size()), 2) == 3)
             crowded.push_back(name);
     }
     for (const std::string &name : crowded)
@@ -131,7 +131,7 @@ TEST_F(Floors, AKeyForWhichItsPartHasNoRoomStays)
         EXPECT_TRUE(all_read(1, name, "v")) << name;
 }
 
-TEST_F(Floors, PartsOfAnOwnerWithoutKeysGetNoRoomInAFullStore)
+TEST_F(Manifests, PartsOfAnOwnerWithoutKeysGetNoRoomInAFullStore)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 400; };
     for (int i = 1; i <= 3; i++)
@@ -142,13 +142,13 @@ TEST_F(Floors, PartsOfAnOwnerWithoutKeysGetNoRoomInAFullStore)
     ASSERT_TRUE(settle());
     sl_engine *engine = cluster.node(2).engine;
     for (uint32_t index = 0; index < 16; index++) {
-        uint8_t value[SL_FLOOR_HEAD_BYTES], bytes[SL_STATE_BYTES_MAX];
+        uint8_t value[SL_MANIFEST_HEAD_BYTES], bytes[SL_STATE_BYTES_MAX];
         sl_state_record part = {};
-        part.id = sl_floor_part_id(&engine->cluster, id_of(3), index);
+        part.id = sl_manifest_part_id(&engine->cluster, id_of(3), index);
         part.word = 4;
         part.owner_id = id_of(3);
         part.text = (const char *)value;
-        part.value_bytes = sl_floor_part_begin(value, 4, index);
+        part.value_bytes = sl_manifest_part_begin(value, 4, index);
         sl_owned_merge(engine, bytes,
                        sl_state_record_write(bytes, sizeof(bytes), SL_RECORD_STATE, &part),
                        {true, false});
@@ -156,7 +156,7 @@ TEST_F(Floors, PartsOfAnOwnerWithoutKeysGetNoRoomInAFullStore)
     EXPECT_EQ(items(2), 400u + 1);
 }
 
-TEST_F(Floors, AWatcherGetsNoChangeOfAKeyThatIsOnlyWrittenAgain)
+TEST_F(Manifests, AWatcherGetsNoChangeOfAKeyThatIsOnlyWrittenAgain)
 {
     std::vector<uint64_t> ring(sl_broadcast_bytes(SL_WATCH_BITS) / 8 + 1);
     sl_watch watch = {};
@@ -179,7 +179,7 @@ TEST_F(Floors, AWatcherGetsNoChangeOfAKeyThatIsOnlyWrittenAgain)
     sl_watch_close(sl_engine_watches(cluster.node(2).engine), &watch);
 }
 
-TEST(FloorPart, IsRefusedUnlessItHasWholeMarksAndAnIndexWithinItsBits)
+TEST(ManifestPart, IsRefusedUnlessItHasWholeMarksAndAnIndexWithinItsBits)
 {
     const auto is_read = [](const std::string &value) {
         sl_state_record r = {}, read;
@@ -193,8 +193,8 @@ TEST(FloorPart, IsRefusedUnlessItHasWholeMarksAndAnIndexWithinItsBits)
     };
     const std::string head("\2\0\3", 3);
     EXPECT_TRUE(is_read(head));
-    EXPECT_TRUE(is_read(head + std::string(4 * SL_FLOOR_MARKS_MAX, 'm')));
-    EXPECT_FALSE(is_read(head + std::string(4 * SL_FLOOR_MARKS_MAX + 4, 'm')));
+    EXPECT_TRUE(is_read(head + std::string(4 * SL_MANIFEST_MARKS_MAX, 'm')));
+    EXPECT_FALSE(is_read(head + std::string(4 * SL_MANIFEST_MARKS_MAX + 4, 'm')));
     EXPECT_FALSE(is_read(head + "m"));
     EXPECT_FALSE(is_read(""));
     EXPECT_FALSE(is_read(std::string("\2\0\4", 3)));
