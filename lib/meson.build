@@ -162,7 +162,7 @@ other_sources = lib_tables + files(
   'gossip/sync/walk.c',
   'modules/aggregate/aggregates.c',
   'modules/aggregate/estimate.c',
-  'modules/aggregate/outline.c',
+  'modules/aggregate/sketch.c',
   'modules/aggregate/sample_record.c',
   'modules/aggregate/samples.c',
   'modules/authority/fact.c',

@@ -46,15 +46,15 @@ static void check_state(const uint8_t *bytes, uint32_t length_bytes)
 static void check_samples(const uint8_t *bytes, uint32_t length_bytes)
 {
     struct sl_samples_cursor cursor;
-    struct sl_wire_outline outline;
+    struct sl_wire_sketch sketch;
     struct sl_wire_sample sample;
-    uint8_t room[SL_SAMPLE_BYTES_MAX], outlines[9 * SL_WIRE_OUTLINE_PARTS],
+    uint8_t room[SL_SAMPLE_BYTES_MAX], sketches[9 * SL_WIRE_SKETCH_PARTS],
         head[SL_SAMPLES_HEAD_BYTES];
     if (sl_samples_bytes(bytes, bytes + length_bytes) == 0 ||
         !sl_samples_begin(&cursor, bytes, sl_samples_bytes(bytes, bytes + length_bytes)))
         return;
-    if (sl_samples_read_outline(&cursor, &outline))
-        SL_ASSERT(sl_outline_write(outlines, sizeof(outlines), &outline) != 0);
+    if (sl_samples_read_sketch(&cursor, &sketch))
+        SL_ASSERT(sl_sketch_write(sketches, sizeof(sketches), &sketch) != 0);
     sl_samples_write_head(head, sl_samples_bytes(bytes, bytes + length_bytes), &cursor.head);
     SL_ASSERT(memcmp(head + 4, bytes + 4, sizeof(head) - 4) == 0);
     while (sl_samples_next(&cursor, &sample))

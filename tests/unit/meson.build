@@ -76,7 +76,7 @@ unit_sources = files(
   'gossip/detect/namesake_test.cc',
   'os/number_test.cc',
   'crypto/sign_check_test.cc',
-  'modules/aggregate/outline_test.cc',
+  'modules/aggregate/sketch_test.cc',
   'gossip/rumor/transitives_test.cc',
   'gossip/node/pmtu_test.cc',
   'gossip/node/peers_test.cc',

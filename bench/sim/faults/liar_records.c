@@ -313,9 +313,9 @@ static uint32_t write_samples(struct sim_lie *l)
     uint32_t length = SL_SAMPLES_HEAD_BYTES + sizeof(key) - 1;
     if (sim_lie_room(l) < SAMPLES_LEAST_BYTES)
         return 0;
-    struct sl_wire_outline outline;
-    for (uint32_t i = 0; i < SL_WIRE_OUTLINE_PARTS; i++)
-        outline.parts[i] = (int64_t)sim_lie_number(l, 100 * i, INT64_MAX);
+    struct sl_wire_sketch sketch;
+    for (uint32_t i = 0; i < SL_WIRE_SKETCH_PARTS; i++)
+        sketch.parts[i] = (int64_t)sim_lie_number(l, 100 * i, INT64_MAX);
     const struct sl_samples_head head = {
         .key_hash = (uint32_t)(sl_cluster_hash(&l->world->directory.cluster, SL_HASH_SAMPLE_KEY,
                                                key, sizeof(key) - 1) >>
@@ -323,12 +323,12 @@ static uint32_t write_samples(struct sim_lie *l)
         .extreme_count = (uint8_t)sim_lie_number(l, 1, UINT8_MAX),
         .left_s = (uint8_t)sim_lie_number(l, 30, UINT8_MAX),
         .key_bytes = sizeof(key) - 1,
-        .outline_bytes =
-            (uint8_t)sl_outline_write(out + length, sim_lie_room(l) - length, &outline),
+        .sketch_bytes =
+            (uint8_t)sl_sketch_write(out + length, sim_lie_room(l) - length, &sketch),
         .key = key,
     };
     memcpy(out + SL_SAMPLES_HEAD_BYTES, key, head.key_bytes);
-    length += head.outline_bytes;
+    length += head.sketch_bytes;
     for (uint32_t left = sim_lie_below(l, 20); left > 0; left--) {
         const struct sl_wire_sample sample = {
             .member = (uint32_t)(sim_lie_id(l, sim_lie_member(l)) >> 32),

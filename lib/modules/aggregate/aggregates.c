@@ -44,10 +44,10 @@ struct sl_interest {
  * than the sender. Otherwise nodes would keep a question alive among themselves. */
 #define LESS_S 2
 
-_Static_assert(SL_OUTLINE_PARTS == SL_WIRE_OUTLINE_PARTS, "all parts are sent");
+_Static_assert(SL_SKETCH_PARTS == SL_WIRE_SKETCH_PARTS, "all parts are sent");
 
 /* Numbers in an outline are whole: a share in 32,767ths, a mean in 256ths. */
-static const double units[SL_OUTLINE_PARTS] = {1.0 / INT16_MAX, 1.0 / 256, 1, 1, 1, 1, 1};
+static const double units[SL_SKETCH_PARTS] = {1.0 / INT16_MAX, 1.0 / 256, 1, 1, 1, 1, 1};
 
 static uint32_t now_ms(const struct sl_engine *e)
 {
@@ -103,17 +103,17 @@ static void write_key(const struct sl_engine *e, struct writer *w,
     w->length_bytes += interest->key_bytes;
 }
 
-static void write_outline(struct writer *w, const struct sl_outline *outline,
+static void write_sketch(struct writer *w, const struct sl_sketch *sketch,
                           struct sl_samples_head *head)
 {
-    struct sl_wire_outline whole;
-    if (outline->weight == 0)
+    struct sl_wire_sketch whole;
+    if (sketch->weight == 0)
         return;
-    for (int i = 0; i < SL_OUTLINE_PARTS; i++)
-        whole.parts[i] = llround(fmin(fmax(outline->parts[i] / units[i], -NUMBER_MAX), NUMBER_MAX));
+    for (int i = 0; i < SL_SKETCH_PARTS; i++)
+        whole.parts[i] = llround(fmin(fmax(sketch->parts[i] / units[i], -NUMBER_MAX), NUMBER_MAX));
     uint32_t bytes =
-        sl_outline_write(w->record + w->length_bytes, w->room_bytes - w->length_bytes, &whole);
-    head->outline_bytes = (uint8_t)bytes;
+        sl_sketch_write(w->record + w->length_bytes, w->room_bytes - w->length_bytes, &whole);
+    head->sketch_bytes = (uint8_t)bytes;
     w->length_bytes += bytes;
 }
 
@@ -131,7 +131,7 @@ static uint32_t samples_write_record(const struct sl_engine *e, const struct sl_
     if (number % 4 == 0)
         write_key(e, &w, interest, &head);
     else if (!has_more_extremes)
-        write_outline(&w, &s->outline, &head);
+        write_sketch(&w, &s->sketch, &head);
     if (are_many)
         write_extremes(e, &w, s, has_more_extremes ? SL_EXTREMES_MAX : 1);
     head.extreme_count = (uint8_t)w.count;
@@ -156,15 +156,15 @@ static uint32_t find_member(const struct sl_engine *e, uint32_t upper_half)
     return SL_SLOT_NONE;
 }
 
-static void take_outline(struct sl_samples *s, const struct sl_samples_cursor *cursor)
+static void take_sketch(struct sl_samples *s, const struct sl_samples_cursor *cursor)
 {
-    struct sl_wire_outline whole;
-    struct sl_outline heard;
-    if (!sl_samples_read_outline(cursor, &whole))
+    struct sl_wire_sketch whole;
+    struct sl_sketch heard;
+    if (!sl_samples_read_sketch(cursor, &whole))
         return;
-    for (int i = 0; i < SL_OUTLINE_PARTS; i++)
+    for (int i = 0; i < SL_SKETCH_PARTS; i++)
         heard.parts[i] = (double)whole.parts[i] * units[i];
-    sl_outline_add(&s->outline, &heard);
+    sl_sketch_add(&s->sketch, &heard);
 }
 
 /* by_slot: the frame's sender. */
@@ -172,7 +172,7 @@ static void samples_take_record(struct sl_engine *e, struct sl_samples *s,
                                 struct sl_samples_cursor *cursor, uint32_t by_slot)
 {
     struct sl_wire_sample sample;
-    take_outline(s, cursor);
+    take_sketch(s, cursor);
     for (uint32_t i = 0; i < 2 * SAMPLES_SENT_MAX && sl_samples_next(cursor, &sample); i++) {
         uint32_t slot = find_member(e, sample.member);
         if (slot == SL_SLOT_NONE || slot == e->self_slot || sl_engine_slot_is_expired(e, slot))
@@ -375,11 +375,11 @@ static void add_own(struct sl_engine *e, struct sl_samples *s)
     sl_samples_put_extreme(s, &own);
 }
 
-static void correct_outline(struct sl_samples *s)
+static void correct_sketch(struct sl_samples *s)
 {
     struct sl_aggregate own;
     if (sl_estimate_own(s, SL_ZONE_ALL, &own))
-        sl_outline_correct(&s->outline, &own);
+        sl_sketch_correct(&s->sketch, &own);
 }
 
 static void count_members(const struct sl_engine *e, struct sl_samples *s)
@@ -459,7 +459,7 @@ static uint32_t piggyback(struct sl_engine *e, uint8_t *frame, uint32_t length_b
     add_own(e, s);
     count_members(e, s);
     exclude_expired(e, s);
-    correct_outline(s);
+    correct_sketch(s);
     published_write(&a->published[a->turn], s);
 
     uint32_t room = TURN_BYTES / copies > SL_SAMPLES_RECORD_BYTES_MIN ? TURN_BYTES / copies

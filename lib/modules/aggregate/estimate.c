@@ -155,6 +155,6 @@ bool sl_estimate(const struct sl_samples *s, uint32_t zone, struct sl_aggregate 
         out->percentiles[0] = s->least.all[0].value;
     if (s->greatest.count > 0 && s->greatest.all[0].value > out->percentiles[100])
         out->percentiles[100] = s->greatest.all[0].value;
-    sl_outline_apply(&s->outline, out);
+    sl_sketch_apply(&s->sketch, out);
     return true;
 }

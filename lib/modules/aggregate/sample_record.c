@@ -8,7 +8,7 @@
 #define AT_EXTREMES  8
 #define AT_LEFT      9
 #define AT_KEY_BYTES 10
-#define AT_OUTLINE   11
+#define AT_SKETCH   11
 
 /* A sample: member (4 bytes), age (1), length of the value (1), value. */
 #define SAMPLE_HEAD_BYTES 6
@@ -29,21 +29,21 @@ bool sl_samples_begin(struct sl_samples_cursor *cursor, const uint8_t *record, u
         .extreme_count = record[AT_EXTREMES],
         .left_s = record[AT_LEFT],
         .key_bytes = record[AT_KEY_BYTES],
-        .outline_bytes = record[AT_OUTLINE],
+        .sketch_bytes = record[AT_SKETCH],
         .key = (const char *)key,
     };
-    if ((uint32_t)head.key_bytes + head.outline_bytes > length - SL_SAMPLES_HEAD_BYTES)
+    if ((uint32_t)head.key_bytes + head.sketch_bytes > length - SL_SAMPLES_HEAD_BYTES)
         return false;
-    const uint8_t *outline = key + head.key_bytes;
+    const uint8_t *sketch = key + head.key_bytes;
     *cursor =
-        (struct sl_samples_cursor){outline, outline + head.outline_bytes, record + length, head};
+        (struct sl_samples_cursor){sketch, sketch + head.sketch_bytes, record + length, head};
     return true;
 }
 
-bool sl_samples_read_outline(const struct sl_samples_cursor *cursor, struct sl_wire_outline *out)
+bool sl_samples_read_sketch(const struct sl_samples_cursor *cursor, struct sl_wire_sketch *out)
 {
-    const uint8_t *at = cursor->outline, *end = cursor->at;
-    for (uint32_t i = 0; i < SL_WIRE_OUTLINE_PARTS; i++) {
+    const uint8_t *at = cursor->sketch, *end = cursor->at;
+    for (uint32_t i = 0; i < SL_WIRE_SKETCH_PARTS; i++) {
         uint32_t bytes = at < end ? *at++ : UINT32_MAX;
         if (bytes > 8 || end - at < (ptrdiff_t)bytes)
             return false;
@@ -53,12 +53,12 @@ bool sl_samples_read_outline(const struct sl_samples_cursor *cursor, struct sl_w
     return true;
 }
 
-uint32_t sl_outline_write(uint8_t *out, uint32_t room_bytes, const struct sl_wire_outline *outline)
+uint32_t sl_sketch_write(uint8_t *out, uint32_t room_bytes, const struct sl_wire_sketch *sketch)
 {
     uint32_t length = 0;
-    for (uint32_t i = 0; i < SL_WIRE_OUTLINE_PARTS; i++) {
+    for (uint32_t i = 0; i < SL_WIRE_SKETCH_PARTS; i++) {
         uint8_t value[8];
-        uint32_t bytes = sl_number_write(value, outline->parts[i]);
+        uint32_t bytes = sl_number_write(value, sketch->parts[i]);
         if (length + 1 + bytes > room_bytes)
             return 0;
         out[length++] = (uint8_t)bytes;
@@ -109,5 +109,5 @@ void sl_samples_write_head(uint8_t *record, uint32_t length_bytes,
     record[AT_EXTREMES] = head->extreme_count;
     record[AT_LEFT] = head->left_s;
     record[AT_KEY_BYTES] = head->key_bytes;
-    record[AT_OUTLINE] = head->outline_bytes;
+    record[AT_SKETCH] = head->sketch_bytes;
 }

@@ -16,7 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/modules/aggregate/outline.h"
+#include "lib/modules/aggregate/sketch.h"
 
 __BEGIN_DECLS
 
@@ -48,7 +48,7 @@ struct sl_extremes {
 struct sl_samples {
     struct sl_sample all[SL_SAMPLES_MAX];
     struct sl_extremes least, greatest;
-    struct sl_outline outline;
+    struct sl_sketch sketch;
     uint64_t zone_ids[SL_SAMPLE_ZONES_MAX];
     uint32_t zone_members[SL_SAMPLE_ZONES_MAX]; /* live ones */
     uint32_t zone_count;

@@ -155,7 +155,7 @@ TEST_F(Samples, EstimatesAreExactIfAllMembersAreKnown)
     none.has_value = false;
     put(none);
     samples->zone_members[0] = 101;
-    samples->outline.weight = 1; // of others, who know less
+    samples->sketch.weight = 1; // of others, who know less
     sl_aggregate a = estimate();
     EXPECT_EQ(a.count, 100);
     EXPECT_EQ(a.sum, 5050);
@@ -221,10 +221,10 @@ struct Record {
         memcpy(bytes + length, key, head.key_bytes);
         length += head.key_bytes;
     }
-    void add(const sl_wire_outline &outline)
+    void add(const sl_wire_sketch &sketch)
     {
-        head.outline_bytes = (uint8_t)sl_outline_write(bytes + length, room(), &outline);
-        length += head.outline_bytes;
+        head.sketch_bytes = (uint8_t)sl_sketch_write(bytes + length, room(), &sketch);
+        length += head.sketch_bytes;
     }
     void add(const sl_wire_sample &s)
     {
@@ -246,26 +246,26 @@ struct Record {
 TEST(SampleRecord, GivesBackWhatWasWritten)
 {
     const int64_t values[] = {0, -1, 200, -70000, INT64_MIN, INT64_MAX};
-    const sl_wire_outline outline = {{1, -1, 0, 1000, INT64_MAX, INT64_MIN, 5}};
+    const sl_wire_sketch sketch = {{1, -1, 0, 1000, INT64_MAX, INT64_MIN, 5}};
     Record record;
     record.head.key_hash = 77;
     record.head.extreme_count = 2;
     record.head.left_s = 58;
     record.add("load");
-    record.add(outline);
+    record.add(sketch);
     for (int64_t value : values)
         record.add(sl_wire_sample{0xabcdef12, 320, value, value != 0});
 
     sl_samples_cursor cursor;
     sl_wire_sample s;
-    sl_wire_outline read;
+    sl_wire_sketch read;
     ASSERT_TRUE(record.begin(cursor));
     EXPECT_EQ(cursor.head.key_hash, 77u);
     EXPECT_EQ(cursor.head.extreme_count, 2u);
     EXPECT_EQ(cursor.head.left_s, 58u);
     EXPECT_EQ(std::string(cursor.head.key, cursor.head.key_bytes), "load");
-    ASSERT_TRUE(sl_samples_read_outline(&cursor, &read));
-    EXPECT_EQ(memcmp(&read, &outline, sizeof(read)), 0);
+    ASSERT_TRUE(sl_samples_read_sketch(&cursor, &read));
+    EXPECT_EQ(memcmp(&read, &sketch, sizeof(read)), 0);
     for (int64_t value : values) {
         ASSERT_TRUE(sl_samples_next(&cursor, &s));
         EXPECT_EQ(s.member, 0xabcdef12);
@@ -295,10 +295,10 @@ TEST(SampleRecord, LengthsBeyondItsEndAreRefused)
     record.head.key_bytes = 5;
     EXPECT_FALSE(record.begin(cursor));
     record.head.key_bytes = 1;
-    record.head.outline_bytes = 3; // "oad" is no outline
-    sl_wire_outline out;
+    record.head.sketch_bytes = 3; // "oad" is no outline
+    sl_wire_sketch out;
     ASSERT_TRUE(record.begin(cursor));
-    EXPECT_FALSE(sl_samples_read_outline(&cursor, &out));
+    EXPECT_FALSE(sl_samples_read_sketch(&cursor, &out));
 }
 
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/modules/aggregate/outline.h"
+#include "lib/modules/aggregate/sketch.h"
 
 #include <math.h>
 
@@ -15,12 +15,12 @@
  * 10,000 members. */
 #define PRECISION 0.5
 
-static const int marks[SL_OUTLINE_MARK_COUNT] = {10, 25, 50, 75, 90};
+static const int marks[SL_SKETCH_MARK_COUNT] = {10, 25, 50, 75, 90};
 
-void sl_outline_add(struct sl_outline *sum, const struct sl_outline *heard)
+void sl_sketch_add(struct sl_sketch *sum, const struct sl_sketch *heard)
 {
     sum->weight++;
-    for (int i = 0; i < SL_OUTLINE_PARTS; i++)
+    for (int i = 0; i < SL_SKETCH_PARTS; i++)
         sum->parts[i] += (heard->parts[i] - sum->parts[i]) / sum->weight;
 }
 
@@ -31,14 +31,14 @@ struct own_part {
 
 static struct own_part find_part(const struct sl_aggregate *own, int part)
 {
-    if (part < SL_OUTLINE_MARKS) {
-        bool is_share = part == SL_OUTLINE_SHARE;
+    if (part < SL_SKETCH_MARKS) {
+        bool is_share = part == SL_SKETCH_SHARE;
         double value = is_share ? own->count / own->member_count : own->mean;
         double error = is_share ? own->count_error / own->member_count : own->mean_error;
         double most = is_share ? fmin(value + error, 1) : value + error;
         return (struct own_part){value, value - error, most};
     }
-    double at = marks[part - SL_OUTLINE_MARKS], error = ceil(own->rank_error);
+    double at = marks[part - SL_SKETCH_MARKS], error = ceil(own->rank_error);
     return (struct own_part){
         (double)own->percentiles[(int)at],
         (double)own->percentiles[(int)fmax(at - error, 0)],
@@ -46,12 +46,12 @@ static struct own_part find_part(const struct sl_aggregate *own, int part)
     };
 }
 
-void sl_outline_correct(struct sl_outline *o, const struct sl_aggregate *own)
+void sl_sketch_correct(struct sl_sketch *o, const struct sl_aggregate *own)
 {
     double correction = CORRECTION * own->sample_count / SL_SAMPLES_MAX;
     if (o->weight == 0 && own->sample_count < SAMPLES_MIN)
         return;
-    for (int i = 0; i < SL_OUTLINE_PARTS; i++) {
+    for (int i = 0; i < SL_SKETCH_PARTS; i++) {
         struct own_part part = find_part(own, i);
         if (o->weight == 0)
             o->parts[i] = part.value;
@@ -79,12 +79,12 @@ static void move_between(int64_t *percentiles, int first, int last, double first
     }
 }
 
-static void move_percentiles(const struct sl_outline *o, int64_t *percentiles)
+static void move_percentiles(const struct sl_sketch *o, int64_t *percentiles)
 {
     int before = 0;
     double before_by = 0;
-    for (int i = 0; i < SL_OUTLINE_MARK_COUNT; i++) {
-        double by = o->parts[SL_OUTLINE_MARKS + i] - (double)percentiles[marks[i]];
+    for (int i = 0; i < SL_SKETCH_MARK_COUNT; i++) {
+        double by = o->parts[SL_SKETCH_MARKS + i] - (double)percentiles[marks[i]];
         move_between(percentiles, before, marks[i], before_by, by);
         before = marks[i];
         before_by = by;
@@ -92,12 +92,12 @@ static void move_percentiles(const struct sl_outline *o, int64_t *percentiles)
     move_between(percentiles, before, 100, before_by, 0);
 }
 
-void sl_outline_apply(const struct sl_outline *o, struct sl_aggregate *out)
+void sl_sketch_apply(const struct sl_sketch *o, struct sl_aggregate *out)
 {
     if (o->weight == 0)
         return;
-    out->count = o->parts[SL_OUTLINE_SHARE] * out->member_count;
-    out->mean = o->parts[SL_OUTLINE_MEAN];
+    out->count = o->parts[SL_SKETCH_SHARE] * out->member_count;
+    out->mean = o->parts[SL_SKETCH_MEAN];
     out->sum = out->mean * out->count;
     out->count_error *= PRECISION;
     out->sum_error *= PRECISION;

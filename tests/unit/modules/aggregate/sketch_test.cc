@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Outlines: nodes' joint estimate of a key.
-#include "lib/modules/aggregate/outline.h"
+#include "lib/modules/aggregate/sketch.h"
 
 #include <gtest/gtest.h>
 
@@ -41,28 +41,28 @@ double spread(const std::vector<double> &errors)
     return std::sqrt(sum / (double)errors.size());
 }
 
-TEST(Outline, NodesThatHearEachOtherKnowMoreThanTheirOwnSamplesSay)
+TEST(Sketch, NodesThatHearEachOtherKnowMoreThanTheirOwnSamplesSay)
 {
     const uint32_t nodes = 200;
     sl_prng prng = {7};
     std::vector<sl_aggregate> own(nodes);
-    std::vector<sl_outline> outlines(nodes, sl_outline{});
+    std::vector<sl_sketch> sketches(nodes, sl_sketch{});
     for (auto &one : own)
         one = own_estimate(&prng, 300);
     for (int round = 0; round < 30; round++) {
-        const std::vector<sl_outline> before = outlines;
+        const std::vector<sl_sketch> before = sketches;
         for (uint32_t i = 0; i < nodes; i++) {
-            const sl_outline &heard = before[sl_prng_below(&prng, nodes)];
+            const sl_sketch &heard = before[sl_prng_below(&prng, nodes)];
             if (heard.weight != 0)
-                sl_outline_add(&outlines[i], &heard);
-            sl_outline_correct(&outlines[i], &own[i]);
+                sl_sketch_add(&sketches[i], &heard);
+            sl_sketch_correct(&sketches[i], &own[i]);
         }
     }
     std::vector<double> mean_before, mean_after, median_before, median_after;
     for (uint32_t i = 0; i < nodes; i++) {
         mean_before.push_back(own[i].mean - 499.5);
         median_before.push_back((double)own[i].percentiles[50] - 499.5);
-        sl_outline_apply(&outlines[i], &own[i]);
+        sl_sketch_apply(&sketches[i], &own[i]);
         mean_after.push_back(own[i].mean - 499.5);
         median_after.push_back((double)own[i].percentiles[50] - 499.5);
     }
@@ -70,35 +70,35 @@ TEST(Outline, NodesThatHearEachOtherKnowMoreThanTheirOwnSamplesSay)
     EXPECT_LT(spread(median_after), spread(median_before) / 3);
 }
 
-TEST(Outline, ALiarMovesItNoFurtherThanTheOwnSamplesAllow)
+TEST(Sketch, ALiarMovesItNoFurtherThanTheOwnSamplesAllow)
 {
     sl_prng prng = {7};
     const sl_aggregate own = own_estimate(&prng, 300);
-    sl_outline outline = {}, lie = {};
-    sl_outline_correct(&outline, &own);
+    sl_sketch sketch = {}, lie = {};
+    sl_sketch_correct(&sketch, &own);
     std::fill(std::begin(lie.parts), std::end(lie.parts), 1e18);
     for (int i = 0; i < 20; i++)
-        sl_outline_add(&outline, &lie);
-    sl_outline_correct(&outline, &own);
+        sl_sketch_add(&sketch, &lie);
+    sl_sketch_correct(&sketch, &own);
     sl_aggregate out = own;
-    sl_outline_apply(&outline, &out);
+    sl_sketch_apply(&sketch, &out);
     EXPECT_NEAR(out.count, 10000, 1e-6);
     EXPECT_LE(out.mean, own.mean + own.mean_error);
     EXPECT_LE(out.percentiles[50], own.percentiles[50 + (int)std::ceil(own.rank_error)]);
     EXPECT_TRUE(std::is_sorted(std::begin(out.percentiles), std::end(out.percentiles)));
 }
 
-TEST(Outline, FewSamplesMakeNone)
+TEST(Sketch, FewSamplesMakeNone)
 {
     sl_prng prng = {7};
-    sl_outline outline = {}, heard = {};
+    sl_sketch sketch = {}, heard = {};
     const sl_aggregate few = own_estimate(&prng, 20), many = own_estimate(&prng, 500);
-    sl_outline_correct(&outline, &few);
-    EXPECT_EQ(outline.weight, 0);
-    sl_outline_correct(&heard, &many);
-    sl_outline_add(&outline, &heard);
-    sl_outline_correct(&outline, &few);
-    EXPECT_NEAR(outline.parts[SL_OUTLINE_MEAN], many.mean, many.mean_error)
+    sl_sketch_correct(&sketch, &few);
+    EXPECT_EQ(sketch.weight, 0);
+    sl_sketch_correct(&heard, &many);
+    sl_sketch_add(&sketch, &heard);
+    sl_sketch_correct(&sketch, &few);
+    EXPECT_NEAR(sketch.parts[SL_SKETCH_MEAN], many.mean, many.mean_error)
         << "but others' count at once";
 }
 

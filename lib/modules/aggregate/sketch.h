@@ -16,25 +16,25 @@
 
 __BEGIN_DECLS
 
-enum sl_outline_part {
-    SL_OUTLINE_SHARE, /* share of the members that have the key */
-    SL_OUTLINE_MEAN,
-    SL_OUTLINE_MARKS /* percentiles: the first of them */
+enum sl_sketch_part {
+    SL_SKETCH_SHARE, /* share of the members that have the key */
+    SL_SKETCH_MEAN,
+    SL_SKETCH_MARKS /* percentiles: the first of them */
 };
 
-#define SL_OUTLINE_MARK_COUNT 5
-#define SL_OUTLINE_PARTS      (SL_OUTLINE_MARKS + SL_OUTLINE_MARK_COUNT)
+#define SL_SKETCH_MARK_COUNT 5
+#define SL_SKETCH_PARTS      (SL_SKETCH_MARKS + SL_SKETCH_MARK_COUNT)
 
-struct sl_outline {
-    double parts[SL_OUTLINE_PARTS];
+struct sl_sketch {
+    double parts[SL_SKETCH_PARTS];
     double weight; /* number of outlines whose mean this is; 0: there is no outline */
 };
 
 /* `sum` becomes the mean of both. */
-void sl_outline_add(struct sl_outline *sum, const struct sl_outline *heard);
+void sl_sketch_add(struct sl_sketch *sum, const struct sl_sketch *heard);
 /* Corrects the outline by an estimate from the node's own samples. */
-void sl_outline_correct(struct sl_outline *outline, const struct sl_aggregate *own);
+void sl_sketch_correct(struct sl_sketch *sketch, const struct sl_aggregate *own);
 /* Uses the outline to improve an estimate from the node's own samples. */
-void sl_outline_apply(const struct sl_outline *outline, struct sl_aggregate *own);
+void sl_sketch_apply(const struct sl_sketch *sketch, struct sl_aggregate *own);
 
 __END_DECLS
