@@ -34,7 +34,7 @@ enum sl_huge {
 
 /* Default paths. */
 #define SL_NODE_KEY_FILE "/var/lib/starling/node.key"
-#define SL_FACTS_FILE    "/var/lib/starling/facts.saved"
+#define SL_POLICIES_FILE    "/var/lib/starling/facts.saved"
 
 enum sl_security {
     SL_SECURITY_ENCRYPTED,
@@ -163,7 +163,7 @@ struct sl_options {
     uint32_t signing_mode;                 /* enum sl_signing_mode */
     char node_key[256], authority[256], certificate[256]; /* paths */
     struct sl_authority_store store; /* the strings of [authority]; the daemon sets the rest */
-    char facts_file[256];            /* empty: none */
+    char policies_file[256];            /* empty: none */
     uint32_t on_revoked;             /* enum sl_on_revoked */
     struct sl_options_bfd bfd;
     struct sl_check_options checks;

@@ -70,7 +70,7 @@ struct sl_config {
     uint32_t kv_max_bytes;     /* keys and values of all members, with 32 bytes for each key */
     uint32_t kv_max_member_bytes; /* keys and values of one member */
 
-    /* Hard facts (hard_facts.h). */
+    /* Hard facts (policy_api.h). */
     const struct sl_authority_keys *authority; /* constant, and outlives the engine. NULL: this node
                                                   knows no authority, and keeps no facts */
     uint32_t max_policy_records;

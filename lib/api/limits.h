@@ -45,7 +45,7 @@
 /* User events (user_event.h). */
 #define SL_USER_EVENT_KEPT_NS (300ull * SL_SECOND_NS) /* the longest partition tolerated */
 
-#define SL_FACTS_MAX 16384 /* hard facts (hard_facts.h), which a step may look through */
+#define SL_POLICIES_MAX 16384 /* hard facts (policy_api.h), which a step may look through */
 
 /* Ownership (ownership.h). */
 #define SL_OWNER_ASKERS_MAX   256  /* candidates that one witness answers */

@@ -18,7 +18,7 @@
  * members need room. The list of keys in one answer may bring six frames of records. */
 #define SL_STATE_SIXTEENTHS            6
 /* A revocation must reach all members, also while a liar keeps them busy with other repairs. */
-#define SL_FACTS_SIXTEENTHS            12
+#define SL_POLICIES_SIXTEENTHS            12
 
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
 {
@@ -206,7 +206,7 @@ enum sl_verdict sl_pass_answer_state(struct sl_pass *pass)
     if (store == NULL || standing != SL_STANDING_VALIDATED)
         return sl_pass_drop(pass, SL_DROP_STATE_REQUEST_REJECTED);
     uint32_t limit = length_limit(pass);
-    uint32_t sixteenths = kind == SL_STORE_FACTS ? SL_FACTS_SIXTEENTHS : SL_STATE_SIXTEENTHS;
+    uint32_t sixteenths = kind == SL_STORE_POLICIES ? SL_POLICIES_SIXTEENTHS : SL_STATE_SIXTEENTHS;
     if (!sl_pass_has_room(pass, limit + served_bytes(pass), sixteenths))
         return sl_pass_drop(pass, SL_DROP_STATE_REQUEST_REJECTED);
     return answer(pass, store, limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, true);

@@ -48,7 +48,7 @@
 /* Items that belong to a member, or to the authority (state_record.h). They lie among the parcels,
  * so that older nodes pass them on. Columns: number, name, kind of their store */
 #define SL_STATE_RECORDS(X)      \
-    X(192, FACT, SL_STORE_FACTS) \
+    X(192, POLICY, SL_STORE_POLICIES) \
     X(224, STATE, SL_STORE_SOFT) \
     X(225, EVENT, SL_STORE_EVENTS)
 

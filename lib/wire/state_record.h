@@ -143,6 +143,6 @@ uint32_t sl_summary_write(uint8_t *out, const struct sl_summary *summary);
 uint64_t sl_authority_id(const struct sl_cluster *cluster);
 
 /* The value of each fact begins with sl_signer_id() of the key that signed it. */
-#define SL_FACT_SIGNER_BYTES 2
+#define SL_POLICY_SIGNER_BYTES 2
 
 __END_DECLS

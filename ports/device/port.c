@@ -228,7 +228,7 @@ static void warn_of_other_queues(const struct sl_port_config *config)
                config->queues, config->udp_port);
 }
 
-static int read_facts(struct sl_port *port, const struct sl_port_config *config)
+static int read_policies(struct sl_port *port, const struct sl_port_config *config)
 {
     int error = rte_eth_macaddr_get(port->ethdev_id, &port->mac);
     if (error)
@@ -268,7 +268,7 @@ static int start(struct sl_port *port, const struct sl_port_config *config, int 
         return failed(config, error, "the device does not start", "see the driver's lines above");
     if (config->spec.kind == SL_PORT_MEMIF)
         sl_memif_guard_start(port->ethdev_id);
-    error = read_facts(port, config);
+    error = read_policies(port, config);
     if (error == 0 && config->spec.kind == SL_PORT_UDP)
         error = sl_port_udp_attach(port);
     if (error)

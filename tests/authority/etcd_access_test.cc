@@ -71,7 +71,7 @@ TEST_F(EtcdAccess, ByCertificateOverHttp2)
     set(stranger.store.ca, foreign + ".pem");
     Follower suspicious(stranger.store);
     EXPECT_TRUE(suspicious.suffers(SL_AUTHORITY_UNREACHABLE, "certificate"));
-    EXPECT_TRUE(refused.facts.empty() && suspicious.facts.empty());
+    EXPECT_TRUE(refused.policies.empty() && suspicious.policies.empty());
 }
 
 TEST_F(EtcdAccess, ByNameAndPassword)
@@ -83,9 +83,9 @@ TEST_F(EtcdAccess, ByNameAndPassword)
     ASSERT_NE(etcd.call("/v3/auth/user/grant", R"({"user":"root","role":"root"})"), "");
     ASSERT_NE(etcd.call("/v3/auth/enable", "{}"), "");
     Authority owner(etcd.place());
-    struct sl_fact fact = owner.sign("member/n1", SL_FACT_REVOKE, 1);
+    struct sl_policy policy = owner.sign("member/n1", SL_POLICY_REVOKE, 1);
     owner.writer.store = &owner.store;
-    EXPECT_NE(sl_writer_put(&owner.writer, &fact), 0);
+    EXPECT_NE(sl_writer_put(&owner.writer, &policy), 0);
     EXPECT_NE(std::string(owner.writer.why).find("user name is empty"), std::string::npos)
         << owner.writer.why;
     Follower refused(owner.store);

@@ -39,7 +39,7 @@ class EtcdFaults : public testing::Test
 
 /* Otherwise each relay would read all facts whenever one is written. That happens only now and
  * then, when a heartbeat overtakes the watch. */
-TEST_F(EtcdFaults, NewFactsNeedNoLists)
+TEST_F(EtcdFaults, NewPoliciesNeedNoLists)
 {
     const int asked = proxy->times_asked("\"limit\"");
     uint64_t last = owner.revision(1);
@@ -62,13 +62,13 @@ TEST_F(EtcdFaults, ALostEventIsMissedAndRead)
     EXPECT_TRUE(reader->alarms.empty());
 }
 
-TEST_F(EtcdFaults, ARepeatedEventIsOneFact)
+TEST_F(EtcdFaults, ARepeatedEventIsOnePolicy)
 {
     proxy->set([](const std::string &line) { return std::vector<std::string>{line, line}; });
     owner.revoke("n2");
     owner.revoke("n3");
     EXPECT_TRUE(reader->is_complete(owner.revision(3)));
-    EXPECT_EQ(reader->facts.size(), 3u);
+    EXPECT_EQ(reader->policies.size(), 3u);
 }
 
 TEST_F(EtcdFaults, ALateEventTakesNothingBack)
@@ -84,7 +84,7 @@ TEST_F(EtcdFaults, ALateEventTakesNothingBack)
         return out;
     });
     owner.revoke("n2");
-    owner.write("member/n2", SL_FACT_ALLOW);
+    owner.write("member/n2", SL_POLICY_ALLOW);
     EXPECT_TRUE(reader->hears(owner.revision(3)));
     EXPECT_TRUE(reader->is_complete(owner.revision(3)));
 }
@@ -120,7 +120,7 @@ TEST_F(EtcdFaults, ASlowListIsWaitedForWithoutHaste)
     }));
     EXPECT_LT(turns, 1000);
     proxy->hold_lists(false);
-    EXPECT_TRUE(reader->recovers(SL_AUTHORITY_BAD_FACT));
+    EXPECT_TRUE(reader->recovers(SL_AUTHORITY_BAD_POLICY));
 }
 
 TEST_F(EtcdFaults, ASlowListMayBeOlderThanWhatWasReadMeanwhile)

@@ -47,7 +47,7 @@ TEST_F(EtcdOutage, AServerThatStopsOrCrashesIsFollowedAgainWhenItIsBack)
         EXPECT_TRUE(reader.hears(revision));
         EXPECT_TRUE(reader.recovers(SL_AUTHORITY_UNREACHABLE));
     }
-    EXPECT_EQ(reader.facts.size(), 3u);
+    EXPECT_EQ(reader.policies.size(), 3u);
 }
 
 TEST_F(EtcdOutage, AServerThatHangsIsNoticed)
@@ -107,7 +107,7 @@ TEST_F(EtcdOutage, AStoreFromAnOldCopyTakesNothingBack)
     std::filesystem::rename(copy, data);
     etcd.start();
     EXPECT_TRUE(reader.suffers(SL_AUTHORITY_LOST, "ends at revision"));
-    EXPECT_EQ(reader.facts.size(), 2u);
+    EXPECT_EQ(reader.policies.size(), 2u);
     while (time(nullptr) <= (time_t)owner.revision(2))
         usleep(10000); /* nobody restores a copy within a second of the last decision */
     EXPECT_GT(owner.revoke("n3"), owner.revision(2));
@@ -120,7 +120,7 @@ TEST_F(EtcdOutage, AStoreFromAnOldCopyTakesNothingBack)
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_LOST));
 }
 
-TEST_F(EtcdOutage, AStoreThatLacksFactsIsNoticedByNewReadersAndStillAnswers)
+TEST_F(EtcdOutage, AStoreThatLacksPoliciesIsNoticedByNewReadersAndStillAnswers)
 {
     Etcd etcd;
     etcd.start();
@@ -150,13 +150,13 @@ TEST_F(EtcdOutage, ServersOfDifferentClustersAreAnAlarmUntilThoseOfOneAreNamed)
     }
     Authority both(etcds[0].place() + "," + etcds[1].place());
     Follower reader(both.store);
-    EXPECT_TRUE(reader.until("receives one of them", [&] { return !reader.facts.empty(); }));
-    ASSERT_EQ(reader.facts.size(), 1u);
+    EXPECT_TRUE(reader.until("receives one of them", [&] { return !reader.policies.empty(); }));
+    ASSERT_EQ(reader.policies.size(), 1u);
     size_t first =
-        etcds[1].place().find(reader.facts[0].key + sizeof("member/n") - 1) != std::string::npos;
+        etcds[1].place().find(reader.policies[0].key + sizeof("member/n") - 1) != std::string::npos;
     etcds[first].server().kill();
     EXPECT_TRUE(reader.suffers(SL_AUTHORITY_APART, "different etcd clusters"));
-    EXPECT_EQ(reader.facts.size(), 2u);
+    EXPECT_EQ(reader.policies.size(), 2u);
     list_again(etcds[!first]);
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_APART)); /* the other one does not answer */
     Authority one(etcds[!first].place());
@@ -177,14 +177,14 @@ TEST_F(EtcdOutage, AnotherClusterInItsPlaceTakesNothingBack)
     std::filesystem::remove_all(etcd.server().data);
     etcd.start();
     EXPECT_TRUE(reader.suffers(SL_AUTHORITY_LOST, "ends at revision 0"));
-    const struct sl_fact known = reader.facts[0];
+    const struct sl_policy known = reader.policies[0];
     struct sl_writer restorer = {};
-    struct sl_fact fact = known;
+    struct sl_policy policy = known;
     restorer.store = &owner.store;
-    EXPECT_EQ(sl_writer_put(&restorer, &fact), 0) << restorer.why;
+    EXPECT_EQ(sl_writer_put(&restorer, &policy), 0) << restorer.why;
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_LOST));
     EXPECT_TRUE(reader.is_complete(owner.revision(1)));
-    EXPECT_EQ(reader.facts.size(), 1u);
+    EXPECT_EQ(reader.policies.size(), 1u);
 }
 } // namespace
 } // namespace authority

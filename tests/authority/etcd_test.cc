@@ -4,7 +4,7 @@
 
 #include <cstring>
 
-#include "ports/modules/authority/fact_file.h"
+#include "ports/modules/authority/policy_file.h"
 #include "tests/authority/etcd_server.h"
 #include "tests/authority/follower.h"
 
@@ -12,9 +12,9 @@ namespace authority
 {
 namespace
 {
-std::string text_of(const struct sl_fact &fact)
+std::string text_of(const struct sl_policy &policy)
 {
-    json_t *json = sl_fact_to_json(&fact);
+    json_t *json = sl_policy_to_json(&policy);
     char *dumped = json_dumps(json, JSON_COMPACT);
     std::string text = dumped;
     free(dumped);
@@ -39,57 +39,57 @@ class EtcdStore : public testing::Test
 TEST_F(EtcdStore, BringsWhatWasThereAndWhatIsWrittenLater)
 {
     owner.revoke("n1");
-    owner.write("set/limit", SL_FACT_SET, "12");
+    owner.write("set/limit", SL_POLICY_SET, "12");
     Follower reader(owner.store);
     EXPECT_TRUE(reader.hears(owner.revision(1)));
     EXPECT_TRUE(reader.is_complete(owner.revision(2)));
-    owner.write("member/n1", SL_FACT_ALLOW, "found again");
+    owner.write("member/n1", SL_POLICY_ALLOW, "found again");
     EXPECT_TRUE(reader.hears(owner.revision(3)));
     EXPECT_TRUE(reader.is_complete(owner.revision(3)));
-    ASSERT_EQ(reader.facts.size(), 3u);
-    EXPECT_STREQ(reader.facts[2].key, "member/n1");
-    EXPECT_EQ(reader.facts[2].operation, SL_FACT_ALLOW);
-    EXPECT_EQ(std::string((const char *)reader.facts[2].value, reader.facts[2].value_bytes),
+    ASSERT_EQ(reader.policies.size(), 3u);
+    EXPECT_STREQ(reader.policies[2].key, "member/n1");
+    EXPECT_EQ(reader.policies[2].operation, SL_POLICY_ALLOW);
+    EXPECT_EQ(std::string((const char *)reader.policies[2].value, reader.policies[2].value_bytes),
               "found again");
     EXPECT_TRUE(reader.alarms.empty());
 }
 
-TEST_F(EtcdStore, ListsMoreFactsThanOnePageHas)
+TEST_F(EtcdStore, ListsMorePoliciesThanOnePageHas)
 {
     const uint64_t count = 300;
     for (uint64_t i = 1; i <= count; i++)
         etcd.put("/starling/murmuration/facts/set/" + std::to_string(i),
-                 text_of(owner.sign("set/" + std::to_string(i), SL_FACT_SET, i)));
+                 text_of(owner.sign("set/" + std::to_string(i), SL_POLICY_SET, i)));
     etcd.put("/starling/murmuration/revision", std::to_string(count));
     etcd.put("/starling/murmurations/facts/set/0", "another cluster's");
     Follower reader(owner.store);
     EXPECT_TRUE(reader.is_complete(count));
-    EXPECT_EQ(reader.facts.size(), count);
+    EXPECT_EQ(reader.policies.size(), count);
     EXPECT_TRUE(reader.alarms.empty());
 }
 
 /* A page has 128 keys. */
-TEST_F(EtcdStore, AKeyThatIsTooLongHidesNoFactsBehindIt)
+TEST_F(EtcdStore, AKeyThatIsTooLongHidesNoPoliciesBehindIt)
 {
     const std::string at = "/starling/murmuration/facts/set/";
     for (int i = 101; i <= 300; i++)
-        etcd.put(at + std::to_string(i), text_of(owner.sign("set/a", SL_FACT_SET, (uint64_t)i)));
+        etcd.put(at + std::to_string(i), text_of(owner.sign("set/a", SL_POLICY_SET, (uint64_t)i)));
     etcd.put(at + "227" + std::string(300, '\xff'), "no fact");
     etcd.put("/starling/murmuration/revision", "300");
     Follower reader(owner.store);
     EXPECT_TRUE(reader.is_complete(300));
-    EXPECT_EQ(reader.facts.size(), 200u);
+    EXPECT_EQ(reader.policies.size(), 200u);
 }
 
-TEST_F(EtcdStore, AFactThatTheAuthorityDidNotSignForThisClusterHasNoEffect)
+TEST_F(EtcdStore, APolicyThatTheAuthorityDidNotSignForThisClusterHasNoEffect)
 {
     const std::string at = "/starling/murmuration/facts/member/n1";
     Authority stranger(etcd.place(), 2);
-    struct sl_fact changed = owner.sign("member/n1", SL_FACT_REVOKE, 1);
+    struct sl_policy changed = owner.sign("member/n1", SL_POLICY_REVOKE, 1);
     changed.revision = 7;
     const std::string bad[] = {
-        text_of(stranger.sign("member/n1", SL_FACT_REVOKE, 1)),
-        text_of(owner.sign("member/n1", SL_FACT_REVOKE, 1, "another")),
+        text_of(stranger.sign("member/n1", SL_POLICY_REVOKE, 1)),
+        text_of(owner.sign("member/n1", SL_POLICY_REVOKE, 1, "another")),
         text_of(changed),
         R"({"key":"member/n1","operation":"revoke","revision":1})",
         "no JSON",
@@ -98,22 +98,22 @@ TEST_F(EtcdStore, AFactThatTheAuthorityDidNotSignForThisClusterHasNoEffect)
     EXPECT_TRUE(reader.is_complete(0));
     for (const std::string &text : bad) {
         etcd.put(at, text);
-        EXPECT_TRUE(reader.suffers(SL_AUTHORITY_BAD_FACT, at));
+        EXPECT_TRUE(reader.suffers(SL_AUTHORITY_BAD_POLICY, at));
         etcd.remove(at);
-        EXPECT_TRUE(reader.recovers(SL_AUTHORITY_BAD_FACT));
+        EXPECT_TRUE(reader.recovers(SL_AUTHORITY_BAD_POLICY));
     }
-    EXPECT_TRUE(reader.facts.empty());
+    EXPECT_TRUE(reader.policies.empty());
     EXPECT_TRUE(reader.hears(owner.revoke("n1")));
 }
 
-TEST_F(EtcdStore, ADeletedFactStaysInForce)
+TEST_F(EtcdStore, ADeletedPolicyStaysInForce)
 {
     Follower reader(owner.store);
     EXPECT_TRUE(reader.hears(owner.revoke("n1")));
     etcd.remove("/starling/murmuration/facts/member/n1");
     EXPECT_TRUE(reader.hears(owner.revoke("n2")));
     EXPECT_TRUE(reader.is_complete(owner.revision(2)));
-    EXPECT_EQ(reader.facts.size(), 2u);
+    EXPECT_EQ(reader.policies.size(), 2u);
 }
 } // namespace
 } // namespace authority

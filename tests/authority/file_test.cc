@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "ports/modules/authority/fact_file.h"
+#include "ports/modules/authority/policy_file.h"
 #include "tests/authority/etcd_server.h"
 #include "tests/authority/follower.h"
 
@@ -16,7 +16,7 @@ namespace authority
 {
 namespace
 {
-class FactFile : public testing::Test
+class PolicyFile : public testing::Test
 {
   protected:
     Folder folder;
@@ -24,7 +24,7 @@ class FactFile : public testing::Test
     Authority owner{"file:" + path};
 };
 
-TEST_F(FactFile, IsFollowedFromBeforeItIsThere)
+TEST_F(PolicyFile, IsFollowedFromBeforeItIsThere)
 {
     Follower reader(owner.store);
     EXPECT_TRUE(reader.suffers(SL_AUTHORITY_UNREACHABLE, "No such file"));
@@ -32,10 +32,10 @@ TEST_F(FactFile, IsFollowedFromBeforeItIsThere)
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_UNREACHABLE));
     EXPECT_TRUE(reader.hears(owner.revoke("n2")));
     EXPECT_TRUE(reader.is_complete(owner.revision(2)));
-    EXPECT_EQ(reader.facts.size(), 2u);
+    EXPECT_EQ(reader.policies.size(), 2u);
 }
 
-TEST_F(FactFile, TakesNothingBackWhenItIsBadOrGone)
+TEST_F(PolicyFile, TakesNothingBackWhenItIsBadOrGone)
 {
     Follower reader(owner.store);
     EXPECT_TRUE(reader.hears(owner.revoke("n1")));
@@ -47,10 +47,10 @@ TEST_F(FactFile, TakesNothingBackWhenItIsBadOrGone)
     EXPECT_TRUE(reader.suffers(SL_AUTHORITY_UNREACHABLE, "No such file"));
     EXPECT_TRUE(reader.hears(owner.revoke("n2")));
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_UNREACHABLE));
-    EXPECT_EQ(reader.facts.size(), 2u);
+    EXPECT_EQ(reader.policies.size(), 2u);
 }
 
-TEST_F(FactFile, IsReadAsSoonAsItCanBe)
+TEST_F(PolicyFile, IsReadAsSoonAsItCanBe)
 {
     struct rlimit usual, tight;
     owner.revoke("n1");
@@ -67,7 +67,7 @@ TEST_F(FactFile, IsReadAsSoonAsItCanBe)
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_UNREACHABLE));
 }
 
-TEST_F(FactFile, ReportsABadFactAndTakesTheOthers)
+TEST_F(PolicyFile, ReportsABadPolicyAndTakesTheOthers)
 {
     Authority stranger("file:" + path, 2);
     stranger.revoke("n1");
@@ -75,42 +75,42 @@ TEST_F(FactFile, ReportsABadFactAndTakesTheOthers)
     owner.revoke("n2");
     Follower reader(owner.store);
     EXPECT_TRUE(reader.hears(owner.revision(1)));
-    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_BAD_FACT, "fact 1 of " + path));
+    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_BAD_POLICY, "fact 1 of " + path));
     owner.revoke("n1");
-    EXPECT_TRUE(reader.recovers(SL_AUTHORITY_BAD_FACT));
-    EXPECT_EQ(reader.facts.size(), 2u);
+    EXPECT_TRUE(reader.recovers(SL_AUTHORITY_BAD_POLICY));
+    EXPECT_EQ(reader.policies.size(), 2u);
 }
 
-TEST(FactJson, KeepsTextAsTextAndAnythingElseToo)
+TEST(PolicyJson, KeepsTextAsTextAndAnythingElseToo)
 {
     Authority owner("");
     for (const std::string &value : {std::string("grün"), std::string("\xff\x00\x01", 3),
                                      std::string("a\0b", 3), std::string()}) {
-        char why[SL_FACT_WHY];
-        struct sl_fact fact = owner.sign("set/a", SL_FACT_SET, SL_REVISION_MAX), back;
-        fact.until_s = UINT32_MAX;
-        fact.value_bytes = (uint16_t)value.size();
-        memcpy(fact.value, value.data(), value.size());
-        json_t *json = sl_fact_to_json(&fact);
-        ASSERT_EQ(sl_fact_from_json(json, &back, why, sizeof(why)), 0) << why;
-        EXPECT_EQ(memcmp(&fact, &back, sizeof(fact)), 0);
+        char why[SL_POLICY_WHY];
+        struct sl_policy policy = owner.sign("set/a", SL_POLICY_SET, SL_REVISION_MAX), back;
+        policy.until_s = UINT32_MAX;
+        policy.value_bytes = (uint16_t)value.size();
+        memcpy(policy.value, value.data(), value.size());
+        json_t *json = sl_policy_to_json(&policy);
+        ASSERT_EQ(sl_policy_from_json(json, &back, why, sizeof(why)), 0) << why;
+        EXPECT_EQ(memcmp(&policy, &back, sizeof(policy)), 0);
         EXPECT_EQ(json_object_get(json, "value") != nullptr,
                   value != "\xff\x00\x01" && value.find('\0') == std::string::npos);
         json_decref(json);
     }
 }
 
-TEST(FactJson, RefusesWhatIsNoFact)
+TEST(PolicyJson, RefusesWhatIsNoPolicy)
 {
     const std::string signature = base64(std::string(SL_SIGNATURE_BYTES, 's'));
     const std::string good =
         R"({"key":"set/a","operation":"set","revision":1,"signer":"00ff","signature":")" +
         signature + "\"";
-    struct sl_fact fact;
-    char why[SL_FACT_WHY];
+    struct sl_policy policy;
+    char why[SL_POLICY_WHY];
     auto read = [&](const std::string &text) {
         json_t *json = json_loads(text.c_str(), JSON_DECODE_ANY, nullptr);
-        int error = sl_fact_from_json(json, &fact, why, sizeof(why));
+        int error = sl_policy_from_json(json, &policy, why, sizeof(why));
         json_decref(json);
         return error;
     };

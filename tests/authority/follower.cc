@@ -20,46 +20,46 @@ Authority::Authority(const std::string &place, uint8_t number)
 
 namespace
 {
-struct sl_fact fact_of(const std::string &fact_key, uint8_t operation, const std::string &value)
+struct sl_policy policy_of(const std::string &policy_key, uint8_t operation, const std::string &value)
 {
-    struct sl_fact fact = {};
-    fact.operation = operation;
-    fact.key_bytes = (uint8_t)fact_key.size();
-    fact.value_bytes = (uint16_t)value.size();
-    memcpy(fact.key, fact_key.data(), fact_key.size());
-    memcpy(fact.value, value.data(), value.size());
-    return fact;
+    struct sl_policy policy = {};
+    policy.operation = operation;
+    policy.key_bytes = (uint8_t)policy_key.size();
+    policy.value_bytes = (uint16_t)value.size();
+    memcpy(policy.key, policy_key.data(), policy_key.size());
+    memcpy(policy.value, value.data(), value.size());
+    return policy;
 }
 } // namespace
 
-uint64_t Authority::write(const std::string &fact_key, uint8_t operation, const std::string &value)
+uint64_t Authority::write(const std::string &policy_key, uint8_t operation, const std::string &value)
 {
-    struct sl_fact fact = fact_of(fact_key, operation, value);
+    struct sl_policy policy = policy_of(policy_key, operation, value);
     writer.store = &store;
     int error = -1;
     for (int i = 0; i < tries && error != 0; i++)
-        error = sl_writer_put(&writer, &fact);
+        error = sl_writer_put(&writer, &policy);
     EXPECT_EQ(error, 0) << writer.why;
-    given.push_back(error == 0 ? fact.revision : 0);
+    given.push_back(error == 0 ? policy.revision : 0);
     return given.back();
 }
 
-struct sl_fact Authority::sign(const std::string &fact_key, uint8_t operation, uint64_t revision,
+struct sl_policy Authority::sign(const std::string &policy_key, uint8_t operation, uint64_t revision,
                                const std::string &cluster) const
 {
-    struct sl_fact fact = fact_of(fact_key, operation, "");
+    struct sl_policy policy = policy_of(policy_key, operation, "");
     const struct sl_cluster of = sl_cluster_from_name(cluster.c_str());
-    fact.revision = revision;
-    EXPECT_TRUE(sl_fact_sign(&fact, &of, &key));
-    return fact;
+    policy.revision = revision;
+    EXPECT_TRUE(sl_policy_sign(&policy, &of, &key));
+    return policy;
 }
 
 Follower::Follower(const struct sl_authority_store &store)
 {
     struct sl_authority_news news = {};
     news.context = this;
-    news.fact = [](void *context, const struct sl_fact *fact) {
-        static_cast<Follower *>(context)->facts.push_back(*fact);
+    news.policy = [](void *context, const struct sl_policy *policy) {
+        static_cast<Follower *>(context)->policies.push_back(*policy);
     };
     news.heartbeat = [](void *context, const struct sl_authority_heartbeat *heartbeat) {
         static_cast<Follower *>(context)->heartbeats.push_back(*heartbeat);
@@ -101,8 +101,8 @@ testing::AssertionResult Follower::until(const std::string &what,
 testing::AssertionResult Follower::hears(uint64_t revision)
 {
     return until("receives revision " + std::to_string(revision), [&] {
-        return std::any_of(facts.begin(), facts.end(),
-                           [&](const auto &fact) { return fact.revision == revision; });
+        return std::any_of(policies.begin(), policies.end(),
+                           [&](const auto &policy) { return policy.revision == revision; });
     });
 }
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/source.h"
 #include "ports/modules/authority/writer.h"
 
@@ -25,7 +25,7 @@ struct Authority {
     uint64_t write(const std::string &key, uint8_t operation, const std::string &value = "");
     uint64_t revoke(const std::string &name)
     {
-        return write("member/" + name, SL_FACT_REVOKE);
+        return write("member/" + name, SL_POLICY_REVOKE);
     }
     /* The revision of the n-th fact that it wrote, from 1. */
     uint64_t revision(size_t n) const
@@ -33,7 +33,7 @@ struct Authority {
         return given.at(n - 1);
     }
     /* Signs a fact for `cluster`, but does not write it. */
-    struct sl_fact sign(const std::string &key, uint8_t operation, uint64_t revision,
+    struct sl_policy sign(const std::string &key, uint8_t operation, uint64_t revision,
                         const std::string &cluster = "murmuration") const;
 
     struct sl_private_key key;
@@ -66,7 +66,7 @@ class Follower
     testing::AssertionResult suffers(enum sl_authority_alarm alarm, const std::string &text);
     testing::AssertionResult recovers(enum sl_authority_alarm alarm);
 
-    std::vector<struct sl_fact> facts; /* in the order in which they came */
+    std::vector<struct sl_policy> policies; /* in the order in which they came */
     std::vector<struct sl_authority_heartbeat> heartbeats;
     std::map<int, std::string> alarms;
 

@@ -27,7 +27,7 @@ class Keeper : public testing::Test
             if (t->commands.size() >= t->room)
                 return -EAGAIN;
             t->commands.push_back(*command);
-            if (command->run == sl_facts_heartbeat)
+            if (command->run == sl_policies_heartbeat)
                 memcpy(&t->heartbeat, command->arguments, sizeof(t->heartbeat));
             return 0;
         };
@@ -36,15 +36,15 @@ class Keeper : public testing::Test
             out->status.digest = 1 + static_cast<Keeper *>(context)->held.size();
             return 0;
         };
-        const auto list_facts = [](void *context, uint64_t *after, struct sl_fact *out,
+        const auto list_policies = [](void *context, uint64_t *after, struct sl_policy *out,
                                    uint32_t count) {
-            const std::vector<struct sl_fact> &held = static_cast<Keeper *>(context)->held;
+            const std::vector<struct sl_policy> &held = static_cast<Keeper *>(context)->held;
             uint32_t found = 0;
             while (found < count && *after < held.size())
                 out[found++] = held[(*after)++];
             return (int)found;
         };
-        SL_NODE_EXPOSE(&node, authority, list_facts, read_status);
+        SL_NODE_EXPOSE(&node, authority, list_policies, read_status);
         EXPECT_EQ(sl_loop_open(&loop), 0);
     }
     ~Keeper() override
@@ -61,7 +61,7 @@ class Keeper : public testing::Test
      * engine took. */
     int run(int result = 0)
     {
-        int facts = 0;
+        int policies = 0;
         for (bool has_heartbeat = false; !has_heartbeat;) {
             if (commands.empty())
                 sl_loop_turn(&loop, 1000);
@@ -69,12 +69,12 @@ class Keeper : public testing::Test
                 continue;
             struct sl_command command = commands.front();
             commands.pop_front();
-            has_heartbeat = command.run == sl_facts_heartbeat;
-            facts += !has_heartbeat && result == 0;
+            has_heartbeat = command.run == sl_policies_heartbeat;
+            policies += !has_heartbeat && result == 0;
             if (command.done != nullptr)
                 command.done(command.context, command.token, result);
         }
-        return facts;
+        return policies;
     }
 
     Folder folder;
@@ -84,24 +84,24 @@ class Keeper : public testing::Test
     struct sl_alarms alarms = {};
     struct sl_authority_keeper keeper = {};
     std::deque<struct sl_command> commands;
-    std::vector<struct sl_fact> held; /* by the engine */
+    std::vector<struct sl_policy> held; /* by the engine */
     struct sl_authority_heartbeat heartbeat = {};
     size_t room = 64;
     bool is_relay = false;
 };
 
-TEST_F(Keeper, HandsAllFactsOverBeforeItSaysThatTheyAreComplete)
+TEST_F(Keeper, HandsAllPoliciesOverBeforeItSaysThatTheyAreComplete)
 {
     const int count = 50; /* more than may be in flight */
     for (int i = 0; i < count; i++)
-        owner.write("set/" + std::to_string(i), SL_FACT_SET);
+        owner.write("set/" + std::to_string(i), SL_POLICY_SET);
     open();
     EXPECT_EQ(run(), count);
     EXPECT_EQ(heartbeat.revision, owner.revision(count));
     EXPECT_TRUE(heartbeat.is_complete);
 }
 
-TEST_F(Keeper, AFactThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
+TEST_F(Keeper, APolicyThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
 {
     owner.revoke("n1");
     for (int error : {ENOSPC, EMSGSIZE}) {
@@ -113,10 +113,10 @@ TEST_F(Keeper, AFactThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
     }
 }
 
-TEST_F(Keeper, ManyFactsThatFindNoRoomDoNotHoldUpTheHeartbeat)
+TEST_F(Keeper, ManyPoliciesThatFindNoRoomDoNotHoldUpTheHeartbeat)
 {
     for (int i = 0; i < 50; i++)
-        owner.write("set/" + std::to_string(i), SL_FACT_SET);
+        owner.write("set/" + std::to_string(i), SL_POLICY_SET);
     open();
     while (commands.empty())
         sl_loop_turn(&loop, 1000);
@@ -129,7 +129,7 @@ TEST_F(Keeper, ManyFactsThatFindNoRoomDoNotHoldUpTheHeartbeat)
     EXPECT_EQ(heartbeat.revision, owner.revision(50));
 }
 
-TEST_F(Keeper, AFactThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
+TEST_F(Keeper, APolicyThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
 {
     owner.revoke("n1");
     open();
@@ -143,7 +143,7 @@ TEST_F(Keeper, AFactThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
     EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
-TEST_F(Keeper, AFactThatMustWaitIsTriedAgain)
+TEST_F(Keeper, APolicyThatMustWaitIsTriedAgain)
 {
     owner.revoke("n1");
     open();
@@ -159,59 +159,59 @@ TEST_F(Keeper, AFactThatMustWaitIsTriedAgain)
 }
 
 /* When a restarted node first reads the store, the facts from its file are still in flight. */
-TEST_F(Keeper, FactsThatWereSavedComeBackAtTheNextStart)
+TEST_F(Keeper, PoliciesThatWereSavedComeBackAtTheNextStart)
 {
     const std::string path = folder.path + "/saved";
     const int count = 40; /* more than may be in flight, and than a page holds */
     for (int i = 1; i <= count; i++)
-        held.push_back(owner.sign("member/n" + std::to_string(i), SL_FACT_REVOKE, (uint64_t)i));
+        held.push_back(owner.sign("member/n" + std::to_string(i), SL_POLICY_REVOKE, (uint64_t)i));
     owner.store.place[0] = '\0';
     for (int start = 0; start < 3; start++) {
-        struct sl_fact_saver saver = {};
+        struct sl_policy_saver saver = {};
         open();
-        sl_fact_saver_open(&saver, path.c_str(), &keeper);
+        sl_policy_saver_open(&saver, path.c_str(), &keeper);
         if (start > 0)
             held.clear();
         do
-            sl_fact_saver_poll(&saver);
+            sl_policy_saver_poll(&saver);
         while (saver.disk.began_ns != 0);
         EXPECT_GT(std::filesystem::file_size(path), 0u) << "the engine has none yet";
         for (int i = 0; start > 0 && i < count; i++) {
             ASSERT_FALSE(commands.empty());
             struct sl_command command = commands.front();
             commands.pop_front();
-            struct sl_fact fact;
-            ASSERT_TRUE(sl_fact_read(static_cast<const uint8_t *>(command.arguments), command.bytes,
-                                     &fact));
-            held.push_back(fact);
+            struct sl_policy policy;
+            ASSERT_TRUE(sl_policy_read(static_cast<const uint8_t *>(command.arguments), command.bytes,
+                                     &policy));
+            held.push_back(policy);
             command.done(command.context, command.token, 0);
         }
         EXPECT_TRUE(commands.empty());
         EXPECT_EQ(held.size(), (size_t)count);
-        sl_fact_saver_close(&saver);
+        sl_policy_saver_close(&saver);
         sl_authority_keeper_close(&keeper);
     }
 }
 
 TEST_F(Keeper, AFileThatCannotBeWrittenIsAnAlarm)
 {
-    struct sl_fact_saver saver = {};
+    struct sl_policy_saver saver = {};
     open();
-    sl_fact_saver_open(&saver, (folder.path + "/none/saved").c_str(), &keeper);
+    sl_policy_saver_open(&saver, (folder.path + "/none/saved").c_str(), &keeper);
     EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_SAVE_FAILED));
-    sl_fact_saver_poll(&saver);
-    sl_fact_saver_close(&saver);
+    sl_policy_saver_poll(&saver);
+    sl_policy_saver_close(&saver);
 }
 
 /* The store of facts is full, and no grace period will change that. */
-TEST_F(Keeper, AFactThatWaitsForEverDoesNotHoldUpTheHeartbeat)
+TEST_F(Keeper, APolicyThatWaitsForEverDoesNotHoldUpTheHeartbeat)
 {
     owner.revoke("n1");
     open();
     while (commands.empty())
         sl_loop_turn(&loop, 1000);
     int tries = 0;
-    while (commands.front().run != sl_facts_heartbeat) {
+    while (commands.front().run != sl_policies_heartbeat) {
         struct sl_command command = commands.front();
         commands.pop_front();
         command.done(command.context, command.token, -EAGAIN);

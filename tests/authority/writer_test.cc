@@ -24,9 +24,9 @@ enum Kind { FILE_STORE, ETCD_STORE };
 
 void expect_refusal(Authority &wrong, const char *key)
 {
-    struct sl_fact fact = wrong.sign(key, SL_FACT_ALLOW, 1);
+    struct sl_policy policy = wrong.sign(key, SL_POLICY_ALLOW, 1);
     wrong.writer.store = &wrong.store;
-    EXPECT_EQ(sl_writer_put(&wrong.writer, &fact), -EPERM);
+    EXPECT_EQ(sl_writer_put(&wrong.writer, &policy), -EPERM);
     EXPECT_NE(std::string(wrong.writer.why).find("see --authority"), std::string::npos)
         << wrong.writer.why;
 }
@@ -58,7 +58,7 @@ class Writer : public testing::TestWithParam<Kind>
     void forge(uint64_t revision)
     {
         Authority stranger(place, 2);
-        struct sl_fact forged = stranger.sign("member/n1", SL_FACT_ALLOW, revision);
+        struct sl_policy forged = stranger.sign("member/n1", SL_POLICY_ALLOW, revision);
         struct sl_writer writer = {};
         writer.store = &stranger.store;
         writer.is_right_key = true;
@@ -72,17 +72,17 @@ class Writer : public testing::TestWithParam<Kind>
 
 TEST_P(Writer, GivesEachRevisionOnceWhoeverElseWrites)
 {
-    const int writers = 4, facts = 10;
+    const int writers = 4, policies = 10;
     const uint64_t begun_s = (uint64_t)time(nullptr);
-    std::vector<uint64_t> given(writers * facts);
+    std::vector<uint64_t> given(writers * policies);
     std::vector<std::thread> threads;
     for (int i = 0; i < writers; i++)
         threads.emplace_back([&, i] {
             Authority owner(place);
-            owner.tries = writers * facts; // a writer that loses each race is asked to try again
-            for (int k = 0; k < facts; k++)
-                given[i * facts + k] =
-                    owner.write("set/" + std::to_string(k), SL_FACT_SET, std::to_string(i));
+            owner.tries = writers * policies; // a writer that loses each race is asked to try again
+            for (int k = 0; k < policies; k++)
+                given[i * policies + k] =
+                    owner.write("set/" + std::to_string(k), SL_POLICY_SET, std::to_string(i));
         });
     for (std::thread &thread : threads)
         thread.join();
@@ -113,16 +113,16 @@ TEST_P(Writer, NumbersByTheTimeWhenTheStoreHasLostAll)
     EXPECT_TRUE(owner.writer.is_first);
 }
 
-TEST_P(Writer, SaysWhichFactItReplaced)
+TEST_P(Writer, SaysWhichPolicyItReplaced)
 {
     Authority owner(place);
     owner.revoke("n1");
-    EXPECT_EQ(owner.writer.replaced, SL_FACT_OPERATIONS);
-    owner.write("member/n1", SL_FACT_ALLOW);
-    EXPECT_EQ(owner.writer.replaced, SL_FACT_REVOKE);
+    EXPECT_EQ(owner.writer.replaced, SL_POLICY_OPERATIONS);
+    owner.write("member/n1", SL_POLICY_ALLOW);
+    EXPECT_EQ(owner.writer.replaced, SL_POLICY_REVOKE);
 }
 
-TEST_P(Writer, WritesNothingAmongTheFactsOfAnotherAuthority)
+TEST_P(Writer, WritesNothingAmongThePoliciesOfAnotherAuthority)
 {
     Authority owner(place), stranger(place, 2);
     owner.revoke("n1");
@@ -130,30 +130,30 @@ TEST_P(Writer, WritesNothingAmongTheFactsOfAnotherAuthority)
         expect_refusal(stranger, key);
     Follower reader(owner.store);
     EXPECT_TRUE(reader.is_complete(owner.revision(1)));
-    EXPECT_EQ(reader.facts.size(), 1u);
+    EXPECT_EQ(reader.policies.size(), 1u);
 }
 
-TEST_P(Writer, WritesASignedFactBackUnlessThereIsANewerOne)
+TEST_P(Writer, WritesASignedPolicyBackUnlessThereIsANewerOne)
 {
     Authority owner(place);
-    struct sl_fact old = owner.sign("member/n1", SL_FACT_ALLOW, 3);
-    struct sl_fact latest = owner.sign("member/n1", SL_FACT_REVOKE, 5);
+    struct sl_policy old = owner.sign("member/n1", SL_POLICY_ALLOW, 3);
+    struct sl_policy latest = owner.sign("member/n1", SL_POLICY_REVOKE, 5);
     struct sl_writer writer = {};
     writer.store = &owner.store;
     EXPECT_EQ(sl_writer_put(&writer, &latest), 0);
     EXPECT_EQ(sl_writer_put(&writer, &old), 0);
     Follower reader(owner.store);
     EXPECT_TRUE(reader.is_complete(5));
-    ASSERT_EQ(reader.facts.size(), 1u);
-    EXPECT_EQ(reader.facts[0].operation, SL_FACT_REVOKE);
+    ASSERT_EQ(reader.policies.size(), 1u);
+    EXPECT_EQ(reader.policies[0].operation, SL_POLICY_REVOKE);
 }
 
-TEST_P(Writer, WritesOverOneForgedFactAndDoesNotGoOnFromItsRevision)
+TEST_P(Writer, WritesOverOneForgedPolicyAndDoesNotGoOnFromItsRevision)
 {
     Authority owner(place);
     owner.revoke("n2");
     forge(owner.revision(1) + (1u << 19));
-    struct sl_fact good = owner.sign("member/n1", SL_FACT_REVOKE, owner.revision(1) + 5);
+    struct sl_policy good = owner.sign("member/n1", SL_POLICY_REVOKE, owner.revision(1) + 5);
     struct sl_writer writer = {};
     writer.store = &owner.store;
     EXPECT_EQ(sl_writer_put(&writer, &good), 0) << writer.why;
@@ -166,8 +166,8 @@ TEST_P(Writer, RefusesToFollowACounterThatLeaps)
     Authority owner(place);
     owner.revoke("n2");
     forge(SL_REVISION_MAX - 1);
-    struct sl_fact fact = owner.sign("member/n1", SL_FACT_REVOKE, 1);
-    EXPECT_EQ(sl_writer_put(&owner.writer, &fact), -ERANGE);
+    struct sl_policy policy = owner.sign("member/n1", SL_POLICY_REVOKE, 1);
+    EXPECT_EQ(sl_writer_put(&owner.writer, &policy), -ERANGE);
     EXPECT_NE(std::string(owner.writer.why).find("last revision is 17179869183"), std::string::npos)
         << owner.writer.why;
 }
@@ -241,10 +241,10 @@ TEST(WriterErrors, AWriteThatTheServerRefusesIsTriedOnceMore)
     etcd.start();
     FaultProxy proxy(etcd.server().client_port);
     Authority owner(proxy.url());
-    struct sl_fact fact = owner.sign("set/a", SL_FACT_SET, 1);
-    fact.value_bytes = 900;
+    struct sl_policy policy = owner.sign("set/a", SL_POLICY_SET, 1);
+    policy.value_bytes = 900;
     owner.writer.store = &owner.store;
-    EXPECT_NE(sl_writer_put(&owner.writer, &fact), 0);
+    EXPECT_NE(sl_writer_put(&owner.writer, &policy), 0);
     EXPECT_NE(std::string(owner.writer.why).find("too large"), std::string::npos)
         << owner.writer.why;
     EXPECT_EQ(proxy.times_asked("POST /v3/kv/txn "), 4); /* each reads before it writes */
@@ -260,9 +260,9 @@ TEST(WriterErrors, SayWhereAndWhy)
              {"file:/nowhere/facts.json", "/nowhere: No such file"},
              {"file:" + path, "is damaged: it is not JSON"}}) {
         Authority owner(place);
-        struct sl_fact fact = owner.sign("member/n1", SL_FACT_REVOKE, 1);
+        struct sl_policy policy = owner.sign("member/n1", SL_POLICY_REVOKE, 1);
         owner.writer.store = &owner.store;
-        EXPECT_NE(sl_writer_put(&owner.writer, &fact), 0);
+        EXPECT_NE(sl_writer_put(&owner.writer, &policy), 0);
         EXPECT_NE(std::string(owner.writer.why).find(why), std::string::npos) << owner.writer.why;
     }
 }

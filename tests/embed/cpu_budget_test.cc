@@ -93,8 +93,8 @@ class CpuBudget : public Owner
             sl_be32_store(text + 8, (uint32_t)version);
             text[12] = 1;
             text[13] = 'e';
-        } else if (type == SL_RECORD_FACT) {
-            memcpy(text + 1, engine->config.authority->first, SL_FACT_SIGNER_BYTES);
+        } else if (type == SL_RECORD_POLICY) {
+            memcpy(text + 1, engine->config.authority->first, SL_POLICY_SIGNER_BYTES);
         }
         sl_state_record r = {0,        version << SL_ITEM_STATUS_BITS,
                              owner_id, 60000,
@@ -350,7 +350,7 @@ TEST_F(RecordCost, Signed)
     Measure("STATE", [&](uint32_t n) { return Item(SL_RECORD_STATE, IdOf("b"), n, tail.data()); });
     Measure("EVENT", [&](uint32_t n) { return Item(SL_RECORD_EVENT, IdOf("b"), n, tail.data()); });
     Measure("FACT", [&](uint32_t n) {
-        return Item(SL_RECORD_FACT, sl_authority_id(&engine->cluster), n, tail.data());
+        return Item(SL_RECORD_POLICY, sl_authority_id(&engine->cluster), n, tail.data());
     });
     Measure("refutation", [&](uint32_t) {
         return Record(SL_RECORD_SUSPECT, 28,

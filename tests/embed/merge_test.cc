@@ -4,8 +4,8 @@
 
 #include "lib/api/service.h"
 #include "lib/gossip/node/core.h"
-#include "lib/modules/authority/fact.h"
-#include "lib/modules/authority/hard_facts.h"
+#include "lib/modules/authority/policy.h"
+#include "lib/modules/authority/policy_api.h"
 #include "lib/wire/frame.h"
 #include "tests/embed/lan_fixture.h"
 
@@ -320,13 +320,13 @@ class Readmission : public LanCluster
     {
         const sl_cluster cluster = sl_cluster_from_name("test");
         uint8_t record[SL_STATE_BYTES_MAX];
-        sl_fact fact = {};
-        fact.revision = revision;
-        fact.operation = operation;
-        ASSERT_TRUE(sl_fact_name_member(&fact, &cluster, "n3", 2));
-        ASSERT_TRUE(sl_fact_sign(&fact, &cluster, &At(1).credentials.authority_key));
-        const uint32_t bytes = sl_fact_write(record, sizeof(record), &cluster, &fact);
-        ASSERT_EQ(0, sl_facts_put(At(1).node->engine, network.now_ns, record, bytes));
+        sl_policy policy = {};
+        policy.revision = revision;
+        policy.operation = operation;
+        ASSERT_TRUE(sl_policy_name_member(&policy, &cluster, "n3", 2));
+        ASSERT_TRUE(sl_policy_sign(&policy, &cluster, &At(1).credentials.authority_key));
+        const uint32_t bytes = sl_policy_write(record, sizeof(record), &cluster, &policy);
+        ASSERT_EQ(0, sl_policies_put(At(1).node->engine, network.now_ns, record, bytes));
     }
 };
 
@@ -335,13 +335,13 @@ INSTANTIATE_TEST_SUITE_P(Signing, Readmission, testing::Values(true));
 TEST_P(Readmission, ForgottenMemberStaysOutWhileRevokedAndReturnsWhenAllowed)
 {
     Form(3, {1, 2});
-    Decide(SL_FACT_REVOKE, 1);
+    Decide(SL_POLICY_REVOKE, 1);
     network.Run(5000);
     Start(1, {1, 2});
-    Decide(SL_FACT_REVOKE, 1);
+    Decide(SL_POLICY_REVOKE, 1);
     Start(2, {1, 2});
     EXPECT_FALSE(network.Until([&] { return At(1).Sees(At(3)) || At(2).Sees(At(3)); }, 20000));
-    Decide(SL_FACT_ALLOW, 2);
+    Decide(SL_POLICY_ALLOW, 2);
     EXPECT_TRUE(MergesWithin(12000));
 }
 

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "lib/embed/embedded.h"
-#include "lib/modules/authority/fact.h"
-#include "lib/modules/authority/hard_facts.h"
+#include "lib/modules/authority/policy.h"
+#include "lib/modules/authority/policy_api.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"
@@ -60,16 +60,16 @@ TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhereAndNoPoolHoldsIt)
     ASSERT_EQ(1, Refresh(pool));
     const sl_cluster cluster = sl_cluster_from_name("test");
     const uint64_t id = sl_node_member_id(b.node, "c");
-    sl_fact fact = {};
-    fact.revision = 1;
-    fact.operation = SL_FACT_REVOKE;
-    ASSERT_TRUE(sl_fact_name_member(&fact, &cluster, "c", 1));
-    ASSERT_TRUE(sl_fact_sign(&fact, &cluster, &a.credentials.authority_key));
+    sl_policy policy = {};
+    policy.revision = 1;
+    policy.operation = SL_POLICY_REVOKE;
+    ASSERT_TRUE(sl_policy_name_member(&policy, &cluster, "c", 1));
+    ASSERT_TRUE(sl_policy_sign(&policy, &cluster, &a.credentials.authority_key));
     uint8_t record[SL_STATE_BYTES_MAX];
-    const uint32_t bytes = sl_fact_write(record, sizeof(record), &cluster, &fact);
+    const uint32_t bytes = sl_policy_write(record, sizeof(record), &cluster, &policy);
     EXPECT_FALSE(sl_node_is_revoked(b.node, id));
     /* A starlingd that reads the authority's store does this. */
-    ASSERT_EQ(0, sl_facts_put(a.node->engine, network.now_ns, record, bytes));
+    ASSERT_EQ(0, sl_policies_put(a.node->engine, network.now_ns, record, bytes));
     ASSERT_TRUE(network.Until([&] { return sl_node_is_revoked(b.node, id); }));
     EXPECT_FALSE(b.Sees(c));
     auto member = Sized<sl_member>();

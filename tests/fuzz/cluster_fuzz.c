@@ -25,7 +25,7 @@
 #include "lib/gossip/feed/watch.h"
 #include "lib/gossip/items/owned_state.h"
 #include "lib/modules/aggregate/aggregate.h"
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "lib/starling/members.h"
 #include "lib/starling/owner.h"
 #include "lib/starling/pool.h"
@@ -668,26 +668,26 @@ static void use_pool(struct host *h, uint64_t how)
 }
 
 /* Without a liar nobody is revoked, because a group could then lose all its candidates. */
-static void put_fact(struct host *h, uint64_t how)
+static void put_policy(struct host *h, uint64_t how)
 {
     const struct sl_cluster *cluster = &h->node->cluster;
-    struct sl_fact fact = {.revision = 1 + take(1), .key_bytes = 5, .key = "set/k"};
-    const struct sl_authority_heartbeat heartbeat = {fact.revision, true};
+    struct sl_policy policy = {.revision = 1 + take(1), .key_bytes = 5, .key = "set/k"};
+    const struct sl_authority_heartbeat heartbeat = {policy.revision, true};
     struct sl_authority_status status;
     uint8_t record[SL_STATE_BYTES_MAX];
     uint64_t after = 0;
-    fact.operation = run.mode & LIAR ? (uint8_t)(how % SL_FACT_OPERATIONS) : SL_FACT_SET;
-    fact.value_bytes = (uint16_t)how;
-    fact.until_s = how & 64 ? (uint32_t)(UNIX_S + run.now_ns / 1000 / MS + 2) : 0;
-    if (fact.operation != SL_FACT_SET)
-        sl_fact_name_member(&fact, cluster, names[how / 4 % NODES], 1);
-    if (!sl_fact_sign(&fact, cluster, &run.authority))
+    policy.operation = run.mode & LIAR ? (uint8_t)(how % SL_POLICY_OPERATIONS) : SL_POLICY_SET;
+    policy.value_bytes = (uint16_t)how;
+    policy.until_s = how & 64 ? (uint32_t)(UNIX_S + run.now_ns / 1000 / MS + 2) : 0;
+    if (policy.operation != SL_POLICY_SET)
+        sl_policy_name_member(&policy, cluster, names[how / 4 % NODES], 1);
+    if (!sl_policy_sign(&policy, cluster, &run.authority))
         return;
-    sl_node_run(h->node, run.now_ns, sl_facts_put, record,
-                sl_fact_write(record, sizeof(record), cluster, &fact));
-    sl_node_run(h->node, run.now_ns, sl_facts_heartbeat, &heartbeat, sizeof(heartbeat));
-    sl_facts_status(h->node->engine, run.now_ns, &status);
-    sl_facts_list(h->node->engine, &after, &fact, 1);
+    sl_node_run(h->node, run.now_ns, sl_policies_put, record,
+                sl_policy_write(record, sizeof(record), cluster, &policy));
+    sl_node_run(h->node, run.now_ns, sl_policies_heartbeat, &heartbeat, sizeof(heartbeat));
+    sl_policies_status(h->node->engine, run.now_ns, &status);
+    sl_policies_list(h->node->engine, &after, &policy, 1);
 }
 
 /* What may rightly leave a group without an owner, or with two. */
@@ -709,7 +709,7 @@ static void make_mistake(struct host *h, uint64_t how)
 static void (*const calls[])(struct host *h, uint64_t how) = {
     set_value,  set_number, change_many_keys, announce,     replace_tags,  drain,
     aggregate,  hand_over,  set_obstacle,     note_alarm,   remove_member, read_members,
-    read_state, use_pool,   put_fact,         make_mistake,
+    read_state, use_pool,   put_policy,         make_mistake,
 };
 
 /* ---- a run ---- */

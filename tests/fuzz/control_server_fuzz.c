@@ -201,14 +201,14 @@ static int keys(void *context, struct sl_node_keys *out)
     return 0;
 }
 
-static int facts(void *context, uint64_t *after, struct sl_fact *out, uint32_t count)
+static int policies(void *context, uint64_t *after, struct sl_policy *out, uint32_t count)
 {
     (void)context;
     uint32_t found = *after < 2 && count > 0;
     *after += found;
     if (found > 0)
-        out[0] = (struct sl_fact){
-            .revision = 7, .key_bytes = 5, .key = "set/a", .value_bytes = SL_FACT_VALUE_BYTES_MAX};
+        out[0] = (struct sl_policy){
+            .revision = 7, .key_bytes = 5, .key = "set/a", .value_bytes = SL_POLICY_VALUE_BYTES_MAX};
     return (int)found;
 }
 
@@ -308,7 +308,7 @@ static void begin(void)
     static struct sl_source results = {
         .fd = -1, .wants_news = true, .due_ns = UINT64_MAX, .run = deliver};
     SL_NODE_EXPOSE(&node, aggregate, .read = aggregate);
-    SL_NODE_EXPOSE(&node, authority, .facts = facts, .status = authority);
+    SL_NODE_EXPOSE(&node, authority, .policies = policies, .status = authority);
     SL_NODE_EXPOSE(&node, bfd, .sessions = bfd);
     SL_NODE_EXPOSE(&node, fastprobe, .neighbors = neighbors);
     snprintf(path, sizeof(path), "/tmp/starling-fuzz-%d.sock", (int)getpid());

@@ -31,9 +31,9 @@ TEST(Authority, AllMembersRefuseARevokedOneWithinSeconds)
                                         "expect false_dead == 0\n",
                   1);
     EXPECT_TRUE(played.holds());
-    EXPECT_EQ(played.metric(SIM_METRIC_facts_committed), 3u);
-    EXPECT_GE(played.metric(SIM_METRIC_facts_readers), 9u);
-    EXPECT_LE(played.metric(SIM_METRIC_facts_readers), 15u);
+    EXPECT_EQ(played.metric(SIM_METRIC_policies_committed), 3u);
+    EXPECT_GE(played.metric(SIM_METRIC_policies_readers), 9u);
+    EXPECT_LE(played.metric(SIM_METRIC_policies_readers), 15u);
 }
 
 TEST(Authority, AnAllowedMemberTakesPartAgain)
@@ -54,7 +54,7 @@ TEST(Authority, DecidesAboutNodesThatAreDown)
                                         "expect views equal at 100% within 10s\n",
                   1);
     EXPECT_TRUE(played.holds());
-    EXPECT_EQ(played.metric(SIM_METRIC_facts_committed), 2u);
+    EXPECT_EQ(played.metric(SIM_METRIC_policies_committed), 2u);
 }
 
 // No node has read the permission when the store loses it.
@@ -66,7 +66,7 @@ TEST(Authority, WhatTheStoreHasLostCanBeDecidedAgain)
                                         "expect views equal at 100% within 5s\n",
                   1);
     EXPECT_TRUE(played.holds());
-    EXPECT_EQ(played.metric(SIM_METRIC_facts_committed), 3u);
+    EXPECT_EQ(played.metric(SIM_METRIC_policies_committed), 3u);
 }
 
 // A restored store gives revisions that nodes have seen already, unless the writer continues from a
@@ -86,8 +86,8 @@ TEST(Authority, MembersOutOfItsReachSaySoAndGetAllAfterwards)
 {
     Played played(std::string(kThree) + "run 110s\nat 5s cut c\nat 5s outage zone c for 80s\n"
                                         "at 20s revoke n5,n45\nat 85s heal\n"
-                                        "expect facts_stale == 0 at 60s\n"
-                                        "expect facts_stale >= 20 at 75s\n"
+                                        "expect policies_stale == 0 at 60s\n"
+                                        "expect policies_stale >= 20 at 75s\n"
                                         "expect facts equal at 100% within 10s\n",
                   1);
     EXPECT_TRUE(played.holds());
@@ -95,7 +95,7 @@ TEST(Authority, MembersOutOfItsReachSaySoAndGetAllAfterwards)
 
 // A node that took one would break an invariant. The lies keep all nodes repairing, and a node that
 // misses the revocation's rumor must get it all the same.
-TEST(Authority, WhatLiarsInventIsNoFact)
+TEST(Authority, WhatLiarsInventIsNoPolicy)
 {
     Played played(std::string(kThree) + "run 20s\nat 3s lie n1-n5 about state every 10ms for 10s\n"
                                         "at 4900ms cut n28\nat 5s revoke n30\nat 6s heal\n"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tests/unit/cluster.h"
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "lib/wire/input.h"
 
 #include <cstring>

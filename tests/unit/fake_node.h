@@ -106,11 +106,11 @@ class FakeNode
             *out = self(c)->keys;
             return 0;
         };
-        const auto list_facts = [](void *c, uint64_t *after, struct sl_fact *out, uint32_t count) {
-            const std::vector<struct sl_fact> &facts = self(c)->facts;
+        const auto list_policies = [](void *c, uint64_t *after, struct sl_policy *out, uint32_t count) {
+            const std::vector<struct sl_policy> &policies = self(c)->policies;
             uint32_t copied = 0;
-            for (; *after < facts.size() && copied < count; (*after)++)
-                out[copied++] = facts[*after];
+            for (; *after < policies.size() && copied < count; (*after)++)
+                out[copied++] = policies[*after];
             return self(c)->authority_status != 0 ? self(c)->authority_status : (int)copied;
         };
         const auto read_authority = [](void *c, struct sl_node_authority *out) {
@@ -131,7 +131,7 @@ class FakeNode
             return all.empty() ? -EOPNOTSUPP : (int)all.size();
         };
         SL_NODE_EXPOSE(&node_, aggregate, read_aggregate);
-        SL_NODE_EXPOSE(&node_, authority, list_facts, read_authority);
+        SL_NODE_EXPOSE(&node_, authority, list_policies, read_authority);
         SL_NODE_EXPOSE(&node_, bfd, list_sessions);
         SL_NODE_EXPOSE(&node_, fastprobe, list_neighbors);
         node_.capture = [](void *c, struct sl_capture **out) {
@@ -256,7 +256,7 @@ class FakeNode
     std::vector<std::string> sent;    // events: names and payloads
     struct sl_service_command service = {};
     struct sl_node_keys keys = {};
-    std::vector<struct sl_fact> facts;
+    std::vector<struct sl_policy> policies;
     std::vector<struct sl_node_bfd> bfd; // none: the node has no BFD
     std::vector<struct sl_node_neighbor> neighbors;
     std::vector<std::vector<uint8_t>> packets; // that a client captures

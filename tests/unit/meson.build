@@ -30,8 +30,8 @@ unit_sources = files(
   'wire/dissector_test.cc',
   'gossip/engine/engine_test.cc',
   'modules/aggregate/estimate_test.cc',
-  'modules/authority/fact_test.cc',
-  'modules/authority/facts_test.cc',
+  'modules/authority/policy_test.cc',
+  'modules/authority/policies_test.cc',
   'gossip/member/generation_test.cc',
   'modules/authority/freshness_test.cc',
   'modules/authority/revocations_test.cc',
@@ -162,7 +162,7 @@ endforeach
 
 # The code around the protocol: configuration, control socket, command line.
 control_tests = executable('control-tests',
-  files('device/address_lock_test.cc', 'modules/authority/authority_watch_test.cc', 'modules/aggregate/cli_aggregate_test.cc', 'modules/bfd/cli_bfd_test.cc', 'cli/cli_capture_test.cc', 'cli/cli_cert_test.cc', 'cli/cli_event_test.cc', 'cli/cli_exec_test.cc', 'modules/authority/cli_facts_test.cc', 'cli/cli_keys_test.cc', 'cli/cli_members_test.cc', 'modules/fastprobe/cli_neighbors_test.cc', 'cli/cli_reload_test.cc', 'datapath/clock_rate_test.cc', 'cli/cli_show_test.cc', 'cli/cli_state_test.cc', 'cli/cli_stats_test.cc', 'cli/cli_test.cc', 'cli/cli_top_test.cc', 'config/completion_test.cc',
+  files('device/address_lock_test.cc', 'modules/authority/authority_watch_test.cc', 'modules/aggregate/cli_aggregate_test.cc', 'modules/bfd/cli_bfd_test.cc', 'cli/cli_capture_test.cc', 'cli/cli_cert_test.cc', 'cli/cli_event_test.cc', 'cli/cli_exec_test.cc', 'modules/authority/cli_policies_test.cc', 'cli/cli_keys_test.cc', 'cli/cli_members_test.cc', 'modules/fastprobe/cli_neighbors_test.cc', 'cli/cli_reload_test.cc', 'datapath/clock_rate_test.cc', 'cli/cli_show_test.cc', 'cli/cli_state_test.cc', 'cli/cli_stats_test.cc', 'cli/cli_test.cc', 'cli/cli_top_test.cc', 'config/completion_test.cc',
     'config/options_renamed_test.cc',
     'config/config_file_test.cc', 'os/credential_test.cc', 'control/control_socket_test.cc',
     'keys/certificate_watch_test.cc', 'control/base64_test.cc', 'control/control_answers_test.cc', 'control/control_client_test.cc', 'control/control_command_test.cc', 'control/control_problems_test.cc', 'control/control_state_test.cc', 'control/control_test.cc', 'os/key_file_test.cc', 'keys/key_watch_test.cc', 'os/lock_file_test.cc', 'os/log_event_test.cc', 'os/log_test.cc', 'os/loop_test.cc', 'os/netlink_test.cc', 'config/machine_address_test.cc', 'config/options_error_test.cc', 'config/options_planes_test.cc', 'modules/checks/checks_test.cc', 'config/options_test.cc', 'os/packet_opener_test.cc', 'monitor/reporter_test.cc', 'monitor/unreached_test.cc', 'monitor/seed_watch_test.cc', 'monitor/service_report_test.cc', 'control/service_test.cc', 'monitor/setup_watch_test.cc', 'keys/signing_watch_test.cc', 'os/socket_file_test.cc', 'monitor/alarms_test.cc', 'platform/vm_clock_test.cc'),

@@ -61,9 +61,9 @@ bool sim_metric_is_live(enum sim_metric metric)
     case SIM_METRIC_state_written:
     case SIM_METRIC_aggregates_read:
     case SIM_METRIC_events_sent:
-    case SIM_METRIC_facts_committed:
-    case SIM_METRIC_facts_readers:
-    case SIM_METRIC_facts_stale:
+    case SIM_METRIC_policies_committed:
+    case SIM_METRIC_policies_readers:
+    case SIM_METRIC_policies_stale:
     case SIM_METRIC_unrevoked:
     case SIM_METRIC_neighbors_false_down:
     case SIM_METRIC_neighbors_degraded:

@@ -82,10 +82,10 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(rank_error_p50, SHARE, "worst rank error of an aggregate's p50, p90 and p99")            \
     X(rank_error_p99, SHARE, "worst rank error of an aggregate's p50, p90 and p99")            \
     X(sample_bytes_mean, BYTES, "for aggregates, sent and received per node and second")       \
-    X(facts_committed, COUNT, "facts that the authority committed")                            \
-    X(facts_refused, COUNT, "times that a node found no room for a fact")                      \
-    X(facts_readers, COUNT, "most nodes that read the authority's store at once")              \
-    X(facts_stale, COUNT, "times that a node's facts became stale")                            \
+    X(policies_committed, COUNT, "facts that the authority committed")                            \
+    X(policies_refused, COUNT, "times that a node found no room for a fact")                      \
+    X(policies_readers, COUNT, "most nodes that read the authority's store at once")              \
+    X(policies_stale, COUNT, "times that a node's facts became stale")                            \
     X(unrevoked, COUNT, "revocations that a node lifted without the authority")                \
     X(neighbor_down_p50, NS, "crash of a fast neighbor until it is known")                   \
     X(neighbor_down_p99, NS, "crash of a fast neighbor until it is known")                   \
@@ -157,9 +157,9 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_split)           \
     X(state_sent)            \
     X(aggregates_read)       \
-    X(facts_committed)       \
-    X(facts_refused)         \
-    X(facts_stale)           \
+    X(policies_committed)       \
+    X(policies_refused)         \
+    X(policies_stale)           \
     X(unrevoked)             \
     X(neighbors_false_down) \
     X(neighbors_degraded)   \

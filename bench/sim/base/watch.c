@@ -52,7 +52,7 @@ void sim_watch_destroy(struct sim_watch *w)
     free(w->starts);
     free(w->views.all);
     free(w->states.all);
-    free(w->facts.all);
+    free(w->policies.all);
     memset(w, 0, sizeof(*w));
 }
 

@@ -65,7 +65,7 @@ struct sim_watch {
     uint32_t start_count, start_capacity;
     struct sim_samples views;  /* right: the hash is that of the nodes that run */
     struct sim_samples states; /* right: its soft state equals that of most others */
-    struct sim_samples facts;  /* right: it holds all hard facts */
+    struct sim_samples policies;  /* right: it holds all hard facts */
     uint64_t last_action_ns;   /* since the start */
 };
 

@@ -7,7 +7,7 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/member/signing.h"
 #include "lib/modules/aggregate/sample_record.h"
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "lib/wire/buckets.h"
 #include "lib/wire/digest.h"
 #include "lib/wire/have_record.h"
@@ -516,18 +516,18 @@ static uint32_t write_event(struct sim_lie *l)
 }
 
 /* A decision that the authority did not sign. */
-static uint32_t write_fact(struct sim_lie *l)
+static uint32_t write_policy(struct sim_lie *l)
 {
     const struct sim_world *w = l->world;
     const struct sl_cluster *cluster = &w->directory.cluster;
-    struct sl_fact fact = {.revision = sim_lie_number(l, sim_lie_wall_s(l), 1ull << 34),
-                           .operation = sim_lie_chance(l, 50) ? SL_FACT_REVOKE : SL_FACT_ALLOW};
+    struct sl_policy policy = {.revision = sim_lie_number(l, sim_lie_wall_s(l), 1ull << 34),
+                           .operation = sim_lie_chance(l, 50) ? SL_POLICY_REVOKE : SL_POLICY_ALLOW};
     char name[SL_NAME_BYTES_MAX + 1];
     uint8_t key[SL_PUBLIC_KEY_BYTES] = {0};
     sl_be64_store(key, l->plot->node + 1);
-    sl_fact_name_member(&fact, cluster, name, sim_node_name(&w->nodes[sim_lie_member(l)], name));
-    fact.signer_id = sl_signer_id(sim_lie_chance(l, 70) ? sim_authority_keys.first : key);
-    const uint32_t length = sl_fact_write(sim_lie_end(l), sim_lie_room(l), cluster, &fact);
+    sl_policy_name_member(&policy, cluster, name, sim_node_name(&w->nodes[sim_lie_member(l)], name));
+    policy.signer_id = sl_signer_id(sim_lie_chance(l, 70) ? sim_authority_keys.first : key);
+    const uint32_t length = sl_policy_write(sim_lie_end(l), sim_lie_room(l), cluster, &policy);
     if (length != 0)
         sim_signer_sign(w, l->plot->node, sim_lie_end(l), length);
     return length;
@@ -550,7 +550,7 @@ static uint32_t write_transitive(struct sim_lie *l)
 void sim_lie_of_state(struct sim_lie *l)
 {
     static uint32_t (*const kinds[])(struct sim_lie * l) = {
-        write_value, write_deletion, write_manifest, write_event, write_fact, write_transitive,
+        write_value, write_deletion, write_manifest, write_event, write_policy, write_transitive,
     };
     const uint32_t i = sim_lie_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
     l->length_bytes += kinds[i](l);

@@ -195,7 +195,7 @@ static bool claims_line(struct sim_words *w, struct sim_scenario *s)
 static bool authority_line(struct sim_words *w, struct sim_scenario *s)
 {
     (void)w;
-    s->decides_facts = true;
+    s->decides_policies = true;
     return true;
 }
 

@@ -153,7 +153,7 @@ enum sim_expect_kind {
     SIM_EXPECT_JOINED,      /* every named start has its view */
     SIM_EXPECT_STATE,       /* every write of the named owners is held */
     SIM_EXPECT_STATES,      /* soft states agree after the last action */
-    SIM_EXPECT_FACTS,       /* nodes hold all facts after the last action */
+    SIM_EXPECT_POLICIES,       /* nodes hold all facts after the last action */
     SIM_EXPECT_EQUAL,       /* views agree with the truth after the last action */
     SIM_EXPECT_METRIC,
     SIM_EXPECT_COUNT,   /* deaths of named members that named viewers saw */
@@ -256,7 +256,7 @@ struct sim_scenario {
                                 own */
     bool signs_claims;       /* [security] signing = on */
     bool has_authority;      /* an authority certified the members' keys */
-    bool decides_facts;      /* an authority decides hard facts */
+    bool decides_policies;      /* an authority decides hard facts */
     bool has_liar;           /* a line `lie ... about`: nodes may hold what nobody wrote */
     struct sim_pick seeds;   /* RANGES */
 

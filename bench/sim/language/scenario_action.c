@@ -292,7 +292,7 @@ uint32_t sim_state_keys(const struct sim_scenario *s)
             keys += (uint64_t)count_owners(s, &a->who) * (a->keys == 0 ? 1 : a->keys);
     }
     keys += keys == 0 ? 0 : s->node_count;
-    keys += s->decides_facts ? RELAYS_KEYS : 0;
+    keys += s->decides_policies ? RELAYS_KEYS : 0;
     return keys < SL_KEYS_MAX ? (uint32_t)keys : SL_KEYS_MAX;
 }
 
@@ -327,7 +327,7 @@ static bool parse_of_owners(struct sim_words *w, struct sim_scenario *s, struct 
 
 static bool is_there(struct sim_words *w, const struct sim_scenario *s)
 {
-    return s->decides_facts ||
+    return s->decides_policies ||
            sim_refuse(w, "nobody decides this; expected a line 'authority' before");
 }
 

@@ -146,9 +146,9 @@ static bool states(struct sim_words *w, struct sim_expect *x)
     return sim_take_keyword(w, "within") && sim_take_duration(w, &x->within_ns);
 }
 
-static bool facts(struct sim_words *w, struct sim_expect *x)
+static bool policies(struct sim_words *w, struct sim_expect *x)
 {
-    x->kind = SIM_EXPECT_FACTS;
+    x->kind = SIM_EXPECT_POLICIES;
     return sim_take_keyword(w, "equal") && sim_take_keyword(w, "at") &&
            sim_take_share(w, &x->millionths) && sim_take_keyword(w, "within") &&
            sim_take_duration(w, &x->within_ns);
@@ -256,7 +256,7 @@ bool sim_parse_expect(struct sim_words *w, struct sim_scenario *s, const char *l
     else if (sim_accept(w, "revoked"))
         good = revoked(w, s, &x);
     else if (sim_accept(w, "facts"))
-        good = facts(w, &x);
+        good = policies(w, &x);
     else if (sim_accept(w, "spread"))
         good = spread(w, s, &x);
     else if (sim_accept(w, "unreachable"))

@@ -174,7 +174,7 @@ static void apply(const struct sim_scenario *s, uint32_t node, uint32_t but, boo
 #define NO_NODE UINT32_MAX
 
 /* Room for this number of facts takes 30 KB per node. */
-#define FACTS 256
+#define POLICIES 256
 
 static bool sends_events(const struct sim_scenario *s)
 {
@@ -215,8 +215,8 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t bu
     c->credentials = s->signs_claims ? &any : NULL;
     if (!sends_events(s))
         c->max_events = 0; /* takes no memory then */
-    c->authority = s->decides_facts ? &sim_authority_keys : NULL;
-    c->max_policy_records = FACTS;
+    c->authority = s->decides_policies ? &sim_authority_keys : NULL;
+    c->max_policy_records = POLICIES;
     if (s->has_private_records)
         size_private_stores(c);
     apply(s, node, but, false, options);

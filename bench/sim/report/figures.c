@@ -270,8 +270,8 @@ bool sim_world_judge(struct sim_world *w, const struct sim_expect *x, uint64_t *
     case SIM_EXPECT_STATES:
         *measured = sim_watch_equal(&w->watch, &w->watch.states, x->millionths);
         return *measured <= x->within_ns;
-    case SIM_EXPECT_FACTS:
-        *measured = sim_watch_equal(&w->watch, &w->watch.facts, x->millionths);
+    case SIM_EXPECT_POLICIES:
+        *measured = sim_watch_equal(&w->watch, &w->watch.policies, x->millionths);
         return *measured <= x->within_ns;
     case SIM_EXPECT_METRIC:
         *measured = x->has_moment ? tally->value : w->metrics.values[x->metric];

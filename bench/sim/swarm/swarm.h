@@ -44,7 +44,7 @@ struct sim_draft {
     enum sim_draft_liar liar;
     bool is_sealed;
     const char *planes; /* the nodes that have two planes; NULL: none */
-    bool decides_facts; /* an authority decides hard facts */
+    bool decides_policies; /* an authority decides hard facts */
     uint32_t zone_count, zone_nodes[SIM_DRAFT_ZONES_MAX];
     uint32_t joiners; /* number of the last nodes, which join later */
     uint32_t unused;  /* number of nodes behind the joiners, which never run */

@@ -687,7 +687,7 @@ static void draw_decisions(struct sim_drawing *d)
 {
     if (!draw_chance(d, 20))
         return;
-    d->draft->decides_facts = true;
+    d->draft->decides_policies = true;
     uint64_t at_ms = draw_moment(d, 2000);
     draw_once(d, at_ms, "revoke n2");
     draw_once(d, at_ms + draw_between(d, 0, 1900), "allow n2");
@@ -828,14 +828,14 @@ void sim_draft_draw_liar(struct sim_draft *draft, uint64_t seed, enum sim_draft_
     draft->liar = liar;
     draft->profile = lan.profile;
     draft->settles = draft->is_sealed = true;
-    draft->decides_facts = liar != SIM_LIAR_KEY;
+    draft->decides_policies = liar != SIM_LIAR_KEY;
     draft->faults_ms = 1000 * draw_between(&d, lan.faults_s, lan.faults_s + 10);
     draw_cluster(&d);
     draw_fates(&d);
     draw_users(&d);
     draw_rotation(&d);
     draw_plots(&d, liar == SIM_LIAR_SILENT);
-    if (draft->decides_facts)
+    if (draft->decides_policies)
         draw_once(&d, draw_moment(&d, 0), "revoke n%u", sim_draft_nodes(draft));
     draw_planes(&d, seed % 5 < 2 ? 100 : 0);
     draft_sort(draft);

@@ -79,7 +79,7 @@ static void restart_seed_gracefully(struct generator *g)
 /* Like an embedded node, n4 cannot read the store, so only its peers can inform it. */
 static void revoke_and_allow(struct generator *g)
 {
-    g->draft->decides_facts = true;
+    g->draft->decides_policies = true;
     add_after(g, 0, "revoke n4");
     add_after(g, 4000, "outage n4 for %ums", RECOVERY_MS + 8000);
     if (random_chance(g, 70))

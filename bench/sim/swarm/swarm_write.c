@@ -78,7 +78,7 @@ static void write_topology(struct page *p, const struct sim_draft *draft)
         line(p, "claims signed certified\n");
     if (draft->planes != NULL)
         line(p, "planes %s\n", draft->planes);
-    if (draft->decides_facts)
+    if (draft->decides_policies)
         line(p, "authority\n");
     for (uint32_t i = 0; i < draft->knob_count; i++)
         line(p, "set %s\n", draft->knobs[i]);

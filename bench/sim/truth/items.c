@@ -196,7 +196,7 @@ static void items_keep(void *host, enum sl_store_kind kind, uint64_t word,
 {
     struct sim_world *w = ((struct sim_node *)host)->world;
     struct sim_items *items = &w->items;
-    if (kind == SL_STORE_FACTS) /* the authority keeps facts itself */
+    if (kind == SL_STORE_POLICIES) /* the authority keeps facts itself */
         return;
     struct sim_item *item = take_item(w, cold, kind == SL_STORE_EVENTS);
     uint32_t number = items->version_count;
@@ -389,12 +389,12 @@ static void held(void *host, uint64_t id, uint64_t before, uint64_t word)
     struct sim_node *node = host;
     struct sim_world *w = node->world;
     struct sim_item *item = item_find(&w->items, id);
-    if (item == NULL && w->scenario->has_liar && sim_fact_find(w, id, word) == NULL) {
+    if (item == NULL && w->scenario->has_liar && sim_policy_find(w, id, word) == NULL) {
         check_invented(node, id, word);
         return;
     }
     if (item == NULL) {
-        sim_fact_held(node, id, before, word);
+        sim_policy_held(node, id, before, word);
         return;
     }
     item->live += is_live(word);
@@ -421,7 +421,7 @@ static const struct sl_owned_cold *find(void *host, uint64_t id, uint64_t word)
     const struct sim_items *items = &w->items;
     const struct sim_item *item = item_find(items, id);
     if (item == NULL)
-        return sim_fact_find(w, id, word);
+        return sim_policy_find(w, id, word);
     const struct sim_version *version = version_find(items, item, word);
     if (version == NULL) /* never written, which the invariants report */
         version = &items->versions[item->latest];

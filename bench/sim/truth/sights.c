@@ -6,7 +6,7 @@
 #include "bench/sim/truth/connectivity.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/planes.h"
-#include "lib/modules/authority/hard_facts.h"
+#include "lib/modules/authority/policy_api.h"
 
 /* ---- planes ---- */
 
@@ -419,7 +419,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
         planes_event(w, event);
         return;
     case SL_EVENT_POLICY_STALE:
-        sim_world_count(w, SIM_METRIC_facts_stale, 1);
+        sim_world_count(w, SIM_METRIC_policies_stale, 1);
         return;
     case SL_EVENT_USER:
         sim_items_event(viewer, event);

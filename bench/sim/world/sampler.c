@@ -171,7 +171,7 @@ void sim_sampler_create(struct sim_world *w)
         const struct sim_expect *x = &w->scenario->expects[i];
         w->samples_equality |= x->kind == SIM_EXPECT_EQUAL && !x->has_moment;
         w->samples_states |= x->kind == SIM_EXPECT_STATES;
-        w->samples_facts |= x->kind == SIM_EXPECT_FACTS;
+        w->samples_policies |= x->kind == SIM_EXPECT_POLICIES;
     }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++) {
         w->watched[i] = sl_prng_below(&w->prng, count);
@@ -190,10 +190,10 @@ static void sample_states(struct sim_world *w)
     sim_watch_sample(&w->watch.states, sim_world_ns(w), equal, of_all);
 }
 
-static void sample_facts(struct sim_world *w)
+static void sample_policies(struct sim_world *w)
 {
-    uint32_t of_all, equal = sim_facts_equal(w, &of_all);
-    sim_watch_sample(&w->watch.facts, sim_world_ns(w), equal, of_all);
+    uint32_t of_all, equal = sim_policies_equal(w, &of_all);
+    sim_watch_sample(&w->watch.policies, sim_world_ns(w), equal, of_all);
 }
 
 static void check_believed(struct sim_world *w, uint32_t viewer, uint32_t member, uint64_t word)
@@ -284,8 +284,8 @@ void sim_sampler_run(struct sim_world *w)
         sample_equality(w);
     if (w->samples_states)
         sample_states(w);
-    if (w->samples_facts)
-        sample_facts(w);
+    if (w->samples_policies)
+        sample_policies(w);
     sim_items_sample(w);
     sim_tallies_sample(w);
     sim_repairs_run(w);

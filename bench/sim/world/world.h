@@ -94,7 +94,7 @@ struct sim_world {
     struct sim_metrics metrics;
     struct sim_invariants invariants;
     struct sim_watch watch;
-    bool samples_equality, samples_states, samples_facts;
+    bool samples_equality, samples_states, samples_policies;
     struct sim_tally *tallies; /* in the order of the scenario's expectations */
     uint64_t next_sample_ns;
     uint64_t *watched_words[SIM_WATCHED_MAX]; /* 0 = not known */

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
-#include "lib/modules/authority/fact.h"
-#include "ports/modules/authority/fact_file.h"
+#include "lib/modules/authority/policy.h"
+#include "ports/modules/authority/policy_file.h"
 #include "ports/modules/authority/store.h"
 #include "ports/os/log.h"
 #include "ports/os/saved_file.h"
@@ -25,8 +25,8 @@
  * replace old ones. */
 #define AGAIN_NS 60000000000ull
 
-struct sl_waiting_fact {
-    struct sl_waiting_fact *next;
+struct sl_waiting_policy {
+    struct sl_waiting_policy *next;
     uint32_t turn; /* when the fact arrived */
     uint32_t bytes;
     uint8_t record[];
@@ -34,11 +34,11 @@ struct sl_waiting_fact {
 
 /* ---- to the engine ---- */
 
-static void append(struct sl_authority_keeper *k, struct sl_waiting_fact *fact)
+static void append(struct sl_authority_keeper *k, struct sl_waiting_policy *policy)
 {
-    fact->next = NULL;
-    *k->end = fact;
-    k->end = &fact->next;
+    policy->next = NULL;
+    *k->end = policy;
+    k->end = &policy->next;
 }
 
 static void refuse(struct sl_authority_keeper *k, int error)
@@ -62,13 +62,13 @@ static void pump(struct sl_authority_keeper *k);
 static void finish(void *context, uint64_t token, int result)
 {
     struct sl_authority_keeper *k = context;
-    struct sl_waiting_fact *fact = (struct sl_waiting_fact *)(uintptr_t)token;
+    struct sl_waiting_policy *policy = (struct sl_waiting_policy *)(uintptr_t)token;
     k->under_way--;
-    if (result == -EAGAIN && k->turn - fact->turn < PATIENCE_TURNS) {
-        append(k, fact);
+    if (result == -EAGAIN && k->turn - policy->turn < PATIENCE_TURNS) {
+        append(k, policy);
         return;
     }
-    free(fact);
+    free(policy);
     if (result == -EAGAIN)
         result = -ENOSPC;
     if (result == -ESHUTDOWN)
@@ -80,17 +80,17 @@ static void finish(void *context, uint64_t token, int result)
 
 static bool submit_first(struct sl_authority_keeper *k)
 {
-    struct sl_waiting_fact *fact = k->first;
-    const struct sl_command command = {.run = sl_facts_put,
-                                       .arguments = fact->record,
-                                       .bytes = fact->bytes,
+    struct sl_waiting_policy *policy = k->first;
+    const struct sl_command command = {.run = sl_policies_put,
+                                       .arguments = policy->record,
+                                       .bytes = policy->bytes,
                                        .done = finish,
                                        .context = k,
-                                       .token = (uintptr_t)fact};
+                                       .token = (uintptr_t)policy};
     if (k->node->submit(k->node->context, &command) != 0)
         return false;
     k->under_way++;
-    k->first = fact->next;
+    k->first = policy->next;
     if (k->first == NULL)
         k->end = &k->first;
     return true;
@@ -106,7 +106,7 @@ static void pump(struct sl_authority_keeper *k)
     if (k->first != NULL || k->under_way > 0 || !k->has_heartbeat)
         return;
     const struct sl_command command = {
-        .run = sl_facts_heartbeat, .arguments = &k->heartbeat, .bytes = sizeof(k->heartbeat)};
+        .run = sl_policies_heartbeat, .arguments = &k->heartbeat, .bytes = sizeof(k->heartbeat)};
     k->has_heartbeat = k->node->submit(k->node->context, &command) != 0;
     if (!k->is_refused && k->heartbeat.is_complete)
         sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
@@ -115,11 +115,11 @@ static void pump(struct sl_authority_keeper *k)
 /* ---- from the store ---- */
 
 /* Hands a fact of another source to the engine; its signature is good. */
-static void authority_keeper_take(struct sl_authority_keeper *k, const struct sl_fact *fact)
+static void authority_keeper_take(struct sl_authority_keeper *k, const struct sl_policy *policy)
 {
     uint8_t record[SL_STATE_BYTES_MAX];
-    uint32_t bytes = sl_fact_write(record, sizeof(record), &k->cluster, fact);
-    struct sl_waiting_fact *waiting = bytes > 0 ? malloc(sizeof(*waiting) + bytes) : NULL;
+    uint32_t bytes = sl_policy_write(record, sizeof(record), &k->cluster, policy);
+    struct sl_waiting_policy *waiting = bytes > 0 ? malloc(sizeof(*waiting) + bytes) : NULL;
     if (waiting == NULL) {
         refuse(k, bytes > 0 ? ENOMEM : EINVAL);
         return;
@@ -131,9 +131,9 @@ static void authority_keeper_take(struct sl_authority_keeper *k, const struct sl
     pump(k);
 }
 
-static void take_fact(void *context, const struct sl_fact *fact)
+static void take_policy(void *context, const struct sl_policy *policy)
 {
-    authority_keeper_take(context, fact);
+    authority_keeper_take(context, policy);
 }
 
 static void take_heartbeat(void *context, const struct sl_authority_heartbeat *heartbeat)
@@ -146,7 +146,7 @@ static void take_heartbeat(void *context, const struct sl_authority_heartbeat *h
 
 static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
     [SL_AUTHORITY_UNREACHABLE] = SL_ALARM_STORE_UNREACHABLE,
-    [SL_AUTHORITY_BAD_FACT] = SL_ALARM_POLICY_INVALID,
+    [SL_AUTHORITY_BAD_POLICY] = SL_ALARM_POLICY_INVALID,
     [SL_AUTHORITY_LOST] = SL_ALARM_POLICY_LOST,
     [SL_AUTHORITY_APART] = SL_ALARM_STORE_MISMATCH,
 };
@@ -166,7 +166,7 @@ static void take_alarm(void *context, enum sl_authority_alarm alarm, const char 
 static void begin(struct sl_authority_keeper *k)
 {
     const struct sl_authority_news news = {
-        .context = k, .fact = take_fact, .heartbeat = take_heartbeat, .alarm = take_alarm};
+        .context = k, .policy = take_policy, .heartbeat = take_heartbeat, .alarm = take_alarm};
     k->is_refused = k->has_heartbeat = false;
     k->again_ns = sl_loop_now_ns() + AGAIN_NS;
     int error = sl_authority_source_open(&k->source, k->loop, k->store, &news);
@@ -212,7 +212,7 @@ void sl_authority_keeper_poll(struct sl_authority_keeper *k)
     else if (!should_read)
         sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
     if (k->source != NULL)
-        sl_authority_source_know(k->source, now.status.revision, now.status.facts);
+        sl_authority_source_know(k->source, now.status.revision, now.status.policies);
     pump(k);
 }
 
@@ -221,7 +221,7 @@ void sl_authority_keeper_close(struct sl_authority_keeper *k)
     sl_authority_source_close(k->source);
     k->source = NULL;
     while (k->first != NULL) {
-        struct sl_waiting_fact *next = k->first->next;
+        struct sl_waiting_policy *next = k->first->next;
         free(k->first);
         k->first = next;
     }
@@ -229,18 +229,18 @@ void sl_authority_keeper_close(struct sl_authority_keeper *k)
 
 /* ---- saving facts ---- */
 
-#define PAGE_FACTS 16
+#define PAGE_POLICIES 16
 #define REST       10 /* the pause after a save is REST times as long as making its text took */
 #define RETRY_NS   SL_SECOND_NS
 
 /* ---- start ---- */
 
-static void take(void *context, const struct sl_fact *fact)
+static void take(void *context, const struct sl_policy *policy)
 {
-    authority_keeper_take(context, fact);
+    authority_keeper_take(context, policy);
 }
 
-static void look_at_error(const struct sl_fact_saver *s, int error)
+static void look_at_error(const struct sl_policy_saver *s, int error)
 {
     struct sl_alarms *alarms = s->keeper->alarms;
     if (error == 0)
@@ -255,17 +255,17 @@ static void look_at_error(const struct sl_fact_saver *s, int error)
 /* The disk thread's job. */
 static int write_file(void *saver)
 {
-    const struct sl_fact_saver *s = saver;
+    const struct sl_policy_saver *s = saver;
     return sl_saved_file_write(s->fd, s->text, s->text_bytes);
 }
 
-int sl_fact_saver_open(struct sl_fact_saver *s, const char *path,
+int sl_policy_saver_open(struct sl_policy_saver *s, const char *path,
                        struct sl_authority_keeper *keeper)
 {
     if (path[0] == '\0')
         return 0;
-    *s = (struct sl_fact_saver){.keeper = keeper, .path = path, .fd = sl_saved_file_open(path)};
-    int bad = s->fd < 0 ? 0 : sl_saved_facts_read(s->fd, keeper->store, take, keeper);
+    *s = (struct sl_policy_saver){.keeper = keeper, .path = path, .fd = sl_saved_file_open(path)};
+    int bad = s->fd < 0 ? 0 : sl_saved_policies_read(s->fd, keeper->store, take, keeper);
     if (bad > 0)
         SL_LOG(SL_LOG_WARNING,
                "%s: %d lines have no effect, because this cluster's authority signed no such facts",
@@ -280,13 +280,13 @@ int sl_fact_saver_open(struct sl_fact_saver *s, const char *path,
 /* 0 or -errno. */
 static int write_lines(const struct sl_node_access *node, FILE *out)
 {
-    struct sl_fact page[PAGE_FACTS];
+    struct sl_policy page[PAGE_POLICIES];
     uint64_t after = 0;
-    int count = PAGE_FACTS;
-    while (count == PAGE_FACTS) {
-        count = SL_NODE_MODULE(node, authority)->facts(node->context, &after, page, PAGE_FACTS);
+    int count = PAGE_POLICIES;
+    while (count == PAGE_POLICIES) {
+        count = SL_NODE_MODULE(node, authority)->policies(node->context, &after, page, PAGE_POLICIES);
         for (int i = 0; i < count; i++) {
-            json_t *json = sl_fact_to_json(&page[i]);
+            json_t *json = sl_policy_to_json(&page[i]);
             bool is_written =
                 json != NULL && json_dumpf(json, out, JSON_COMPACT) == 0 && fputc('\n', out) != EOF;
             json_decref(json);
@@ -299,7 +299,7 @@ static int write_lines(const struct sl_node_access *node, FILE *out)
 
 /* Makes the file's text if the facts have changed, and returns whether there is one. The keeper
  * must be idle: facts that are still queued for the engine would be lost from the file. */
-static bool make_text(struct sl_fact_saver *s)
+static bool make_text(struct sl_policy_saver *s)
 {
     struct sl_node_authority now;
     if (!sl_authority_keeper_is_idle(s->keeper) ||
@@ -318,7 +318,7 @@ static bool make_text(struct sl_fact_saver *s)
     return error == 0;
 }
 
-static void take_result(struct sl_fact_saver *s)
+static void take_result(struct sl_policy_saver *s)
 {
     int error;
     if (!sl_disk_thread_take(&s->disk, &error))
@@ -330,7 +330,7 @@ static void take_result(struct sl_fact_saver *s)
         s->due_ns = sl_loop_now_ns() + RETRY_NS;
 }
 
-void sl_fact_saver_poll(struct sl_fact_saver *s)
+void sl_policy_saver_poll(struct sl_policy_saver *s)
 {
     if (s->keeper == NULL || s->fd < 0)
         return;
@@ -342,7 +342,7 @@ void sl_fact_saver_poll(struct sl_fact_saver *s)
     sl_disk_thread_begin(&s->disk);
 }
 
-void sl_fact_saver_close(struct sl_fact_saver *s)
+void sl_policy_saver_close(struct sl_policy_saver *s)
 {
     if (s->keeper == NULL || s->fd < 0)
         return;

@@ -17,7 +17,7 @@
 
 __BEGIN_DECLS
 
-struct sl_waiting_fact;
+struct sl_waiting_policy;
 
 struct sl_authority_keeper {
     struct sl_loop *loop;
@@ -27,7 +27,7 @@ struct sl_authority_keeper {
     struct sl_cluster cluster;
     struct sl_authority_source *source; /* NULL: others read the store */
     /* Facts on their way to the engine, oldest first. */
-    struct sl_waiting_fact *first, **end;
+    struct sl_waiting_policy *first, **end;
     uint32_t under_way;
     uint32_t turn;                           /* counts the polls */
     bool is_refused;                         /* a fact found no room since the source was opened */
@@ -55,7 +55,7 @@ void sl_authority_keeper_close(struct sl_authority_keeper *keeper);
 
 /* Saves the facts that this node knows, and brings them back at its next start. The file is written
  * in a thread of its own. */
-struct sl_fact_saver {
+struct sl_policy_saver {
     struct sl_authority_keeper *keeper; /* NULL: nothing is saved */
     const char *path;
     int fd;          /* or -errno */
@@ -69,14 +69,14 @@ struct sl_fact_saver {
 
 /* Hands the saved facts to the keeper. All arguments must outlive the saver. path: empty if nothing
  * is to be saved. 0, or -errno after logging one line. */
-int sl_fact_saver_open(struct sl_fact_saver *saver, const char *path,
+int sl_policy_saver_open(struct sl_policy_saver *saver, const char *path,
                        struct sl_authority_keeper *keeper);
 
 /* Takes the result of the last save, and begins the next if the facts have changed and the pause
  * is over. Call it after each wake of the keeper's loop, and once a second. */
-void sl_fact_saver_poll(struct sl_fact_saver *saver);
+void sl_policy_saver_poll(struct sl_policy_saver *saver);
 
 /* Saves what is new, while the engine is still there, and waits until it is written. */
-void sl_fact_saver_close(struct sl_fact_saver *saver);
+void sl_policy_saver_close(struct sl_policy_saver *saver);
 
 __END_DECLS

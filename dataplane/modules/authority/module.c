@@ -8,13 +8,13 @@
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/authority/authority_keeper.h"
 #include "lib/api/macros.h"
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/log_event.h"
 #include "ports/os/opener.h"
 
 static struct sl_authority_keeper keeper;
-static struct sl_fact_saver saver;
+static struct sl_policy_saver saver;
 static uint64_t revoked_until_ns; /* when a revoked node ends; 0: it is not revoked */
 
 static void add_jobs(const struct sl_daemon *d)
@@ -63,13 +63,13 @@ static int check(struct sl_daemon *d)
     return load_key(d);
 }
 
-static int list_facts(void *context, uint64_t *after, struct sl_fact *out, uint32_t count)
+static int list_policies(void *context, uint64_t *after, struct sl_policy *out, uint32_t count)
 {
     const struct sl_node_context *n = context;
     if (n->options->config.authority == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
-    uint32_t found = sl_facts_list(n->runtime->loop.engine, after, out, count);
+    uint32_t found = sl_policies_list(n->runtime->loop.engine, after, out, count);
     urcu_qsbr_thread_offline();
     return (int)found;
 }
@@ -81,7 +81,7 @@ static int read_status(void *context, struct sl_node_authority *out)
     out->is_reading = keeper.source != NULL;
     urcu_qsbr_thread_online();
     bool is_known =
-        sl_facts_status(n->runtime->loop.engine, sl_clock_now(&n->runtime->clock), &out->status);
+        sl_policies_status(n->runtime->loop.engine, sl_clock_now(&n->runtime->clock), &out->status);
     urcu_qsbr_thread_offline();
     return is_known ? 0 : -EOPNOTSUPP;
 }
@@ -89,15 +89,15 @@ static int read_status(void *context, struct sl_node_authority *out)
 static void explain_own(const struct sl_node_context *n, struct sl_node_info *info)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(n->options->config.cluster_name);
-    struct sl_fact key, fact;
-    if (!sl_fact_name_member(&key, &cluster, info->self.name, strlen(info->self.name)) ||
-        !sl_facts_get(n->runtime->loop.engine, key.key, key.key_bytes, &fact))
+    struct sl_policy key, policy;
+    if (!sl_policy_name_member(&key, &cluster, info->self.name, strlen(info->self.name)) ||
+        !sl_policies_get(n->runtime->loop.engine, key.key, key.key_bytes, &policy))
         return;
-    size_t bytes = fact.value_bytes;
+    size_t bytes = policy.value_bytes;
     if (bytes >= sizeof(info->revocation_reason))
         bytes = sizeof(info->revocation_reason) - 1;
-    info->revocation = fact.revision;
-    memcpy(info->revocation_reason, fact.value, bytes);
+    info->revocation = policy.revision;
+    memcpy(info->revocation_reason, policy.value, bytes);
 }
 
 /* Says why the authority revoked this node, if it did. */
@@ -112,7 +112,7 @@ static void describe(const struct sl_node_context *n, struct sl_node_info *info)
 
 static void expose(struct sl_node_access *access)
 {
-    SL_NODE_EXPOSE(access, authority, .facts = list_facts, .status = read_status);
+    SL_NODE_EXPOSE(access, authority, .policies = list_policies, .status = read_status);
 }
 
 static int open_authority(struct sl_daemon *d)
@@ -120,7 +120,7 @@ static int open_authority(struct sl_daemon *d)
     sl_authority_keeper_open(&keeper, &d->loop, &d->node, &d->reporter.alarms, &d->options->store);
     if (d->options->config.authority == NULL)
         return 0;
-    return sl_fact_saver_open(&saver, d->options->facts_file, &keeper);
+    return sl_policy_saver_open(&saver, d->options->policies_file, &keeper);
 }
 
 static void keep_authority(struct sl_daemon *d)
@@ -129,16 +129,16 @@ static void keep_authority(struct sl_daemon *d)
     sl_authority_keeper_poll(&keeper);
 }
 
-static void save_facts(struct sl_daemon *d)
+static void save_policies(struct sl_daemon *d)
 {
     (void)d;
-    sl_fact_saver_poll(&saver);
+    sl_policy_saver_poll(&saver);
 }
 
 static void close_authority(struct sl_daemon *d)
 {
     (void)d;
-    sl_fact_saver_close(&saver);
+    sl_policy_saver_close(&saver);
     sl_authority_keeper_close(&keeper);
 }
 
@@ -176,7 +176,7 @@ static void look_at_revocation(struct sl_daemon *d)
 
 static const struct sl_task tasks[] = {
     {.open = open_authority, .every_ms = 1000, .run = keep_authority, .close = close_authority},
-    {.every_ms = 1000, .wants_news = true, .run = save_facts}, /* a revocation is saved at once */
+    {.every_ms = 1000, .wants_news = true, .run = save_policies}, /* a revocation is saved at once */
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_revocation},
 };
 

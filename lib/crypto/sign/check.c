@@ -17,7 +17,7 @@ bool sl_sign_must_check(const uint8_t *record, bool members_sign)
 {
     const uint8_t type = *record;
     bool is_of_member = type < SL_RECORD_SKIPPABLE || sl_record_is_state(type);
-    return type == SL_RECORD_FACT || (members_sign && is_of_member && sl_record_is_signed(record));
+    return type == SL_RECORD_POLICY || (members_sign && is_of_member && sl_record_is_signed(record));
 }
 
 /* The next record of any type. 0: there is none. */
@@ -119,7 +119,7 @@ static uint64_t author_of(const uint8_t *record, uint32_t length)
 static uint32_t strip(const struct sl_sign_check *c, uint8_t *record, uint32_t length)
 {
     uint32_t tail_bytes = sl_record_is_state(*record) ? SL_STATE_TAIL_BYTES : SL_SIGNATURE_BYTES;
-    if (!c->takes_unsigned || *record == SL_RECORD_FACT || *record == SL_RECORD_ALIVE)
+    if (!c->takes_unsigned || *record == SL_RECORD_POLICY || *record == SL_RECORD_ALIVE)
         return 0;
     uint64_t author_id = author_of(record, length);
     if (author_id == 0 || known_key(c, author_id) != NULL)
@@ -151,12 +151,12 @@ static bool is_good_item(struct sl_sign_check *c, uint64_t wall_us, uint8_t *rec
 
 /* Facts are never deleted and never expire, and the authority has no floor: each of these would
  * take a revocation back. */
-static bool is_good_fact(struct sl_sign_check *c, const uint8_t *record, uint32_t length)
+static bool is_good_policy(struct sl_sign_check *c, const uint8_t *record, uint32_t length)
 {
     struct sl_state_record r;
     if (c->authority == NULL || length > SL_STATE_BYTES_MAX ||
         !sl_state_record_read(record, length, &r) || r.tail == NULL || r.key_bytes == 0 ||
-        r.has_ttl || r.value_bytes < SL_FACT_SIGNER_BYTES ||
+        r.has_ttl || r.value_bytes < SL_POLICY_SIGNER_BYTES ||
         r.owner_id != sl_authority_id(&c->cluster))
         return false;
     const uint16_t signer_id = sl_be16_load((const uint8_t *)r.text + r.key_bytes);
@@ -168,8 +168,8 @@ static bool is_good(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record, 
     struct sl_record_cursor cursor = {record, record + length};
     struct sl_record r;
     enum sl_wire_error error;
-    if (*record == SL_RECORD_FACT)
-        return is_good_fact(c, record, length);
+    if (*record == SL_RECORD_POLICY)
+        return is_good_policy(c, record, length);
     if (sl_record_is_state(*record))
         return is_good_item(c, wall_us, record, length);
     if (!sl_record_next(&cursor, &r, &error) || r.signature == NULL)

@@ -61,10 +61,10 @@ static const struct {
     {.then = SUSPECT},
 };
 
-static enum verdict judge(int facts)
+static enum verdict judge(int policies)
 {
     uint32_t i = 0;
-    while ((facts & rules[i].when) != rules[i].when || (facts & rules[i].unless) != 0)
+    while ((policies & rules[i].when) != rules[i].when || (policies & rules[i].unless) != 0)
         i++;
     return rules[i].then;
 }
@@ -247,12 +247,12 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
     if (slot == SL_SLOT_NONE || r->word == held)
         return;
     struct sl_accuser accuser = accuser_of(e, source, r);
-    const int facts = LIVE * sl_word_is_live(held) | OPEN * sl_zones_is_open(&e->zones, slot) |
+    const int policies = LIVE * sl_word_is_live(held) | OPEN * sl_zones_is_open(&e->zones, slot) |
                       BY_SYNC * source->by_sync | AUTHENTIC * accuser.is_authentic |
                       SIGNED * e->evidence.is_signed |
                       UNCLAIMED * sl_signing_is_ahead(e, held, r->word) |
                       MASS_FAILURE * is_after_mass_failure(e);
-    const enum verdict verdict = judge(facts);
+    const enum verdict verdict = judge(policies);
     sl_answers_note_death(e, slot);
     if (verdict == PROBE && must_stand_in(e, r, held))
         hold_death(e, source, slot, sl_word_with_status(held, SL_DEAD),

@@ -42,7 +42,7 @@ static void compare_summary(struct sl_engine *e, const struct sl_input *input)
 /* Does this node receive records whose signatures must be checked? */
 static bool has_signed_records(const struct sl_engine *e)
 {
-    return e->evidence.keeps_signatures || e->stores[SL_STORE_FACTS] != NULL;
+    return e->evidence.keeps_signatures || e->stores[SL_STORE_POLICIES] != NULL;
 }
 
 /* A cached or skipped signature still has to be parsed and hashed. */

@@ -12,7 +12,7 @@ static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_inpu
     struct sl_buffer buffer;
     uint32_t length, limit = sl_engine_answer_bytes(e, input, sl_owned_class(o));
     const bool has_room =
-        limit > 0 && (sl_owned_is_hard(o) ? sl_budget_hard(e) > 0 : sl_budget_soft_answer(e));
+        limit > 0 && (sl_owned_is_policy(o) ? sl_budget_policy(e) > 0 : sl_budget_soft_answer(e));
     o->pace.lacked_room |= !has_room;
     if (!has_room || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;

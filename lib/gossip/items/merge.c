@@ -172,7 +172,7 @@ static void note_delay(struct sl_engine *e, struct sl_owned *o, const struct sl_
 static bool is_old(const struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
 {
     uint64_t news_us = NEWS_SPREADS * e->config.spread_ns / 1000;
-    if (sl_owned_is_hard(o))
+    if (sl_owned_is_policy(o))
         return e->now_ns - e->started_ns < e->config.join_grace_ns;
     return sl_owned_is_busy(e, o) || sl_item_version(r->word) + news_us < sl_engine_wall_us(e);
 }
@@ -194,13 +194,13 @@ static void spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owne
     if (r->has_ttl && sl_engine_max_queue_delay_ns(e) > TTL_TOLERANCE_NS)
         return;
     /* Otherwise each joiner would offer the whole store to members that have it. */
-    if (way == BY_REPAIR && e->phase == SL_PHASE_JOINING && !sl_owned_is_hard(o) && is_old(e, o, r))
+    if (way == BY_REPAIR && e->phase == SL_PHASE_JOINING && !sl_owned_is_policy(o) && is_old(e, o, r))
         return;
     if (way != BY_REPAIR)
         sl_pace_count(e, &o->pace,
                       sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));
     /* Members that hold a version of the same 65 ms would not ask for this one. */
-    const bool is_nameable = sl_owned_is_hard(o) || place->held == 0 ||
+    const bool is_nameable = sl_owned_is_policy(o) || place->held == 0 ||
                              sl_have_ahead(sl_have_of(r->id, r->word), place->held) != 0;
     if (way != BY_ROUND && is_nameable && is_old(e, o, r))
         sl_news_name(e, o, place);

@@ -133,21 +133,21 @@ static bool goes_first(const struct sl_engine *e, struct sl_owned *o)
 
 uint32_t sl_owned_round_bytes(struct sl_engine *e, struct sl_owned *o)
 {
-    if (sl_owned_is_hard(o))
-        return sl_budget_hard(e);
+    if (sl_owned_is_policy(o))
+        return sl_budget_policy(e);
     return goes_first(e, o) || sl_owned_has_urgent(o) ? sl_budget_soft_first(e) : sl_budget_soft(e);
 }
 
 uint32_t sl_owned_asked_bytes(struct sl_engine *e, struct sl_owned *o)
 {
-    return sl_owned_is_hard(o) || goes_first(e, o) ? sl_owned_round_bytes(e, o)
+    return sl_owned_is_policy(o) || goes_first(e, o) ? sl_owned_round_bytes(e, o)
                                                    : sl_budget_soft_asked(e);
 }
 
 void sl_owned_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes)
 {
-    if (sl_owned_is_hard(o))
-        sl_budget_hard_sent(e, bytes);
+    if (sl_owned_is_policy(o))
+        sl_budget_policy_sent(e, bytes);
     else
         sl_budget_soft_sent(e, bytes);
 }

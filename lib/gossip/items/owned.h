@@ -206,19 +206,19 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
                      const struct sl_owned_config *config);
 
 /* Hard facts have a class and a byte budget of their own. */
-static inline bool sl_owned_is_hard(const struct sl_owned *o)
+static inline bool sl_owned_is_policy(const struct sl_owned *o)
 {
     return o->config.sole_owner_id != 0;
 }
 static inline enum sl_class sl_owned_class(const struct sl_owned *o)
 {
-    return sl_owned_is_hard(o) ? SL_CLASS_POLICY : SL_CLASS_STATE;
+    return sl_owned_is_policy(o) ? SL_CLASS_POLICY : SL_CLASS_STATE;
 }
 
 /* Is this kind spread with fewer copies now (pace.h)? Facts never are. */
 static inline bool sl_owned_is_busy(const struct sl_engine *e, struct sl_owned *o)
 {
-    return !sl_owned_is_hard(o) && sl_pace_is_busy(e, &o->pace);
+    return !sl_owned_is_policy(o) && sl_pace_is_busy(e, &o->pace);
 }
 
 /* Does the record of a fact, or of one of Starling's own keys, wait to be sent? */

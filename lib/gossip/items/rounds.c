@@ -35,7 +35,7 @@ bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_owned *o)
 {
     const uint32_t bytes =
         e->config.frame_bytes > SL_FRAME_BYTES ? e->config.frame_bytes : SL_FRAME_BYTES;
-    return !sl_owned_is_hard(o) &&
+    return !sl_owned_is_policy(o) &&
            round_spacing_ns(e, o, bytes) < e->config.gossip_interval_ns * 7 / 8;
 }
 
@@ -83,7 +83,7 @@ static const struct sl_owned_cold *cold_at(const struct sl_owned *o, uint32_t sl
 static bool is_urgent(const struct sl_owned *o, uint32_t slot)
 {
     const struct sl_owned_cold *cold = cold_at(o, slot);
-    return sl_owned_is_hard(o) ||
+    return sl_owned_is_policy(o) ||
            (o->config.is_urgent != NULL && o->config.is_urgent(cold->text, cold->key_bytes));
 }
 
@@ -149,7 +149,7 @@ static struct sl_rumor *add(struct sl_engine *e, struct sl_owned *o, uint32_t sl
 uint32_t sl_news_first_peers(const struct sl_engine *e, const struct sl_owned *o)
 {
     const uint32_t count = e->peers.count / FIRST_SHARE;
-    if (sl_owned_is_hard(o) || count <= e->config.gossip_fanout) /* several relays bring a fact */
+    if (sl_owned_is_policy(o) || count <= e->config.gossip_fanout) /* several relays bring a fact */
         return 0;
     return count < SL_FANOUT_MAX ? count : SL_FANOUT_MAX;
 }

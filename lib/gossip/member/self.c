@@ -306,7 +306,7 @@ uint32_t sl_request_begin(struct sl_engine *e, struct sl_buffer *buffer, uint32_
     uint32_t length;
     bool is_state = body->kind != SL_STORE_MEMBERS;
     bool is_mute =
-        sl_engine_is_mute(e) && (is_state ? body->kind != SL_STORE_FACTS : body->salt != 0);
+        sl_engine_is_mute(e) && (is_state ? body->kind != SL_STORE_POLICIES : body->salt != 0);
     if (is_mute || !sl_engine_begin(e, is_state ? SL_FRAME_STATE_REQUEST : SL_FRAME_SYNC_REQUEST,
                                     number, buffer, &length))
         return 0;

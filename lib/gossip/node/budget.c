@@ -161,12 +161,12 @@ bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes)
  * because the usual cap then holds for the same bytes. */
 #define LAST_NS (2 * SL_SECOND_NS)
 
-bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_hard)
+bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_policy)
 {
     uint64_t cap = sl_budget_cap(e), age_ns = e->now_ns - e->started_ns;
     if (cap > usual_cap(e) && !e->is_seed && age_ns + LAST_NS >= e->config.join_grace_ns)
         cap = usual_cap(e);
-    return bytes <= room_under(e, is_hard ? HARD : STATE, cap);
+    return bytes <= room_under(e, is_policy ? HARD : STATE, cap);
 }
 
 void sl_budget_answered(struct sl_engine *e, const struct sl_input *input)
@@ -208,10 +208,10 @@ uint32_t sl_budget_soft(struct sl_engine *e)
 }
 
 /* The longest fact needs a whole frame to each peer, and must not wait for a comparison. */
-uint32_t sl_budget_hard(struct sl_engine *e)
+uint32_t sl_budget_policy(struct sl_engine *e)
 {
     uint64_t frames_bytes = (uint64_t)e->config.gossip_fanout * e->config.frame_bytes;
-    return round_of(e, HARD, sl_meter_sum(&e->hard_meter, e->now_ns), frames_bytes);
+    return round_of(e, HARD, sl_meter_sum(&e->policy_meter, e->now_ns), frames_bytes);
 }
 
 uint32_t sl_budget_soft_first(struct sl_engine *e)
@@ -254,9 +254,9 @@ void sl_budget_soft_sent(struct sl_engine *e, uint64_t bytes)
     sl_meter_add(&e->soft_meter, e->now_ns, bytes);
 }
 
-void sl_budget_hard_sent(struct sl_engine *e, uint64_t bytes)
+void sl_budget_policy_sent(struct sl_engine *e, uint64_t bytes)
 {
-    sl_meter_add(&e->hard_meter, e->now_ns, bytes);
+    sl_meter_add(&e->policy_meter, e->now_ns, bytes);
 }
 
 bool sl_budget_samples(struct sl_engine *e, uint64_t bytes)

@@ -19,7 +19,7 @@ void sl_budget_publish(struct sl_engine *e);
 bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes);
 /* May a request for state other than members be sent now? It takes no room from members,
  * unless it is about hard facts. */
-bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_hard);
+bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_policy);
 /* Counts a frame that answers this node's request, even from an unvalidated sender. */
 void sl_budget_answered(struct sl_engine *e, const struct sl_input *input);
 /* Bytes that rumors may take now, in all copies together. is_urgent: some of them must be
@@ -28,7 +28,7 @@ uint32_t sl_budget_rumors(struct sl_engine *e, bool is_urgent);
 /* Bytes that a round of soft state may take now, in all copies together. */
 uint32_t sl_budget_soft(struct sl_engine *e);
 /* Bytes that a round of hard facts may take now. They must not wait for soft state. */
-uint32_t sl_budget_hard(struct sl_engine *e);
+uint32_t sl_budget_policy(struct sl_engine *e);
 /* Bytes that first copies of a change, or a round of a few events, may take now. They have room
  * when soft state has used all that it may. */
 uint32_t sl_budget_soft_first(struct sl_engine *e);
@@ -42,7 +42,7 @@ uint32_t sl_budget_soft_carried(struct sl_engine *e);
 void sl_budget_repair_sent(struct sl_engine *e, uint64_t bytes);
 /* A round or an answer of soft state was sent. */
 void sl_budget_soft_sent(struct sl_engine *e, uint64_t bytes);
-void sl_budget_hard_sent(struct sl_engine *e, uint64_t bytes);
+void sl_budget_policy_sent(struct sl_engine *e, uint64_t bytes);
 /* May this node send samples, which can wait, if they take this many bytes? */
 bool sl_budget_samples(struct sl_engine *e, uint64_t bytes);
 /** Return whether this node may spend @p bytes to validate the recipient of a message. */

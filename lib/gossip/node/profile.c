@@ -207,7 +207,7 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"max_suspicions", c->max_suspicions, 4, TABLE_ENTRIES_MAX, COUNT, NULL},
         {"max_udp_payload", c->frame_bytes, SL_FRAME_BYTES_MIN, SL_FRAME_BYTES_MAX, COUNT, NULL},
         {"max_events", c->max_events, 0, SL_KEYS_MAX, COUNT, NULL},
-        {"max_policy_records", c->max_policy_records, 1, SL_FACTS_MAX, COUNT, NULL},
+        {"max_policy_records", c->max_policy_records, 1, SL_POLICIES_MAX, COUNT, NULL},
         {"kv_max_keys", c->kv_max_keys, 0, SL_KEYS_MAX, COUNT, NULL},
         {"kv_max_member_keys", c->kv_max_member_keys, 0, SL_KEYS_MAX, COUNT, NULL},
         {"kv_max_bytes", c->kv_max_bytes, kv_max_bytes, UINT32_MAX, COUNT,

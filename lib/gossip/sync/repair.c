@@ -31,7 +31,7 @@ static const struct sl_sync_subject subjects[SL_STORE_KINDS] = {
     {SL_STORE_MEMBERS, SL_FRAME_SYNC, sl_join_session_ended},
     {SL_STORE_SOFT, SL_FRAME_STATE, state_ended},
     {SL_STORE_EVENTS, SL_FRAME_STATE, state_ended},
-    {SL_STORE_FACTS, SL_FRAME_STATE, state_ended},
+    {SL_STORE_POLICIES, SL_FRAME_STATE, state_ended},
 };
 
 void sl_sync_create(struct sl_engine *e, struct sl_arena *arena)
@@ -95,9 +95,9 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
  * not wait until other changes have settled. */
 static bool lasts(struct sl_engine *e, struct sl_sync *sync, uint64_t peer_id, bool settled)
 {
-    bool is_hard = sync->subject->kind == SL_STORE_FACTS;
-    bool is_at_once = settled && !is_hard && sync->mismatch.futile == 0;
-    return note_mismatch(e, &sync->mismatch, peer_id, settled || is_hard,
+    bool is_policy = sync->subject->kind == SL_STORE_POLICIES;
+    bool is_at_once = settled && !is_policy && sync->mismatch.futile == 0;
+    return note_mismatch(e, &sync->mismatch, peer_id, settled || is_policy,
                          is_at_once ? 0 : e->config.spread_ns);
 }
 

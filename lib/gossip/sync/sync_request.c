@@ -121,7 +121,7 @@ static bool has_room(struct sl_engine *e, const struct sl_sync *sync, const stru
     }
     uint64_t bytes = frames * e->config.frame_bytes;
     return is_of_members ? sl_engine_has_room(e, bytes)
-                         : sl_budget_state(e, bytes, sync->subject->kind == SL_STORE_FACTS);
+                         : sl_budget_state(e, bytes, sync->subject->kind == SL_STORE_POLICIES);
 }
 
 /* Sessions about members go first. Those about other state use what is left of the byte cap, so
@@ -131,7 +131,7 @@ static bool may_ask(struct sl_engine *e, const struct sl_sync *sync, const struc
 {
     const struct sl_sync *members = sl_sync_row(e, SL_STORE_MEMBERS);
     if (sync != members && members->active &&
-        (members->joining || sync->subject->kind != SL_STORE_FACTS))
+        (members->joining || sync->subject->kind != SL_STORE_POLICIES))
         return false;
     if (has_room(e, sync, pull))
         return true;

@@ -4,7 +4,7 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/sync/sync_state.h"
-#include "lib/modules/authority/facts_state.h"
+#include "lib/modules/authority/policies_state.h"
 #include "lib/modules/authority/heartbeats.h"
 
 /* Thousands of members may lose the store at the same time: this many per second announce it. */
@@ -12,7 +12,7 @@
 
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns)
 {
-    uint64_t at_ns = __atomic_load_n(&e->facts->heartbeat.at_ns, __ATOMIC_RELAXED);
+    uint64_t at_ns = __atomic_load_n(&e->policies->heartbeat.at_ns, __ATOMIC_RELAXED);
     if (at_ns == 0)
         return UINT64_MAX;
     return now_ns > at_ns ? now_ns - at_ns : 0;
@@ -43,15 +43,15 @@ bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns)
 
 static bool must_tell(const struct sl_engine *e)
 {
-    bool is_elected = e->facts->relays.is_elected;
-    return e->now_ns - e->facts->heartbeat.told_ns >
+    bool is_elected = e->policies->relays.is_elected;
+    return e->now_ns - e->policies->heartbeat.told_ns >
            (is_elected ? SL_HEARTBEAT_SILENCE_NS : SL_HEARTBEAT_MISSED_NS);
 }
 
 void sl_freshness_heartbeat(struct sl_engine *e, uint64_t revision)
 {
-    __atomic_store_n(&e->facts->heartbeat.revision, revision, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->facts->heartbeat.at_ns, e->now_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->policies->heartbeat.revision, revision, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->policies->heartbeat.at_ns, e->now_ns, __ATOMIC_RELAXED);
     if (must_tell(e))
         sl_heartbeats_write(e, revision);
 }
@@ -109,7 +109,7 @@ static void plan_telling(struct sl_engine *e, struct sl_freshness_state *f)
 
 void sl_freshness_look(struct sl_engine *e)
 {
-    struct sl_freshness_state *f = &e->facts->freshness;
+    struct sl_freshness_state *f = &e->policies->freshness;
     enum sl_freshness level = sl_freshness_of(e, sl_freshness_age_ns(e, e->now_ns));
     bool is_stale = missed_ns(e, e->now_ns) > e->config.stale_ns;
     __atomic_store_n(&e->stats.policy_freshness, (uint64_t)level, __ATOMIC_RELAXED);
@@ -189,7 +189,7 @@ static bool must_wait(struct sl_engine *e, struct sl_relays *r)
 
 void sl_relays_look(struct sl_engine *e)
 {
-    struct sl_relays *r = &e->facts->relays;
+    struct sl_relays *r = &e->policies->relays;
     if (must_wait(e, r))
         return;
     elect(e, r);
@@ -203,17 +203,17 @@ void sl_relays_look(struct sl_engine *e)
  * false. */
 static bool is_disproven(const struct sl_engine *e, const struct sl_relays *r)
 {
-    return r->unseen > e->facts->heartbeat.revision &&
-           r->unseen_since_ns < e->facts->heartbeat.at_ns;
+    return r->unseen > e->policies->heartbeat.revision &&
+           r->unseen_since_ns < e->policies->heartbeat.at_ns;
 }
 
 void sl_relays_heard(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_relays *r = &e->facts->relays;
+    struct sl_relays *r = &e->policies->relays;
     uint64_t revision = input->header.authority_revision;
-    if (r->unseen != 0 && (r->unseen <= sl_facts_revision(e) || is_disproven(e, r)))
+    if (r->unseen != 0 && (r->unseen <= sl_policies_revision(e) || is_disproven(e, r)))
         __atomic_store_n(&r->unseen, 0, __ATOMIC_RELAXED);
-    if (revision <= sl_facts_revision(e) ||
+    if (revision <= sl_policies_revision(e) ||
         sl_view_find(e->view, input->header.sender_id, NULL) == SL_SLOT_NONE)
         return;
     if (r->unseen == 0)
@@ -221,6 +221,6 @@ void sl_relays_heard(struct sl_engine *e, const struct sl_input *input)
     if (revision > r->unseen)
         __atomic_store_n(&r->unseen, revision, __ATOMIC_RELAXED);
     /* The sender's store has another hash than this node's. */
-    sl_sync_note_state(e, SL_STORE_FACTS, input->header.sender_id, &input->from,
-                       ~e->stores[SL_STORE_FACTS]->totals.hash, 0);
+    sl_sync_note_state(e, SL_STORE_POLICIES, input->header.sender_id, &input->from,
+                       ~e->stores[SL_STORE_POLICIES]->totals.hash, 0);
 }

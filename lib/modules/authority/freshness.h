@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "lib/api/macros.h"
-#include "lib/modules/authority/hard_facts.h"
+#include "lib/modules/authority/policy_api.h"
 
 __BEGIN_DECLS
 

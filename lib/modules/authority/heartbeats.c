@@ -2,7 +2,7 @@
 #include "lib/modules/authority/heartbeats.h"
 
 #include "lib/gossip/kv/soft.h"
-#include "lib/modules/authority/facts_state.h"
+#include "lib/modules/authority/policies_state.h"
 
 static bool is_heartbeat(const char *key, uint32_t key_bytes)
 {
@@ -13,7 +13,7 @@ static bool is_heartbeat(const char *key, uint32_t key_bytes)
 void sl_heartbeats_note(struct sl_engine *e, const struct sl_owned_change *change)
 {
     const struct sl_owned_cold *cold = change->cold;
-    if (e->facts == NULL || !is_heartbeat(cold->text, cold->key_bytes) ||
+    if (e->policies == NULL || !is_heartbeat(cold->text, cold->key_bytes) ||
         change->type != SL_OWNED_SET || !cold->has_ttl || !cold->is_number ||
         sl_engine_denies(e, cold->owner_id))
         return;
@@ -23,14 +23,14 @@ void sl_heartbeats_note(struct sl_engine *e, const struct sl_owned_change *chang
     if (cold->owner_id != e->self_id)
         age_ns += sl_engine_max_queue_delay_ns(e);
     uint64_t at_ns = e->now_ns > age_ns ? e->now_ns - age_ns : 1;
-    if (at_ns > e->facts->heartbeat.told_ns)
-        e->facts->heartbeat.told_ns = at_ns;
-    if (at_ns <= e->facts->heartbeat.at_ns)
+    if (at_ns > e->policies->heartbeat.told_ns)
+        e->policies->heartbeat.told_ns = at_ns;
+    if (at_ns <= e->policies->heartbeat.at_ns)
         return;
     const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
-    __atomic_store_n(&e->facts->heartbeat.revision,
+    __atomic_store_n(&e->policies->heartbeat.revision,
                      (uint64_t)sl_number_read(value, cold->value_bytes), __ATOMIC_RELAXED);
-    __atomic_store_n(&e->facts->heartbeat.at_ns, at_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->policies->heartbeat.at_ns, at_ns, __ATOMIC_RELAXED);
 }
 
 void sl_heartbeats_write(struct sl_engine *e, uint64_t revision)

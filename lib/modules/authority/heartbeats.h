@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Two keys about the authority's store (lib/modules/authority/hard_facts.h). A heartbeat says that
+ * Two keys about the authority's store (lib/modules/authority/policy_api.h). A heartbeat says that
  * a member has just reached the store; its value is the store's greatest revision. The other key
  * says how fresh the member's facts are. A heartbeat expires, and its remaining time gives its age,
  * whatever members' clocks show. The engine's thread.

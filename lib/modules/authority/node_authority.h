@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* A node's authority, as the node reports it: where its facts are kept, and what the node knows of
- * them (hard_facts.h). */
+ * them (policy_api.h). */
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
 #include "lib/api/limits.h"
-#include "lib/modules/authority/hard_facts.h"
+#include "lib/modules/authority/policy_api.h"
 
 #define SL_STORE_PLACE_BYTES  512 /* these sizes include the terminating zero */
 #define SL_STORE_PREFIX_BYTES 64
@@ -33,8 +33,8 @@ struct sl_node_authority {
 
 /* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
 struct sl_authority_access {
-    /* Copies hard facts, like sl_facts_list(). -EOPNOTSUPP, also from `status`: this node knows
+    /* Copies hard facts, like sl_policies_list(). -EOPNOTSUPP, also from `status`: this node knows
      * no authority. */
-    int (*facts)(void *context, uint64_t *after, struct sl_fact *out, uint32_t count);
+    int (*policies)(void *context, uint64_t *after, struct sl_policy *out, uint32_t count);
     int (*status)(void *context, struct sl_node_authority *out);
 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/authority/revocations.h"
 
-#include "lib/modules/authority/facts_state.h"
+#include "lib/modules/authority/policies_state.h"
 
 #define DENIED_MIN 4u
 
@@ -22,24 +22,24 @@ bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena)
         max_denied *= 2;
     r.all = sl_arena_take(arena, slots(e), sizeof(*r.all));
     bool whole = sl_denied_create(&r.denied, arena, max_denied);
-    if (e->facts == NULL || r.all == NULL || !whole)
+    if (e->policies == NULL || r.all == NULL || !whole)
         return false;
-    e->facts->revocations = r;
+    e->policies->revocations = r;
     return true;
 }
 
 /* ---- enforcement ---- */
 
-static void report(struct sl_engine *e, uint64_t id, uint32_t fact_slot, bool is_revoked)
+static void report(struct sl_engine *e, uint64_t id, uint32_t policy_slot, bool is_revoked)
 {
     static const char prefix[] = "member/";
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_FACTS);
-    uint64_t fact_id = sl_store_slot_id(&o->store, fact_slot), word;
-    const struct sl_owned_cold *fact = sl_owned_read(o, fact_id, &word);
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
+    uint64_t policy_id = sl_store_slot_id(&o->store, policy_slot), word;
+    const struct sl_owned_cold *policy = sl_owned_read(o, policy_id, &word);
     char name[SL_KEY_BYTES_MAX + 1] = "";
     uint32_t slot = sl_view_find(e->view, id, &word);
-    if (memcmp(fact->text, prefix, sizeof(prefix) - 1) == 0)
-        memcpy(name, fact->text + sizeof(prefix) - 1, fact->key_bytes - (sizeof(prefix) - 1));
+    if (memcmp(policy->text, prefix, sizeof(prefix) - 1) == 0)
+        memcpy(name, policy->text + sizeof(prefix) - 1, policy->key_bytes - (sizeof(prefix) - 1));
     const struct sl_event event = {
         .type = is_revoked ? SL_EVENT_REVOKED : SL_EVENT_UNREVOKED,
         .id = id,
@@ -55,10 +55,10 @@ static void enforce(struct sl_engine *e, uint64_t id, bool is_revoked)
 {
     uint64_t word;
     uint32_t slot = sl_view_find(e->view, id, &word);
-    bool has_room = sl_denied_set(&e->facts->revocations.denied, id, is_revoked);
+    bool has_room = sl_denied_set(&e->policies->revocations.denied, id, is_revoked);
     SL_ASSERT(has_room); /* there is a place for each fact */
-    __atomic_store_n(&e->fast.denied, &e->facts->revocations.denied, __ATOMIC_RELEASE);
-    uint64_t revoked = e->facts->revocations.denied.count;
+    __atomic_store_n(&e->fast.denied, &e->policies->revocations.denied, __ATOMIC_RELEASE);
+    uint64_t revoked = e->policies->revocations.denied.count;
     __atomic_store_n(&e->stats.policy_revoked_members, revoked, __ATOMIC_RELAXED);
     if (slot != SL_SLOT_NONE)
         sl_engine_note_member(e, slot);
@@ -73,7 +73,7 @@ static void enforce(struct sl_engine *e, uint64_t id, bool is_revoked)
 /* Two facts may be about one member: by its name, and by its id. */
 static bool is_revoked_by_any(const struct sl_engine *e, uint64_t member_id)
 {
-    const struct sl_revocation *all = e->facts->revocations.all;
+    const struct sl_revocation *all = e->policies->revocations.all;
     for (uint32_t i = 0; i < slots(e); i++) {
         if (all[i].member_id == member_id && all[i].is_in_force)
             return true;
@@ -84,12 +84,12 @@ static bool is_revoked_by_any(const struct sl_engine *e, uint64_t member_id)
 /* Returns whether something changed. */
 static bool look_at(struct sl_engine *e, uint32_t slot, uint64_t wall_s)
 {
-    struct sl_revocation *r = &e->facts->revocations.all[slot];
+    struct sl_revocation *r = &e->policies->revocations.all[slot];
     bool is_in_force =
         r->is_revocation && wall_s >= r->from_s && (r->until_s == 0 || wall_s < r->until_s);
     if (r->is_in_force == is_in_force)
         return false;
-    bool was_revoked = sl_denied_has(&e->facts->revocations.denied, r->member_id);
+    bool was_revoked = sl_denied_has(&e->policies->revocations.denied, r->member_id);
     r->is_in_force = is_in_force;
     bool is_revoked = is_in_force || is_revoked_by_any(e, r->member_id);
     if (is_revoked == was_revoked)
@@ -117,26 +117,26 @@ static void note_times(struct sl_revocations *revocations, const struct sl_revoc
         revocations->next_change_s = next_s;
 }
 
-void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_fact *fact)
+void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy)
 {
-    struct sl_revocation *r = &e->facts->revocations.all[slot];
+    struct sl_revocation *r = &e->policies->revocations.all[slot];
     uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
-    uint64_t member_id = sl_fact_member_id(fact, &e->cluster);
+    uint64_t member_id = sl_policy_member_id(policy, &e->cluster);
     if (member_id == 0)
         return;
-    if (has_gone_back(&e->facts->revocations, wall_s))
-        e->facts->revocations.next_change_s = 0;
+    if (has_gone_back(&e->policies->revocations, wall_s))
+        e->policies->revocations.next_change_s = 0;
     r->member_id = member_id;
-    r->from_s = fact->from_s;
-    r->until_s = fact->until_s;
-    r->is_revocation = fact->operation == SL_FACT_REVOKE;
-    note_times(&e->facts->revocations, r, wall_s);
+    r->from_s = policy->from_s;
+    r->until_s = policy->until_s;
+    r->is_revocation = policy->operation == SL_POLICY_REVOKE;
+    note_times(&e->policies->revocations, r, wall_s);
     (void)look_at(e, slot, wall_s);
 }
 
 bool sl_revocations_look(struct sl_engine *e)
 {
-    struct sl_revocations *revocations = &e->facts->revocations;
+    struct sl_revocations *revocations = &e->policies->revocations;
     uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
     uint32_t changes = 0;
     if (has_gone_back(revocations, wall_s)) {

@@ -15,7 +15,7 @@
 __BEGIN_DECLS
 
 struct sl_engine;
-struct sl_fact;
+struct sl_policy;
 
 /* What a fact says of a member. */
 struct sl_revocation {
@@ -42,7 +42,7 @@ static inline uint32_t sl_revocations_reserve(uint32_t max_policy_records)
 
 bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena);
 /* The fact in this slot is new, or has changed. */
-void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_fact *fact);
+void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy);
 /* Begins and ends revocations whose time has come. true: there is more to do. */
 bool sl_revocations_look(struct sl_engine *e);
 /* Sends the member the fact about it, because nobody gossips to a revoked one. */

@@ -20,7 +20,7 @@ bool sl_lacking_find(const struct sl_store *store, struct sl_have have, struct s
 static bool may_be_later(const struct sl_haves *haves, uint32_t i, uint64_t word)
 {
     int16_t ahead = sl_have_ahead(haves->all[i], word);
-    return haves->kind == SL_STORE_FACTS ? ahead != 0 : ahead > 0 || ahead < -BEHIND_MOST;
+    return haves->kind == SL_STORE_POLICIES ? ahead != 0 : ahead > 0 || ahead < -BEHIND_MOST;
 }
 
 void sl_lacking_filter(const struct sl_store *store, struct sl_haves *haves)

@@ -21,7 +21,7 @@ enum sl_store_kind {
     SL_STORE_MEMBERS = 0,
     SL_STORE_SOFT = 1,
     SL_STORE_EVENTS = 2,
-    SL_STORE_FACTS = 3,
+    SL_STORE_POLICIES = 3,
     SL_STORE_KINDS,
 };
 

@@ -49,7 +49,7 @@ static bool read_status(const struct sl_monitor *m, struct sl_node_authority *ou
         return access->status(node->context, out) == 0;
     m->reader.rcu_online();
     const bool has_authority =
-        sl_facts_status(m->reader.engine, m->reporter->alarms.now_ns, &out->status);
+        sl_policies_status(m->reader.engine, m->reporter->alarms.now_ns, &out->status);
     m->reader.rcu_offline();
     return has_authority;
 }

@@ -132,7 +132,7 @@ static uint64_t etcd_take(struct sl_etcd *e, const json_t *pair, struct sl_etcd_
             (struct sl_etcd_counter){strtoull(value, NULL, 10), sl_etcd_number(pair, "version")};
     if (counter->revision > SL_REVISION_MAX) /* somebody else wrote it */
         counter->revision = 0;
-    if (value != NULL && strncmp(name, SL_ETCD_FACTS, strlen(SL_ETCD_FACTS)) == 0)
+    if (value != NULL && strncmp(name, SL_ETCD_POLICIES, strlen(SL_ETCD_POLICIES)) == 0)
         revision = sl_intake_take(e->in, key, value, value_bytes);
     free(key);
     free(value);

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "lib/modules/authority/fact.h"
-#include "ports/modules/authority/fact_file.h"
+#include "lib/modules/authority/policy.h"
+#include "ports/modules/authority/policy_file.h"
 
 #define SEEN_LEAST 256u
 #define SEEN_MOST  (1u << 20) /* at this size the cache is cleared */
@@ -74,12 +74,12 @@ void sl_intake_compare(struct sl_intake *in, bool are_apart)
                 "and run `starling policy restore` to copy the missing records to it");
 }
 
-static void refuse_fact(struct sl_intake *in, const char *where, const char *why)
+static void refuse_policy(struct sl_intake *in, const char *where, const char *why)
 {
     char text[400];
     in->list_has_bad = true;
     snprintf(text, sizeof(text), "%.120s in the policy store has no effect: %s", where, why);
-    raise_alarm(in, SL_AUTHORITY_BAD_FACT, text,
+    raise_alarm(in, SL_AUTHORITY_BAD_POLICY, text,
                 "find out who wrote it, then overwrite it with `starling revoke`, `starling "
                 "unrevoke`, or `starling policy set`");
 }
@@ -122,38 +122,38 @@ static bool reserve_seen(struct sl_intake *in)
 /* ---- facts ---- */
 
 static bool check(struct sl_intake *in, const char *where, const char *text, size_t bytes,
-                  struct sl_fact *fact)
+                  struct sl_policy *policy)
 {
     json_error_t wrong;
-    char why[SL_FACT_WHY];
+    char why[SL_POLICY_WHY];
     json_t *json = json_loadb(text, bytes, 0, &wrong);
-    int error = sl_fact_from_json(json, fact, why, sizeof(why));
+    int error = sl_policy_from_json(json, policy, why, sizeof(why));
     json_decref(json);
-    if (error == 0 && sl_fact_is_good(fact, &in->cluster, &in->store->authority))
+    if (error == 0 && sl_policy_is_good(policy, &in->cluster, &in->store->authority))
         return true;
-    refuse_fact(in, where,
+    refuse_policy(in, where,
                 error != 0 ? why : "this cluster's authority did not sign it under that name");
     return false;
 }
 
 uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *text, size_t bytes)
 {
-    struct sl_fact fact;
+    struct sl_policy policy;
     uint64_t digest = sl_hash(&in->secret, text, bytes) | 1; /* 0 marks a free slot */
     struct sl_intake_seen *seen =
         reserve_seen(in) ? find_seen(in->seen, in->seen_room, digest) : NULL;
     if (seen != NULL && seen->digest == digest)
         return seen->revision;
-    if (!check(in, where, text, bytes, &fact))
+    if (!check(in, where, text, bytes, &policy))
         return 0;
     if (seen != NULL) {
-        *seen = (struct sl_intake_seen){digest, fact.revision};
+        *seen = (struct sl_intake_seen){digest, policy.revision};
         in->seen_count++;
     }
-    if (fact.revision > in->greatest)
-        in->greatest = fact.revision;
-    in->news.fact(in->news.context, &fact);
-    return fact.revision;
+    if (policy.revision > in->greatest)
+        in->greatest = policy.revision;
+    in->news.policy(in->news.context, &policy);
+    return policy.revision;
 }
 
 void sl_intake_begin_list(struct sl_intake *in)
@@ -170,7 +170,7 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
 {
     char text[400];
     if (!in->list_has_bad)
-        end_alarm(in, SL_AUTHORITY_BAD_FACT);
+        end_alarm(in, SL_AUTHORITY_BAD_POLICY);
     if (count > in->most)
         in->most = count;
     in->has_lost = revision < in->list_least || revision > in->greatest || count < in->list_fewest;

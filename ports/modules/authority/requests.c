@@ -5,7 +5,7 @@
 #include "lib/base/hex.h"
 #include "lib/modules/authority/node_authority.h"
 #include "ports/control/call.h"
-#include "ports/modules/authority/fact_file.h"
+#include "ports/modules/authority/policy_file.h"
 
 static json_t *key_json(const uint8_t key[SL_PUBLIC_KEY_BYTES])
 {
@@ -30,7 +30,7 @@ static json_t *to_json(const struct sl_node_authority *a)
         s->heartbeat_age_ns != UINT64_MAX ? json_integer((json_int_t)s->heartbeat_age_ns)
                                           : json_null(),
         "revision", (json_int_t)s->revision, "peer_revision", (json_int_t)s->heard_revision,
-        "store_revision", (json_int_t)s->store_revision, "records", (json_int_t)s->facts, "revoked",
+        "store_revision", (json_int_t)s->store_revision, "records", (json_int_t)s->policies, "revoked",
         (json_int_t)s->revoked, "max_record_bytes", (json_int_t)s->bytes_max, "is_relay",
         s->is_relay, "is_reading", a->is_reading, "is_drained", s->is_closed);
 }
@@ -44,17 +44,17 @@ static int authority(struct sl_call *call)
     return error != 0 ? error : sl_call_answer(call, to_json(&found));
 }
 
-static int facts(struct sl_call *call)
+static int policies(struct sl_call *call)
 {
-    struct sl_fact page[SL_CALL_ITEMS] = {0};
+    struct sl_policy page[SL_CALL_ITEMS] = {0};
     if (sl_call_is_embedded(call))
         return -ENOSYS;
     const int count = SL_NODE_MODULE(call->node, authority)
-                          ->facts(call->node->context, &call->after, page, SL_CALL_ITEMS);
+                          ->policies(call->node->context, &call->after, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++)
-        sl_call_put(call, sl_fact_to_json(&page[i]));
+        sl_call_put(call, sl_policy_to_json(&page[i]));
     return sl_call_page(count);
 }
 
 const struct sl_request sl_authority_requests[] = {
-    {"authority", .run = authority}, {"policy", .run = facts}, {.name = NULL}};
+    {"authority", .run = authority}, {"policy", .run = policies}, {.name = NULL}};

@@ -4,7 +4,7 @@
  * Follows an authority's store and reports its facts, soon after they are written. Stores differ in
  * how they are reached: a file, or etcd. All calls, in both directions, are on the loop's thread.
  */
-#include "lib/modules/authority/hard_facts.h"
+#include "lib/modules/authority/policy_api.h"
 #include "ports/modules/authority/store.h"
 #include "ports/os/loop.h"
 
@@ -13,7 +13,7 @@ __BEGIN_DECLS
 /* Alarms with the store. Each lasts until its end is reported. */
 enum sl_authority_alarm {
     SL_AUTHORITY_UNREACHABLE, /* nothing can be read: facts may be missing */
-    SL_AUTHORITY_BAD_FACT,    /* the store has something that its authority did not sign */
+    SL_AUTHORITY_BAD_POLICY,    /* the store has something that its authority did not sign */
     SL_AUTHORITY_LOST,        /* the store has lost facts */
     SL_AUTHORITY_APART,       /* the store's servers do not belong together */
     SL_AUTHORITY_ALARMS
@@ -22,7 +22,7 @@ enum sl_authority_alarm {
 struct sl_authority_news {
     void *context;
     /* Called once for each fact that the authority has signed. */
-    void (*fact)(void *context, const struct sl_fact *fact);
+    void (*policy)(void *context, const struct sl_policy *policy);
     /* The store has answered just now. */
     void (*heartbeat)(void *context, const struct sl_authority_heartbeat *heartbeat);
     /* text: what is wrong, and where; NULL: it is over. advice: what to do. */

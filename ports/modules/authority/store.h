@@ -4,10 +4,10 @@
  * Where an authority keeps its facts, and how to get there. In etcd the keys are
  *
  *   PREFIX/CLUSTER/revision      the greatest revision that any fact was given
- *   PREFIX/CLUSTER/facts/KEY     the latest fact of each key, as JSON (fact_file.h)
+ *   PREFIX/CLUSTER/facts/KEY     the latest fact of each key, as JSON (policy_file.h)
  *
  * A file has the same in one object: {"revision": 1798000007, "facts": [...]}, the latest fact
- * last. Revisions grow with the time (lib/modules/authority/hard_facts.h). Pure functions.
+ * last. Revisions grow with the time (lib/modules/authority/policy_api.h). Pure functions.
  */
 #include <stdbool.h>
 
@@ -17,7 +17,7 @@ __BEGIN_DECLS
 
 #define SL_ETCD_PREFIX       "/starling"
 #define SL_ETCD_REVISION     "revision"
-#define SL_ETCD_FACTS        "facts/"
+#define SL_ETCD_POLICIES        "facts/"
 #define SL_ETCD_KEY_BYTES    256
 #define SL_ETCD_SERVERS      8
 #define SL_ETCD_SERVER_BYTES 128

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
-#include "ports/modules/authority/fact_file.h"
+#include "ports/modules/authority/policy_file.h"
 #include "ports/os/opener.h"
 
 /* How often the file is polled, because inotify misses changes on network file systems. */
@@ -68,19 +68,19 @@ static bool has_changed(struct sl_watched_file *f)
     return !is_same;
 }
 
-static void take_facts(struct sl_watched_file *f, const json_t *whole)
+static void take_policies(struct sl_watched_file *f, const json_t *whole)
 {
-    const json_t *fact;
+    const json_t *policy;
     size_t i;
     uint32_t count = 0;
     uint64_t greatest = (uint64_t)json_integer_value(json_object_get(whole, "revision"));
     if (greatest > SL_REVISION_MAX) /* somebody else wrote it */
         greatest = 0;
     sl_intake_begin_list(f->in);
-    json_array_foreach(json_object_get(whole, "facts"), i, fact)
+    json_array_foreach(json_object_get(whole, "facts"), i, policy)
     {
         char where[SL_STORE_PLACE_BYTES + 32];
-        char *text = json_dumps(fact, JSON_COMPACT | JSON_ENCODE_ANY);
+        char *text = json_dumps(policy, JSON_COMPACT | JSON_ENCODE_ANY);
         snprintf(where, sizeof(where), "fact %zu of %s", i + 1, f->path);
         uint64_t revision = text != NULL ? sl_intake_take(f->in, where, text, strlen(text)) : 0;
         greatest = revision > greatest ? revision : greatest;
@@ -104,16 +104,16 @@ static const char *advice_of(int error)
 /* The known facts stay in force if the new file is bad. */
 static void read_file(struct sl_watched_file *f)
 {
-    char why[SL_FACT_FILE_WHY];
+    char why[SL_POLICY_FILE_WHY];
     int error;
-    json_t *whole = sl_fact_file_read(f->path, &error, why, sizeof(why));
+    json_t *whole = sl_policy_file_read(f->path, &error, why, sizeof(why));
     f->is_good = whole != NULL;
     if (whole == NULL) {
         sl_intake_fail(f->in, why, advice_of(error));
         return;
     }
     sl_intake_recover(f->in);
-    take_facts(f, whole);
+    take_policies(f, whole);
     json_decref(whole);
 }
 

@@ -16,7 +16,7 @@
 #include "lib/api/macros.h"
 #include "ports/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
-#include "ports/modules/authority/fact_file.h"
+#include "ports/modules/authority/policy_file.h"
 #include "ports/os/lock_file.h"
 
 /* The writer samples this many of the latest facts, because some may be forged. */
@@ -26,8 +26,8 @@
 struct held {
     uint64_t counter; /* the greatest revision that the store gave out; not signed */
     uint64_t as_of;   /* etcd's revision at which the counter was written */
-    bool has_fact;    /* the store has a fact with the key that was asked for */
-    struct sl_fact fact;
+    bool has_policy;    /* the store has a fact with the key that was asked for */
+    struct sl_policy policy;
     /* These cover all facts that were read. */
     uint32_t good, bad; /* signed by the authority, or not */
     uint64_t greatest;  /* the greatest revision of a good fact */
@@ -41,7 +41,7 @@ struct writer_kind {
     /* Writes the fact and the counter. -EAGAIN: another writer was quicker. -ECONNABORTED: it
      * failed, but may have written all the same; the next read shows it. */
     int (*commit)(struct sl_writer *writer, void *context, const struct held *held,
-                  const struct sl_fact *fact, uint64_t counter);
+                  const struct sl_policy *policy, uint64_t counter);
     void (*close)(void *context);
 };
 
@@ -78,39 +78,39 @@ static void held_take(const struct sl_writer *writer, struct held *held, const j
                       const char *key)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
-    char why[SL_FACT_WHY];
-    struct sl_fact fact;
+    char why[SL_POLICY_WHY];
+    struct sl_policy policy;
     if (json == NULL)
         return;
-    if (sl_fact_from_json(json, &fact, why, sizeof(why)) != 0 ||
-        !sl_fact_is_good(&fact, &cluster, &writer->store->authority)) {
+    if (sl_policy_from_json(json, &policy, why, sizeof(why)) != 0 ||
+        !sl_policy_is_good(&policy, &cluster, &writer->store->authority)) {
         held->bad++;
         return;
     }
     held->good++;
-    if (fact.revision > held->greatest)
-        held->greatest = fact.revision;
-    if (strcmp(fact.key, key) == 0) {
-        held->has_fact = true;
-        held->fact = fact;
+    if (policy.revision > held->greatest)
+        held->greatest = policy.revision;
+    if (strcmp(policy.key, key) == 0) {
+        held->has_policy = true;
+        held->policy = policy;
     }
 }
 
-static bool is_same(const struct held *held, const struct sl_fact *fact)
+static bool is_same(const struct held *held, const struct sl_policy *policy)
 {
-    return held->has_fact && held->fact.revision == fact->revision &&
-           memcmp(held->fact.signature, fact->signature, sizeof(fact->signature)) == 0;
+    return held->has_policy && held->policy.revision == policy->revision &&
+           memcmp(held->policy.signature, policy->signature, sizeof(policy->signature)) == 0;
 }
 
 /* Takes the store's fact instead of an older one, because a new revision of the older one would
  * take a decision back. true: the writer's key has signed the store's fact already. */
 static bool is_renewed(const struct sl_writer *writer, const struct held *held,
-                       struct sl_fact *fact)
+                       struct sl_policy *policy)
 {
-    if (!held->has_fact || held->fact.revision < writer->renewed_revision)
+    if (!held->has_policy || held->policy.revision < writer->renewed_revision)
         return false;
-    *fact = held->fact;
-    return fact->signer_id == sl_signer_id(sl_ed25519_public(writer->authority));
+    *policy = held->policy;
+    return policy->signer_id == sl_signer_id(sl_ed25519_public(writer->authority));
 }
 
 /* Refuses a key that signed none of the store's facts. Members would reject the new fact, and the
@@ -139,54 +139,54 @@ static int refuse_time(struct sl_writer *writer, const struct timespec *now)
 }
 
 static int sign_next(struct sl_writer *writer, const struct held *held, const struct timespec *now,
-                     struct sl_fact *fact)
+                     struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
     uint64_t last = writer->known > held->greatest ? writer->known : held->greatest;
-    fact->revision = sl_revision_next(last, (uint64_t)now->tv_sec);
-    if (fact->revision == 0)
+    policy->revision = sl_revision_next(last, (uint64_t)now->tv_sec);
+    if (policy->revision == 0)
         return refuse_time(writer, now);
-    if (held->counter > fact->revision + AHEAD_MAX)
+    if (held->counter > policy->revision + AHEAD_MAX)
         return writer_refuse(writer, ERANGE,
                              "%s says that its last revision is %llu, but the greatest that is "
                              "known to be signed is %llu: find out who wrote that, and set "
                              "\"revision\" there to the greatest that `starling policy` shows",
                              writer->store->place, (unsigned long long)held->counter,
                              (unsigned long long)last);
-    if (held->counter >= fact->revision)
-        fact->revision = held->counter + 1;
-    if (sl_fact_sign(fact, &cluster, writer->authority))
+    if (held->counter >= policy->revision)
+        policy->revision = held->counter + 1;
+    if (sl_policy_sign(policy, &cluster, writer->authority))
         return 0;
     return writer_refuse(writer, EINVAL,
                          "the fact is invalid: its key, its times or its revision, %llu, are wrong",
-                         (unsigned long long)fact->revision);
+                         (unsigned long long)policy->revision);
 }
 
 /* Returns the same values as `commit` in struct writer_kind. */
 static int try_to_put(struct sl_writer *writer, const struct writer_kind *kind, void *context,
-                      struct sl_fact *fact)
+                      struct sl_policy *policy)
 {
     struct held held = {0};
     struct timespec now;
-    int error = kind->read(writer, context, fact->key, &held);
+    int error = kind->read(writer, context, policy->key, &held);
     if (error != 0)
         return error;
     /* An earlier try may have written the fact, although its answer was lost. */
-    if (writer->renewed_revision != 0 ? is_renewed(writer, &held, fact) : is_same(&held, fact))
+    if (writer->renewed_revision != 0 ? is_renewed(writer, &held, policy) : is_same(&held, policy))
         return 0;
-    if (writer->authority == NULL && held.has_fact && held.fact.revision >= fact->revision)
+    if (writer->authority == NULL && held.has_policy && held.policy.revision >= policy->revision)
         return 0;
     clock_gettime(CLOCK_REALTIME, &now);
     error = check_key(writer, &held);
     if (error == 0 && writer->authority != NULL)
-        error = sign_next(writer, &held, &now, fact);
+        error = sign_next(writer, &held, &now, policy);
     if (error != 0)
         return error;
     writer->is_first = held.counter == 0 && held.good + held.bad == 0;
-    writer->replaced = held.has_fact ? held.fact.operation : SL_FACT_OPERATIONS;
+    writer->replaced = held.has_policy ? held.policy.operation : SL_POLICY_OPERATIONS;
     writer->sent_ns = (uint64_t)now.tv_sec * SL_SECOND_NS + (uint64_t)now.tv_nsec;
-    return kind->commit(writer, context, &held, fact,
-                        fact->revision > held.counter ? fact->revision : held.counter);
+    return kind->commit(writer, context, &held, policy,
+                        policy->revision > held.counter ? policy->revision : held.counter);
 }
 
 /* ---- to a file ---- */
@@ -222,10 +222,10 @@ static int lock_store(struct sl_writer *writer, struct opened *o)
 
 static int load(struct sl_writer *writer, struct opened *o)
 {
-    char why[SL_FACT_FILE_WHY];
+    char why[SL_POLICY_FILE_WHY];
     const char *path = sl_store_path(writer->store->place);
     int error;
-    o->whole = sl_fact_file_read(path, &error, why, sizeof(why));
+    o->whole = sl_policy_file_read(path, &error, why, sizeof(why));
     if (error == -ENOENT)
         o->whole = json_pack("{s:i, s:[]}", "revision", 0, "facts");
     if (o->whole != NULL)
@@ -264,11 +264,11 @@ static int open_file(struct sl_writer *writer, void **context)
 }
 
 /* Returns the index of the fact with this key, or the number of facts if there is none. */
-static size_t find(const json_t *facts, const char *key)
+static size_t find(const json_t *policies, const char *key)
 {
     size_t i = 0;
-    while (i < json_array_size(facts)) {
-        const char *one = json_string_value(json_object_get(json_array_get(facts, i), "key"));
+    while (i < json_array_size(policies)) {
+        const char *one = json_string_value(json_object_get(json_array_get(policies, i), "key"));
         if (one != NULL && strcmp(one, key) == 0)
             break;
         i++;
@@ -279,27 +279,27 @@ static size_t find(const json_t *facts, const char *key)
 static int read_file(struct sl_writer *writer, void *context, const char *key, struct held *held)
 {
     const struct opened *o = context;
-    const json_t *facts = json_object_get(o->whole, "facts");
-    size_t count = json_array_size(facts), at = find(facts, key);
+    const json_t *policies = json_object_get(o->whole, "facts");
+    size_t count = json_array_size(policies), at = find(policies, key);
     held->counter = (uint64_t)json_integer_value(json_object_get(o->whole, "revision"));
-    held_take(writer, held, json_array_get(facts, at), key);
+    held_take(writer, held, json_array_get(policies, at), key);
     for (size_t i = 1; !writer->is_right_key && i <= count && i <= HELD_SAMPLE; i++)
-        held_take(writer, held, json_array_get(facts, count - i), key);
+        held_take(writer, held, json_array_get(policies, count - i), key);
     return 0;
 }
 
 static int commit_file(struct sl_writer *writer, void *context, const struct held *held,
-                       const struct sl_fact *fact, uint64_t counter)
+                       const struct sl_policy *policy, uint64_t counter)
 {
     struct opened *o = context;
     const char *path = sl_store_path(writer->store->place);
-    json_t *facts = json_object_get(o->whole, "facts");
-    size_t at = find(facts, fact->key);
+    json_t *policies = json_object_get(o->whole, "facts");
+    size_t at = find(policies, policy->key);
     (void)held;
-    json_array_remove(facts, at); /* the latest is the last */
-    json_array_append_new(facts, sl_fact_to_json(fact));
+    json_array_remove(policies, at); /* the latest is the last */
+    json_array_append_new(policies, sl_policy_to_json(policy));
     json_object_set_new(o->whole, "revision", json_integer((json_int_t)counter));
-    int error = sl_fact_file_write(path, o->whole);
+    int error = sl_policy_file_write(path, o->whole);
     if (error == 0 && fsync(o->folder) != 0) /* the new name must survive a loss of power */
         error = -errno;
     if (error == 0)
@@ -425,10 +425,10 @@ static json_t *key_of(const struct sl_authority_store *store, const char *name)
     return sl_json_encode_base64(key, strlen(key));
 }
 
-static json_t *key_of_fact(const struct sl_authority_store *store, const char *key)
+static json_t *key_of_policy(const struct sl_authority_store *store, const char *key)
 {
     char name[SL_ETCD_KEY_BYTES];
-    snprintf(name, sizeof(name), SL_ETCD_FACTS "%s", key);
+    snprintf(name, sizeof(name), SL_ETCD_POLICIES "%s", key);
     return key_of(store, name);
 }
 
@@ -452,9 +452,9 @@ static void take_held(const struct sl_writer *writer, const json_t *answer, cons
         json_array_foreach(pairs_of(answer, read), i, pair)
         {
             text = sl_etcd_text(json_object_get(pair, "value"), &bytes);
-            json_t *fact = text != NULL ? json_loadb(text, bytes, 0, NULL) : NULL;
-            held_take(writer, held, fact != NULL ? fact : json_null(), key);
-            json_decref(fact);
+            json_t *policy = text != NULL ? json_loadb(text, bytes, 0, NULL) : NULL;
+            held_take(writer, held, policy != NULL ? policy : json_null(), key);
+            json_decref(policy);
             free(text);
         }
     }
@@ -475,10 +475,10 @@ static int refuse(struct sl_writer *writer, const struct session *s, int error)
 static json_t *sample_of(const struct sl_authority_store *store)
 {
     char last[SL_ETCD_KEY_BYTES];
-    sl_store_key(store, SL_ETCD_FACTS, last);
+    sl_store_key(store, SL_ETCD_POLICIES, last);
     last[strlen(last) - 1]++; /* no key of a fact is greater */
     return json_pack("{s:{s:o, s:o, s:s, s:s, s:i}}", "request_range", "key",
-                     key_of(store, SL_ETCD_FACTS), "range_end",
+                     key_of(store, SL_ETCD_POLICIES), "range_end",
                      sl_json_encode_base64(last, strlen(last)), "sort_order", "DESCEND",
                      "sort_target", "MOD", "limit", HELD_SAMPLE);
 }
@@ -488,7 +488,7 @@ static json_t *reads_of(const struct sl_writer *writer, const char *key)
     const struct sl_authority_store *store = writer->store;
     json_t *reads =
         json_pack("[{s:{s:o}}, {s:{s:o}}]", "request_range", "key", key_of(store, SL_ETCD_REVISION),
-                  "request_range", "key", key_of_fact(store, key));
+                  "request_range", "key", key_of_policy(store, key));
     if (!writer->is_right_key)
         json_array_append_new(reads, sample_of(store));
     return json_pack("{s:o}", "success", reads);
@@ -512,11 +512,11 @@ static int read_etcd(struct sl_writer *writer, void *context, const char *key, s
 /* Writes by a transaction, which changes nothing if the counter of revisions is no longer as it was
  * read. */
 static int commit_etcd(struct sl_writer *writer, void *context, const struct held *held,
-                       const struct sl_fact *fact, uint64_t counter)
+                       const struct sl_policy *policy, uint64_t counter)
 {
     struct session *s = context;
     char number[24];
-    json_t *json = sl_fact_to_json(fact);
+    json_t *json = sl_policy_to_json(policy);
     char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
     json_decref(json);
     if (text == NULL)
@@ -527,7 +527,7 @@ static int commit_etcd(struct sl_writer *writer, void *context, const struct hel
                                "MOD", "mod_revision", sl_etcd_from_number(held->as_of), "success",
                                "request_put", "key", key_of(writer->store, SL_ETCD_REVISION),
                                "value", sl_json_encode_base64(number, strlen(number)),
-                               "request_put", "key", key_of_fact(writer->store, fact->key), "value",
+                               "request_put", "key", key_of_policy(writer->store, policy->key), "value",
                                sl_json_encode_base64(text, strlen(text)));
     free(text);
     share_time(s, 1);
@@ -540,7 +540,7 @@ static const struct writer_kind etcd_writer = {open_session, read_etcd, commit_e
 
 /* ---- to either kind of store ---- */
 
-int sl_writer_put(struct sl_writer *writer, struct sl_fact *fact)
+int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy)
 {
     bool is_file = sl_store_path(writer->store->place) != NULL;
     const struct writer_kind *kind = is_file ? &file_writer : &etcd_writer;
@@ -552,11 +552,11 @@ int sl_writer_put(struct sl_writer *writer, struct sl_fact *fact)
         return error;
     writer->why[0] = '\0';
     writer->is_first = false;
-    writer->replaced = SL_FACT_OPERATIONS;
+    writer->replaced = SL_POLICY_OPERATIONS;
     bool was_lost = false;
     error = -EAGAIN;
     for (int i = 0; i < TRIES && error == -EAGAIN; i++) {
-        error = try_to_put(writer, kind, context, fact);
+        error = try_to_put(writer, kind, context, policy);
         if (error == -ECONNABORTED && !was_lost) {
             was_lost = true;
             error = -EAGAIN;

@@ -4,7 +4,7 @@
  * most. */
 #include <stdbool.h>
 
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/store.h"
 
 __BEGIN_DECLS
@@ -26,7 +26,7 @@ struct sl_writer {
 
     /* Results. */
     bool is_first;           /* the store had no fact of this cluster before */
-    uint8_t replaced;        /* the old fact's enum sl_fact_operation; SL_FACT_OPERATIONS: none */
+    uint8_t replaced;        /* the old fact's enum sl_policy_operation; SL_POLICY_OPERATIONS: none */
     uint64_t sent_ns;        /* when it was written, CLOCK_REALTIME */
     char why[SL_WRITER_WHY]; /* what failed, and what to do */
 };
@@ -34,9 +34,9 @@ struct sl_writer {
 /* Gives the fact the next revision, signs it and writes it, replacing an older fact with its key. A
  * fact that is already signed is written unless the store has a newer one. Returns 0, or -errno
  * with `why`. */
-int sl_writer_put(struct sl_writer *writer, struct sl_fact *fact);
+int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy);
 
-/* The revision of a new fact (lib/modules/authority/hard_facts.h). last: the greatest that is
+/* The revision of a new fact (lib/modules/authority/policy_api.h). last: the greatest that is
  * known; now_s: seconds since 1970. Returns 0 if `now_s` shows that the clock is not set. */
 uint64_t sl_revision_next(uint64_t last, uint64_t now_s);
 

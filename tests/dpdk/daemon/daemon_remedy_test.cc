@@ -24,7 +24,7 @@ class DaemonRemedy : public Daemon
     }
 };
 
-TEST_F(DaemonRemedy, FactsAreSavedOnceTheFileCanBeWritten)
+TEST_F(DaemonRemedy, PoliciesAreSavedOnceTheFileCanBeWritten)
 {
     ask("cert init-authority " + folder + "/ca.key");
     const std::vector<std::string> authority = {"--security.authority_key_file",

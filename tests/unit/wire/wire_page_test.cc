@@ -5,7 +5,7 @@
 
 #include "lib/crypto/sign/credential.h"
 #include "lib/crypto/sign/pairing.h"
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "lib/modules/lease/lease_record.h"
 #include "lib/store/view/view.h"
 #include "lib/wire/buckets.h"
@@ -246,18 +246,18 @@ TEST_F(WirePage, ShowsSignedStateAndWhatIsDerivedFromAnItem)
               vector_on_page("signed-event"));
 }
 
-TEST_F(WirePage, ShowsAFact)
+TEST_F(WirePage, ShowsAPolicy)
 {
     EXPECT_EQ(bytes_of(sl_authority_id(&cluster)), row("id of the authority"));
     EXPECT_EQ(public_of(authority), row("public key of the authority"));
-    sl_fact fact = {};
-    fact.revision = START_S;
-    fact.operation = SL_FACT_REVOKE;
-    fact.value_bytes = 6;
-    memcpy(fact.value, "stolen", fact.value_bytes);
-    ASSERT_TRUE(sl_fact_name_member(&fact, &cluster, "hobby", 5));
-    ASSERT_TRUE(sl_fact_sign(&fact, &cluster, &authority));
-    out.resize(sl_fact_write(out.data(), (uint32_t)out.size(), &cluster, &fact));
+    sl_policy policy = {};
+    policy.revision = START_S;
+    policy.operation = SL_POLICY_REVOKE;
+    policy.value_bytes = 6;
+    memcpy(policy.value, "stolen", policy.value_bytes);
+    ASSERT_TRUE(sl_policy_name_member(&policy, &cluster, "hobby", 5));
+    ASSERT_TRUE(sl_policy_sign(&policy, &cluster, &authority));
+    out.resize(sl_policy_write(out.data(), (uint32_t)out.size(), &cluster, &policy));
     EXPECT_EQ(out, vector_on_page("fact"));
 }
 

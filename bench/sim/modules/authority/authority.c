@@ -10,7 +10,7 @@
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 #include "lib/gossip/items/item.h"
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 
 /* ---- what the authority has decided, and which of its facts nodes hold ---- */
 
@@ -29,29 +29,29 @@ bool sim_authority_lets_refuse(const struct sim_world *w, uint32_t member)
 bool sim_authority_allowed(const struct sim_world *w, uint32_t member)
 {
     for (uint32_t i = 0; i < w->authority.count; i++) {
-        if (w->authority.facts[i].member == member && !w->authority.facts[i].is_revocation)
+        if (w->authority.policies[i].member == member && !w->authority.policies[i].is_revocation)
             return true;
     }
     return false;
 }
 
-static const struct sim_fact *find(const struct sim_world *w, uint64_t id, uint64_t word)
+static const struct sim_policy *find(const struct sim_world *w, uint64_t id, uint64_t word)
 {
     const struct sim_authority *a = &w->authority;
     for (uint32_t i = a->count; i-- > 0;) {
-        if (a->facts[i].id == id && a->facts[i].word == word)
-            return &a->facts[i];
+        if (a->policies[i].id == id && a->policies[i].word == word)
+            return &a->policies[i];
     }
     return NULL;
 }
 
-const struct sl_owned_cold *sim_fact_find(const struct sim_world *w, uint64_t id, uint64_t word)
+const struct sl_owned_cold *sim_policy_find(const struct sim_world *w, uint64_t id, uint64_t word)
 {
-    const struct sim_fact *fact = find(w, id, word);
-    return fact == NULL ? NULL : fact->cold;
+    const struct sim_policy *policy = find(w, id, word);
+    return policy == NULL ? NULL : policy->cold;
 }
 
-void sim_fact_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word)
+void sim_policy_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word)
 {
     if (find(node->world, id, word) == NULL)
         errx(1, "n%u holds an item that nobody has written", node->number + 1);
@@ -59,7 +59,7 @@ void sim_fact_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t
 }
 
 /* Revoked nodes do not count, because they receive no facts. */
-uint32_t sim_facts_equal(const struct sim_world *w, uint32_t *of_all)
+uint32_t sim_policies_equal(const struct sim_world *w, uint32_t *of_all)
 {
     uint32_t equal = 0;
     *of_all = 0;
@@ -67,7 +67,7 @@ uint32_t sim_facts_equal(const struct sim_world *w, uint32_t *of_all)
         const struct sim_node *node = &w->nodes[i];
         if (node->state == SIM_NODE_DOWN || sim_authority_revokes(w, i))
             continue;
-        const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_FACTS];
+        const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_POLICIES];
         equal += store->totals.hash == w->authority.hash;
         ++*of_all;
     }
@@ -96,7 +96,7 @@ void sim_authority_create(struct sim_world *w)
 {
     struct sim_authority *a = &w->authority;
     a->next_ns = SIM_NEVER;
-    if (!w->scenario->decides_facts)
+    if (!w->scenario->decides_policies)
         return;
     a->lost_until_ns = sim_allocated(calloc(w->scenario->node_count, sizeof(*a->lost_until_ns)));
     a->refused_until_ns =
@@ -107,8 +107,8 @@ void sim_authority_create(struct sim_world *w)
 void sim_authority_destroy(struct sim_authority *a)
 {
     for (uint32_t i = 0; i < a->count; i++)
-        free(a->facts[i].cold);
-    free(a->facts);
+        free(a->policies[i].cold);
+    free(a->policies);
     free(a->lost_until_ns);
     free(a->refused_until_ns);
 }
@@ -119,8 +119,8 @@ static uint64_t greatest_stored(const struct sim_authority *a)
 {
     uint64_t greatest = 0;
     for (uint32_t i = 0; i < a->count; i++) {
-        uint64_t revision = sl_fact_revision(a->facts[i].word);
-        greatest = a->facts[i].is_stored && revision > greatest ? revision : greatest;
+        uint64_t revision = sl_policy_revision(a->policies[i].word);
+        greatest = a->policies[i].is_stored && revision > greatest ? revision : greatest;
     }
     return greatest;
 }
@@ -132,7 +132,7 @@ static uint64_t next_revision(const struct sim_world *w, uint32_t member)
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         struct sl_authority_status status;
         if (i == member || w->nodes[i].state != SIM_NODE_UP ||
-            !sl_facts_status(w->nodes[i].engine, 0, &status))
+            !sl_policies_status(w->nodes[i].engine, 0, &status))
             continue;
         return (status.revision > greatest ? status.revision : greatest) + 1;
     }
@@ -140,16 +140,16 @@ static uint64_t next_revision(const struct sim_world *w, uint32_t member)
 }
 
 /* The last fact about a member; NULL: there is none. */
-static const struct sim_fact *latest(const struct sim_authority *a, uint32_t member)
+static const struct sim_policy *latest(const struct sim_authority *a, uint32_t member)
 {
     for (uint32_t i = a->count; i-- > 0;) {
-        if (a->facts[i].member == member)
-            return &a->facts[i];
+        if (a->policies[i].member == member)
+            return &a->policies[i];
     }
     return NULL;
 }
 
-static void sign(const struct sim_world *w, struct sim_fact *f)
+static void sign(const struct sim_world *w, struct sim_policy *f)
 {
     struct sl_credentials authority = {.has_authority = false};
     struct sl_message message;
@@ -158,12 +158,12 @@ static void sign(const struct sim_world *w, struct sim_fact *f)
     sim_sign(&authority, message.text, message.bytes, f->record + f->bytes - SL_SIGNATURE_BYTES);
 }
 
-static void write(struct sim_world *w, struct sim_fact *f, struct sl_fact *fact)
+static void write(struct sim_world *w, struct sim_policy *f, struct sl_policy *policy)
 {
     const struct sl_cluster *cluster = &w->directory.cluster;
     struct sl_state_record r;
-    fact->signer_id = sl_signer_id(sim_authority_keys.first);
-    f->bytes = (uint16_t)sl_fact_write(f->record, sizeof(f->record), cluster, fact);
+    policy->signer_id = sl_signer_id(sim_authority_keys.first);
+    f->bytes = (uint16_t)sl_policy_write(f->record, sizeof(f->record), cluster, policy);
     sign(w, f);
     if (!sl_state_record_read(f->record, f->bytes, &r))
         errx(1, "the authority wrote a malformed fact");
@@ -189,7 +189,7 @@ static void note_news(struct sim_world *w, uint32_t member)
 }
 
 /* Nodes hash contents only if they keep their own records; see sim_items_shared(). */
-static uint64_t hash_fact(const struct sim_world *w, const struct sim_fact *f)
+static uint64_t hash_policy(const struct sim_world *w, const struct sim_policy *f)
 {
     const struct sl_cluster *cluster = &w->directory.cluster;
     const struct sl_state_record record = sl_owned_record(f->cold, f->word, 0);
@@ -201,24 +201,24 @@ void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)
 {
     struct sim_authority *a = &w->authority;
     const struct sl_cluster *cluster = &w->directory.cluster;
-    const struct sim_fact *before = latest(a, member);
+    const struct sim_policy *before = latest(a, member);
     /* A store that has lost the decision needs it again. */
     if (before != NULL && before->is_stored && before->is_revocation == is_revoked)
         return;
-    struct sl_fact fact = {.revision = next_revision(w, member),
-                           .operation = is_revoked ? SL_FACT_REVOKE : SL_FACT_ALLOW};
+    struct sl_policy policy = {.revision = next_revision(w, member),
+                           .operation = is_revoked ? SL_POLICY_REVOKE : SL_POLICY_ALLOW};
     char name[SL_NAME_BYTES_MAX + 1];
-    sl_fact_name_member(&fact, cluster, name, sim_node_name(&w->nodes[member], name));
+    sl_policy_name_member(&policy, cluster, name, sim_node_name(&w->nodes[member], name));
     if (before != NULL)
-        a->hash -= hash_fact(w, before);
-    a->facts = sim_grow(a->facts, a->count, &a->capacity, sizeof(*a->facts));
-    struct sim_fact *f = &a->facts[a->count++];
-    *f = (struct sim_fact){
+        a->hash -= hash_policy(w, before);
+    a->policies = sim_grow(a->policies, a->count, &a->capacity, sizeof(*a->policies));
+    struct sim_policy *f = &a->policies[a->count++];
+    *f = (struct sim_policy){
         .at_ns = sim_world_ns(w), .member = member, .is_revocation = is_revoked, .is_stored = true};
-    write(w, f, &fact);
-    a->hash += hash_fact(w, f);
+    write(w, f, &policy);
+    a->hash += hash_policy(w, f);
     a->refused_until_ns[member] = is_revoked ? SIM_ENDLESS : w->now_ns + sim_world_echo_ns(w);
-    sim_world_count(w, SIM_METRIC_facts_committed, 1);
+    sim_world_count(w, SIM_METRIC_policies_committed, 1);
     if (is_revoked)
         note_news(w, member);
 }
@@ -235,8 +235,8 @@ void sim_authority_restore(struct sim_world *w, uint64_t back_ns)
     struct sim_authority *a = &w->authority;
     uint64_t now_ns = sim_world_ns(w);
     for (uint32_t i = 0; i < a->count; i++) {
-        if (a->facts[i].at_ns + back_ns > now_ns)
-            a->facts[i].is_stored = false;
+        if (a->policies[i].at_ns + back_ns > now_ns)
+            a->policies[i].is_stored = false;
     }
     for (uint32_t i = 0; i < a->reader_count; i++)
         a->readers[i].seen = 0; /* the store's revisions went back, so readers start again */
@@ -246,7 +246,7 @@ void sim_authority_restore(struct sim_world *w, uint64_t back_ns)
 
 static bool reads(const struct sim_world *w, uint32_t node)
 {
-    return w->nodes[node].state == SIM_NODE_UP && sl_facts_is_relay(w->nodes[node].engine);
+    return w->nodes[node].state == SIM_NODE_UP && sl_policies_is_relay(w->nodes[node].engine);
 }
 
 /* Drops readers that are no longer relays, and adds nodes that have become relays. */
@@ -270,8 +270,8 @@ static void find_readers(struct sim_world *w)
                 .life = w->nodes[node].life,
                 .ready_ns = w->now_ns + CONNECT_NS + sl_mix(node, w->now_ns) % HEARTBEAT_NS};
     }
-    if (a->reader_count > w->metrics.values[SIM_METRIC_facts_readers])
-        w->metrics.values[SIM_METRIC_facts_readers] = a->reader_count;
+    if (a->reader_count > w->metrics.values[SIM_METRIC_policies_readers])
+        w->metrics.values[SIM_METRIC_policies_readers] = a->reader_count;
 }
 
 static int compare_readers(const void *x, const void *y)
@@ -280,19 +280,19 @@ static int compare_readers(const void *x, const void *y)
     return a->node < b->node ? -1 : a->node > b->node;
 }
 
-static void read_facts(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
+static void read_policies(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
 {
     const struct sim_authority *a = &w->authority;
     struct sim_node *node = &w->nodes[r->node];
-    for (; r->seen < a->count && a->facts[r->seen].at_ns + COMMIT_NS <= sim_world_ns(w);
+    for (; r->seen < a->count && a->policies[r->seen].at_ns + COMMIT_NS <= sim_world_ns(w);
          r->seen++) {
-        const struct sim_fact *f = &a->facts[r->seen];
+        const struct sim_policy *f = &a->policies[r->seen];
         if (!f->is_stored)
             continue;
         uint64_t record[sizeof(f->record) / 8 + 1]; /* aligned, as a command's arguments */
         memcpy(record, f->record, f->bytes);
-        if (sl_facts_put(node->engine, sim_node_now_ns(node), record, f->bytes) != 0)
-            sim_world_count(w, SIM_METRIC_facts_refused, 1);
+        if (sl_policies_put(node->engine, sim_node_now_ns(node), record, f->bytes) != 0)
+            sim_world_count(w, SIM_METRIC_policies_refused, 1);
         step(node, NULL);
     }
 }
@@ -302,7 +302,7 @@ static void beat(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
     r->heartbeat_ns = w->now_ns + HEARTBEAT_NS;
     struct sim_node *node = &w->nodes[r->node];
     const struct sl_authority_heartbeat heartbeat = {greatest_stored(&w->authority), true};
-    (void)sl_facts_heartbeat(node->engine, sim_node_now_ns(node), &heartbeat, sizeof(heartbeat));
+    (void)sl_policies_heartbeat(node->engine, sim_node_now_ns(node), &heartbeat, sizeof(heartbeat));
     step(node, NULL);
 }
 
@@ -325,7 +325,7 @@ void sim_authority_run(struct sim_world *w, sim_step_fn step)
         }
         if (w->now_ns < r->ready_ns || w->nodes[r->node].state != SIM_NODE_UP)
             continue;
-        read_facts(w, r, step);
+        read_policies(w, r, step);
         if (w->now_ns >= r->heartbeat_ns)
             beat(w, r, step);
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The authority that decides hard facts (lib/modules/authority/hard_facts.h), and its store, which
+ * The authority that decides hard facts (lib/modules/authority/policy_api.h), and its store, which
  * relays read. The store can be out of reach, and can lose its latest facts, as if it were restored
  * from an old copy. All nodes share the records of facts, as those of soft state (items.h).
  */
@@ -20,7 +20,7 @@ struct sl_input;
 #define SIM_READERS_MAX 1024
 
 /* One fact that the authority has committed. */
-struct sim_fact {
+struct sim_policy {
     uint64_t id, word, at_ns; /* at: since the start */
     uint32_t member;
     bool is_revocation;
@@ -39,7 +39,7 @@ struct sim_reader {
 };
 
 struct sim_authority {
-    struct sim_fact *facts; /* in the order of time */
+    struct sim_policy *policies; /* in the order of time */
     uint32_t count, capacity;
     uint64_t hash;              /* the hash of a node that holds all committed facts */
     uint64_t *lost_until_ns;    /* per node: it cannot reach the store until then */
@@ -75,10 +75,10 @@ bool sim_authority_lets_refuse(const struct sim_world *world, uint32_t member);
 /* Whether the authority has ever allowed `member` again. */
 bool sim_authority_allowed(const struct sim_world *world, uint32_t member);
 /* These are struct sl_owned_shared's `find` and `held`. */
-const struct sl_owned_cold *sim_fact_find(const struct sim_world *world, uint64_t id,
+const struct sl_owned_cold *sim_policy_find(const struct sim_world *world, uint64_t id,
                                           uint64_t word);
-void sim_fact_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word);
+void sim_policy_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word);
 /* Returns how many nodes hold all facts, and in *of_all how many should. */
-uint32_t sim_facts_equal(const struct sim_world *world, uint32_t *of_all);
+uint32_t sim_policies_equal(const struct sim_world *world, uint32_t *of_all);
 
 __END_DECLS

@@ -201,20 +201,20 @@ void sl_cli_writer_close(struct sl_cli_writer *w)
 }
 
 /* Members refuse a fact that does not fit into a frame, and a signature cannot be taken back. */
-static bool is_too_long(const struct sl_cli_writer *w, const struct sl_fact *fact)
+static bool is_too_long(const struct sl_cli_writer *w, const struct sl_policy *policy)
 {
-    size_t bytes = SL_STATE_HEAD_BYTES + SL_FACT_HEAD_BYTES + SL_STATE_TAIL_BYTES +
-                   (size_t)fact->key_bytes + fact->value_bytes;
+    size_t bytes = SL_STATE_HEAD_BYTES + SL_POLICY_HEAD_BYTES + SL_STATE_TAIL_BYTES +
+                   (size_t)policy->key_bytes + policy->value_bytes;
     return w->node.status.bytes_max != 0 && bytes > w->node.status.bytes_max;
 }
 
-int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *w, struct sl_fact *fact)
+int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *w, struct sl_policy *policy)
 {
-    if (is_too_long(w, fact))
+    if (is_too_long(w, policy))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "the policy record does not fit in one packet; shorten its value, or "
                            "raise protocol.max_udp_payload on every node");
-    if (sl_writer_put(&w->writer, fact) != 0)
+    if (sl_writer_put(&w->writer, policy) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", w->writer.why);
     return SL_CLI_OK;
 }

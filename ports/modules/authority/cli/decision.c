@@ -5,17 +5,17 @@
 #include <stdio.h>
 
 #include "ports/cli/text.h"
-#include "ports/modules/authority/fact_file.h"
+#include "ports/modules/authority/policy_file.h"
 
 static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
-                      const struct sl_fact *fact, const struct sl_member_match *member)
+                      const struct sl_policy *policy, const struct sl_member_match *member)
 {
-    bool has_replaced = writer->replaced < SL_FACT_OPERATIONS;
+    bool has_replaced = writer->replaced < SL_POLICY_OPERATIONS;
     /* Nodes' events have a time_ns, too; the difference is how long the fact took to arrive. */
     json_t *object = json_pack(
-        "{s:o, s:I, s:b, s:o}", "record", sl_fact_to_json(fact), "time_ns",
+        "{s:o, s:I, s:b, s:o}", "record", sl_policy_to_json(policy), "time_ns",
         (json_int_t)writer->sent_ns, "is_first", writer->is_first, "replaced",
-        has_replaced ? json_string(sl_fact_operation_name(writer->replaced)) : json_null());
+        has_replaced ? json_string(sl_policy_operation_name(writer->replaced)) : json_null());
     if (member != NULL) {
         json_object_set_new(object, "is_member", json_boolean(member->is_known));
         json_object_set_new(object, "closest_member",
@@ -36,19 +36,19 @@ static void print_member(const struct sl_member_match *member)
 }
 
 int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *w,
-                          const struct sl_fact *fact, const char *done,
+                          const struct sl_policy *policy, const char *done,
                           const struct sl_member_match *member)
 {
     const struct sl_authority_store *store = &w->wish->store;
     char cluster[SL_TEXT_CLEAN_BYTES];
     if (cli->json)
-        return print_json(cli, &w->writer, fact, member);
-    printf("%s (revision %llu of %s).\n", done, (unsigned long long)fact->revision, store->place);
+        return print_json(cli, &w->writer, policy, member);
+    printf("%s (revision %llu of %s).\n", done, (unsigned long long)policy->revision, store->place);
     if (member != NULL)
         print_member(member);
-    if (fact->operation == SL_FACT_ALLOW && w->writer.replaced != SL_FACT_REVOKE)
+    if (policy->operation == SL_POLICY_ALLOW && w->writer.replaced != SL_POLICY_REVOKE)
         puts("It was not revoked in this store.");
-    if (fact->until_s == SL_FACT_UNSET_S && w->writer.replaced == SL_FACT_OPERATIONS)
+    if (policy->until_s == SL_POLICY_UNSET_S && w->writer.replaced == SL_POLICY_OPERATIONS)
         puts("It had no value in this store; `starling policy` lists all keys.");
     sl_text_sanitize(cluster, sizeof(cluster), store->cluster);
     if (w->writer.is_first)

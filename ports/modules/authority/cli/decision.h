@@ -7,5 +7,5 @@
 /* Prints a fact that was written. `done` describes its effect. `member` is the member that the fact
  * is about; NULL if there is none, or no node was asked. */
 int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *writer,
-                          const struct sl_fact *fact, const char *done,
+                          const struct sl_policy *policy, const char *done,
                           const struct sl_member_match *member);

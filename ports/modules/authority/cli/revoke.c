@@ -13,7 +13,7 @@
 
 struct wish {
     struct sl_authority_wish authority;
-    struct sl_fact fact;
+    struct sl_policy policy;
 };
 
 /* "2h" from now, or a local time such as "2026-12-24" or "2026-12-24 18:00". */
@@ -38,13 +38,13 @@ static uint32_t take_time(const struct sl_cli *cli, const char *text)
     return (uint32_t)at;
 }
 
-static void take_reason(const struct sl_cli *cli, const char *text, struct sl_fact *fact)
+static void take_reason(const struct sl_cli *cli, const char *text, struct sl_policy *policy)
 {
     size_t bytes = strlen(text);
-    if (bytes > sizeof(fact->value))
-        sl_cli_usage(cli, "--reason is longer than %zu bytes", sizeof(fact->value));
-    memcpy(fact->value, text, bytes);
-    fact->value_bytes = (uint16_t)bytes;
+    if (bytes > sizeof(policy->value))
+        sl_cli_usage(cli, "--reason is longer than %zu bytes", sizeof(policy->value));
+    memcpy(policy->value, text, bytes);
+    policy->value_bytes = (uint16_t)bytes;
 }
 
 static const struct option options[] = {{"until", required_argument, NULL, 'U'},
@@ -58,9 +58,9 @@ static const char *take_words(struct sl_cli *cli, int argc, char **argv, struct 
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
         if (letter == 'r')
-            take_reason(cli, optarg, &wish->fact);
+            take_reason(cli, optarg, &wish->policy);
         else if (letter == 'U')
-            wish->fact.until_s = take_time(cli, optarg);
+            wish->policy.until_s = take_time(cli, optarg);
         else
             sl_authority_take_option(cli, letter, &wish->authority);
     }
@@ -102,54 +102,54 @@ static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const
     if (has_blank_end(name) && (*member == NULL || !(*member)->is_known))
         sl_cli_usage(cli, "'%.80s' has a leading or trailing space and matches no known member",
                      name);
-    if (operation == SL_FACT_REVOKE && is_file && *member != NULL && (*member)->is_self &&
+    if (operation == SL_POLICY_REVOKE && is_file && *member != NULL && (*member)->is_self &&
         sl_cli_writer_uses_node(w))
         return refuse_reader(cli, w, name);
     return SL_CLI_OK;
 }
 
 static int write_decision(struct sl_cli *cli, struct sl_cli_writer *w, const char *name,
-                          struct sl_fact *fact)
+                          struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(w->wish->store.cluster);
     struct sl_member_match match, *member = &match;
     char clean[SL_TEXT_CLEAN_BYTES], done[SL_TEXT_CLEAN_BYTES + 40];
-    if (!sl_fact_name_member(fact, &cluster, name, strlen(name)))
+    if (!sl_policy_name_member(policy, &cluster, name, strlen(name)))
         sl_cli_usage(cli, "invalid member name '%.80s'", name);
-    int code = check_member(cli, w, name, fact->operation, &member);
+    int code = check_member(cli, w, name, policy->operation, &member);
     if (code == SL_CLI_OK)
-        code = sl_cli_writer_put(cli, w, fact);
+        code = sl_cli_writer_put(cli, w, policy);
     if (code != SL_CLI_OK)
         return code;
     sl_text_sanitize(clean, sizeof(clean), name);
     snprintf(done, sizeof(done), "Member '%s' is %s", clean,
-             fact->operation == SL_FACT_REVOKE ? "revoked" : "no longer revoked");
-    return sl_cli_print_decision(cli, w, fact, done, member);
+             policy->operation == SL_POLICY_REVOKE ? "revoked" : "no longer revoked");
+    return sl_cli_print_decision(cli, w, policy, done, member);
 }
 
-static int decide(struct sl_cli *cli, int argc, char **argv, enum sl_fact_operation operation)
+static int decide(struct sl_cli *cli, int argc, char **argv, enum sl_policy_operation operation)
 {
     static struct wish wish; /* larger than a stack should hold */
     struct sl_cli_writer writer;
     const char *name = take_words(cli, argc, argv, &wish);
-    if (operation == SL_FACT_ALLOW && wish.fact.until_s != 0)
+    if (operation == SL_POLICY_ALLOW && wish.policy.until_s != 0)
         sl_cli_usage(cli, "--until applies only to `starling revoke`");
-    wish.fact.operation = (uint8_t)operation;
+    wish.policy.operation = (uint8_t)operation;
     int code = sl_cli_writer_open(cli, &writer, &wish.authority, true);
     if (code == SL_CLI_OK)
-        code = write_decision(cli, &writer, name, &wish.fact);
+        code = write_decision(cli, &writer, name, &wish.policy);
     sl_cli_writer_close(&writer);
     return code;
 }
 
 static int run_revoke(struct sl_cli *cli, int argc, char **argv)
 {
-    return decide(cli, argc, argv, SL_FACT_REVOKE);
+    return decide(cli, argc, argv, SL_POLICY_REVOKE);
 }
 
 static int run_allow(struct sl_cli *cli, int argc, char **argv)
 {
-    return decide(cli, argc, argv, SL_FACT_ALLOW);
+    return decide(cli, argc, argv, SL_POLICY_ALLOW);
 }
 
 const struct sl_cli_command sl_cli_revoke = {

@@ -15,7 +15,7 @@ namespace
 {
 const Flags PATIENT = {"--cluster.profile=lan", "--protocol.max_pause=500ms"};
 
-class Facts : public LabTest
+class Policies : public LabTest
 {
   protected:
     void prepare() override
@@ -74,7 +74,7 @@ class Facts : public LabTest
                       private_key = folder() + "/etcd.key", data = folder() + "/etcd";
 };
 
-TEST_F(Facts, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
+TEST_F(Policies, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd or openssl is not installed";
@@ -109,7 +109,7 @@ TEST_F(Facts, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
         }));
 }
 
-TEST_F(Facts, OfAStoreThatHasLostAllCountAllTheSame)
+TEST_F(Policies, OfAStoreThatHasLostAllCountAllTheSame)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd or openssl is not installed";
@@ -151,7 +151,7 @@ TEST_F(Facts, OfAStoreThatHasLostAllCountAllTheSame)
 }
 
 /* A running node may do less than one that starts, and a name needs a thread. */
-TEST_F(Facts, InAnEtcdWithANameAreFoundAndAgainOnceItIsBack)
+TEST_F(Policies, InAnEtcdWithANameAreFoundAndAgainOnceItIsBack)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd or openssl is not installed";
@@ -170,7 +170,7 @@ TEST_F(Facts, InAnEtcdWithANameAreFoundAndAgainOnceItIsBack)
     EXPECT_TRUE(node.recovers("store-unreachable"));
 }
 
-TEST_F(Facts, InAFileOfOneMemberReachAll)
+TEST_F(Policies, InAFileOfOneMemberReachAll)
 {
     const std::string path = data + "/facts.json";
     run({"mkdir", "-m", "700", data}); /* which the node's user may not enter */
@@ -189,7 +189,7 @@ TEST_F(Facts, InAFileOfOneMemberReachAll)
 }
 
 /* The steps of docs/signing.md. n4 is revoked, and keeps its key and certificate. */
-TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
+TEST_F(Policies, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
 {
     const std::string next = data + "/next.key", both = data + "/both.pub",
                       store = "file:" + data + "/facts.json";
@@ -252,7 +252,7 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
         << "the old key";
 }
 
-TEST_F(Facts, AreInForceWhileTheDiskHangsAndSavedAfterwards)
+TEST_F(Policies, AreInForceWhileTheDiskHangsAndSavedAfterwards)
 {
     if (SL_SANITIZED)
         GTEST_SKIP() << "a sanitizer must be the first library of its process";
@@ -275,7 +275,7 @@ TEST_F(Facts, AreInForceWhileTheDiskHangsAndSavedAfterwards)
     std::filesystem::remove(store.substr(5));
 }
 
-TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)
+TEST_F(Policies, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)
 {
     const std::string path = folder() + "/facts.json";
     build(3);

@@ -8,7 +8,7 @@ namespace
 
 using namespace zone_test;
 
-TEST_F(ZoneRule, ACutIsOneFactToBothSidesAndNobodyDies)
+TEST_F(ZoneRule, ACutIsOnePolicyToBothSidesAndNobodyDies)
 {
     form(10, 10, 10);
     cut("a");

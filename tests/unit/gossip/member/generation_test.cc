@@ -5,12 +5,12 @@
 #include "lib/api/service.h"
 #include "lib/gossip/detect/zone.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
-#include "tests/unit/modules/authority/facts_fixture.h"
+#include "tests/unit/modules/authority/policies_fixture.h"
 
 namespace
 {
 
-class Generation : public FactsCluster
+class Generation : public PoliciesCluster
 {
   protected:
     // Looks at n1 after each step: how often did other members come to be up, and did the count
@@ -98,9 +98,9 @@ TEST_F(Generation, RisesWhenAFastNeighborFallsSilent)
 TEST_F(Generation, RisesWhenAMemberIsRevokedAndAllowed)
 {
     form(cluster, 5);
-    ASSERT_EQ(0, put(2, fact(SL_FACT_REVOKE, "member/n4", 1)));
+    ASSERT_EQ(0, put(2, policy(SL_POLICY_REVOKE, "member/n4", 1)));
     EXPECT_EQ(1u, Changes(5 * kS));
-    ASSERT_EQ(0, put(2, fact(SL_FACT_ALLOW, "member/n4", 2)));
+    ASSERT_EQ(0, put(2, policy(SL_POLICY_ALLOW, "member/n4", 2)));
     EXPECT_GE(Changes(5 * kS), 1u) << "n4 drains until it knows that it is allowed";
     EXPECT_EQ(4u, Up().size());
 }

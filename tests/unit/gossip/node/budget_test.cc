@@ -180,7 +180,7 @@ TEST_F(Speaker, MuchSoftStateBorrowsUntilManyMembersChangeAndLeavesOthersTheirRo
     sl_engine_note_traffic(e, now, config.bandwidth_limit / 16, 0);
     EXPECT_EQ(sl_budget_soft(e), 0u);
     EXPECT_GT(sl_budget_soft_first(e), 0u);
-    EXPECT_GT(sl_budget_hard(e), 0u);
+    EXPECT_GT(sl_budget_policy(e), 0u);
     EXPECT_GT(sl_budget_rumors(e, false), 0u);
     hear_updates(1, 40);
     EXPECT_EQ(sl_budget_soft_first(e), 0u);

@@ -36,7 +36,7 @@ class AuthorityWatch : public CapturedLog
     sl_alarms &t_ = reporter_.alarms;
 };
 
-TEST_F(AuthorityWatch, StaleFactsAreAnAlarmUntilSomebodyReachesTheStore)
+TEST_F(AuthorityWatch, StalePoliciesAreAnAlarmUntilSomebodyReachesTheStore)
 {
     struct sl_authority_status &status = node_.authority.status;
     EXPECT_FALSE(has(SL_ALARM_POLICY_STALE));

@@ -3,12 +3,12 @@
 // nobody can.
 #include "lib/api/service.h"
 #include "lib/modules/authority/heartbeats.h"
-#include "tests/unit/modules/authority/facts_fixture.h"
+#include "tests/unit/modules/authority/policies_fixture.h"
 
 namespace
 {
 
-class Freshness : public FactsCluster
+class Freshness : public PoliciesCluster
 {
   protected:
     void configure(uint32_t on_stale)
@@ -39,7 +39,7 @@ class Freshness : public FactsCluster
     {
         int count = 0;
         for (auto &[number, node] : cluster.nodes)
-            count += sl_facts_is_relay(node->engine);
+            count += sl_policies_is_relay(node->engine);
         return count;
     }
 };
@@ -66,7 +66,7 @@ TEST_F(Freshness, AStoreThatWasReadInPartProvesNothing)
 {
     form(cluster, 1);
     const sl_authority_heartbeat partial = {5, false};
-    EXPECT_EQ(sl_facts_heartbeat(cluster.node(1).engine, cluster.now(), &partial, sizeof(partial)),
+    EXPECT_EQ(sl_policies_heartbeat(cluster.node(1).engine, cluster.now(), &partial, sizeof(partial)),
               0);
     EXPECT_TRUE(all_are(SL_STALE));
     run_with({1}, 1, 5);
@@ -103,7 +103,7 @@ TEST_F(Freshness, ThreeMembersReadTheStore)
     run_with({1}, 20); // the first turns are over
     EXPECT_EQ(relays(), SL_RELAYS_PER_ZONE);
     for (int n = 2; n <= 12; n++) {
-        if (sl_facts_is_relay(cluster.node(n).engine))
+        if (sl_policies_is_relay(cluster.node(n).engine))
             cluster.kill(n);
     }
     run_with({1}, 20);
@@ -117,15 +117,15 @@ TEST_F(Freshness, OthersReadTheStoreInPlaceOfRevokedMembers)
     uint64_t revision = 0;
     for (int n = 2; n <= 12; n++) {
         const std::string name = "member/n" + std::to_string(n);
-        if (sl_facts_is_relay(cluster.node(n).engine)) {
-            EXPECT_EQ(put(1, fact(SL_FACT_REVOKE, name, ++revision)), 0);
+        if (sl_policies_is_relay(cluster.node(n).engine)) {
+            EXPECT_EQ(put(1, policy(SL_POLICY_REVOKE, name, ++revision)), 0);
         }
     }
     ASSERT_GT(revision, 0u);
     run_with({1}, 20);
     int readers = 0;
     for (auto &[number, node] : cluster.nodes)
-        readers += sl_facts_is_relay(node->engine) && !denies(1, "n" + std::to_string(number));
+        readers += sl_policies_is_relay(node->engine) && !denies(1, "n" + std::to_string(number));
     EXPECT_EQ(readers, SL_RELAYS_PER_ZONE);
 }
 
@@ -148,7 +148,7 @@ TEST_F(Freshness, OthersTakeTurnsWhenTheRelaysCannotReadIt)
         std::set<int> now;
         cluster.run(kS);
         for (auto &[number, node] : cluster.nodes) {
-            if (sl_facts_is_relay(node->engine))
+            if (sl_policies_is_relay(node->engine))
                 now.insert(number);
         }
         seen.insert(now.begin(), now.end());
@@ -243,7 +243,7 @@ TEST_F(Freshness, ARevokedMembersHeartbeatCountsForNothing)
 {
     form(cluster, 4);
     run_with({2}, 5);
-    ASSERT_EQ(put(1, fact(SL_FACT_REVOKE, "member/n3", 7)), 0);
+    ASSERT_EQ(put(1, policy(SL_POLICY_REVOKE, "member/n3", 7)), 0);
     ASSERT_TRUE(cluster.run_until([&] { return all_deny("n3"); }, 2 * kS));
     cluster.run(10 * kS);
     EXPECT_EQ(status(1).freshness, SL_DEGRADED);

@@ -4,21 +4,21 @@
 
 #include <algorithm>
 
-#include "tests/unit/modules/authority/facts_fixture.h"
+#include "tests/unit/modules/authority/policies_fixture.h"
 
 namespace
 {
 
-class Revocations : public FactsCluster
+class Revocations : public PoliciesCluster
 {
   protected:
     int revoke(int number, const std::string &name, uint64_t revision)
     {
-        return put(number, fact(SL_FACT_REVOKE, "member/" + name, revision, "stolen"));
+        return put(number, policy(SL_POLICY_REVOKE, "member/" + name, revision, "stolen"));
     }
     int allow(int number, const std::string &name, uint64_t revision)
     {
-        return put(number, fact(SL_FACT_ALLOW, "member/" + name, revision));
+        return put(number, policy(SL_POLICY_ALLOW, "member/" + name, revision));
     }
     size_t events(int number, sl_event_type type)
     {
@@ -36,7 +36,7 @@ TEST_F(Revocations, AllMembersRefuseTheMemberAndItIsTold)
     EXPECT_EQ(events(4, SL_EVENT_REVOKED), 1u);
 }
 
-TEST_F(Revocations, NobodySendsToTheMemberAndItRequestsOnlyFactsAndReadmission)
+TEST_F(Revocations, NobodySendsToTheMemberAndItRequestsOnlyPoliciesAndReadmission)
 {
     form(cluster, 10);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
@@ -53,7 +53,7 @@ TEST_F(Revocations, NobodySendsToTheMemberAndItRequestsOnlyFactsAndReadmission)
         sl_sync_body_read(p.bytes.data(), &body);
         bool is_for_one_id =
             p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST && body.first_id == body.last_id;
-        (is_for_one_id || (is_request && body.kind == SL_STORE_FACTS) ? asked : others)++;
+        (is_for_one_id || (is_request && body.kind == SL_STORE_POLICIES) ? asked : others)++;
     };
     cluster.run(60 * kS);
     EXPECT_EQ(sent, 0);
@@ -91,7 +91,7 @@ TEST_F(Revocations, AGreaterRevisionAllowsTheMemberAgain)
 TEST_F(Revocations, HoldFromTheirBeginToTheirEnd)
 {
     form(cluster, 3);
-    sl_fact f = fact(SL_FACT_REVOKE, "member/n2", 7);
+    sl_policy f = policy(SL_POLICY_REVOKE, "member/n2", 7);
     uint64_t now_s = sl_engine_wall_us(cluster.node(1).engine) / 1000000;
     f.from_s = (uint32_t)now_s + 10;
     f.until_s = (uint32_t)now_s + 20;
@@ -111,7 +111,7 @@ TEST_F(Revocations, ThatEndTogetherAreLiftedAFewAtATime)
     form(cluster, 1);
     sl_engine *e = cluster.node(1).engine;
     for (uint64_t i = 1; i <= 100; i++) {
-        sl_fact f = fact(SL_FACT_REVOKE, "member/x" + std::to_string(i), i);
+        sl_policy f = policy(SL_POLICY_REVOKE, "member/x" + std::to_string(i), i);
         f.until_s = (uint32_t)(sl_engine_wall_us(e) / 1000000) + 1000;
         EXPECT_EQ(put(1, f), 0);
     }
@@ -133,7 +133,7 @@ TEST_F(Revocations, HoldAgainWhenTheClockGoesBack)
 {
     form(cluster, 1);
     sl_engine *e = cluster.node(1).engine;
-    sl_fact f = fact(SL_FACT_REVOKE, "member/n2", 7);
+    sl_policy f = policy(SL_POLICY_REVOKE, "member/n2", 7);
     f.until_s = (uint32_t)(sl_engine_wall_us(e) / 1000000) + 1000;
     EXPECT_EQ(put(1, f), 0);
     e->wall_us += 5000000000ull;
@@ -221,11 +221,11 @@ TEST_F(Revocations, ByNameAndByIdAreBothInForce)
     char key[32];
     snprintf(key, sizeof(key), "id/%016lx", (unsigned long)id_of(2));
     EXPECT_EQ(revoke(1, "n2", 7), 0);
-    EXPECT_EQ(put(1, fact(SL_FACT_REVOKE, key, 8)), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_REVOKE, key, 8)), 0);
     EXPECT_EQ(status(1).revoked, 1u);
     EXPECT_EQ(allow(1, "n2", 9), 0);
     EXPECT_TRUE(denies(1, "n2"));
-    EXPECT_EQ(put(1, fact(SL_FACT_ALLOW, key, 10)), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_ALLOW, key, 10)), 0);
     EXPECT_FALSE(denies(1, "n2"));
     EXPECT_EQ(status(1).revoked, 0u);
 }
@@ -234,7 +234,7 @@ TEST_F(Revocations, WhatALaterVersionSaysTakesNoneBack)
 {
     form(cluster, 1);
     EXPECT_EQ(revoke(1, "n2", 7), 0);
-    Bytes later = record_of(fact(SL_FACT_REVOKE, "member/n2", 8), authority);
+    Bytes later = record_of(policy(SL_POLICY_REVOKE, "member/n2", 8), authority);
     later[SL_STATE_HEAD_BYTES + 9] = 77; // its operation
     sl_state_record r;
     ASSERT_TRUE(sl_state_record_read(later.data(), (uint32_t)later.size(), &r));
@@ -249,9 +249,9 @@ TEST_F(Revocations, OfAnIdThatNoMemberHasIsMalformed)
 {
     form(cluster, 1);
     sl_cluster c = sl_cluster_from_name("test");
-    sl_fact f = fact(SL_FACT_REVOKE, "id/ffffffffffffffff", 7);
-    EXPECT_FALSE(sl_fact_sign(&f, &c, &authority));
-    EXPECT_EQ(sl_fact_member_id(&f, &c), 0u);
+    sl_policy f = policy(SL_POLICY_REVOKE, "id/ffffffffffffffff", 7);
+    EXPECT_FALSE(sl_policy_sign(&f, &c, &authority));
+    EXPECT_EQ(sl_policy_member_id(&f, &c), 0u);
 }
 
 } // namespace

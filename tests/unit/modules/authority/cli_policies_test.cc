@@ -6,7 +6,7 @@
 #include <iterator>
 #include <regex>
 
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "ports/os/credential_file.h"
 #include "tests/unit/cli/cli_fixture.h"
 
@@ -15,7 +15,7 @@ namespace
 
 using namespace cli_test;
 
-class CliFacts : public Cli
+class CliPolicies : public Cli
 {
   protected:
     void SetUp() override
@@ -67,31 +67,31 @@ class CliFacts : public Cli
         std::ifstream file(store_.substr(5));
         Json whole = parse({std::istreambuf_iterator<char>(file), {}});
         std::vector<std::string> all;
-        const json_t *fact;
+        const json_t *policy;
         size_t i;
-        json_array_foreach(json_object_get(whole.get(), "facts"), i, fact)
+        json_array_foreach(json_object_get(whole.get(), "facts"), i, policy)
         {
-            all.push_back(text_of(fact, "key") + " " + text_of(fact, "operation") + " " +
-                          number(json_integer_value(json_object_get(fact, "revision"))));
+            all.push_back(text_of(policy, "key") + " " + text_of(policy, "operation") + " " +
+                          number(json_integer_value(json_object_get(policy, "revision"))));
         }
         return all;
     }
     void hold(const char *key, uint8_t operation, uint64_t revision, const char *value)
     {
-        struct sl_fact fact = {};
-        set(fact.key, key);
-        fact.key_bytes = (uint8_t)strlen(key);
-        fact.operation = operation;
-        fact.revision = revision;
-        fact.value_bytes = (uint16_t)strlen(value);
-        memcpy(fact.value, value, strlen(value));
-        fake_.facts.push_back(fact);
+        struct sl_policy policy = {};
+        set(policy.key, key);
+        policy.key_bytes = (uint8_t)strlen(key);
+        policy.operation = operation;
+        policy.revision = revision;
+        policy.value_bytes = (uint16_t)strlen(value);
+        memcpy(policy.value, value, strlen(value));
+        fake_.policies.push_back(policy);
     }
 
     std::string key_, store_;
 };
 
-TEST_F(CliFacts, AFactThatFitsNoFrameIsNotSigned)
+TEST_F(CliPolicies, APolicyThatFitsNoFrameIsNotSigned)
 {
     node().status.bytes_max = 500;
     serve();
@@ -101,7 +101,7 @@ TEST_F(CliFacts, AFactThatFitsNoFrameIsNotSigned)
     EXPECT_EQ(decide({"policy", "set", "limit", std::string(300, '1')}), 0) << err_;
 }
 
-TEST_F(CliFacts, ADecisionGoesToTheNodesStore)
+TEST_F(CliPolicies, ADecisionGoesToTheNodesStore)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("east", SL_ALIVE);
@@ -121,7 +121,7 @@ TEST_F(CliFacts, ADecisionGoesToTheNodesStore)
     EXPECT_EQ(stored(), (std::vector<std::string>{"set/limit set NOW", "member/east allow NOW"}));
 }
 
-TEST_F(CliFacts, ADecisionNeedsNoNodeIfItIsGivenAll)
+TEST_F(CliPolicies, ADecisionNeedsNoNodeIfItIsGivenAll)
 {
     ASSERT_EQ(decide({"revoke", "east", "--store", store_, "--cluster", "test"}), 0) << err_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke NOW"}));
@@ -130,7 +130,7 @@ TEST_F(CliFacts, ADecisionNeedsNoNodeIfItIsGivenAll)
     EXPECT_NE(err_.find("pass --store, --cluster and, for https, --ca"), std::string::npos) << err_;
 }
 
-TEST_F(CliFacts, ANameThatNoMemberHasIsRevokedAndSaidToBeUnknown)
+TEST_F(CliPolicies, ANameThatNoMemberHasIsRevokedAndSaidToBeUnknown)
 {
     for (const char *name : {"me", "east", "west"})
         fake_.add_member(name, SL_ALIVE);
@@ -151,7 +151,7 @@ TEST_F(CliFacts, ANameThatNoMemberHasIsRevokedAndSaidToBeUnknown)
     EXPECT_NE(out_.find("\nIt was not revoked in this store.\n"), std::string::npos) << out_;
 }
 
-TEST_F(CliFacts, ABlankAtTheEndOfANameIsATypingErrorUnlessAMemberHasIt)
+TEST_F(CliPolicies, ABlankAtTheEndOfANameIsATypingErrorUnlessAMemberHasIt)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("east ", SL_ALIVE);
@@ -161,7 +161,7 @@ TEST_F(CliFacts, ABlankAtTheEndOfANameIsATypingErrorUnlessAMemberHasIt)
     EXPECT_EQ(decide({"revoke", "east "}), 0) << err_;
 }
 
-TEST_F(CliFacts, TheOnlyReaderOfAFileCannotBeRevokedThere)
+TEST_F(CliPolicies, TheOnlyReaderOfAFileCannotBeRevokedThere)
 {
     const std::string other = "file:" + dir_.file("other.json");
     fake_.add_member("me", SL_ALIVE);
@@ -173,7 +173,7 @@ TEST_F(CliFacts, TheOnlyReaderOfAFileCannotBeRevokedThere)
     EXPECT_EQ(decide({"revoke", "me", "--store", other}), 0) << err_;
 }
 
-TEST_F(CliFacts, ANodeChoosesNoFileToWriteOrToSendAndNoReceiverOfAPassword)
+TEST_F(CliPolicies, ANodeChoosesNoFileToWriteOrToSendAndNoReceiverOfAPassword)
 {
     serve();
     EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
@@ -189,7 +189,7 @@ TEST_F(CliFacts, ANodeChoosesNoFileToWriteOrToSendAndNoReceiverOfAPassword)
     EXPECT_NE(err_.find("http://127.0.0.1:1: Could"), std::string::npos) << err_;
 }
 
-TEST_F(CliFacts, FilesThatAStoreNeedsAreMissedBeforeItIsAsked)
+TEST_F(CliPolicies, FilesThatAStoreNeedsAreMissedBeforeItIsAsked)
 {
     const std::string missing = dir_.path() + "/missing", url = "https://127.0.0.1:1";
     for (const char *option : {"--ca", "--password-file"}) {
@@ -205,7 +205,7 @@ TEST_F(CliFacts, FilesThatAStoreNeedsAreMissedBeforeItIsAsked)
     }
 }
 
-TEST_F(CliFacts, ANodeThatAnswersForAnotherAuthorityIsNotNeeded)
+TEST_F(CliPolicies, ANodeThatAnswersForAnotherAuthorityIsNotNeeded)
 {
     fake_.authority_status = -EOPNOTSUPP;
     serve();
@@ -214,7 +214,7 @@ TEST_F(CliFacts, ANodeThatAnswersForAnotherAuthorityIsNotNeeded)
     EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
 }
 
-TEST_F(CliFacts, AnotherAuthoritysKeyIsRefused)
+TEST_F(CliPolicies, AnotherAuthoritysKeyIsRefused)
 {
     node().store.authority.first[0] ^= 1;
     serve();
@@ -223,7 +223,7 @@ TEST_F(CliFacts, AnotherAuthoritysKeyIsRefused)
     EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
 }
 
-TEST_F(CliFacts, AStoreThatCannotBeReachedIsNamed)
+TEST_F(CliPolicies, AStoreThatCannotBeReachedIsNamed)
 {
     serve();
     EXPECT_EQ(decide({"revoke", "east", "--store", "http://127.0.0.1:1"}), 1);
@@ -235,7 +235,7 @@ TEST_F(CliFacts, AStoreThatCannotBeReachedIsNamed)
     EXPECT_NE(err_.find("--store"), std::string::npos) << err_;
 }
 
-TEST_F(CliFacts, WrongWordsAreWrongUsage)
+TEST_F(CliPolicies, WrongWordsAreWrongUsage)
 {
     serve();
     for (const std::vector<std::string> &wrong : std::vector<std::vector<std::string>>{
@@ -265,11 +265,11 @@ TEST_F(CliFacts, WrongWordsAreWrongUsage)
     EXPECT_NE(err_.find("--authority"), std::string::npos) << err_;
 }
 
-TEST_F(CliFacts, TheNodesFactsAreListed)
+TEST_F(CliPolicies, TheNodesPoliciesAreListed)
 {
     for (int i = 0; i < 100; i++)
-        hold(("set/" + std::to_string(100 + i)).c_str(), SL_FACT_SET, 20 + i, "x");
-    hold("member/east", SL_FACT_REVOKE, 6, "stolen");
+        hold(("set/" + std::to_string(100 + i)).c_str(), SL_POLICY_SET, 20 + i, "x");
+    hold("member/east", SL_POLICY_REVOKE, 6, "stolen");
     serve();
     ASSERT_EQ(run({"policy"}), 0) << err_;
     EXPECT_EQ(out_.find("KEY          ACTION  REVISION  SIGNER  UNTIL  VALUE\n"
@@ -281,7 +281,7 @@ TEST_F(CliFacts, TheNodesFactsAreListed)
     EXPECT_EQ(json_array_size(json_object_get(parse(out_).get(), "records")), 101u);
 }
 
-TEST_F(CliFacts, AValueIsTakenAwayByAFactThatIsOver)
+TEST_F(CliPolicies, AValueIsTakenAwayByAPolicyThatIsOver)
 {
     serve();
     ASSERT_EQ(decide({"policy", "set", "limit", "12"}), 0) << err_;
@@ -291,18 +291,18 @@ TEST_F(CliFacts, AValueIsTakenAwayByAFactThatIsOver)
     EXPECT_NE(out_.find("It had no value in this store"), std::string::npos) << out_;
     std::ifstream file(store_.substr(5));
     Json whole = parse({std::istreambuf_iterator<char>(file), {}});
-    json_t *fact = json_array_get(json_object_get(whole.get(), "facts"), 0);
-    EXPECT_EQ(json_integer_value(json_object_get(fact, "until")), 1);
+    json_t *policy = json_array_get(json_object_get(whole.get(), "facts"), 0);
+    EXPECT_EQ(json_integer_value(json_object_get(policy, "until")), 1);
 }
 
-TEST_F(CliFacts, FactsThatAreOverAreMarked)
+TEST_F(CliPolicies, PoliciesThatAreOverAreMarked)
 {
-    hold("member/east", SL_FACT_REVOKE, 6, "stolen");
-    hold("member/west", SL_FACT_REVOKE, 7, "stolen");
-    hold("set/limit", SL_FACT_SET, 8, "");
-    fake_.facts[0].until_s = 1700000000;
-    fake_.facts[1].until_s = UINT32_MAX;
-    fake_.facts[2].until_s = 1;
+    hold("member/east", SL_POLICY_REVOKE, 6, "stolen");
+    hold("member/west", SL_POLICY_REVOKE, 7, "stolen");
+    hold("set/limit", SL_POLICY_SET, 8, "");
+    fake_.policies[0].until_s = 1700000000;
+    fake_.policies[1].until_s = UINT32_MAX;
+    fake_.policies[2].until_s = 1;
     serve();
     ASSERT_EQ(run({"policy"}), 0) << err_;
     EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 3) << "what is unset is left out";
@@ -310,27 +310,27 @@ TEST_F(CliFacts, FactsThatAreOverAreMarked)
     EXPECT_EQ(out_.find("expired"), out_.rfind("expired")) << out_;
     ASSERT_EQ(run({"policy", "--json"}), 0) << err_;
     Json answer = parse(out_);
-    json_t *facts = json_object_get(answer.get(), "records");
-    EXPECT_TRUE(json_is_true(json_object_get(json_array_get(facts, 0), "is_expired")));
-    EXPECT_TRUE(json_is_false(json_object_get(json_array_get(facts, 1), "is_expired")));
+    json_t *policies = json_object_get(answer.get(), "records");
+    EXPECT_TRUE(json_is_true(json_object_get(json_array_get(policies, 0), "is_expired")));
+    EXPECT_TRUE(json_is_false(json_object_get(json_array_get(policies, 1), "is_expired")));
 }
 
-TEST_F(CliFacts, TheNodesFactsAreWrittenBackToAStoreThatLostThem)
+TEST_F(CliPolicies, TheNodesPoliciesAreWrittenBackToAStoreThatLostThem)
 {
-    hold("member/east", SL_FACT_REVOKE, 6, "stolen");
-    hold("set/limit", SL_FACT_SET, 5, "12");
+    hold("member/east", SL_POLICY_REVOKE, 6, "stolen");
+    hold("set/limit", SL_POLICY_SET, 5, "12");
     serve();
     ASSERT_EQ(run({"policy", "restore", "--store", store_}), 0) << err_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke 6", "set/limit set 5"}));
 }
 
 /* The node holds what the old key has signed, and accepts the new key. */
-class CliNewKey : public CliFacts
+class CliNewKey : public CliPolicies
 {
   protected:
     void SetUp() override
     {
-        CliFacts::SetUp();
+        CliPolicies::SetUp();
         next_ = dir_.file("next");
         both_ = dir_.file("both.pub");
         dir_.file("next.pub");
@@ -354,7 +354,7 @@ class CliNewKey : public CliFacts
                   0);
         sl_ed25519_key(&signer, seed.seed);
         hold(key, operation, 6, "");
-        ASSERT_TRUE(sl_fact_sign(&fake_.facts.back(), &cluster, &signer));
+        ASSERT_TRUE(sl_policy_sign(&fake_.policies.back(), &cluster, &signer));
     }
     int sign()
     {
@@ -364,10 +364,10 @@ class CliNewKey : public CliFacts
     std::string next_, both_;
 };
 
-TEST_F(CliNewKey, SignsTheNodesFactsAgainButTakesNoLaterDecisionBack)
+TEST_F(CliNewKey, SignsTheNodesPoliciesAgainButTakesNoLaterDecisionBack)
 {
-    hold_signed("member/east", SL_FACT_ALLOW, key_);
-    hold_signed("member/west", SL_FACT_REVOKE, key_);
+    hold_signed("member/east", SL_POLICY_ALLOW, key_);
+    hold_signed("member/west", SL_POLICY_REVOKE, key_);
     serve();
     ASSERT_EQ(decide({"revoke", "east"}), 0) << err_;
     ASSERT_EQ(sign(), 0) << err_;
@@ -382,21 +382,21 @@ TEST_F(CliNewKey, SignsTheNodesFactsAgainButTakesNoLaterDecisionBack)
             sl_signer_id(node().store.authority.second));
 }
 
-TEST_F(CliNewKey, SignsNothingIfTheNodeHasMadeAFactUp)
+TEST_F(CliNewKey, SignsNothingIfTheNodeHasMadeAPolicyUp)
 {
-    hold_signed("member/east", SL_FACT_REVOKE, key_);
-    hold_signed("member/west", SL_FACT_REVOKE, key_);
-    fake_.facts.back().operation = SL_FACT_ALLOW;
+    hold_signed("member/east", SL_POLICY_REVOKE, key_);
+    hold_signed("member/west", SL_POLICY_REVOKE, key_);
+    fake_.policies.back().operation = SL_POLICY_ALLOW;
     serve();
     EXPECT_EQ(sign(), 1);
     expect_one_line_of_error();
     EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
 }
 
-TEST_F(CliFacts, StatusSaysHowOldTheFactsMayBe)
+TEST_F(CliPolicies, StatusSaysHowOldThePoliciesMayBe)
 {
     node().status.heartbeat_age_ns = 1500000000;
-    node().status.facts = 4;
+    node().status.policies = 4;
     node().status.revoked = 1;
     node().is_reading = true;
     serve();
@@ -413,7 +413,7 @@ TEST_F(CliFacts, StatusSaysHowOldTheFactsMayBe)
     EXPECT_TRUE(json_is_true(json_object_get(status.get(), "is_reading")));
 }
 
-TEST_F(CliFacts, ANodeWithoutAnAuthoritySaysSo)
+TEST_F(CliPolicies, ANodeWithoutAnAuthoritySaysSo)
 {
     fake_.authority_status = -EOPNOTSUPP;
     serve();
@@ -424,7 +424,7 @@ TEST_F(CliFacts, ANodeWithoutAnAuthoritySaysSo)
     }
 }
 
-TEST_F(CliFacts, ARevokedMemberIsShownAsSuch)
+TEST_F(CliPolicies, ARevokedMemberIsShownAsSuch)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("east", SL_ALIVE);
@@ -435,7 +435,7 @@ TEST_F(CliFacts, ARevokedMemberIsShownAsSuch)
     EXPECT_EQ(out_.find("me"), std::string::npos) << out_;
 }
 
-TEST_F(CliFacts, RevokedMembersAreNotCountedAsAlive)
+TEST_F(CliPolicies, RevokedMembersAreNotCountedAsAlive)
 {
     for (const char *name : {"me", "east", "west"})
         fake_.add_member(name, SL_ALIVE);
@@ -450,7 +450,7 @@ TEST_F(CliFacts, RevokedMembersAreNotCountedAsAlive)
     EXPECT_TRUE(json_is_null(json_object_get(info.get(), "revocation")));
 }
 
-TEST_F(CliFacts, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
+TEST_F(CliPolicies, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
 {
     const std::string why = "by the authority (since revision 1798000007: stolen), so all members "
                             "ignore this node; run `starling unrevoke 'me'` to reinstate it\n";

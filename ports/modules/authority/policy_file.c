@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/modules/authority/fact_file.h"
+#include "ports/modules/authority/policy_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #include "lib/base/refuse.h"
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "ports/control/json.h"
 #include "ports/os/opener.h"
 
-json_t *sl_fact_file_read(const char *path, int *error, char *why, size_t why_bytes)
+json_t *sl_policy_file_read(const char *path, int *error, char *why, size_t why_bytes)
 {
     json_error_t wrong;
     int fd = sl_opener_read(path);
@@ -49,7 +49,7 @@ static int write_whole(int fd, const json_t *whole)
     return is_written ? 0 : errno != 0 ? -errno : -EIO;
 }
 
-int sl_fact_file_write(const char *path, const json_t *whole)
+int sl_policy_file_write(const char *path, const json_t *whole)
 {
     char fresh[PATH_MAX];
     if (snprintf(fresh, sizeof(fresh), "%s.new", path) >= (int)sizeof(fresh))
@@ -69,35 +69,35 @@ int sl_fact_file_write(const char *path, const json_t *whole)
 
 /* ---- JSON ---- */
 
-static const char *const operations[SL_FACT_OPERATIONS] = {
-    [SL_FACT_SET] = "set", [SL_FACT_REVOKE] = "revoke", [SL_FACT_ALLOW] = "allow"};
+static const char *const operations[SL_POLICY_OPERATIONS] = {
+    [SL_POLICY_SET] = "set", [SL_POLICY_REVOKE] = "revoke", [SL_POLICY_ALLOW] = "allow"};
 
-const char *sl_fact_operation_name(uint8_t operation)
+const char *sl_policy_operation_name(uint8_t operation)
 {
-    return operation < SL_FACT_OPERATIONS ? operations[operation] : "unknown";
+    return operation < SL_POLICY_OPERATIONS ? operations[operation] : "unknown";
 }
 
 /* ---- writing ---- */
 
 /* Only text can be a JSON string, and C programs stop reading at a zero byte. */
-static json_t *to_text(const struct sl_fact *fact)
+static json_t *to_text(const struct sl_policy *policy)
 {
-    bool has_zero = memchr(fact->value, '\0', fact->value_bytes) != NULL;
-    return has_zero ? NULL : json_stringn((const char *)fact->value, fact->value_bytes);
+    bool has_zero = memchr(policy->value, '\0', policy->value_bytes) != NULL;
+    return has_zero ? NULL : json_stringn((const char *)policy->value, policy->value_bytes);
 }
 
-json_t *sl_fact_to_json(const struct sl_fact *fact)
+json_t *sl_policy_to_json(const struct sl_policy *policy)
 {
-    json_t *value = to_text(fact);
+    json_t *value = to_text(policy);
     const char *name = value != NULL ? "value" : "value_base64";
     if (value == NULL)
-        value = sl_json_encode_base64(fact->value, fact->value_bytes);
-    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o, s:o, s:o}", "key", fact->key, "operation",
-                     sl_fact_operation_name(fact->operation), "revision",
-                     (json_int_t)fact->revision, "from", (json_int_t)fact->from_s, "until",
-                     (json_int_t)fact->until_s, name, value, "signer",
-                     json_sprintf("%04x", fact->signer_id), "signature",
-                     sl_json_encode_base64(fact->signature, sizeof(fact->signature)));
+        value = sl_json_encode_base64(policy->value, policy->value_bytes);
+    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o, s:o, s:o}", "key", policy->key, "operation",
+                     sl_policy_operation_name(policy->operation), "revision",
+                     (json_int_t)policy->revision, "from", (json_int_t)policy->from_s, "until",
+                     (json_int_t)policy->until_s, name, value, "signer",
+                     json_sprintf("%04x", policy->signer_id), "signature",
+                     sl_json_encode_base64(policy->signature, sizeof(policy->signature)));
 }
 
 /* ---- reading ---- */
@@ -111,7 +111,7 @@ static bool take_number(const json_t *json, const char *name, uint64_t most, uin
     return number == NULL || (json_is_integer(number) && value >= 0 && *out <= most);
 }
 
-static bool take_key(const json_t *json, struct sl_fact *out)
+static bool take_key(const json_t *json, struct sl_policy *out)
 {
     const json_t *key = json_object_get(json, "key");
     size_t bytes = json_string_length(key);
@@ -122,10 +122,10 @@ static bool take_key(const json_t *json, struct sl_fact *out)
     return true;
 }
 
-static bool take_operation(const json_t *json, struct sl_fact *out)
+static bool take_operation(const json_t *json, struct sl_policy *out)
 {
     const char *name = json_string_value(json_object_get(json, "operation"));
-    for (uint8_t i = 0; name != NULL && i < SL_FACT_OPERATIONS; i++) {
+    for (uint8_t i = 0; name != NULL && i < SL_POLICY_OPERATIONS; i++) {
         out->operation = i;
         if (strcmp(name, operations[i]) == 0)
             return true;
@@ -133,7 +133,7 @@ static bool take_operation(const json_t *json, struct sl_fact *out)
     return false;
 }
 
-static bool take_signer(const json_t *json, struct sl_fact *out)
+static bool take_signer(const json_t *json, struct sl_policy *out)
 {
     const char *digits = json_string_value(json_object_get(json, "signer"));
     if (digits == NULL || strlen(digits) != 4 || strspn(digits, "0123456789abcdef") != 4)
@@ -142,7 +142,7 @@ static bool take_signer(const json_t *json, struct sl_fact *out)
     return true;
 }
 
-static bool take_value(const json_t *json, struct sl_fact *out)
+static bool take_value(const json_t *json, struct sl_policy *out)
 {
     const json_t *text = json_object_get(json, "value");
     const json_t *encoded = json_object_get(json, "value_base64");
@@ -157,7 +157,7 @@ static bool take_value(const json_t *json, struct sl_fact *out)
     return decoded >= 0;
 }
 
-int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t why_bytes)
+int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *why, size_t why_bytes)
 {
     uint64_t from_s, until_s;
     memset(out, 0, sizeof(*out));
@@ -176,7 +176,7 @@ int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t
                          "\"from\" or \"until\" is not a time in seconds since 1970");
     if (!take_value(json, out))
         return sl_refuse(EBADMSG, why, why_bytes, "its value is malformed, or longer than %d bytes",
-                         SL_FACT_VALUE_BYTES_MAX);
+                         SL_POLICY_VALUE_BYTES_MAX);
     if (!take_signer(json, out))
         return sl_refuse(EBADMSG, why, why_bytes, "it has no \"signer\" of 4 hexadecimal digits");
     out->from_s = (uint32_t)from_s;
@@ -191,20 +191,20 @@ int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t
 /* ---- saved facts ---- */
 
 static bool read_line(const char *line, size_t bytes, const struct sl_authority_store *store,
-                      struct sl_fact *fact)
+                      struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(store->cluster);
-    char why[SL_FACT_WHY];
+    char why[SL_POLICY_WHY];
     json_t *json = json_loadb(line, bytes, 0, NULL);
-    bool is_read = sl_fact_from_json(json, fact, why, sizeof(why)) == 0;
+    bool is_read = sl_policy_from_json(json, policy, why, sizeof(why)) == 0;
     json_decref(json);
-    return is_read && sl_fact_is_good(fact, &cluster, &store->authority);
+    return is_read && sl_policy_is_good(policy, &cluster, &store->authority);
 }
 
-int sl_saved_facts_read(int fd, const struct sl_authority_store *store,
-                        void (*take)(void *context, const struct sl_fact *fact), void *context)
+int sl_saved_policies_read(int fd, const struct sl_authority_store *store,
+                        void (*take)(void *context, const struct sl_policy *policy), void *context)
 {
-    struct sl_fact fact;
+    struct sl_policy policy;
     char *line = NULL;
     size_t room = 0;
     ssize_t bytes;
@@ -217,8 +217,8 @@ int sl_saved_facts_read(int fd, const struct sl_authority_store *store,
         return -error;
     }
     while ((bytes = getline(&line, &room, file)) > 0) {
-        if (read_line(line, (size_t)bytes, store, &fact))
-            take(context, &fact);
+        if (read_line(line, (size_t)bytes, store, &policy))
+            take(context, &policy);
         else
             bad += bytes > 1;
     }

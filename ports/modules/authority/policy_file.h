@@ -17,38 +17,38 @@
 
 #include <jansson.h>
 
-#include "lib/modules/authority/hard_facts.h"
+#include "lib/modules/authority/policy_api.h"
 #include "ports/modules/authority/store.h"
 
 __BEGIN_DECLS
 
-#define SL_FACT_FILE_WHY 400 /* bytes for the longest error message */
+#define SL_POLICY_FILE_WHY 400 /* bytes for the longest error message */
 
 /* Reads the file and returns an object that has an array "facts". On failure, returns NULL, with
  * the reason in `why` and -errno in *error. */
-json_t *sl_fact_file_read(const char *path, int *error, char *why, size_t why_bytes);
+json_t *sl_policy_file_read(const char *path, int *error, char *why, size_t why_bytes);
 
 /* Replaces or creates the file. Allows one writer at a time. Returns 0 or -errno. */
-int sl_fact_file_write(const char *path, const json_t *whole);
+int sl_policy_file_write(const char *path, const json_t *whole);
 
 /* ---- one fact ---- */
 
-#define SL_FACT_WHY 160 /* bytes for the longest error message */
+#define SL_POLICY_WHY 160 /* bytes for the longest error message */
 
 /* NULL: no memory. */
-json_t *sl_fact_to_json(const struct sl_fact *fact);
+json_t *sl_policy_to_json(const struct sl_policy *policy);
 
 /* Reads a fact. 0; -EBADMSG, and in `why` what is wrong. Does not check the signature. */
-int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t why_bytes);
+int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *why, size_t why_bytes);
 
 /* Returns "set", "revoke" or "allow". */
-const char *sl_fact_operation_name(uint8_t operation);
+const char *sl_policy_operation_name(uint8_t operation);
 
 /* ---- a node's own copy ---- */
 
 /* Calls `take` for each fact that the authority signed for the store's cluster. Returns the number
  * of invalid lines, or -errno. */
-int sl_saved_facts_read(int fd, const struct sl_authority_store *store,
-                        void (*take)(void *context, const struct sl_fact *fact), void *context);
+int sl_saved_policies_read(int fd, const struct sl_authority_store *store,
+                        void (*take)(void *context, const struct sl_policy *policy), void *context);
 
 __END_DECLS

@@ -4,23 +4,23 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "ports/modules/authority/fact_file.h"
+#include "ports/modules/authority/policy_file.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct sl_fact fact, again;
-    char why[SL_FACT_WHY];
+    struct sl_policy policy, again;
+    char why[SL_POLICY_WHY];
     json_t *json = json_loadb((const char *)data, size, 0, NULL);
-    int error = sl_fact_from_json(json, &fact, why, sizeof(why));
+    int error = sl_policy_from_json(json, &policy, why, sizeof(why));
     json_decref(json);
     if (error != 0)
         return 0;
-    SL_ASSERT(fact.key[fact.key_bytes] == '\0' && fact.value_bytes <= sizeof(fact.value));
-    json = sl_fact_to_json(&fact);
+    SL_ASSERT(policy.key[policy.key_bytes] == '\0' && policy.value_bytes <= sizeof(policy.value));
+    json = sl_policy_to_json(&policy);
     SL_ASSERT(json != NULL);
-    SL_ASSERT(sl_fact_from_json(json, &again, why, sizeof(why)) == 0);
-    SL_ASSERT(memcmp(&fact, &again, sizeof(fact)) == 0);
+    SL_ASSERT(sl_policy_from_json(json, &again, why, sizeof(why)) == 0);
+    SL_ASSERT(memcmp(&policy, &again, sizeof(policy)) == 0);
     json_decref(json);
     return 0;
 }

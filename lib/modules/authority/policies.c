@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "lib/api/macros.h"
-#include "lib/modules/authority/facts_state.h"
+#include "lib/modules/authority/policies_state.h"
 
 /* Room for a key and a short value or reason, and for some long ones. */
 #define BYTES_MEAN 128
@@ -19,18 +19,18 @@
  * fact in force. */
 static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_change *change)
 {
-    uint64_t revision = sl_fact_revision(change->word);
+    uint64_t revision = sl_policy_revision(change->word);
     struct sl_state_record record = sl_owned_record(change->cold, change->word, e->now_ns);
-    struct sl_fact fact;
+    struct sl_policy policy;
     SL_ASSERT(change->type == SL_OWNED_SET);
-    if (revision > sl_facts_revision(e))
+    if (revision > sl_policies_revision(e))
         __atomic_store_n(&sl_view_summary_mutable(e->view)->authority_revision, revision,
                          __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.facts, o->store.totals.live_count, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->facts->digest, o->store.totals.hash, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.policy_revision, sl_facts_revision(e), __ATOMIC_RELAXED);
-    if (sl_fact_of_record(&record, &fact))
-        sl_revocations_note(e, sl_store_find(&o->store, record.id, NULL), &fact);
+    __atomic_store_n(&e->stats.policies, o->store.totals.live_count, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->policies->digest, o->store.totals.hash, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.policy_revision, sl_policies_revision(e), __ATOMIC_RELAXED);
+    if (sl_policy_of_record(&record, &policy))
+        sl_revocations_note(e, sl_store_find(&o->store, record.id, NULL), &policy);
 }
 
 static bool create(struct sl_engine *e, struct sl_arena *arena,
@@ -40,8 +40,8 @@ static bool create(struct sl_engine *e, struct sl_arena *arena,
     if (c->authority == NULL)
         return true;
     const struct sl_owned_config config = {
-        .kind = SL_STORE_FACTS,
-        .record_type = SL_RECORD_FACT,
+        .kind = SL_STORE_POLICIES,
+        .record_type = SL_RECORD_POLICY,
         .sole_owner_id = sl_authority_id(&e->cluster),
         .max_items = c->max_policy_records,
         .urgent_items = sl_revocations_reserve(c->max_policy_records),
@@ -51,10 +51,10 @@ static bool create(struct sl_engine *e, struct sl_arena *arena,
         .spare_bytes = SPARE_BYTES,
         .max_rumors = c->max_policy_records + sl_revocations_reserve(c->max_policy_records),
         .changed = changed,
-        .is_urgent = sl_fact_names_member,
+        .is_urgent = sl_policy_names_member,
         .shared = shared,
     };
-    e->facts = sl_arena_take(arena, 1, sizeof(*e->facts));
+    e->policies = sl_arena_take(arena, 1, sizeof(*e->policies));
     bool whole = sl_revocations_create(e, arena);
     return sl_owned_create(e, arena, &config) && whole;
 }
@@ -63,13 +63,13 @@ static bool create(struct sl_engine *e, struct sl_arena *arena,
 static void fire(struct sl_engine *e, uint32_t index)
 {
     (void)index;
-    bool goes_on = e->facts->revocations.next_slot != 0; /* the second is not over */
+    bool goes_on = e->policies->revocations.next_slot != 0; /* the second is not over */
     bool more = sl_revocations_look(e);
     if (!goes_on) {
         sl_relays_look(e);
         sl_freshness_look(e);
     }
-    sl_timer_set(&e->timers, &e->facts->timer, e->now_ns + (more ? SOON_NS : LOOK_NS));
+    sl_timer_set(&e->timers, &e->policies->timer, e->now_ns + (more ? SOON_NS : LOOK_NS));
 }
 
 /* ---- commands ---- */
@@ -79,7 +79,7 @@ static int check_phase(const struct sl_engine *e)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
-    return e->facts == NULL ? -EOPNOTSUPP : 0;
+    return e->policies == NULL ? -EOPNOTSUPP : 0;
 }
 
 static bool is_of_authority(const struct sl_engine *e, const struct sl_owned *o,
@@ -89,27 +89,27 @@ static bool is_of_authority(const struct sl_engine *e, const struct sl_owned *o,
            r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
 }
 
-int sl_facts_put(struct sl_engine *e, uint64_t now_ns, const void *record, uint32_t bytes)
+int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, uint32_t bytes)
 {
     struct sl_state_record r;
-    struct sl_fact fact;
+    struct sl_policy policy;
     int error = check_phase(e);
     if (error)
         return error;
-    struct sl_owned *o = sl_owned_of(e, SL_STORE_FACTS);
-    if (!sl_fact_read(record, bytes, &fact) || !sl_state_record_read(record, bytes, &r) ||
-        !is_of_authority(e, o, &r) || sl_authority_key(e->config.authority, fact.signer_id) == NULL)
+    struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
+    if (!sl_policy_read(record, bytes, &policy) || !sl_state_record_read(record, bytes, &r) ||
+        !is_of_authority(e, o, &r) || sl_authority_key(e->config.authority, policy.signer_id) == NULL)
         return -EINVAL;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     bool is_news = r.word > sl_table_word(&o->store.table, r.id);
     error = sl_own_bring(e, o, &r);
     if (error == 0 && is_news)
-        sl_revocations_tell(e, sl_fact_member_id(&fact, &e->cluster), record, bytes);
+        sl_revocations_tell(e, sl_policy_member_id(&policy, &e->cluster), record, bytes);
     return error;
 }
 
-int sl_facts_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+int sl_policies_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_authority_heartbeat *heartbeat = arguments;
     int error = check_phase(e);
@@ -131,14 +131,14 @@ static uint64_t greatest(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-bool sl_facts_status(const struct sl_engine *e, uint64_t now_ns, struct sl_authority_status *out)
+bool sl_policies_status(const struct sl_engine *e, uint64_t now_ns, struct sl_authority_status *out)
 {
-    const struct sl_facts *f = e->facts;
+    const struct sl_policies *f = e->policies;
     if (f == NULL)
         return false;
-    uint64_t held = sl_facts_revision(e),
+    uint64_t held = sl_policies_revision(e),
              unseen = __atomic_load_n(&f->relays.unseen, __ATOMIC_RELAXED);
-    uint64_t stored = __atomic_load_n(&e->facts->heartbeat.revision, __ATOMIC_RELAXED);
+    uint64_t stored = __atomic_load_n(&e->policies->heartbeat.revision, __ATOMIC_RELAXED);
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
     *out = (struct sl_authority_status){
         .revision = held,
@@ -147,35 +147,35 @@ bool sl_facts_status(const struct sl_engine *e, uint64_t now_ns, struct sl_autho
         .heartbeat_age_ns = age_ns,
         .digest = __atomic_load_n(&f->digest, __ATOMIC_RELAXED),
         .freshness = sl_freshness_of(e, age_ns),
-        .facts = (uint32_t)__atomic_load_n(&e->stats.facts, __ATOMIC_RELAXED),
+        .policies = (uint32_t)__atomic_load_n(&e->stats.policies, __ATOMIC_RELAXED),
         .revoked = (uint32_t)__atomic_load_n(&e->stats.policy_revoked_members, __ATOMIC_RELAXED),
         .bytes_max = e->config.frame_bytes - SL_FRAME_OVERHEAD_BYTES,
-        .is_relay = sl_facts_is_relay(e),
+        .is_relay = sl_policies_is_relay(e),
         .is_closed = sl_freshness_is_closed(e, now_ns),
     };
     return true;
 }
 
-bool sl_facts_is_relay(const struct sl_engine *e)
+bool sl_policies_is_relay(const struct sl_engine *e)
 {
-    return e->facts != NULL && __atomic_load_n(&e->facts->relays.is_relay, __ATOMIC_RELAXED);
+    return e->policies != NULL && __atomic_load_n(&e->policies->relays.is_relay, __ATOMIC_RELAXED);
 }
 
 /* false: the fact is gone, or needs a later version of this program. */
-static bool copy(const struct sl_owned *o, uint64_t id, struct sl_fact *out)
+static bool copy(const struct sl_owned *o, uint64_t id, struct sl_policy *out)
 {
     uint64_t word;
     const struct sl_owned_cold *cold = sl_owned_read(o, id, &word);
     if (cold == NULL)
         return false;
     const struct sl_state_record record = sl_owned_record(cold, word, 0);
-    return sl_fact_of_record(&record, out);
+    return sl_policy_of_record(&record, out);
 }
 
-uint32_t sl_facts_list(const struct sl_engine *e, uint64_t *after, struct sl_fact *out,
+uint32_t sl_policies_list(const struct sl_engine *e, uint64_t *after, struct sl_policy *out,
                        uint32_t count)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_FACTS);
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
     struct sl_store_range range;
     struct sl_item item;
     uint32_t found = 0;
@@ -189,10 +189,10 @@ uint32_t sl_facts_list(const struct sl_engine *e, uint64_t *after, struct sl_fac
     return found;
 }
 
-bool sl_facts_get(const struct sl_engine *e, const char *key, uint32_t key_bytes,
-                  struct sl_fact *out)
+bool sl_policies_get(const struct sl_engine *e, const char *key, uint32_t key_bytes,
+                  struct sl_policy *out)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_FACTS);
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
     if (o == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
         return false;
     return copy(o, sl_item_id(&e->cluster, o->config.sole_owner_id, key, key_bytes), out);
@@ -207,15 +207,15 @@ static uint32_t count_timers(const struct sl_config *c)
 
 static void start(struct sl_engine *e)
 {
-    if (e->facts == NULL)
+    if (e->policies == NULL)
         return;
-    sl_module_timer(&e->facts->timer, SL_MODULE_authority, 0);
-    sl_timer_set(&e->timers, &e->facts->timer, e->now_ns + sl_random_next(&e->random) % LOOK_NS);
+    sl_module_timer(&e->policies->timer, SL_MODULE_authority, 0);
+    sl_timer_set(&e->timers, &e->policies->timer, e->now_ns + sl_random_next(&e->random) % LOOK_NS);
 }
 
 static void after_frame(struct sl_engine *e, const struct sl_input *input)
 {
-    if (e->facts != NULL)
+    if (e->policies != NULL)
         sl_relays_heard(e, input);
 }
 

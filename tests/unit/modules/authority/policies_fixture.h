@@ -5,19 +5,19 @@
 #include <string>
 #include <vector>
 
-#include "lib/modules/authority/fact.h"
-#include "lib/modules/authority/facts_state.h"
+#include "lib/modules/authority/policy.h"
+#include "lib/modules/authority/policies_state.h"
 #include "lib/wire/input.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
-class FactsCluster : public SoftCluster
+class PoliciesCluster : public SoftCluster
 {
   protected:
     using Bytes = std::vector<uint8_t>;
 
     sl_authority_keys public_keys = {};
 
-    FactsCluster()
+    PoliciesCluster()
     {
         EXPECT_TRUE(sl_ed25519_start());
         authority = key_of(200);
@@ -33,10 +33,10 @@ class FactsCluster : public SoftCluster
         return key;
     }
 
-    static sl_fact fact(sl_fact_operation operation, const std::string &key, uint64_t revision,
+    static sl_policy policy(sl_policy_operation operation, const std::string &key, uint64_t revision,
                         const std::string &value = "")
     {
-        sl_fact f = {};
+        sl_policy f = {};
         f.operation = (uint8_t)operation;
         f.revision = revision;
         f.key_bytes = (uint8_t)key.size();
@@ -46,24 +46,24 @@ class FactsCluster : public SoftCluster
         return f;
     }
     // Signed with a key in this cluster's name, or another's.
-    static Bytes record_of(sl_fact f, const sl_private_key &key, const char *cluster_name = "test")
+    static Bytes record_of(sl_policy f, const sl_private_key &key, const char *cluster_name = "test")
     {
         sl_cluster c = sl_cluster_from_name(cluster_name);
         Bytes out(SL_STATE_BYTES_MAX);
-        EXPECT_TRUE(sl_fact_sign(&f, &c, &key));
-        out.resize(sl_fact_write(out.data(), (uint32_t)out.size(), &c, &f));
+        EXPECT_TRUE(sl_policy_sign(&f, &c, &key));
+        out.resize(sl_policy_write(out.data(), (uint32_t)out.size(), &c, &f));
         return out;
     }
 
     // The host of this node has read the fact in the authority's store.
-    int put(int number, const sl_fact &f)
+    int put(int number, const sl_policy &f)
     {
         return put(number, record_of(f, authority));
     }
     int put(int number, const Bytes &record)
     {
         ClusterNode &n = cluster.node(number);
-        int error = sl_facts_put(n.engine, cluster.now(), record.data(), (uint32_t)record.size());
+        int error = sl_policies_put(n.engine, cluster.now(), record.data(), (uint32_t)record.size());
         n.step(nullptr);
         return error;
     }
@@ -71,7 +71,7 @@ class FactsCluster : public SoftCluster
     {
         const sl_authority_heartbeat heartbeat = {revision, true};
         ClusterNode &n = cluster.node(number);
-        int error = sl_facts_heartbeat(n.engine, cluster.now(), &heartbeat, sizeof(heartbeat));
+        int error = sl_policies_heartbeat(n.engine, cluster.now(), &heartbeat, sizeof(heartbeat));
         n.step(nullptr);
         return error;
     }
@@ -79,14 +79,14 @@ class FactsCluster : public SoftCluster
     sl_authority_status status(int number)
     {
         sl_authority_status s;
-        EXPECT_TRUE(sl_facts_status(cluster.node(number).engine, cluster.now(), &s));
+        EXPECT_TRUE(sl_policies_status(cluster.node(number).engine, cluster.now(), &s));
         return s;
     }
     // The value that a node reads; "-" if there is none.
     std::string value_of(int number, const std::string &key)
     {
-        sl_fact f;
-        if (!sl_facts_get(cluster.node(number).engine, key.data(), (uint32_t)key.size(), &f))
+        sl_policy f;
+        if (!sl_policies_get(cluster.node(number).engine, key.data(), (uint32_t)key.size(), &f))
             return "-";
         return std::string((const char *)f.value, f.value_bytes);
     }

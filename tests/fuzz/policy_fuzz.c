@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "tests/fuzz/fuzz.h"
 
 /* Offsets of the fields that the writer computes, and of those that nobody signs. */
@@ -14,12 +14,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct sl_cluster cluster = {{1, 2}, 3};
     uint8_t again[SL_STATE_BYTES_MAX];
-    struct sl_fact fact;
-    if (size > UINT16_MAX || !sl_fact_read(data, (uint32_t)size, &fact))
+    struct sl_policy policy;
+    if (size > UINT16_MAX || !sl_policy_read(data, (uint32_t)size, &policy))
         return 0;
-    SL_ASSERT(fact.key[fact.key_bytes] == '\0' && strlen(fact.key) == fact.key_bytes);
-    SL_ASSERT((fact.operation == SL_FACT_SET) == (sl_fact_member_id(&fact, &cluster) == 0));
-    SL_ASSERT(sl_fact_write(again, sizeof(again), &cluster, &fact) == size);
+    SL_ASSERT(policy.key[policy.key_bytes] == '\0' && strlen(policy.key) == policy.key_bytes);
+    SL_ASSERT((policy.operation == SL_POLICY_SET) == (sl_policy_member_id(&policy, &cluster) == 0));
+    SL_ASSERT(sl_policy_write(again, sizeof(again), &cluster, &policy) == size);
     SL_ASSERT(memcmp(again + SL_RECORD_AT_WORD, data + SL_RECORD_AT_WORD,
                      AT_OWNER - SL_RECORD_AT_WORD) == 0);
     size_t text = size - AT_HOPS - 1 - SL_STATE_TAIL_BYTES;

@@ -5,14 +5,14 @@
 #include <stdint.h>
 
 #include "lib/gossip/items/owned_state.h"
-#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/policy.h"
 #include "lib/modules/authority/freshness.h"
-#include "lib/modules/authority/hard_facts.h"
+#include "lib/modules/authority/policy_api.h"
 #include "lib/modules/authority/heartbeats.h"
 #include "lib/modules/authority/revocations.h"
 
-/* Other threads load fields relaxed, if sl_facts_status() reads them. */
-struct sl_facts {
+/* Other threads load fields relaxed, if sl_policies_status() reads them. */
+struct sl_policies {
     struct sl_timer timer; /* once a second */
     struct sl_heartbeat heartbeat;
     struct sl_revocations revocations;
@@ -22,7 +22,7 @@ struct sl_facts {
 };
 
 /* The greatest revision held. */
-static inline uint64_t sl_facts_revision(const struct sl_engine *e)
+static inline uint64_t sl_policies_revision(const struct sl_engine *e)
 {
     return __atomic_load_n(&sl_view_summary(e->view)->authority_revision, __ATOMIC_RELAXED);
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Hard facts reach all members, by rumors and by comparison, and only those of their authority.
 #include "lib/store/diff/lacking.h"
-#include "tests/unit/modules/authority/facts_fixture.h"
+#include "tests/unit/modules/authority/policies_fixture.h"
 
 namespace
 {
 
-class Facts : public FactsCluster
+class Policies : public PoliciesCluster
 {
   protected:
     // A member sends these records to another, as a liar could.
@@ -31,70 +31,70 @@ class Facts : public FactsCluster
     }
 };
 
-TEST_F(Facts, OneThatAHostReadsReachesAllMembers)
+TEST_F(Policies, OneThatAHostReadsReachesAllMembers)
 {
     form(cluster, 10);
-    EXPECT_EQ(put(3, fact(SL_FACT_SET, "set/limit", 7, "40")), 0);
+    EXPECT_EQ(put(3, policy(SL_POLICY_SET, "set/limit", 7, "40")), 0);
     EXPECT_TRUE(cluster.run_until([&] { return all_hold(7); }, 2 * kS));
     EXPECT_EQ(value_of(9, "set/limit"), "40");
     EXPECT_EQ(value_of(9, "set/other"), "-");
 }
 
-TEST_F(Facts, TheGreaterRevisionHoldsInAnyOrder)
+TEST_F(Policies, TheGreaterRevisionHoldsInAnyOrder)
 {
     form(cluster, 5);
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/limit", 9, "new")), 0);
-    EXPECT_EQ(put(2, fact(SL_FACT_SET, "set/limit", 8, "old")), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/limit", 9, "new")), 0);
+    EXPECT_EQ(put(2, policy(SL_POLICY_SET, "set/limit", 8, "old")), 0);
     cluster.run(3 * kS);
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/limit", 8, "old")), 0); // from a restored store
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/limit", 8, "old")), 0); // from a restored store
     cluster.run(3 * kS);
     for (int n = 1; n <= 5; n++)
         EXPECT_EQ(value_of(n, "set/limit"), "new");
 }
 
-TEST_F(Facts, AMemberThatWasOutOfReachGetsThemAfterwards)
+TEST_F(Policies, AMemberThatWasOutOfReachGetsThemAfterwards)
 {
     form(cluster, 6);
     cut(5, 6);
     for (int i = 1; i <= 40; i++)
-        EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/" + std::to_string(i), (uint64_t)i)), 0);
+        EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/" + std::to_string(i), (uint64_t)i)), 0);
     cluster.run(20 * kS);
-    EXPECT_EQ(status(5).facts, 0u);
+    EXPECT_EQ(status(5).policies, 0u);
     heal();
     EXPECT_TRUE(
-        cluster.run_until([&] { return status(5).facts == 40 && status(6).facts == 40; }, 10 * kS));
+        cluster.run_until([&] { return status(5).policies == 40 && status(6).policies == 40; }, 10 * kS));
 }
 
-TEST_F(Facts, AJoinerGetsThem)
+TEST_F(Policies, AJoinerGetsThem)
 {
     form(cluster, 3);
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/limit", 7, "40")), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/limit", 7, "40")), 0);
     cluster.run(20 * kS);
     cluster.start(4, {1});
     EXPECT_TRUE(cluster.run_until([&] { return value_of(4, "set/limit") == "40"; }, 5 * kS));
 }
 
-TEST_F(Facts, AreListedPageByPage)
+TEST_F(Policies, AreListedPageByPage)
 {
     form(cluster, 1);
     std::set<std::string> keys;
-    sl_fact page[3];
+    sl_policy page[3];
     uint64_t after = 0;
     uint32_t count;
     for (int i = 1; i <= 7; i++)
-        EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/" + std::to_string(i), (uint64_t)i)), 0);
+        EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/" + std::to_string(i), (uint64_t)i)), 0);
     do {
-        count = sl_facts_list(cluster.node(1).engine, &after, page, 3);
+        count = sl_policies_list(cluster.node(1).engine, &after, page, 3);
         for (uint32_t i = 0; i < count; i++)
             EXPECT_TRUE(keys.insert(page[i].key).second) << page[i].key;
     } while (count == 3);
     EXPECT_EQ(keys.size(), 7u);
 }
 
-TEST_F(Facts, OfOthersAreRefusedWhoeverBringsThem)
+TEST_F(Policies, OfOthersAreRefusedWhoeverBringsThem)
 {
     form(cluster, 2);
-    const sl_fact f = fact(SL_FACT_REVOKE, "member/n1", 7);
+    const sl_policy f = policy(SL_POLICY_REVOKE, "member/n1", 7);
     Bytes changed = record_of(f, authority), unsigned_one = changed;
     changed[SL_RECORD_AT_WORD + 5] ^= 0x10; // another revision
     unsigned_one[1] = 0;
@@ -106,29 +106,29 @@ TEST_F(Facts, OfOthersAreRefusedWhoeverBringsThem)
         uint64_t before = drops(2, SL_DROP_CLAIM_UNSIGNED);
         say(1, 2, {bad[i]});
         cluster.run(kS);
-        EXPECT_EQ(status(2).facts, 0u) << i;
+        EXPECT_EQ(status(2).policies, 0u) << i;
         EXPECT_EQ(drops(2, SL_DROP_CLAIM_UNSIGNED), before + 1) << i;
     }
     say(1, 2, {record_of(f, authority)}); // a member may pass on what the authority signed
     cluster.run(kS);
-    EXPECT_EQ(status(2).facts, 1u);
+    EXPECT_EQ(status(2).policies, 1u);
 }
 
-TEST_F(Facts, UnderTheAuthoritysSecondKeyReplaceThoseUnderItsFirst)
+TEST_F(Policies, UnderTheAuthoritysSecondKeyReplaceThoseUnderItsFirst)
 {
     const sl_private_key second = key_of(201);
     memcpy(public_keys.second, sl_ed25519_public(&second), SL_PUBLIC_KEY_BYTES);
     form(cluster, 2);
-    say(1, 2, {record_of(fact(SL_FACT_REVOKE, "member/n9", 7), authority)});
+    say(1, 2, {record_of(policy(SL_POLICY_REVOKE, "member/n9", 7), authority)});
     cluster.run(kS);
     EXPECT_TRUE(denies(2, "n9"));
-    say(1, 2, {record_of(fact(SL_FACT_ALLOW, "member/n9", 8), second)});
+    say(1, 2, {record_of(policy(SL_POLICY_ALLOW, "member/n9", 8), second)});
     cluster.run(kS);
     EXPECT_FALSE(denies(2, "n9"));
-    EXPECT_EQ(status(2).facts, 1u);
+    EXPECT_EQ(status(2).policies, 1u);
 }
 
-TEST_F(Facts, RevocationsFindRoomWhenOthersHaveTakenAll)
+TEST_F(Policies, RevocationsFindRoomWhenOthersHaveTakenAll)
 {
     cluster.configure = [this](sl_config &c) {
         c.authority = &public_keys;
@@ -136,42 +136,42 @@ TEST_F(Facts, RevocationsFindRoomWhenOthersHaveTakenAll)
     };
     form(cluster, 1);
     for (uint64_t i = 1; i <= 8; i++)
-        EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/" + std::to_string(i), i)), 0);
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/9", 9)), -ENOSPC);
-    EXPECT_EQ(put(1, fact(SL_FACT_REVOKE, "member/n2", 10)), 0);
-    EXPECT_EQ(put(1, fact(SL_FACT_REVOKE, "id/00000000000000aa", 11)), 0);
+        EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/" + std::to_string(i), i)), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/9", 9)), -ENOSPC);
+    EXPECT_EQ(put(1, policy(SL_POLICY_REVOKE, "member/n2", 10)), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_REVOKE, "id/00000000000000aa", 11)), 0);
     EXPECT_TRUE(denies(1, "n2"));
     EXPECT_EQ(status(1).revoked, 2u);
 }
 
 // Not by a comparison, which finds differences of stores only after a while.
-TEST_F(Facts, LongOnesSpreadLikeOthers)
+TEST_F(Policies, LongOnesSpreadLikeOthers)
 {
     form(cluster, 10);
-    const std::string longest(SL_FACT_VALUE_BYTES_MAX - 64, 'v');
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/long", 7, longest)), 0);
+    const std::string longest(SL_POLICY_VALUE_BYTES_MAX - 64, 'v');
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/long", 7, longest)), 0);
     uint32_t learned = 0;
     EXPECT_TRUE(cluster.run_until([&] { return all_hold(7); }, kS));
     for (auto &[number, node] : cluster.nodes)
-        learned += node->engine->learned[SL_STORE_FACTS];
+        learned += node->engine->learned[SL_STORE_POLICIES];
     EXPECT_LE(learned, 1u); // rounds may leave one out
 }
 
 // Most members do not have it yet, so it is sent whole, and not only named.
-TEST_F(Facts, OneThatAComparisonBringsIsNews)
+TEST_F(Policies, OneThatAComparisonBringsIsNews)
 {
     form(cluster, 1);
-    const Bytes record = record_of(fact(SL_FACT_REVOKE, "member/n2", 7), authority);
+    const Bytes record = record_of(policy(SL_POLICY_REVOKE, "member/n2", 7), authority);
     sl_engine *e = cluster.node(1).engine;
     cluster.run(e->config.join_grace_ns + kS);
     sl_owned_merge(e, record.data(), (uint32_t)record.size(), {true, true});
-    const sl_rumors *rumors = &sl_owned_of(e, SL_STORE_FACTS)->rumors;
+    const sl_rumors *rumors = &sl_owned_of(e, SL_STORE_POLICIES)->rumors;
     uint32_t entry = sl_rumors_walk(rumors, SL_CLASS_POLICY, SL_ENTRY_NONE);
     ASSERT_NE(entry, SL_ENTRY_NONE);
     EXPECT_EQ(rumors->all[entry].sends, 0u);
 }
 
-TEST_F(Facts, AStrangerCannotMakeARevisionUp)
+TEST_F(Policies, AStrangerCannotMakeARevisionUp)
 {
     form(cluster, 1);
     sl_input input = {};
@@ -182,7 +182,7 @@ TEST_F(Facts, AStrangerCannotMakeARevisionUp)
 }
 
 // Each would take a revocation back.
-TEST_F(Facts, AreNeitherDeletedNorOverNorUnderAManifest)
+TEST_F(Policies, AreNeitherDeletedNorOverNorUnderAManifest)
 {
     form(cluster, 2);
     sl_cluster c = sl_cluster_from_name("test");
@@ -190,26 +190,26 @@ TEST_F(Facts, AreNeitherDeletedNorOverNorUnderAManifest)
     const uint8_t tail[SL_STATE_TAIL_BYTES] = {};
     sl_state_record deleted = {}, floor = {}, expiring = {};
     deleted.id = sl_item_id(&c, owner, "member/n1", 9);
-    deleted.word = sl_fact_word(9) | SL_ITEM_DELETED;
+    deleted.word = sl_policy_word(9) | SL_ITEM_DELETED;
     deleted.owner_id = owner;
     deleted.text = "";
     deleted.tail = tail;
     floor = expiring = deleted;
     floor.id = owner;
-    floor.word = expiring.word = sl_fact_word(9);
+    floor.word = expiring.word = sl_policy_word(9);
     char text[] = "member/n1??";
     sl_be16_store((uint8_t *)text + 9, sl_signer_id(public_keys.first));
     expiring.text = text;
-    expiring.value_bytes = SL_FACT_SIGNER_BYTES;
+    expiring.value_bytes = SL_POLICY_SIGNER_BYTES;
     expiring.key_bytes = 9;
     expiring.has_ttl = true;
     expiring.left_ms = 1000;
-    EXPECT_EQ(put(2, fact(SL_FACT_REVOKE, "member/n1", 7)), 0);
+    EXPECT_EQ(put(2, policy(SL_POLICY_REVOKE, "member/n1", 7)), 0);
     for (const sl_state_record &r : {deleted, floor, expiring}) {
         Bytes bytes(SL_STATE_BYTES_MAX);
         sl_message message;
         bytes.resize(
-            sl_state_record_write(bytes.data(), (uint32_t)bytes.size(), SL_RECORD_FACT, &r));
+            sl_state_record_write(bytes.data(), (uint32_t)bytes.size(), SL_RECORD_POLICY, &r));
         sl_message_of_record(&message, &c, bytes.data(), (uint32_t)bytes.size());
         sl_ed25519_sign(&authority, message.text, message.bytes,
                         &bytes[bytes.size() - SL_SIGNATURE_BYTES]);
@@ -222,51 +222,51 @@ TEST_F(Facts, AreNeitherDeletedNorOverNorUnderAManifest)
 }
 
 // A note has the last 16 bits of a revision, which counts seconds.
-TEST_F(Facts, OneThatIsOnlyNamedIsWantedHoweverLongAfterTheOther)
+TEST_F(Policies, OneThatIsOnlyNamedIsWantedHoweverLongAfterTheOther)
 {
     form(cluster, 1);
     const uint64_t held = 1800000000;
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/limit", held)), 0);
-    const sl_store &store = sl_owned_of(cluster.node(1).engine, SL_STORE_FACTS)->store;
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/limit", held)), 0);
+    const sl_store &store = sl_owned_of(cluster.node(1).engine, SL_STORE_POLICIES)->store;
     sl_store_range range;
     struct sl_item item;
     sl_store_range_begin(&range, &store, 1, UINT64_MAX);
     ASSERT_TRUE(sl_store_range_next(&range, &item));
     for (uint64_t later : {0, 1, 20000, 40000, 65535}) {
-        sl_haves notes = {SL_RECORD_HAVE, SL_STORE_FACTS, 1, {}};
-        notes.all[0] = sl_have_of(item.id, sl_fact_word(held + later));
+        sl_haves notes = {SL_RECORD_HAVE, SL_STORE_POLICIES, 1, {}};
+        notes.all[0] = sl_have_of(item.id, sl_policy_word(held + later));
         sl_lacking_filter(&store, &notes);
         EXPECT_EQ(notes.count, later > 0) << later;
     }
 }
 
-TEST_F(Facts, TheGreatestRevisionStaysWhenAnOldFactComesLate)
+TEST_F(Policies, TheGreatestRevisionStaysWhenAnOldPolicyComesLate)
 {
     form(cluster, 1);
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/a", 9)), 0);
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/b", 5)), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/a", 9)), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/b", 5)), 0);
     EXPECT_EQ(status(1).revision, 9u);
-    EXPECT_EQ(status(1).facts, 2u);
+    EXPECT_EQ(status(1).policies, 2u);
 }
 
-TEST_F(Facts, AHostIsToldWhyOneIsRefused)
+TEST_F(Policies, AHostIsToldWhyOneIsRefused)
 {
     cluster.configure = [this](sl_config &c) {
         c.authority = c.name[1] == '2' ? nullptr : &public_keys;
         c.max_policy_records = 2;
     };
     form(cluster, 2);
-    EXPECT_EQ(put(2, fact(SL_FACT_SET, "set/a", 1)), -EOPNOTSUPP);
-    EXPECT_EQ(put(1, record_of(fact(SL_FACT_SET, "set/a", 1), key_of(7))), -EINVAL);
+    EXPECT_EQ(put(2, policy(SL_POLICY_SET, "set/a", 1)), -EOPNOTSUPP);
+    EXPECT_EQ(put(1, record_of(policy(SL_POLICY_SET, "set/a", 1), key_of(7))), -EINVAL);
     EXPECT_EQ(put(1, Bytes(50)), -EINVAL);
     const std::string long_key = "set/" + std::string(40, 'k'),
-                      longest(SL_FACT_VALUE_BYTES_MAX, 'v');
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, long_key, 1, longest)), -EMSGSIZE);
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/a", 1)), 0);
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/b", 2)), 0);
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/c", 3)), -ENOSPC);
+                      longest(SL_POLICY_VALUE_BYTES_MAX, 'v');
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, long_key, 1, longest)), -EMSGSIZE);
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/a", 1)), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/b", 2)), 0);
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/c", 3)), -ENOSPC);
     sl_engine_leave(cluster.node(1).engine, cluster.now());
-    EXPECT_EQ(put(1, fact(SL_FACT_SET, "set/a", 4)), -ESHUTDOWN);
+    EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/a", 4)), -ESHUTDOWN);
 }
 
 } // namespace

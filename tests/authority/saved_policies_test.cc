@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A node's own copy of the facts that it knows.
-#include "ports/modules/authority/fact_file.h"
+#include "ports/modules/authority/policy_file.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -17,14 +17,14 @@ namespace authority
 {
 namespace
 {
-class SavedFacts : public testing::Test
+class SavedPolicies : public testing::Test
 {
   protected:
     std::string line(const std::string &name, uint64_t revision,
                      const std::string &cluster = "murmuration")
     {
-        struct sl_fact fact = owner.sign("member/" + name, SL_FACT_REVOKE, revision, cluster);
-        json_t *json = sl_fact_to_json(&fact);
+        struct sl_policy policy = owner.sign("member/" + name, SL_POLICY_REVOKE, revision, cluster);
+        json_t *json = sl_policy_to_json(&policy);
         char *text = json_dumps(json, JSON_COMPACT);
         std::string out = std::string(text) + "\n";
         free(text);
@@ -43,11 +43,11 @@ class SavedFacts : public testing::Test
         std::map<std::string, uint64_t> found;
         int fd = sl_saved_file_open(path.c_str());
         EXPECT_GE(fd, 0);
-        int others = sl_saved_facts_read(
+        int others = sl_saved_policies_read(
             fd, &owner.store,
-            [](void *context, const struct sl_fact *fact) {
-                uint64_t &held = (*static_cast<decltype(found) *>(context))[fact->key];
-                held = std::max(held, fact->revision);
+            [](void *context, const struct sl_policy *policy) {
+                uint64_t &held = (*static_cast<decltype(found) *>(context))[policy->key];
+                held = std::max(held, policy->revision);
             },
             &found);
         if (bad != nullptr)
@@ -67,7 +67,7 @@ class SavedFacts : public testing::Test
     Authority owner{"file:" + folder.path + "/facts.json"};
 };
 
-TEST_F(SavedFacts, AreReplacedByShorterAndLongerTexts)
+TEST_F(SavedPolicies, AreReplacedByShorterAndLongerTexts)
 {
     for (const std::string &what : {line("n1", 1) + line("n2", 2), line("n1", 3),
                                     line("n1", 3) + line("n2", 4) + line("n3", 5), std::string()}) {
@@ -76,7 +76,7 @@ TEST_F(SavedFacts, AreReplacedByShorterAndLongerTexts)
     }
 }
 
-TEST_F(SavedFacts, OfAnotherClusterOrDamagedOnesHaveNoEffect)
+TEST_F(SavedPolicies, OfAnotherClusterOrDamagedOnesHaveNoEffect)
 {
     std::string damaged = line("n2", 2);
     damaged[damaged.size() / 2] ^= 1;
@@ -88,7 +88,7 @@ TEST_F(SavedFacts, OfAnotherClusterOrDamagedOnesHaveNoEffect)
 
 // The machine may stop after any byte. The file is then as long as it has become, with zeros where
 // nothing was written.
-TEST_F(SavedFacts, AreAllThereWhereverWritingStops)
+TEST_F(SavedPolicies, AreAllThereWhereverWritingStops)
 {
     const std::string before = line("n1", 1) + line("n2", 2) + line("n3", 3);
     for (const std::string &after : {line("n1", 9) + line("n2", 2) + line("n3", 3) + line("n4", 4),
@@ -110,7 +110,7 @@ TEST_F(SavedFacts, AreAllThereWhereverWritingStops)
     }
 }
 
-TEST_F(SavedFacts, BelongToOneProcess)
+TEST_F(SavedPolicies, BelongToOneProcess)
 {
     int first = sl_saved_file_open(path.c_str());
     ASSERT_GE(first, 0);
@@ -120,7 +120,7 @@ TEST_F(SavedFacts, BelongToOneProcess)
     EXPECT_EQ(sl_saved_file_open((folder.path + "/none/saved").c_str()), -ENOENT);
 }
 
-TEST_F(SavedFacts, AreNotWrittenToADeletedFileOrThroughALinkOfAnotherUser)
+TEST_F(SavedPolicies, AreNotWrittenToADeletedFileOrThroughALinkOfAnotherUser)
 {
     const int fd = sl_saved_file_open(path.c_str());
     unlink(path.c_str());
