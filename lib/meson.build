@@ -179,7 +179,7 @@ other_sources = lib_tables + files(
   'modules/lease/frames.c',
   'modules/lease/lease.c',
   'modules/lease/rivals.c',
-  'modules/lease/witness.c',
+  'modules/lease/voter.c',
   'options/protocol_options.c',
   'options/renamed.c',
   'options/value.c',

@@ -49,7 +49,7 @@
 
 /* Ownership (ownership.h). */
 #define SL_OWNER_ASKERS_MAX   256  /* candidates that one witness answers */
-#define SL_OWNER_PROMISES_MAX 1024 /* groups of all candidates that one witness answers */
+#define SL_OWNER_VOTES_MAX 1024 /* groups of all candidates that one witness answers */
 
 /* Aggregates of soft state (aggregate.h). */
 #define SL_AGGREGATES_MAX 4 /* keys that members ask for at once */

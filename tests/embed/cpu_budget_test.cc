@@ -115,7 +115,7 @@ class CpuBudget : public Owner
 
     Bytes AskRecord(uint64_t life, uint32_t groups, bool overlap = false) const
     {
-        sl_ask ask = {IdOf("a"), life, 1, 1, 4000, engine->lease->witnesses_hash, {}, {groups, {}}};
+        sl_ask ask = {IdOf("a"), life, 1, 1, 4000, engine->lease->voters_hash, {}, {groups, {}}};
         for (uint32_t i = 0; i < groups; i++)
             ask.groups.all[i] = {(uint32_t)life * 100 + i, overlap ? 1000 : 1000 + i, 0};
         Bytes record(SL_FRAME_BYTES);

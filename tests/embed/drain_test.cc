@@ -236,7 +236,7 @@ TEST_F(Drain, ObstacleReleasesTheGroupDuringADrainAndLetsItComplete)
     EXPECT_EQ(Request(d), 0);
 }
 
-TEST_F(Drain, WitnessThatIsNoCandidateDrainsImmediately)
+TEST_F(Drain, VoterThatIsNoCandidateDrainsImmediately)
 {
     Form();
     EXPECT_EQ(Request(a), 0);

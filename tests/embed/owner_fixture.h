@@ -162,8 +162,8 @@ class Owner : public testing::Test
         sl_ask ask = {
             sl_node_member_id(a.node, "a"), life, number, 1, 300, 0, {}, {1, {Id(group)}}};
         uint8_t record[SL_FRAME_BYTES];
-        for (const char *witness : {"a", "b", "c"})
-            ask.witnesses_hash += sl_node_member_id(a.node, witness);
+        for (const char *voter : {"a", "b", "c"})
+            ask.voters_hash += sl_node_member_id(a.node, voter);
         if (is_wanted)
             sl_group_bits_add(&ask.wanted, 0);
         a.grant = {};

@@ -4,7 +4,7 @@
 
 namespace owner_test
 {
-TEST_F(Owner, TheBestCandidateServesOnceTheWitnessesHaveWaited)
+TEST_F(Owner, TheBestCandidateServesOnceTheVotersHaveWaited)
 {
     Start();
     Run(3900);
@@ -47,7 +47,7 @@ TEST_F(Owner, AnOwnerThatIsIsolatedStopsBeforeTheNextBeginsAndDoesNotTakeTheGrou
     EXPECT_EQ(d.Why(), "standby");
 }
 
-TEST_F(Owner, OneWitnessMayFailButNotTwo)
+TEST_F(Owner, OneVoterMayFailButNotTwo)
 {
     Form();
     b.Kill();
@@ -169,7 +169,7 @@ TEST_F(Owner, ALeavingOwnerStaysToRepeatAHandoverThatWasLost)
     Until([&] { return !d.Last(SL_EVENT_SELF_LEFT).empty(); });
 }
 
-TEST_F(Owner, TheListOfWitnessesChangesByOneNameAtATimeWithoutAGap)
+TEST_F(Owner, TheListOfVotersChangesByOneNameAtATimeWithoutAGap)
 {
     Form();
     EXPECT_EQ(Reload(d, List(1, "cba")), 0);
@@ -191,7 +191,7 @@ TEST_F(Owner, TheListOfWitnessesChangesByOneNameAtATimeWithoutAGap)
     EXPECT_EQ(Run(1000), 0u);
 }
 
-TEST_F(Owner, WitnessesRefuseAnotherListWithTheirVersion)
+TEST_F(Owner, VotersRefuseAnotherListWithTheirVersion)
 {
     d.config.voters = List(1, "abe");
     Start();
@@ -202,7 +202,7 @@ TEST_F(Owner, WitnessesRefuseAnotherListWithTheirVersion)
     EXPECT_EQ(sl_owner_set_voters(d.node, network.now_ns, &next), -EAGAIN);
 }
 
-TEST_F(Owner, AnOwnerSaysThatAWitnessWhichItNeedsHasAnotherList)
+TEST_F(Owner, AnOwnerSaysThatAVoterWhichItNeedsHasAnotherList)
 {
     Form();
     b.Kill();
@@ -213,7 +213,7 @@ TEST_F(Owner, AnOwnerSaysThatAWitnessWhichItNeedsHasAnotherList)
     EXPECT_EQ(d.Why(), "voter-mismatch");
 }
 
-TEST_F(Owner, AWitnessThatCameByACheckedStepCannotHoldACandidateBack)
+TEST_F(Owner, AVoterThatCameByACheckedStepCannotHoldACandidateBack)
 {
     d.config.voters.version = 5;
     Start();
@@ -229,7 +229,7 @@ TEST_F(Owner, AWitnessThatCameByACheckedStepCannotHoldACandidateBack)
     EXPECT_TRUE(e.Serves());
 }
 
-TEST_F(Owner, AnOwnerGivesItsPromisesBackThreeTimes)
+TEST_F(Owner, AnOwnerGivesItsVotesBackThreeTimes)
 {
     Form();
     const uint64_t *asks = &sl_engine_stats(d.node->engine)->vip_vote_requests, before = *asks;
@@ -250,7 +250,7 @@ TEST_F(Owner, ACandidateThatGetsAnObstacleStopsRequestingTheGroup)
 }
 
 /* The lists "abc" and "ace" have the majorities a, b and c, e, which share no witness. */
-TEST_F(Owner, ACandidateThatStartsWithOtherWitnessesDoesNotBecomeASecondOwner)
+TEST_F(Owner, ACandidateThatStartsWithOtherVotersDoesNotBecomeASecondOwner)
 {
     Form();
     for (uint32_t version : {1u, 2u}) {
@@ -266,7 +266,7 @@ TEST_F(Owner, ACandidateThatStartsWithOtherWitnessesDoesNotBecomeASecondOwner)
     Until([&] { return e.Serves(); });
 }
 
-TEST_F(Owner, AWitnessThatGetsAWrongListLaterDoesNotHoldUpATakeOver)
+TEST_F(Owner, AVoterThatGetsAWrongListLaterDoesNotHoldUpATakeOver)
 {
     Form();
     c.Kill();
@@ -277,7 +277,7 @@ TEST_F(Owner, AWitnessThatGetsAWrongListLaterDoesNotHoldUpATakeOver)
     EXPECT_LT(Until([&] { return e.Serves(); }), 100u);
 }
 
-TEST_F(Owner, AfterASnapshotAWitnessWaitsAndAnOwnerAsksAnew)
+TEST_F(Owner, AfterASnapshotAVoterWaitsAndAnOwnerAsksAnew)
 {
     Form();
     ASSERT_EQ(sl_owner_report_snapshot(a.node, network.now_ns), 0);
@@ -360,7 +360,7 @@ TEST_F(Owner, AGroupIsRenamedAndGetsOtherAddressesNodeByNode)
     }
 }
 
-TEST_F(Owner, AnOwnerAsksAgainSoonIfTheWitnessesThatAnswerPromiseTooLittle)
+TEST_F(Owner, AnOwnerAsksAgainSoonIfTheVotersThatAnswerVoteTooLittle)
 {
     Form();
     ASSERT_EQ(sl_owner_report_snapshot(c.node, network.now_ns), 0); /* answers without a promise */

@@ -48,7 +48,7 @@ class Rivals : public Owner
     Member f{network, 'f'}, g{network, 'g'};
 };
 
-TEST_F(Rivals, WithDisjointWitnessesOneServesAndTheOtherTakesOver)
+TEST_F(Rivals, WithDisjointVotersOneServesAndTheOtherTakesOver)
 {
     StartApart();
     EXPECT_EQ(Run(3000), 0u);
@@ -69,12 +69,12 @@ TEST_F(Rivals, OfTwoThatServeAfterACutExactlyOneStops)
     EXPECT_EQ(Run(2000), 0u);
 }
 
-TEST_F(Rivals, ThatPreferAnyOwnerDoNotBothServeWhenTheWitnessesAreGone)
+TEST_F(Rivals, ThatPreferAnyOwnerDoNotBothServeWhenTheVotersAreGone)
 {
     PreferAny();
     Form();
-    for (Member *witness : {&a, &b, &c})
-        witness->Kill();
+    for (Member *voter : {&a, &b, &c})
+        voter->Kill();
     EXPECT_EQ(Run(3000), 0u);
     d.Kill();
     EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 400));
@@ -90,7 +90,7 @@ TEST_F(Rivals, AMemberThatTheFileDoesNotNameStopsNobody)
     EXPECT_EQ(Run(500), 0u);
 }
 
-TEST_F(Rivals, WitnessesMayGetTheNextListBeforeTheOwner)
+TEST_F(Rivals, VotersMayGetTheNextListBeforeTheOwner)
 {
     Form();
     for (Member *member : {&a, &b, &c, &e, &d}) {
@@ -99,7 +99,7 @@ TEST_F(Rivals, WitnessesMayGetTheNextListBeforeTheOwner)
     }
 }
 
-TEST_F(Rivals, RepliesFromBeforeAWitnessChangeDoNotCount)
+TEST_F(Rivals, RepliesFromBeforeAVoterChangeDoNotCount)
 {
     Form();
     c.Kill();
@@ -109,7 +109,7 @@ TEST_F(Rivals, RepliesFromBeforeAWitnessChangeDoNotCount)
     EXPECT_EQ(Run(1000), 0u);
 }
 
-TEST_F(Rivals, RepliesToAnEarlierWitnessChangeDoNotCount)
+TEST_F(Rivals, RepliesToAnEarlierVoterChangeDoNotCount)
 {
     Form();
     const sl_owner_voters next = List(2, "abcf");
@@ -117,13 +117,13 @@ TEST_F(Rivals, RepliesToAnEarlierWitnessChangeDoNotCount)
         ASSERT_EQ(sl_owner_set_voters(member->node, network.now_ns, &next), -EHOSTUNREACH);
     Run(10);
     c.Kill();
-    EXPECT_EQ(sl_ownership_propose_witnesses(d.node->engine, network.now_ns, &next, sizeof(next)),
+    EXPECT_EQ(sl_ownership_propose_voters(d.node->engine, network.now_ns, &next, sizeof(next)),
               -EHOSTUNREACH);
     Run(2000);
     EXPECT_EQ(Reload(e, next), -EHOSTUNREACH);
 }
 
-TEST_F(Rivals, ADeadWitnessIsReplacedOnlyOnceTheNewOneVotes)
+TEST_F(Rivals, ADeadVoterIsReplacedOnlyOnceTheNewOneVotes)
 {
     Form();
     c.Kill();

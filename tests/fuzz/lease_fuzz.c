@@ -18,13 +18,13 @@
 
 #define MEMBERS    4
 #define STEPS_MAX  100 /* in a row that say "more" */
-#define PROMISE_NS 100000000ull
+#define LEASE_DURATION_NS 100000000ull
 #define GENERATION 1735689600
 
 static const char *const names[MEMBERS] = {"merlin", "kestrel", "hobby", "saker"};
 static const struct sl_owner_group groups[] = {
     {.name = "one",
-     .preempt_delay_ns = PROMISE_NS,
+     .preempt_delay_ns = LEASE_DURATION_NS,
      .candidate_count = 3,
      .candidates = {{"merlin", 2}, {"kestrel", 1}, {"hobby", 3}},
      .address4 = {192, 0, 2, 100}},
@@ -113,7 +113,7 @@ static uint64_t read_clock(void *context)
 static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
     const uint64_t now_ns = read_clock(context);
-    SL_ASSERT(group < 2 && until_ns <= now_ns + PROMISE_NS / 5 * 4);
+    SL_ASSERT(group < 2 && until_ns <= now_ns + LEASE_DURATION_NS / 5 * 4);
 }
 
 /* ---- what the bytes do ---- */
@@ -137,7 +137,7 @@ static void fit(struct run *r, uint8_t *record, uint32_t bytes)
         for (uint32_t at = SL_GRANT_BYTES; at + 8 <= bytes; at += SL_HOLDER_BYTES)
             sl_be64_store(record + at, id_of(r, names[record[at] % MEMBERS]));
     } else if (record[0] == SL_RECORD_ASK && bytes >= SL_ASK_BYTES) {
-        sl_be64_store(record + 28, r->asked.witnesses_hash);
+        sl_be64_store(record + 28, r->asked.voters_hash);
     }
     if (record[0] != SL_RECORD_GRANT && bytes >= 12)
         sl_be64_store(record + 4, id_of(r, names[0]));
@@ -193,7 +193,7 @@ static void command(struct run *r, uint64_t which)
     else if (which < 128)
         (void)sl_ownership_move(r->engine, r->now_ns, &move, sizeof(move));
     else if (which < 240)
-        (void)sl_ownership_set_witnesses(r->engine, r->now_ns, &list, sizeof(list));
+        (void)sl_ownership_set_voters(r->engine, r->now_ns, &list, sizeof(list));
     else if (which < 250)
         (void)sl_ownership_note_snapshot(r->engine, r->now_ns, NULL, 0);
     else
@@ -237,7 +237,7 @@ static void *create(struct run *r, const struct sl_ownership_config *ownership)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct run r = {.at = data, .end = data + size, .now_ns = SL_SECOND_NS};
-    const struct sl_ownership_config ownership = {.lease_duration_ns = PROMISE_NS,
+    const struct sl_ownership_config ownership = {.lease_duration_ns = LEASE_DURATION_NS,
                                                   .voters = {1, 3, {"merlin", "kestrel", "hobby"}},
                                                   .groups = groups,
                                                   .group_count = 3,

@@ -59,7 +59,7 @@ TEST(SimOwner, AGroupThatPrefersAnyOwnerIsTakenLongAfterTheLastAnswer)
 }
 
 // The next ASK leaves after a quarter of the promise, so the latest one never has its answers.
-TEST(SimOwner, ACandidateFarFromTheWitnessesTakesGroups)
+TEST(SimOwner, ACandidateFarFromTheVotersTakesGroups)
 {
     Played p(kNodes + "rtt 400ms\ngroup a*20 n4-n5\nrun 15s\nat 10s crash n4\n", 1);
     EXPECT_EQ(p.metric(SIM_METRIC_take_overs), 20u);

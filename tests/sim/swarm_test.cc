@@ -111,7 +111,7 @@ class SimSwarmDrawn : public testing::TestWithParam<uint64_t>
 {
 };
 
-TEST_P(SimSwarmDrawn, KeepsAllPromises)
+TEST_P(SimSwarmDrawn, KeepsAllVotes)
 {
     sim_verdict verdict = play(text_of(GetParam()));
     EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text_of(GetParam());
@@ -150,7 +150,7 @@ class SimSwarmLiar : public testing::TestWithParam<std::tuple<sim_draft_liar, ui
 {
 };
 
-TEST_P(SimSwarmLiar, BreaksNoPromise)
+TEST_P(SimSwarmLiar, BreaksNoVote)
 {
     sim_draft draft;
     sim_draft_draw_liar(&draft, std::get<1>(GetParam()), std::get<0>(GetParam()));
@@ -172,7 +172,7 @@ INSTANTIATE_TEST_SUITE_P(MoreSeedsThatFailed, SimSwarmLiar,
                          testing::Combine(testing::Values(SIM_LIAR_SIGNED),
                                           testing::Values<uint64_t>(23, 103, 189, 1527)));
 
-TEST(SimSwarm, WhatThePromisesAllowHolds)
+TEST(SimSwarm, WhatTheVotesAllowHolds)
 {
     sim_verdict verdict = play(text_of(pauses()));
     EXPECT_STREQ(verdict.what, "") << verdict.detail;

@@ -236,7 +236,7 @@ static const struct statement {
     {"fastprobe", sim_parse_fastprobe, true, false},
     {"bfd", sim_parse_bfd, true, false},
     {"group", sim_parse_group, true, false},
-    {"voters", sim_parse_witnesses, true, false},
+    {"voters", sim_parse_voters, true, false},
     {"planes", parse_planes, true, true},
     {"spare", parse_spare, false, true},
     {"tags", tags_line, false, true},

@@ -15,5 +15,5 @@ bool sim_parse_expect(struct sim_words *words, struct sim_scenario *scenario, co
 /* scenario_modules.c: each parses the rest of the line after its keyword. */
 bool sim_parse_fastprobe(struct sim_words *words, struct sim_scenario *scenario);
 bool sim_parse_bfd(struct sim_words *words, struct sim_scenario *scenario);
-bool sim_parse_witnesses(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_parse_voters(struct sim_words *words, struct sim_scenario *scenario);
 bool sim_parse_group(struct sim_words *words, struct sim_scenario *scenario);

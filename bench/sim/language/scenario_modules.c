@@ -130,7 +130,7 @@ static bool is_allowed(struct sim_words *w, const struct sim_scenario *s)
            sim_refuse(w, "%s", why);
 }
 
-bool sim_parse_witnesses(struct sim_words *w, struct sim_scenario *s)
+bool sim_parse_voters(struct sim_words *w, struct sim_scenario *s)
 {
     struct sim_owners *o = &s->owners;
     if (o->list_count == SIM_LISTS_MAX)

@@ -168,7 +168,7 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
 #define LIAR_DETECTS_MS 5600
 
 /* Without signatures nothing is promised while the liar sends, but no damage may outlast it. */
-static void write_liars_promises(struct page *p, const struct sim_draft *draft, uint64_t wait_ms)
+static void write_liars_votes(struct page *p, const struct sim_draft *draft, uint64_t wait_ms)
 {
     if (draft->settles) {
         line(p, "at %" PRIu64 "ms crash n4\n", draft->faults_ms);
@@ -189,7 +189,7 @@ static void write_liars_promises(struct page *p, const struct sim_draft *draft, 
 
 /* Witnesses and some candidates of each group are among the seeds, which run in the end. A change
  * of the list that a fault has interrupted may leave no majority. */
-static void write_owners_promises(struct page *p, const struct sim_draft *draft)
+static void write_owners_votes(struct page *p, const struct sim_draft *draft)
 {
     bool has_groups = false;
     for (uint32_t i = 0; i < draft->line_count; i++)
@@ -230,8 +230,8 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
         line(&page, "expect views equal at 100%% within %" PRIu64 "ms\n", wait_ms);
     }
     if (draft->liar != SIM_LIAR_NONE)
-        write_liars_promises(&page, draft, wait_ms);
-    write_owners_promises(&page, draft);
+        write_liars_votes(&page, draft, wait_ms);
+    write_owners_votes(&page, draft);
     if (draft->promises)
         line(&page, "expect false_dead == 0\n");
     return !page.full && settle_ms(text, &wait_ms);

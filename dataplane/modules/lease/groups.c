@@ -61,7 +61,7 @@ static int parse_uplinks(const char *text, void *field, char *why, size_t why_by
     return 0;
 }
 
-static int parse_witnesses(const char *text, void *field, char *why, size_t why_bytes)
+static int parse_voters(const char *text, void *field, char *why, size_t why_bytes)
 {
     struct sl_owner_voters *w = field;
     return sl_option_parse_names(text, w->names, &w->count, SL_OWNER_VOTERS_MAX, why, why_bytes);
@@ -78,7 +78,7 @@ static bool are_uplinks_equal(const void *one, const void *other)
     return memcmp(one, other, sizeof(struct sl_options_uplinks)) == 0;
 }
 
-static bool are_witnesses_equal(const void *one, const void *other)
+static bool are_voters_equal(const void *one, const void *other)
 {
     const struct sl_owner_voters *a = one, *b = other;
     return memcmp(a->names, b->names, sizeof(a->names)) == 0;
@@ -99,7 +99,7 @@ static bool are_checks_equal(const void *one, const void *other)
 static const struct sl_option_list checks = {parse_checks, are_checks_equal};
 static const struct sl_option_list candidates = {parse_candidates, are_candidates_equal};
 static const struct sl_option_list uplinks = {parse_uplinks, are_uplinks_equal};
-static const struct sl_option_list witnesses = {parse_witnesses, are_witnesses_equal};
+static const struct sl_option_list witnesses = {parse_voters, are_voters_equal};
 
 /* ---- keys ---- */
 

@@ -68,13 +68,13 @@ static int serve(struct sl_daemon *d)
 static struct sl_reload *waiting_reload;
 static uint64_t waits_until_ns;
 
-static void submit_witnesses(struct sl_reload *r, sl_command_run_fn run);
+static void submit_voters(struct sl_reload *r, sl_command_run_fn run);
 
 static void repeat_reload(struct sl_daemon *d)
 {
     (void)d;
     if (waiting_reload != NULL)
-        submit_witnesses(waiting_reload, sl_ownership_set_witnesses);
+        submit_voters(waiting_reload, sl_ownership_set_voters);
 }
 
 static void look_at_mover(struct sl_daemon *d)
@@ -100,14 +100,14 @@ static void describe(const struct sl_node_context *node, struct sl_node_info *in
     sl_owner_report_duties(&keeper, info);
 }
 
-static bool has_witnesses(const struct sl_reload *r)
+static bool has_voters(const struct sl_reload *r)
 {
     return r->options->config.ownership != NULL && r->fresh->config.ownership != NULL;
 }
 
 static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
 {
-    return has_witnesses(r) && strcmp(o->section, "failover") == 0 &&
+    return has_voters(r) && strcmp(o->section, "failover") == 0 &&
            strcmp(o->key, "lease_duration") != 0;
 }
 
@@ -123,7 +123,7 @@ static const char *next_step(int refusal)
            "first, and then this node again";
 }
 
-static void finish_witnesses(void *context, uint64_t token, int result)
+static void finish_voters(void *context, uint64_t token, int result)
 {
     struct sl_reload *r = context;
     (void)token;
@@ -142,18 +142,18 @@ static void finish_witnesses(void *context, uint64_t token, int result)
     sl_reload_continue(r);
 }
 
-static void submit_witnesses(struct sl_reload *r, sl_command_run_fn run)
+static void submit_voters(struct sl_reload *r, sl_command_run_fn run)
 {
     const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
     const struct sl_command command = {.run = run,
                                        .arguments = fresh,
                                        .bytes = sizeof(*fresh),
-                                       .done = finish_witnesses,
+                                       .done = finish_voters,
                                        .context = r};
     waiting_reload = NULL;
     int rc = r->node->submit(r->node->context, &command);
     if (rc != 0)
-        finish_witnesses(r, 0, rc);
+        finish_voters(r, 0, rc);
 }
 
 static void reload(struct sl_reload *r)
@@ -161,12 +161,12 @@ static void reload(struct sl_reload *r)
     const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
     if (!sl_groups_are_equal(r->options, r->fresh))
         sl_reload_name_key(r->result.waiting, "vip", "*");
-    if (!has_witnesses(r) || memcmp(fresh, &keeper.witnesses, sizeof(*fresh)) == 0) {
+    if (!has_voters(r) || memcmp(fresh, &keeper.witnesses, sizeof(*fresh)) == 0) {
         sl_reload_continue(r);
         return;
     }
     waits_until_ns = sl_loop_now_ns() + PROPOSAL_TIMEOUT_NS;
-    submit_witnesses(r, sl_ownership_propose_witnesses);
+    submit_voters(r, sl_ownership_propose_voters);
 }
 
 static void close_module(void)

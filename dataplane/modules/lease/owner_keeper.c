@@ -319,7 +319,7 @@ void sl_owner_keeper_close(struct sl_owner_keeper *k)
 _Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BYTES_MAX + 1),
                "room for all candidates");
 
-static bool is_witness(const struct sl_owner_keeper *k)
+static bool is_voter(const struct sl_owner_keeper *k)
 {
     bool is = false;
     for (uint32_t i = 0; i < k->witnesses.count; i++)
@@ -378,7 +378,7 @@ void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info
         snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'", blocker->name);
     if (info->phase == SL_PHASE_JOINING) /* the join's progress says more */
         return;
-    if (is_witness(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_LEASE_NS_MAX)
+    if (is_voter(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_LEASE_NS_MAX)
         strcpy(info->waits_for, "a voter does not vote during its first 4 s");
 }
 

@@ -9,7 +9,7 @@ enum traffic {
     SOFT,       /* rounds of soft state and users' events */
     SOFT_ASKED, /* items of SOFT that this node asks for */
     SOFT_FIRST, /* first copies of a change, answers with items, and events while they are few */
-    HARD,       /* rounds of hard facts, and requests that make them equal */
+    POLICY,       /* rounds of hard facts, and requests that make them equal */
     SAMPLES,    /* samples for aggregates, which can wait */
     MESSAGES,   /* probes that validate the recipients of messages */
     PINGS,
@@ -46,7 +46,7 @@ static const struct rule {
     [SOFT_ASKED] = {.load = 9, .borrows = 3},
     [SOFT_FIRST] = {.share = 5, .load = 10, .rounds = 2, .borrows = 3},
     /* Hard facts are few, and are sent also while soft state has used all that it may. */
-    [HARD] = {.share = 2, .load = 12, .rounds = 2, .borrows = 2},
+    [POLICY] = {.share = 2, .load = 12, .rounds = 2, .borrows = 2},
     [SAMPLES] = {.load = 12, .borrows = 3},
     /* These probes stop first, so they never take the room of the protocol's own frames. */
     [MESSAGES] = {.share = 3, .load = 7},
@@ -166,7 +166,7 @@ bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_policy)
     uint64_t cap = sl_budget_cap(e), age_ns = e->now_ns - e->started_ns;
     if (cap > usual_cap(e) && !e->is_seed && age_ns + LAST_NS >= e->config.join_grace_ns)
         cap = usual_cap(e);
-    return bytes <= room_under(e, is_policy ? HARD : STATE, cap);
+    return bytes <= room_under(e, is_policy ? POLICY : STATE, cap);
 }
 
 void sl_budget_answered(struct sl_engine *e, const struct sl_input *input)
@@ -211,7 +211,7 @@ uint32_t sl_budget_soft(struct sl_engine *e)
 uint32_t sl_budget_policy(struct sl_engine *e)
 {
     uint64_t frames_bytes = (uint64_t)e->config.gossip_fanout * e->config.frame_bytes;
-    return round_of(e, HARD, sl_meter_sum(&e->policy_meter, e->now_ns), frames_bytes);
+    return round_of(e, POLICY, sl_meter_sum(&e->policy_meter, e->now_ns), frames_bytes);
 }
 
 uint32_t sl_budget_soft_first(struct sl_engine *e)

@@ -22,8 +22,8 @@ static void describe(const struct sl_lease *l, struct sl_ask *ask)
         .life = l->life,
         .number = l->number,
         .version = l->version,
-        .promise_ms = (uint16_t)(l->promise_ns / SL_LEASE_MS),
-        .witnesses_hash = l->witnesses_hash,
+        .lease_duration_ms = (uint16_t)(l->promise_ns / SL_LEASE_MS),
+        .voters_hash = l->voters_hash,
     };
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         ask->groups.all[i] = l->groups[i].id;
@@ -62,10 +62,10 @@ static void ask_one(struct sl_engine *e, struct sl_rival *to, struct sl_ask *ask
     struct sl_grant grant;
     uint8_t record[SL_ASK_BYTES + sizeof(ask->groups.all)];
     const bool is_self = to->id == e->self_id;
-    ask->witness_id = to->id;
+    ask->voter_id = to->id;
     ask->groups.count = is_self || to->lacks_groups ? e->lease->config->group_count : 0;
     to->lacks_groups = false;
-    if (is_self && sl_witness_answer(e, to->id, ask, &grant))
+    if (is_self && sl_voter_answer(e, to->id, ask, &grant))
         sl_asking_take(e, to->id, &grant);
     else if (!is_self && sl_lease_find_endpoint(e, to->id, &to->endpoint))
         sl_lease_send(e, record, sl_ask_write(record, ask), to->id, &to->endpoint);
@@ -123,7 +123,7 @@ void sl_asking_try_newcomer(struct sl_engine *e)
     struct sl_ask ask;
     describe(l, &ask);
     ask.version++;
-    ask.witnesses_hash += l->newcomer.id;
+    ask.voters_hash += l->newcomer.id;
     l->newcomer.lacks_groups = l->is_candidate;
     ask_one(e, &l->newcomer, &ask);
 }
@@ -157,7 +157,7 @@ static void note_holders(const struct sl_lease *l, struct sl_voter *v)
     }
 }
 
-static void count_promises(struct sl_lease *l, struct sl_voter *v)
+static void count_votes(struct sl_lease *l, struct sl_voter *v)
 {
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         const struct sl_group *g = &l->groups[i];
@@ -179,14 +179,14 @@ static void take_vote(struct sl_lease *l, struct sl_voter *v, const struct sl_gr
     v->heard_ns = l->now_ns;
     if (v->has_list_ns == 0 && grant->version >= l->version + v->refuses_list)
         v->has_list_ns = l->now_ns;
-    if (grant->flags & SL_GRANT_NO_PROMISE)
+    if (grant->flags & SL_GRANT_NO_VOTE)
         return;
     note_round_trip(v, l->now_ns - sent_ns);
     v->grant = *grant;
     v->asked_ns = sent_ns;
     v->answered_ns = l->now_ns;
     note_holders(l, v);
-    count_promises(l, v);
+    count_votes(l, v);
 }
 
 void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
@@ -353,7 +353,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
     const uint32_t to = sl_group_candidate(g, id);
     if (to == SL_LEASE_NOBODY)
         return -ENOENT;
-    if (g->self == SL_LEASE_NOBODY && !l->is_witness)
+    if (g->self == SL_LEASE_NOBODY && !l->is_voter)
         return -EPERM;
     if (to == g->self && g->until_ns != 0)
         return -EALREADY;
@@ -431,7 +431,7 @@ static void count_lease(struct sl_engine *e, struct sl_group *g, const struct sl
 {
     struct sl_lease *l = e->lease;
     uint32_t promises;
-    const uint64_t promised_ns = sl_voters_promised_ns(l, sl_lease_index(l, g), &promises);
+    const uint64_t voted_until_ns = sl_voters_voted_until_ns(l, sl_lease_index(l, g), &promises);
     const bool serves_anyway = g->until_ns != 0 && g->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_over = g->until_ns == 0 && l->now_ns >= try_end_ns(g, rivalry);
     const bool has_asked = l->now_ns - sl_lease_asked_ns(l) < sl_lease_length_ns(l);
@@ -440,10 +440,10 @@ static void count_lease(struct sl_engine *e, struct sl_group *g, const struct sl
             give_votes_back(e, g);
         return;
     }
-    if (promised_ns > l->now_ns && serves_anyway)
+    if (voted_until_ns > l->now_ns && serves_anyway)
         serve_on(e, g, SL_OWNER_MAJORITY);
-    else if (promised_ns > l->now_ns)
-        sl_group_serve(e, g, promised_ns, SL_OWNER_MAJORITY);
+    else if (voted_until_ns > l->now_ns)
+        sl_group_serve(e, g, voted_until_ns, SL_OWNER_MAJORITY);
     else if (serves_anyway ? !must_yield(l, g, votes, rivalry)
                            : is_over && has_asked && is_unopposed(l, g, votes))
         serve_on(e, g, SL_OWNER_UNOPPOSED);

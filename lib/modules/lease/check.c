@@ -5,12 +5,12 @@
 #include "lib/base/refuse.h"
 #include "lib/modules/lease/lease_private.h"
 
-#define WITNESSES_FOR_ONE 3
+#define VOTERS_FOR_ONE 3
 #define HOST_OBSTACLES    ((2u << SL_OWNER_NO_FENCE) - (1u << SL_OWNER_NO_CARRIER))
 
 /* A renewal is due every quarter of the promise, and counts for 0.8 of it. So an owner survives a
  * pause of 0.55 promises. Hosts that promise short pauses get more room for the unexpected. */
-uint64_t sl_ownership_usual_promise_ns(uint64_t max_pause_ns)
+uint64_t sl_ownership_usual_lease_duration_ns(uint64_t max_pause_ns)
 {
     const uint64_t twice_ns = 2 * max_pause_ns / SL_LEASE_MS * SL_LEASE_MS;
     return sl_lease_least(sl_lease_most(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_LEASE_NS_MAX);
@@ -22,7 +22,7 @@ static bool is_name(const char name[SL_NAME_BYTES_MAX + 1])
     return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && sl_name_is_valid(name, bytes);
 }
 
-static int check_witnesses(const struct sl_owner_voters *w, char *why, size_t why_bytes)
+static int check_voters(const struct sl_owner_voters *w, char *why, size_t why_bytes)
 {
     if (w->count == 0 || w->count > SL_OWNER_VOTERS_MAX)
         return sl_refuse(EINVAL, why, why_bytes, "%u witnesses are named, must be 1 to %d",
@@ -84,7 +84,7 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
     if (g->quorum > SL_QUORUM_OPTIONAL || (g->blockers & ~HOST_OBSTACLES) != 0)
         return sl_refuse(EINVAL, why, why_bytes, "group '%s' has an unknown quorum mode or blocker",
                          g->name);
-    if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < WITNESSES_FOR_ONE)
+    if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < VOTERS_FOR_ONE)
         return sl_refuse(EINVAL, why, why_bytes,
                          "group '%s' prefers one owner, which needs 3 witnesses or more, so that "
                          "one may fail: name a third member, or set require_quorum = no",
@@ -112,7 +112,7 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
         return sl_refuse(EINVAL, why, why_bytes,
                          "max_udp_payload is %u, must be at least %u for %u groups", frame_bytes,
                          (uint32_t)ask_bytes, c->group_count);
-    int error = check_witnesses(&c->voters, why, why_bytes);
+    int error = check_voters(&c->voters, why, why_bytes);
     for (uint32_t i = 0; error == 0 && i < c->group_count; i++)
         error = check_group(c, i, why, why_bytes);
     return error;

@@ -22,7 +22,7 @@
 /* A request that the caller has not repeated for this long is abandoned. */
 #define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
 /* ASKs that exceed the sender's share are dropped, and they also carry the renewals. */
-#define ASKS_PER_PROMISE    16
+#define ASKS_PER_LEASE    16
 #define ASK_INTERVAL_NS_MIN (SL_OWNER_LEASE_NS_MIN / 4)
 
 /* How well other candidates cover a group, from worst to best. */
@@ -111,7 +111,7 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
         return;
     }
     const uint64_t interval_ns =
-        sl_lease_most(l->promise_ns / ASKS_PER_PROMISE, ASK_INTERVAL_NS_MIN);
+        sl_lease_most(l->promise_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
     due->ask_ns = sl_lease_least(due->ask_ns, sl_lease_asked_ns(l) + interval_ns);
 }
 

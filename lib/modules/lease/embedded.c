@@ -55,7 +55,7 @@ int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns,
 {
     if (witnesses == NULL)
         return -EINVAL;
-    return sl_node_run(node, now_ns, sl_ownership_set_witnesses, witnesses, sizeof(*witnesses));
+    return sl_node_run(node, now_ns, sl_ownership_set_voters, witnesses, sizeof(*witnesses));
 }
 
 int sl_owner_report_snapshot(struct sl_node *node, uint64_t now_ns)

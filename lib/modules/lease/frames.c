@@ -44,7 +44,7 @@ static void answer_unvalidated(struct sl_engine *e, const struct sl_input *input
     struct sl_buffer buffer;
     uint32_t length;
     uint8_t record[SL_GRANT_BYTES_MAX];
-    sl_witness_sum_up(grant);
+    sl_voter_sum_up(grant);
     const uint32_t bytes = sl_grant_write(record, grant);
     if (sl_engine_answer_bytes(e, input, SL_CLASS_MEMBERSHIP) < SL_HEADER_BYTES + bytes ||
         !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
@@ -60,7 +60,7 @@ static void answer(struct sl_engine *e, const struct sl_input *input, const stru
     struct sl_grant grant;
     uint8_t record[SL_GRANT_BYTES_MAX];
     const uint64_t id = input->header.sender_id;
-    if (!sl_witness_answer(e, id, ask, &grant))
+    if (!sl_voter_answer(e, id, ask, &grant))
         return;
     if (sl_engine_is_from_validated(e, input))
         send(e, record, sl_grant_write(record, &grant), id, &input->from);
@@ -105,10 +105,10 @@ static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *inpu
         struct sl_handover handover;
     } record;
     if (sl_ask_read(input->records, input->records_bytes, &record.ask)) {
-        if (record.ask.witness_id != e->self_id)
+        if (record.ask.voter_id != e->self_id)
             return SL_DROP_TARGET_MISMATCH;
         sl_cpu_charge(account, e->now_ns,
-                      COST_COMPARISON_NS * sl_witness_max_comparisons(e->lease, id, &record.ask));
+                      COST_COMPARISON_NS * sl_voter_max_comparisons(e->lease, id, &record.ask));
         sl_rivals_note_ask(e->lease, id, &record.ask);
         answer(e, input, &record.ask);
     } else if (sl_grant_read(input->records, input->records_bytes, &record.grant)) {

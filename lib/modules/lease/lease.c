@@ -93,14 +93,14 @@ uint32_t sl_ownership_list(const struct sl_engine *e,
     return count;
 }
 
-uint32_t sl_ownership_witnesses(const struct sl_engine *e,
-                                struct sl_owner_witness_report out[SL_OWNER_VOTERS_MAX])
+uint32_t sl_ownership_voters(const struct sl_engine *e,
+                                struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX])
 {
     const uint32_t count =
         e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_owner_witness_report *r = &e->lease->reports[i];
-        out[i] = (struct sl_owner_witness_report){get(&r->id), get(&r->answered_ns),
+        const struct sl_owner_voter_report *r = &e->lease->reports[i];
+        out[i] = (struct sl_owner_voter_report){get(&r->id), get(&r->answered_ns),
                                                   get(&r->round_trip_ns), get(&r->version)};
     }
     return count;
@@ -272,14 +272,14 @@ static void start(struct sl_engine *e)
     sl_lease_read_clock(l);
     l->promise_ns = c->lease_duration_ns != 0
                         ? c->lease_duration_ns
-                        : sl_ownership_usual_promise_ns(e->config.max_pause_ns);
+                        : sl_ownership_usual_lease_duration_ns(e->config.max_pause_ns);
     begin_life(e);
     sl_voters_set(e, &c->voters);
     for (uint32_t i = 0; i < c->group_count; i++) {
         group_start(e, &l->groups[i], &c->groups[i]);
         l->is_candidate |= l->groups[i].self != SL_LEASE_NOBODY;
     }
-    sl_witness_start(l);
+    sl_voter_start(l);
     e->stats.vip_groups = c->group_count;
     sl_timer_set(&e->timers, &l->timer, e->now_ns);
 }
@@ -289,7 +289,7 @@ static void start(struct sl_engine *e)
 static void watch(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
 {
     const struct sl_lease *l = e->lease;
-    const struct sl_asker *holder = sl_witness_holder(l, sl_lease_index(l, g), NULL);
+    const struct sl_asker *holder = sl_voter_holder(l, sl_lease_index(l, g), NULL);
     const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
     if (votes.rival_votes >= sl_lease_majority(l)) {
         sl_report_owner(e, g, votes.rival_id, votes.rival_votes, votes.rival_ns);

@@ -32,23 +32,23 @@ struct sl_asker {
 
 /* One group. The first entries are those of the configured groups, in their order. Entries whose
  * ids overlap are never promised to different askers at once. */
-struct sl_promise {
+struct sl_vote {
     struct sl_group_id group_id;
     bool has_overlap; /* false: no other entry's id overlaps, so no search is needed */
     uint16_t holder;  /* 1 + index of the asker; 0: none */
     uint16_t users;   /* askers that list it, and the configuration; 0: the entry is free */
 };
 
-struct sl_promises {
+struct sl_granted_votes {
     uint64_t ready_ns; /* end of the silence after a start */
     /* The list by which this node votes. It follows the node's own once no candidate has asked by
      * the one before, so that no order of reloads takes an owner's votes. */
     uint16_t version;
-    uint64_t witnesses_hash;
+    uint64_t voters_hash;
     uint64_t in_use_ns; /* until then, a candidate that has that list may ask again */
     uint32_t count;     /* later entries of `all` have never been used */
     struct sl_asker askers[SL_OWNER_ASKERS_MAX];
-    struct sl_promise all[SL_OWNER_PROMISES_MAX];
+    struct sl_vote all[SL_OWNER_VOTES_MAX];
 };
 
 /* ---- this node as a candidate ---- */
@@ -135,9 +135,9 @@ struct sl_drain {
     const struct sl_owner_group *blocker; /* written by the engine, read by any thread */
 };
 
-/* The check that a majority of a proposed list of witnesses is able to vote (witness.c). */
+/* The check that a majority of a proposed list of witnesses is able to vote (voter.c). */
 struct sl_proposal {
-    uint64_t witnesses_hash;
+    uint64_t voters_hash;
     uint64_t expires_ns; /* 0 if there is no proposal */
     uint64_t next_ask_ns;
     uint32_t last_stale_number; /* the last ASK before the proposal */
@@ -153,17 +153,17 @@ struct sl_lease {
     uint64_t now_ns, started_ns, promise_ns, life;
 
     uint16_t version; /* of the list of witnesses */
-    uint64_t witnesses_hash;
+    uint64_t voters_hash;
     uint64_t list_ns; /* since when this node has the list */
     uint32_t voter_count;
     struct sl_voter voters[SL_OWNER_VOTERS_MAX];
     struct sl_rival newcomer; /* the witness that `proposal` adds, if any */
     struct sl_proposal proposal;
     uint32_t report_count; /* any thread loads it */
-    struct sl_owner_witness_report reports[SL_OWNER_VOTERS_MAX];
+    struct sl_owner_voter_report reports[SL_OWNER_VOTERS_MAX];
 
     struct sl_group groups[SL_OWNER_GROUPS_MAX];
-    bool is_candidate, is_witness;
+    bool is_candidate, is_voter;
 
     uint32_t number;                 /* of the latest ASK */
     uint64_t sent_ns[SL_LEASE_ASKS]; /* by number; 0: not sent */
@@ -176,7 +176,7 @@ struct sl_lease {
     uint64_t notes_ns; /* when to send HANDOVERs; 0: there are none */
 
     struct sl_drain drain;
-    struct sl_promises promises;
+    struct sl_granted_votes promises;
     struct sl_cpu_budget peer_budget;      /* for configured witnesses and candidates */
     struct sl_cpu_budget bystander_budget; /* for all other members */
     uint32_t rival_count;
@@ -296,18 +296,18 @@ void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
 void sl_report_why(struct sl_group *g, enum sl_owner_reason why);
 void sl_report_voters(struct sl_lease *l);
 
-/* witness.c */
-void sl_witness_start(struct sl_lease *l);
+/* voter.c */
+void sl_voter_start(struct sl_lease *l);
 /* The GRANT may name up to SL_HOLDERS_MAX holders. false: the ASK gets no answer. */
-bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
+bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                        struct sl_grant *grant);
-/** Return an upper bound on the group IDs that sl_witness_answer() compares for this ASK. */
-uint32_t sl_witness_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
+/** Return an upper bound on the group IDs that sl_voter_answer() compares for this ASK. */
+uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
 /* Shortens a GRANT to one holder: several become the holder 0, until the first promise ends. */
-void sl_witness_sum_up(struct sl_grant *grant);
+void sl_voter_sum_up(struct sl_grant *grant);
 /* The asker to which a group, or one that overlaps with it, is promised now; NULL: none but
  * `except`. */
-const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t group,
+const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t group,
                                          const struct sl_asker *except);
 
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
@@ -321,7 +321,7 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group);
 /* Does a witness give reason to fear that another majority, of another list, promises the group? */
 bool sl_voters_object(const struct sl_lease *l, uint32_t group);
 /* When the promises of a majority end. *votes: the promises that count now. */
-uint64_t sl_voters_promised_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
+uint64_t sl_voters_voted_until_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
 
 /* rivals.c */
 void sl_rivals_add(struct sl_lease *l, struct sl_group *g);

@@ -48,26 +48,26 @@ bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
 {
     if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK)
         return false;
-    out->witness_id = sl_be64_load(at + 4);
+    out->voter_id = sl_be64_load(at + 4);
     out->life = sl_be64_load(at + 12);
     out->number = sl_be32_load(at + 20);
     out->version = sl_be16_load(at + 24);
-    out->promise_ms = sl_be16_load(at + 26);
-    out->witnesses_hash = sl_be64_load(at + 28);
+    out->lease_duration_ms = sl_be16_load(at + 26);
+    out->voters_hash = sl_be64_load(at + 28);
     memcpy(&out->wanted, at + 36, sizeof(out->wanted));
-    return out->promise_ms >= SL_OWNER_LEASE_NS_MIN / NS_PER_MS &&
-           out->promise_ms <= SL_OWNER_LEASE_NS_MAX / NS_PER_MS &&
+    return out->lease_duration_ms >= SL_OWNER_LEASE_NS_MIN / NS_PER_MS &&
+           out->lease_duration_ms <= SL_OWNER_LEASE_NS_MAX / NS_PER_MS &&
            read_ids(at + SL_ASK_BYTES, bytes - SL_ASK_BYTES, &out->groups);
 }
 
 uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask)
 {
-    sl_be64_store(out + 4, ask->witness_id);
+    sl_be64_store(out + 4, ask->voter_id);
     sl_be64_store(out + 12, ask->life);
     sl_be32_store(out + 20, ask->number);
     sl_be16_store(out + 24, ask->version);
-    sl_be16_store(out + 26, ask->promise_ms);
-    sl_be64_store(out + 28, ask->witnesses_hash);
+    sl_be16_store(out + 26, ask->lease_duration_ms);
+    sl_be64_store(out + 28, ask->voters_hash);
     memcpy(out + 36, &ask->wanted, sizeof(ask->wanted));
     sl_be32_store(out + 48, 0);
     return write_head(out, SL_RECORD_ASK, 0,
@@ -93,7 +93,7 @@ bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
         if (role & ROLE_UNCONFIRMED)
             sl_group_bits_add(&out->unconfirmed, i);
     }
-    out->flags = at[1] & (SL_GRANT_NO_PROMISE | SL_GRANT_SAME_LIST);
+    out->flags = at[1] & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST);
     out->life = sl_be64_load(at + 4);
     out->number = sl_be32_load(at + 12);
     out->version = sl_be16_load(at + 16);

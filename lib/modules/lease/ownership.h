@@ -16,7 +16,7 @@ struct sl_engine;
 
 /* The promise with which an owner survives a pause of max_pause_ns: 300 ms for the profile fast,
  * 1 s for lan, 4 s for wan. */
-uint64_t sl_ownership_usual_promise_ns(uint64_t max_pause_ns);
+uint64_t sl_ownership_usual_lease_duration_ns(uint64_t max_pause_ns);
 
 /* Checks all but the functions; sl_config_check() calls it. 0; -EINVAL, and a sentence in `why`. */
 int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *why,
@@ -60,11 +60,11 @@ struct sl_owner_move {
 int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *move, uint32_t bytes);
 
 /* Does sl_owner_set_voters(), with a struct sl_owner_voters. 0 also for the list in use. */
-int sl_ownership_set_witnesses(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
+int sl_ownership_set_voters(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
                                uint32_t bytes);
 
-/** Like sl_ownership_set_witnesses(), but first discard the replies to earlier attempts. */
-int sl_ownership_propose_witnesses(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
+/** Like sl_ownership_set_voters(), but first discard the replies to earlier attempts. */
+int sl_ownership_propose_voters(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
                                    uint32_t bytes);
 
 /* Reports that the machine may have been put back to a snapshot. The node stops serving, asks anew,
@@ -82,7 +82,7 @@ int sl_ownership_repeat_taken(struct sl_engine *engine, uint64_t now_ns, const v
 uint32_t sl_ownership_list(const struct sl_engine *engine,
                            struct sl_owner_report out[SL_OWNER_GROUPS_MAX]);
 
-struct sl_owner_witness_report {
+struct sl_owner_voter_report {
     uint64_t id;
     uint64_t answered_ns; /* its last answer; 0: none. Only candidates ask */
     uint64_t round_trip_ns;
@@ -90,8 +90,8 @@ struct sl_owner_witness_report {
 };
 
 /* Writes the reports of the witnesses, in the order of the list in use, and returns how many. */
-uint32_t sl_ownership_witnesses(const struct sl_engine *engine,
-                                struct sl_owner_witness_report out[SL_OWNER_VOTERS_MAX]);
+uint32_t sl_ownership_voters(const struct sl_engine *engine,
+                                struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX]);
 
 /** Return the group that the latest guarded drain waited for last, or NULL if there was none. */
 const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *engine);

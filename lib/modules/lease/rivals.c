@@ -103,7 +103,7 @@ void sl_rivals_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *as
         return;
     r->life = ask->life;
     r->silent_ns = 0;
-    note_list(l, r, ask->witnesses_hash == l->witnesses_hash);
+    note_list(l, r, ask->voters_hash == l->voters_hash);
 }
 
 /* ---- what follows from them ---- */

@@ -23,7 +23,7 @@ struct snapshot {
     struct sl_cluster cluster;
     uint32_t group_count, voter_count;
     struct sl_owner_report groups[SL_OWNER_GROUPS_MAX];
-    struct sl_owner_witness_report voters[SL_OWNER_VOTERS_MAX];
+    struct sl_owner_voter_report voters[SL_OWNER_VOTERS_MAX];
 };
 
 struct name {
@@ -182,7 +182,7 @@ void sl_lease_watch_poll(struct sl_monitor *m)
     };
     const bool is_starting = s.alarms->now_ns < m->reporter->started_ns + TIMEOUT_NS;
     s.group_count = sl_ownership_list(m->reader.engine, s.groups);
-    s.voter_count = sl_ownership_witnesses(m->reader.engine, s.voters);
+    s.voter_count = sl_ownership_voters(m->reader.engine, s.voters);
     report_outages(&s, is_starting);
     report_majority(&s);
     report_voters(&s);

@@ -356,7 +356,7 @@ TEST_F(Neighbor, PastItsRoomTheLongestUnusedAreReplaced)
     EXPECT_GT(kept_new, SL_NEIGHBORS_MAX * 9 / 10);
 }
 
-TEST_F(Neighbor, HoldsAllNextHopsThatItPromises)
+TEST_F(Neighbor, HoldsAllNextHopsThatItVotes)
 {
     net.v4.prefix_bits = 8;
     for (unsigned i = 0; i < SL_NEIGHBORS_MAX; i++)

@@ -62,12 +62,12 @@ TEST_F(Options, ASharedPortIsRefusedWhatOnlyAWholeOneHas)
                      "packets a shared device does not receive; set port.device = af_packet:eth0");
 }
 
-const std::string kWitnesses = "[failover]\nvoters = a, b, c\n";
+const std::string kVoters = "[failover]\nvoters = a, b, c\n";
 
 TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
 {
     const std::string groups =
-        kLeast + kWitnesses +
+        kLeast + kVoters +
         "[vip x]\ncandidates = b, a\n"
         "[vip y]\ncandidates = a:7\nrequire_quorum = no\naddress6 = fd77::9/64\n";
     ASSERT_EQ(load(groups), 0) << why();
@@ -89,7 +89,7 @@ TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
 
 TEST_F(Options, AWrongGroupIsNamedWithItsLine)
 {
-    const std::string group = kWitnesses + "[vip x]\ncandidates = a\n";
+    const std::string group = kVoters + "[vip x]\ncandidates = a\n";
     const std::pair<std::string, std::string> cases[] = {
         {"addrezs = 10.0.0.9/24",
          "FILE:12: [vip x] unknown option 'addrezs'; did you mean 'address'?"},
@@ -114,7 +114,7 @@ TEST_F(Options, AWrongGroupIsNamedWithItsLine)
 
 TEST_F(Options, MoreThanNinetyGroupsAreRefused)
 {
-    std::string groups = kWitnesses;
+    std::string groups = kVoters;
     for (int i = 0; i < 90; i++)
         groups += "[vip g" + std::to_string(i) + "]\ncandidates = a\n";
     EXPECT_EQ(load(kLeast + groups), 0) << why();

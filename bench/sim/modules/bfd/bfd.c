@@ -47,7 +47,7 @@ static const struct sim_way *way_to(const struct sim_world *w, const struct sim_
 
 /* Returns the other node's longest pause that a session must survive: all but one of its intervals
  * may lack a packet. Ticks make each pause a little longer. */
-static uint64_t promised_ns(const struct sim_side *side)
+static uint64_t voted_until_ns(const struct sim_side *side)
 {
     uint64_t interval_ns = side->asked->interval_ns;
     return sim_side_is_by_gossip(side)
@@ -74,7 +74,7 @@ static uint64_t deaf_since_ns(const struct sim_world *w, const struct sim_side *
         since_ns = least(since_ns, way->cut_ns);
     if (other->state == SIM_NODE_DOWN)
         since_ns = least(since_ns, other->down_ns);
-    if (other->state == SIM_NODE_PAUSED && w->now_ns - other->paused_ns > promised_ns(side))
+    if (other->state == SIM_NODE_PAUSED && w->now_ns - other->paused_ns > voted_until_ns(side))
         since_ns = least(since_ns, other->paused_ns);
     return since_ns;
 }
@@ -96,8 +96,8 @@ static uint64_t whole_since_ns(const struct sim_node *node, uint64_t promise_ns)
 /* When the last fault of the session's path and nodes has ended, or will end. */
 static uint64_t good_since_ns(const struct sim_world *w, const struct sim_side *side)
 {
-    uint64_t nodes_ns = most(whole_since_ns(&w->nodes[side->node], promised_ns(side)),
-                             whole_since_ns(&w->nodes[side->other], promised_ns(side)));
+    uint64_t nodes_ns = most(whole_since_ns(&w->nodes[side->node], voted_until_ns(side)),
+                             whole_since_ns(&w->nodes[side->other], voted_until_ns(side)));
     return most(nodes_ns, most(way_to(w, side)->healed_ns, way_to(w, peer_of(w, side))->healed_ns));
 }
 

@@ -11,7 +11,7 @@
 #define AWAKE_NS 10000000u
 
 /* A neighbor may pause for one interval less than it takes to be down. */
-static uint64_t promised_ns(const struct sim_node *viewer)
+static uint64_t voted_until_ns(const struct sim_node *viewer)
 {
     const struct sl_fastprobe_config *fastprobe =
         sim_settings_fastprobe(viewer->world->scenario, viewer->number);
@@ -86,7 +86,7 @@ static void saw_down(struct sim_world *w, const struct sim_node *viewer,
         return;
     }
     bool pauses = member->state == SIM_NODE_PAUSED || w->now_ns - member->resumed_ns < AWAKE_NS;
-    bool is_exempt = pauses && w->now_ns - member->paused_ns > promised_ns(viewer);
+    bool is_exempt = pauses && w->now_ns - member->paused_ns > voted_until_ns(viewer);
     sim_world_count(w, SIM_METRIC_neighbors_false_down, !is_exempt && !member->has_left);
 }
 

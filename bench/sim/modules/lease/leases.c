@@ -257,7 +257,7 @@ void sim_leases_excuse(struct sim_node *node)
     const struct sim_scenario *s = node->world->scenario;
     const uint64_t promise_ns = s->owners.promise_ns != 0
                                     ? s->owners.promise_ns
-                                    : sl_ownership_usual_promise_ns(s->options.config.max_pause_ns);
+                                    : sl_ownership_usual_lease_duration_ns(s->options.config.max_pause_ns);
     node->leases.exempt_until_ns = sim_node_now_ns(node) + promise_ns / 5 * 4;
 }
 
@@ -293,13 +293,13 @@ static void reload(struct sim_node *node, uint32_t list)
         return;
     node->leases.reload_list = list;
     node->leases.reload_until_ns = sim_node_now_ns(node) + RELOAD_TIMEOUT_NS;
-    submit_list(node, sl_ownership_propose_witnesses);
+    submit_list(node, sl_ownership_propose_voters);
 }
 
 void sim_leases_poll_reload(struct sim_node *node)
 {
     if (sim_node_now_ns(node) < node->leases.reload_until_ns)
-        submit_list(node, sl_ownership_set_witnesses);
+        submit_list(node, sl_ownership_set_voters);
     else
         node->leases.reload_until_ns = 0;
 }

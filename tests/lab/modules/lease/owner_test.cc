@@ -451,7 +451,7 @@ TEST_F(Owners, AnOwnerHandsOverWhenThePlaneOfItsAddressIsDown)
     EXPECT_TRUE(cluster[0]->says({"vip"}, "no-plane"));
 }
 
-TEST_F(Owners, AWitnessIsReadyOnlyWhenItPromises)
+TEST_F(Owners, AVoterIsReadyOnlyWhenItVotes)
 {
     const std::string path = folder() + "/manager";
     const ServiceManager manager(path);

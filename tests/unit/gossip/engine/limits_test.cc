@@ -396,7 +396,7 @@ const std::set<std::string> elsewhere = {
     "SL_CELL_PROBE_MAX",     // View.CollidingMembersOverflowAndAreListedInOrder
     "SL_WORKERS_MAX",        // Options.OneWorkerMoreThanThereMayBeIsRefused
     "SL_OWNER_ASKERS_MAX",   // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
-    "SL_OWNER_PROMISES_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_OWNER_VOTES_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
     "SL_FASTPROBE_MAX",      // Options.AListOfNeighborsIsBounded
     "SL_FASTPROBE_TAG_BYTES_MAX", // Options.AListOfNeighborsIsBounded
     "SL_UNVALIDATED_SHARE",       // Admission.AStrangerFillsAShareOfTheTableAtMost

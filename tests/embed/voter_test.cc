@@ -6,7 +6,7 @@
 
 namespace owner_test
 {
-TEST_F(Owner, AWitnessPromisesAGroupToOneLifeAndIgnoresLateAsks)
+TEST_F(Owner, AVoterVotesAGroupToOneLifeAndIgnoresLateAsks)
 {
     Form();
     EXPECT_TRUE(Ask(d, 1, 7, true));
@@ -23,7 +23,7 @@ TEST_F(Owner, AWitnessPromisesAGroupToOneLifeAndIgnoresLateAsks)
     EXPECT_TRUE(Ask(d, 1, 8, true)) << "numbers wrap around";
 }
 
-TEST_F(Owner, AWitnessPromisesItsOwnGroupsToCandidatesOnlyAndLimitsLives)
+TEST_F(Owner, AVoterVotesItsOwnGroupsToCandidatesOnlyAndLimitsLives)
 {
     d.options.ownership = e.options.ownership = nullptr;
     Start();
@@ -36,7 +36,7 @@ TEST_F(Owner, AWitnessPromisesItsOwnGroupsToCandidatesOnlyAndLimitsLives)
     EXPECT_TRUE(Ask(c, 5, 1, true));
 }
 
-TEST_F(Owner, AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd)
+TEST_F(Owner, AFullVoterAnswersNoFurtherCandidateUntilVotesEnd)
 {
     d.options.ownership = e.options.ownership = nullptr;
     a.config.group_count = 0;
@@ -50,7 +50,7 @@ TEST_F(Owner, AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd)
             id++;
             for (uint32_t i = 0; i < groups; i++)
                 ask.groups.all[i] = {(uint32_t)id * 100 + i, 0, 0};
-        } while (id < 2000 && sl_witness_answer(a.node->engine, id + groups * 10000, &ask, &grant));
+        } while (id < 2000 && sl_voter_answer(a.node->engine, id + groups * 10000, &ask, &grant));
         return id - 1;
     };
     Run(4100);
@@ -58,7 +58,7 @@ TEST_F(Owner, AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd)
     EXPECT_EQ(fill(1), SL_OWNER_ASKERS_MAX - 1u);
     Run(400);
     Ask(b, 1, 2, true);
-    EXPECT_EQ(fill(90), (SL_OWNER_PROMISES_MAX - 1u) / 90);
+    EXPECT_EQ(fill(90), (SL_OWNER_VOTES_MAX - 1u) / 90);
 }
 
 TEST_F(Owner, WhereMembersSignOnlyThePairsKeyCounts)
@@ -76,7 +76,7 @@ TEST_F(Owner, WhereMembersSignOnlyThePairsKeyCounts)
     EXPECT_EQ(stats->vip_vote_replies, before + 1);
 }
 
-TEST_F(Owner, AWitnessPromisesEachNameAndEachAddressToOneAsker)
+TEST_F(Owner, AVoterVotesEachNameAndEachAddressToOneAsker)
 {
     Form();
     ASSERT_TRUE(Ask(b, 1, 1, true, Group("x", 5, 5)));
@@ -87,7 +87,7 @@ TEST_F(Owner, AWitnessPromisesEachNameAndEachAddressToOneAsker)
     EXPECT_TRUE(Ask(c, life, 1, true, Group("y", 6, 6)));
 }
 
-TEST_F(Owner, APromiseThatHasEndedDoesNotComeBackWithItsAsker)
+TEST_F(Owner, AVoteThatHasEndedDoesNotComeBackWithItsAsker)
 {
     Form();
     ASSERT_TRUE(Ask(b, 1, 1, true, Group("x", 5)));
@@ -110,7 +110,7 @@ TEST_F(Owner, AMemberThatIsNoCandidateGetsNoAddressOfAGroupUnderAnotherName)
     EXPECT_EQ(report.owner_id, sl_node_member_id(a.node, "d"));
 }
 
-TEST_F(Owner, APromiseFromBeforeAHandoverDoesNotCountWhenItComesLate)
+TEST_F(Owner, AVoteFromBeforeAHandoverDoesNotCountWhenItComesLate)
 {
     Form();
     const sl_lease *lease = d.node->engine->lease;
@@ -124,12 +124,12 @@ TEST_F(Owner, APromiseFromBeforeAHandoverDoesNotCountWhenItComesLate)
     sl_grant late = {lease->life, number, 1, 0, 0, {}, {}, 0, {}, {}, {}};
     uint8_t record[SL_FRAME_BYTES];
     sl_group_bits_add(&late.granted, 0);
-    for (const Member *witness : {&a, &b})
-        Give(d, *witness, record, sl_grant_write(record, &late));
+    for (const Member *voter : {&a, &b})
+        Give(d, *voter, record, sl_grant_write(record, &late));
     EXPECT_FALSE(d.Serves());
 }
 
-TEST_F(Owner, ACopyOfTheNewestAskIsAnsweredWithoutALongerPromise)
+TEST_F(Owner, ACopyOfTheNewestAskIsAnsweredWithoutALongerVote)
 {
     Form();
     ASSERT_TRUE(Ask(b, 1, 7, true));
@@ -179,7 +179,7 @@ TEST_F(Owner, FramesThatWereRecordedOnTheWayToAnotherMemberChangeNothing)
     EXPECT_EQ(a.grants + c.grants, grants + 1);
 }
 
-TEST_F(Owner, AWitnessIgnoresFlagsAndFurtherRecordsOfALaterVersion)
+TEST_F(Owner, AVoterIgnoresFlagsAndFurtherRecordsOfALaterVersion)
 {
     Form();
     std::vector<uint8_t> ask = d.lease_frames.end()[-2].bytes; /* the last one went to e */
@@ -241,18 +241,18 @@ TEST_F(UnvalidatedAsker, GetsAnEighthOfTheByteCapAtMostAndTakesNothingFromValida
     EXPECT_TRUE(Ask(b, 1, 2, true, Group("x")));
 }
 
-TEST_F(Owner, AWitnessProbesAnUnvalidatedAskerAtOnce)
+TEST_F(Owner, AVoterProbesAnUnvalidatedAskerAtOnce)
 {
     a.Start();
     Run(1000);
     d.options.ownership = nullptr;
     d.Start({&a});
-    const sl_engine *witness = a.node->engine;
+    const sl_engine *voter = a.node->engine;
     const uint64_t id = sl_node_member_id(a.node, "d");
-    Until([&] { return sl_view_find(witness->view, id, nullptr) != SL_SLOT_NONE; });
-    const uint64_t probes = witness->stats.probes;
+    Until([&] { return sl_view_find(voter->view, id, nullptr) != SL_SLOT_NONE; });
+    const uint64_t probes = voter->stats.probes;
     Ask(d, 1, 1, true);
-    EXPECT_EQ(witness->stats.probes, probes + 1);
+    EXPECT_EQ(voter->stats.probes, probes + 1);
 }
 
 /* A member with the cluster's key lies. SECURITY.md says what it can do. */
@@ -275,7 +275,7 @@ class OwnerLiar : public Owner, public testing::WithParamInterface<bool>
     }
 
     /* The liar promises the group to e, in the name of `from`. It has read e's ASKs. */
-    void Promise(const Member &from, bool is_forged)
+    void Vote(const Member &from, bool is_forged)
     {
         const sl_lease *lease = e.node->engine->lease;
         sl_grant grant = {lease->life, lease->number, 1, 0, 0, {}, {}, 0, {}, {}, {}};
@@ -300,10 +300,10 @@ class OwnerLiar : public Owner, public testing::WithParamInterface<bool>
 };
 INSTANTIATE_TEST_SUITE_P(Signs, OwnerLiar, testing::Bool());
 
-TEST_P(OwnerLiar, PromisesInTheWitnessesNamesCountOnlyWhereMembersDoNotSign)
+TEST_P(OwnerLiar, VotesInTheVotersNamesCountOnlyWhereMembersDoNotSign)
 {
     network.cut = {{&a, &e}, {&b, &e}, {&c, &e}};
-    EXPECT_EQ(MakesTwoOwners([&] { Promise(a, true), Promise(b, true); }), !Signs());
+    EXPECT_EQ(MakesTwoOwners([&] { Vote(a, true), Vote(b, true); }), !Signs());
 }
 
 TEST_P(OwnerLiar, ARequestInACandidatesNameCountsOnlyWhereMembersDoNotSign)
@@ -312,17 +312,17 @@ TEST_P(OwnerLiar, ARequestInACandidatesNameCountsOnlyWhereMembersDoNotSign)
     EXPECT_EQ(d.Serves(), Signs());
 }
 
-TEST_P(OwnerLiar, OnlyWitnessesPromiseAndOnlyCandidatesRequest)
+TEST_P(OwnerLiar, OnlyVotersVoteAndOnlyCandidatesRequest)
 {
     network.cut = {{&a, &e}, {&b, &e}};
-    EXPECT_FALSE(MakesTwoOwners([&] { Promise(d, false); }));
+    EXPECT_FALSE(MakesTwoOwners([&] { Vote(d, false); }));
     Note(d, a, SL_HANDOVER_REQUEST, false);
     EXPECT_TRUE(d.Serves());
 }
 
-TEST_P(OwnerLiar, OneWitnessMakesTwoOwnersOnlyWhileTheOthersDiffer)
+TEST_P(OwnerLiar, OneVoterMakesTwoOwnersOnlyWhileTheOthersDiffer)
 {
-    const auto lie = [&] { Note(e, d, SL_HANDOVER_YOURS, false), Promise(c, false); };
+    const auto lie = [&] { Note(e, d, SL_HANDOVER_YOURS, false), Vote(c, false); };
     network.cut = {{&c, &e}, {&e, &c}};
     EXPECT_FALSE(MakesTwoOwners(lie));
     network.cut.insert({&d, &b});

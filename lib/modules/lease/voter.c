@@ -8,27 +8,27 @@
 /* Lives of one member that may have promises at once, so that one member cannot fill the tables. */
 #define LIVES_MAX 4
 
-#define NO_PROMISE SL_OWNER_PROMISES_MAX
+#define NO_VOTE SL_OWNER_VOTES_MAX
 
-static uint16_t as_holder(const struct sl_promises *p, const struct sl_asker *asker)
+static uint16_t as_holder(const struct sl_granted_votes *p, const struct sl_asker *asker)
 {
     return (uint16_t)(1 + (asker - p->askers));
 }
 
-static const struct sl_asker *holder_of(const struct sl_lease *l, const struct sl_promise *promise)
+static const struct sl_asker *holder_of(const struct sl_lease *l, const struct sl_vote *promise)
 {
     const struct sl_asker *holder =
         promise->holder == 0 ? NULL : &l->promises.askers[promise->holder - 1];
     return holder != NULL && holder->until_ns > l->now_ns ? holder : NULL;
 }
 
-const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t promise,
+const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t promise,
                                          const struct sl_asker *except)
 {
-    const struct sl_promises *p = &l->promises;
-    const struct sl_promise *own = &p->all[promise];
-    const struct sl_promise *end = own->has_overlap ? p->all + p->count : own + 1;
-    for (const struct sl_promise *one = own->has_overlap ? p->all : own; one < end; one++) {
+    const struct sl_granted_votes *p = &l->promises;
+    const struct sl_vote *own = &p->all[promise];
+    const struct sl_vote *end = own->has_overlap ? p->all + p->count : own + 1;
+    for (const struct sl_vote *one = own->has_overlap ? p->all : own; one < end; one++) {
         const struct sl_asker *holder = holder_of(l, one);
         if (holder != NULL && holder != except &&
             sl_group_ids_overlap(&one->group_id, &own->group_id))
@@ -39,16 +39,16 @@ const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t prom
 
 /* ---- a witness's tables ---- */
 
-static void release(struct sl_promises *p, const struct sl_asker *asker)
+static void release(struct sl_granted_votes *p, const struct sl_asker *asker)
 {
     for (uint32_t i = 0; i < asker->count; i++) {
-        struct sl_promise *promise = &p->all[asker->promises[i]];
+        struct sl_vote *promise = &p->all[asker->promises[i]];
         if (promise->holder == as_holder(p, asker))
             promise->holder = 0;
     }
 }
 
-static void forget(struct sl_promises *p, struct sl_asker *asker)
+static void forget(struct sl_granted_votes *p, struct sl_asker *asker)
 {
     release(p, asker);
     for (uint32_t i = 0; i < asker->count; i++)
@@ -59,14 +59,14 @@ static void forget(struct sl_promises *p, struct sl_asker *asker)
 /* Forgets the askers whose promises have ended: those of the member `id`, or all if it is 0. */
 static void forget_ended(struct sl_lease *l, uint64_t id)
 {
-    struct sl_promises *p = &l->promises;
+    struct sl_granted_votes *p = &l->promises;
     for (struct sl_asker *a = p->askers; a < p->askers + SL_OWNER_ASKERS_MAX; a++) {
         if (a->id != 0 && (id == 0 || a->id == id) && a->until_ns <= l->now_ns)
             forget(p, a);
     }
 }
 
-static struct sl_asker *find_asker(struct sl_promises *p, uint64_t id, uint64_t life)
+static struct sl_asker *find_asker(struct sl_granted_votes *p, uint64_t id, uint64_t life)
 {
     for (struct sl_asker *a = p->askers; a < p->askers + SL_OWNER_ASKERS_MAX; a++) {
         if (a->id == id && a->life == life)
@@ -75,24 +75,24 @@ static struct sl_asker *find_asker(struct sl_promises *p, uint64_t id, uint64_t 
     return NULL;
 }
 
-static void add_promise(struct sl_promises *p, uint32_t index, const struct sl_group_id *id)
+static void add_vote(struct sl_granted_votes *p, uint32_t index, const struct sl_group_id *id)
 {
-    p->all[index] = (struct sl_promise){.group_id = *id};
+    p->all[index] = (struct sl_vote){.group_id = *id};
     p->count += index == p->count;
-    for (struct sl_promise *other = p->all; other < p->all + p->count; other++) {
+    for (struct sl_vote *other = p->all; other < p->all + p->count; other++) {
         if (other->users != 0 && sl_group_ids_overlap(&other->group_id, id))
             other->has_overlap = p->all[index].has_overlap = true;
     }
     p->all[index].users = 1;
 }
 
-void sl_witness_start(struct sl_lease *l)
+void sl_voter_start(struct sl_lease *l)
 {
     for (uint32_t i = 0; i < l->config->group_count; i++)
-        add_promise(&l->promises, i, &l->groups[i].id);
+        add_vote(&l->promises, i, &l->groups[i].id);
 }
 
-static uint32_t use_promise(struct sl_promises *p, const struct sl_group_id *id)
+static uint32_t use_vote(struct sl_granted_votes *p, const struct sl_group_id *id)
 {
     uint32_t unused = p->count;
     for (uint32_t i = p->count; i-- > 0;) {
@@ -103,13 +103,13 @@ static uint32_t use_promise(struct sl_promises *p, const struct sl_group_id *id)
             return i;
         }
     }
-    if (unused != NO_PROMISE)
-        add_promise(p, unused, id);
+    if (unused != NO_VOTE)
+        add_vote(p, unused, id);
     return unused;
 }
 
 /* NULL: there is no room. */
-static struct sl_asker *add_asker(struct sl_promises *p, uint64_t id, const struct sl_ask *ask)
+static struct sl_asker *add_asker(struct sl_granted_votes *p, uint64_t id, const struct sl_ask *ask)
 {
     struct sl_asker *asker = find_asker(p, 0, 0);
     uint32_t lives = 0;
@@ -119,8 +119,8 @@ static struct sl_asker *add_asker(struct sl_promises *p, uint64_t id, const stru
         return NULL;
     *asker = (struct sl_asker){.id = id, .life = ask->life};
     while (asker->count < ask->groups.count) {
-        const uint32_t promise = use_promise(p, &ask->groups.all[asker->count]);
-        if (promise == NO_PROMISE) {
+        const uint32_t promise = use_vote(p, &ask->groups.all[asker->count]);
+        if (promise == NO_VOTE) {
             forget(p, asker);
             return NULL;
         }
@@ -157,7 +157,7 @@ static struct sl_asker *admit(struct sl_lease *l, uint64_t id, const struct sl_a
  * once for the answer. */
 #define ADMISSION_SCANS 5
 
-uint32_t sl_witness_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
     const struct sl_asker *asker = find_asker(&l->promises, id, ask->life);
     const uint32_t entries = l->promises.count + l->config->group_count;
@@ -186,7 +186,7 @@ static void name_holder(struct sl_grant *grant, uint32_t place, uint64_t id, uin
     sl_group_bits_add(&h->groups, place);
 }
 
-void sl_witness_sum_up(struct sl_grant *grant)
+void sl_voter_sum_up(struct sl_grant *grant)
 {
     struct sl_holder *sum = &grant->holders[0];
     while (grant->holder_count > 1) {
@@ -201,7 +201,7 @@ void sl_witness_sum_up(struct sl_grant *grant)
 /* Is the member a candidate of each configured group that overlaps with this one? */
 static bool may_have(const struct sl_lease *l, uint32_t promise, uint64_t id)
 {
-    const struct sl_promise *own = &l->promises.all[promise];
+    const struct sl_vote *own = &l->promises.all[promise];
     const uint32_t count = l->config->group_count;
     if (!own->has_overlap)
         return promise >= count || sl_group_candidate(&l->groups[promise], id) != SL_LEASE_NOBODY;
@@ -216,12 +216,12 @@ static bool may_have(const struct sl_lease *l, uint32_t promise, uint64_t id)
 static void promise(struct sl_lease *l, struct sl_asker *asker, const struct sl_ask *ask,
                     struct sl_grant *grant)
 {
-    const uint64_t promise_ns = ask->promise_ms * SL_LEASE_MS;
+    const uint64_t promise_ns = ask->lease_duration_ms * SL_LEASE_MS;
     /* A promise that has ended must not come back with the asker's new until_ns. */
     release(&l->promises, asker);
     for (uint32_t place = 0; place < asker->count; place++) {
         const uint32_t index = asker->promises[place];
-        const struct sl_asker *rival = sl_witness_holder(l, index, asker);
+        const struct sl_asker *rival = sl_voter_holder(l, index, asker);
         if (rival != NULL) {
             name_holder(grant, place, rival->id, rival->until_ns - l->now_ns);
         } else if (!may_have(l, index, asker->id)) {
@@ -254,29 +254,29 @@ static bool wants_any(const struct sl_ask *ask)
 /* A witness accepts its own list, and the next version. */
 static bool accepts_list(struct sl_lease *l, const struct sl_ask *ask)
 {
-    struct sl_promises *p = &l->promises;
+    struct sl_granted_votes *p = &l->promises;
     if (l->now_ns >= p->in_use_ns) {
         p->version = l->version;
-        p->witnesses_hash = l->witnesses_hash;
+        p->voters_hash = l->voters_hash;
     }
-    if (ask->version != p->version || ask->witnesses_hash != p->witnesses_hash)
+    if (ask->version != p->version || ask->voters_hash != p->voters_hash)
         return ask->version == p->version + 1;
-    p->in_use_ns = sl_lease_most(p->in_use_ns, l->now_ns + 2 * ask->promise_ms * SL_LEASE_MS);
+    p->in_use_ns = sl_lease_most(p->in_use_ns, l->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
     return true;
 }
 
-bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
+bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                        struct sl_grant *grant)
 {
     struct sl_lease *l = e->lease;
-    struct sl_promises *p = &l->promises;
+    struct sl_granted_votes *p = &l->promises;
     /* Two nodes of one name would have two votes. */
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return false;
     const bool is_accepted = accepts_list(l, ask);
     *grant = (struct sl_grant){.life = ask->life, .number = ask->number, .version = p->version};
     grant->flags |= is_accepted ? 0 : SL_GRANT_OTHER_LIST;
-    grant->flags |= ask->witnesses_hash == l->witnesses_hash ? SL_GRANT_SAME_LIST : 0;
+    grant->flags |= ask->voters_hash == l->voters_hash ? SL_GRANT_SAME_LIST : 0;
     struct sl_asker *asker = find_asker(p, id, ask->life);
     if (asker == NULL && ask->groups.count == 0) {
         grant->flags |= SL_GRANT_SEND_GROUPS;
@@ -296,7 +296,7 @@ bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *as
     if (l->now_ns < p->ready_ns)
         withhold(asker, grant, p->ready_ns - l->now_ns);
     else if (wants_any(ask) && sl_engine_id_is_expired(e, id))
-        withhold(asker, grant, ask->promise_ms * SL_LEASE_MS);
+        withhold(asker, grant, ask->lease_duration_ms * SL_LEASE_MS);
     else
         promise(l, asker, ask, grant);
     SL_STAT(e, vip_vote_replies);
@@ -343,7 +343,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
         if (!is_listed(e, list, l->voters[i].id) && i != --l->voter_count)
             l->voters[i] = l->voters[l->voter_count];
     }
-    l->witnesses_hash = 0;
+    l->voters_hash = 0;
     for (uint32_t i = 0; i < list->count; i++) {
         const uint64_t id = id_at(e, list, i);
         struct sl_voter *found = sl_voters_find(l, id);
@@ -354,13 +354,13 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
         *found = l->voters[i];
         l->voters[i] = voter;
         l->voters[i].has_list_ns = 0;
-        l->witnesses_hash += id;
+        l->voters_hash += id;
     }
     l->version = (uint16_t)list->version;
     for (uint32_t i = 0; i < l->rival_count; i++)
         l->rivals[i].same_list_ns = 0;
     l->list_ns = l->now_ns;
-    l->is_witness = sl_voters_find(l, e->self_id) != NULL;
+    l->is_voter = sl_voters_find(l, e->self_id) != NULL;
     l->must_ask = true;
     sl_report_voters(l);
 }
@@ -424,11 +424,11 @@ static void propose(struct sl_engine *e, const struct sl_owner_voters *list)
     l->newcomer = (struct sl_rival){.id = 0};
     for (uint32_t i = 0; i < list->count; i++) {
         next.ids[i] = id_at(e, list, i);
-        next.witnesses_hash += next.ids[i];
+        next.voters_hash += next.ids[i];
         if (sl_voters_find(l, next.ids[i]) == NULL)
             l->newcomer.id = next.ids[i];
     }
-    if (l->now_ns >= l->proposal.expires_ns || next.witnesses_hash != l->proposal.witnesses_hash)
+    if (l->now_ns >= l->proposal.expires_ns || next.voters_hash != l->proposal.voters_hash)
         l->proposal = next;
 }
 
@@ -449,7 +449,7 @@ static bool poll_proposal(struct sl_engine *e)
     return false;
 }
 
-int sl_ownership_set_witnesses(struct sl_engine *e, uint64_t now_ns, const void *arguments,
+int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *arguments,
                                uint32_t bytes)
 {
     if (!sl_lease_enter(e, now_ns))
@@ -484,12 +484,12 @@ int sl_ownership_set_witnesses(struct sl_engine *e, uint64_t now_ns, const void 
     return 0;
 }
 
-int sl_ownership_propose_witnesses(struct sl_engine *e, uint64_t now_ns, const void *arguments,
+int sl_ownership_propose_voters(struct sl_engine *e, uint64_t now_ns, const void *arguments,
                                    uint32_t bytes)
 {
     if (e->lease != NULL)
         e->lease->proposal.expires_ns = 0;
-    return sl_ownership_set_witnesses(e, now_ns, arguments, bytes);
+    return sl_ownership_set_voters(e, now_ns, arguments, bytes);
 }
 
 /* ---- what the voters' answers add up to ---- */
@@ -570,7 +570,7 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
     return votes;
 }
 
-uint64_t sl_voters_promised_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes)
+uint64_t sl_voters_voted_until_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes)
 {
     uint64_t ends_ns[SL_OWNER_VOTERS_MAX] = {0};
     *votes = 0;
