@@ -25,8 +25,8 @@ struct sl_node_key_behind {
 };
 
 /* Why the next step of a change is not safe, whatever the other members say. */
-enum sl_keys_obstacle {
-    SL_KEYS_NO_OBSTACLE,
+enum sl_keys_blocker {
+    SL_KEYS_NO_BLOCKER,
     SL_KEYS_FILE_DIFFERS, /* the node does not have the keys of its file */
     SL_KEYS_NOT_JOINED,   /* the node does not know all members yet */
     SL_KEYS_STEP_SKIPPED, /* the node has just dropped the key that it sealed with */
@@ -35,7 +35,7 @@ enum sl_keys_obstacle {
 struct sl_node_keys {
     uint32_t count;                            /* 0: frames are in the clear */
     struct sl_node_key keys[SL_NODE_KEYS_MAX]; /* the node seals with the first */
-    uint32_t obstacle;                         /* enum sl_keys_obstacle */
+    uint32_t obstacle;                         /* enum sl_keys_blocker */
     uint32_t member_count;                     /* neither left nor revoked; with this node */
     uint32_t left_count;                       /* members that have left */
     uint32_t behind_count;

@@ -399,7 +399,7 @@ static const char *why_unsafe(const struct sl_node_keys *keys, const char *expec
     if (keys->obstacle == SL_KEYS_STEP_SKIPPED)
         return "this node has just lost the key that it sealed with, so the members may not "
                "answer it any more; ask again in 10 s";
-    if (keys->obstacle != SL_KEYS_NO_OBSTACLE)
+    if (keys->obstacle != SL_KEYS_NO_BLOCKER)
         return "this node has not reached its cluster; `starling info` says why";
     if (keys->behind_count > 0)
         return "some members have other keys, or do not answer; give each the same key file and "

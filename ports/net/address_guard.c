@@ -99,7 +99,7 @@ static void note_rival(struct sl_neighbors *n, const struct rte_ether_addr *mac,
                        uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
-    struct sl_rival rival = {.mac = *mac, .mine = true};
+    struct sl_contender rival = {.mac = *mac, .mine = true};
     g->rival_ns = now_ns;
     if (g->rival == sl_mac_pack(mac) ||
         (g->reported_ns != 0 && now_ns - g->reported_ns < SL_ADDRESS_REPORT_NS))

@@ -131,7 +131,7 @@ uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop
 static void confirm(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                     const struct rte_ether_addr *mac, uint64_t now_ns)
 {
-    struct sl_rival rival = {.mac = e->rival};
+    struct sl_contender rival = {.mac = e->rival};
     sl_neighbor_entry_stop_asking(n, e);
     e->state = SL_NEIGHBOR_REACHABLE;
     e->confirmed_ns = now_ns;

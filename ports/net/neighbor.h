@@ -23,7 +23,7 @@ struct sl_neighbors; /* opaque */
 
 /* A second MAC address that claims an address: this node's, or a neighbor's whose first one still
  * answers. */
-struct sl_rival {
+struct sl_contender {
     uint8_t ip[16];
     struct rte_ether_addr mac;
     bool mine;
@@ -34,7 +34,7 @@ struct sl_neighbor_host {
     void *context;
     struct rte_mbuf *(*allocate)(void *context);
     void (*transmit)(void *context, struct rte_mbuf *m);
-    void (*rival)(void *context, const struct sl_rival *rival);
+    void (*rival)(void *context, const struct sl_contender *rival);
     /* Set by a program that shares its address with this node and resolves next hops itself; any
      * thread may call it. It returns false if the MAC is not known now. If NULL, this table
      * resolves next hops and answers for the address. */

@@ -226,7 +226,7 @@ TEST_F(Drain, AbandonedRequestLeavesTheNodeEligible)
     EXPECT_EQ(d.Why(), "standby");
 }
 
-TEST_F(Drain, ObstacleReleasesTheGroupDuringADrainAndLetsItComplete)
+TEST_F(Drain, BlockerReleasesTheGroupDuringADrainAndLetsItComplete)
 {
     Form();
     e.Kill();

@@ -111,7 +111,7 @@ TEST_F(Owner, AMoveToACandidateThatCannotServeChangesNothing)
     EXPECT_EQ(Run(500), 0u) << "it has no majority";
 }
 
-TEST_F(Owner, AnObstacleMaintenanceAndALeaveEachHandTheGroupOverAtOnce)
+TEST_F(Owner, AnBlockerMaintenanceAndALeaveEachHandTheGroupOverAtOnce)
 {
     Form();
     const uint32_t groups = SL_OWNER_ALL_GROUPS;
@@ -238,7 +238,7 @@ TEST_F(Owner, AnOwnerGivesItsVotesBackThreeTimes)
     EXPECT_EQ(*asks - before, 3u);
 }
 
-TEST_F(Owner, ACandidateThatGetsAnObstacleStopsRequestingTheGroup)
+TEST_F(Owner, ACandidateThatGetsAnBlockerStopsRequestingTheGroup)
 {
     Form();
     network.cut = {{&e, &d}};

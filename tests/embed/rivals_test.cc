@@ -10,7 +10,7 @@ namespace
 class Rivals : public Owner
 {
   protected:
-    void SetObstacle(Member &member, sl_owner_reason why, bool is_present)
+    void SetBlocker(Member &member, sl_owner_reason why, bool is_present)
     {
         ASSERT_EQ(sl_owner_set_blocker(member.node, network.now_ns, 0, why, is_present), 0);
     }
@@ -168,11 +168,11 @@ TEST_F(Rivals, TakeBacksEndIfEachFileCallsItsOwnNodeTheBetter)
 TEST_F(Rivals, ASilentGatewayMovesTheGroupOnlyToACandidateWhoseGatewayAnswers)
 {
     Form();
-    SetObstacle(e, SL_OWNER_NO_GATEWAY, true);
-    SetObstacle(d, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
     EXPECT_EQ(Run(2000), 0u);
     EXPECT_TRUE(d.Serves());
-    SetObstacle(e, SL_OWNER_NO_GATEWAY, false);
+    SetBlocker(e, SL_OWNER_NO_GATEWAY, false);
     EXPECT_LT(Until([&] { return e.Serves(); }), 10u);
     e.Kill();
     Until([&] { return d.Serves(); });
@@ -181,8 +181,8 @@ TEST_F(Rivals, ASilentGatewayMovesTheGroupOnlyToACandidateWhoseGatewayAnswers)
 TEST_F(Rivals, OperatorMovesTheGroupBetweenImpairedCandidates)
 {
     Form();
-    SetObstacle(e, SL_OWNER_NO_PLANE, true);
-    SetObstacle(d, SL_OWNER_NO_PLANE, true);
+    SetBlocker(e, SL_OWNER_NO_PLANE, true);
+    SetBlocker(d, SL_OWNER_NO_PLANE, true);
     for (Member *requester : {&d, &d, &a}) {
         Member &to = d.Serves() ? e : d;
         ASSERT_EQ(sl_owner_hand_over(requester->node, network.now_ns, 0, to.name.c_str()), 0);
@@ -197,7 +197,7 @@ TEST_F(Rivals, TheOwnerKnowsWhetherAnotherCandidateCanServe)
     for (sl_owner_reason why : {SL_OWNER_CHECK_FAILED, SL_OWNER_NO_PLANE}) {
         for (bool has_failed : {true, false}) {
             auto report = Sized<sl_owner_report>();
-            SetObstacle(e, why, has_failed);
+            SetBlocker(e, why, has_failed);
             Run(100);
             sl_owner_list(d.node, &report, 1);
             EXPECT_EQ(report.standbys, !has_failed || why == SL_OWNER_NO_PLANE);

@@ -582,7 +582,7 @@ static void hand_over(struct host *h, uint64_t how)
     sl_owner_hand_over(h->node, run.now_ns, (uint32_t)how % 4, names[how / 4 % NODES]);
 }
 
-static void set_obstacle(struct host *h, uint64_t how)
+static void set_blocker(struct host *h, uint64_t how)
 {
     sl_owner_set_blocker(h->node, run.now_ns, (uint32_t)how % 4, SL_OWNER_NO_CARRIER, how & 4);
 }
@@ -708,7 +708,7 @@ static void make_mistake(struct host *h, uint64_t how)
 
 static void (*const calls[])(struct host *h, uint64_t how) = {
     set_value,  set_number, change_many_keys, announce,     replace_tags,  drain,
-    aggregate,  hand_over,  set_obstacle,     note_alarm,   remove_member, read_members,
+    aggregate,  hand_over,  set_blocker,     note_alarm,   remove_member, read_members,
     read_state, use_pool,   put_policy,         make_mistake,
 };
 

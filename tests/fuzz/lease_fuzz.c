@@ -180,7 +180,7 @@ static void receive(struct run *r, uint64_t how)
 static void command(struct run *r, uint64_t which)
 {
     const uint32_t number = (uint32_t)take(r, 1);
-    const struct sl_owner_obstacle obstacle = {number % 4, number / 8, number / 4 % 2};
+    const struct sl_owner_blocker obstacle = {number % 4, number / 8, number / 4 % 2};
     struct sl_owner_move move = {.group = number % 4};
     struct sl_owner_voters list = {.version = r->asked.version + 1u};
     strcpy(move.to, names[number / 4 % MEMBERS]);
@@ -189,7 +189,7 @@ static void command(struct run *r, uint64_t which)
             strcpy(list.names[list.count++], names[(i + number / 16) % MEMBERS]);
     }
     if (which < 64)
-        (void)sl_ownership_set_obstacle(r->engine, r->now_ns, &obstacle, sizeof(obstacle));
+        (void)sl_ownership_set_blocker(r->engine, r->now_ns, &obstacle, sizeof(obstacle));
     else if (which < 128)
         (void)sl_ownership_move(r->engine, r->now_ns, &move, sizeof(move));
     else if (which < 240)

@@ -136,7 +136,7 @@ static bool is_silent(const struct sl_owner_keeper *k, const struct sl_options_g
 
 /* A standby has this obstacle sooner and longer than an owner, so that a plane that fails and
  * returns for both moves nothing. */
-static uint32_t plane_obstacle(struct sl_owner_keeper *k, uint32_t group)
+static uint32_t plane_blocker(struct sl_owner_keeper *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
     /* A gateway is the better test, because two members alone both find the plane down. */
@@ -172,8 +172,8 @@ static bool send_obstacles(struct sl_owner_keeper *k, uint32_t group, uint32_t w
     while (k->obstacles[group] != wanted) {
         const uint32_t added = wanted & ~k->obstacles[group];
         const uint32_t why = (uint32_t)__builtin_ctz(added ? added : k->obstacles[group] & ~wanted);
-        const struct sl_owner_obstacle obstacle = {group, why, added != 0};
-        const struct sl_command command = {.run = sl_ownership_set_obstacle,
+        const struct sl_owner_blocker obstacle = {group, why, added != 0};
+        const struct sl_command command = {.run = sl_ownership_set_blocker,
                                            .arguments = &obstacle,
                                            .bytes = sizeof(obstacle),
                                            .done = finish_command,
@@ -224,7 +224,7 @@ static void run(struct sl_source *source, short ready)
     }
     const bool lacks_mover = owner_keeper_lacks_mover(k);
     for (uint32_t i = 0; i < k->options->ownership.group_count && is_sent; i++)
-        is_sent = send_obstacles(k, i, obstacles_of(k, i, lacks_mover) | plane_obstacle(k, i));
+        is_sent = send_obstacles(k, i, obstacles_of(k, i, lacks_mover) | plane_blocker(k, i));
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_NEWS_NS);
     look_for_snapshot(k);
     report_restorations(k);

@@ -57,7 +57,7 @@ static bool asking_is_unanswered(const struct sl_lease *l)
     return answers < sl_lease_majority(l);
 }
 
-static void ask_one(struct sl_engine *e, struct sl_rival *to, struct sl_ask *ask)
+static void ask_one(struct sl_engine *e, struct sl_contender *to, struct sl_ask *ask)
 {
     struct sl_grant grant;
     uint8_t record[SL_ASK_BYTES + sizeof(ask->groups.all)];
@@ -109,7 +109,7 @@ void sl_asking_send(struct sl_engine *e)
     describe(l, &ask);
     for (uint32_t i = 0; i < l->voter_count; i++)
         ask_one(e, &l->voters[i].as_rival, &ask);
-    for (struct sl_rival *r = l->rivals; r < l->rivals + l->rival_count; r++) {
+    for (struct sl_contender *r = l->rivals; r < l->rivals + l->rival_count; r++) {
         r->silent_ns = r->silent_ns != 0 ? r->silent_ns : l->now_ns;
         if (sl_voters_find(l, r->id) == NULL)
             ask_one(e, r, &ask);
@@ -170,7 +170,7 @@ static void count_votes(struct sl_lease *l, struct sl_voter *v)
 static void take_vote(struct sl_lease *l, struct sl_voter *v, const struct sl_grant *grant)
 {
     const uint64_t sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
-    sl_rival_take(l, &v->as_rival, grant);
+    sl_contender_take(l, &v->as_rival, grant);
     if (sent_ns < v->asked_ns || (v->asked_ns != 0 && grant->number == v->grant.number))
         return;
     v->version = grant->version;
@@ -193,7 +193,7 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
 {
     struct sl_lease *l = e->lease;
     struct sl_voter *voter = sl_voters_find(l, id);
-    struct sl_rival *rival = sl_rivals_find(l, id);
+    struct sl_contender *rival = sl_contenders_find(l, id);
     if ((voter == NULL && rival == NULL && id != l->newcomer.id) || grant->life != l->life ||
         l->number - grant->number >= SL_LEASE_ASKS ||
         l->sent_ns[grant->number % SL_LEASE_ASKS] == 0) {
@@ -201,7 +201,7 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
         return;
     }
     if (rival != NULL)
-        sl_rival_take(l, rival, grant);
+        sl_contender_take(l, rival, grant);
     /* Other nodes send ASKs only for a proposal, so their copy of the votes would go stale. */
     if (voter != NULL && l->is_candidate)
         take_vote(l, voter, grant);
@@ -335,7 +335,7 @@ void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover
         bool is_meant = false;
         for (uint32_t i = 0; i < handover->groups.count; i++)
             is_meant |= sl_group_ids_overlap(&handover->groups.all[i], &g->id);
-        if (is_meant && g->self != SL_LEASE_NOBODY && sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE)
+        if (is_meant && g->self != SL_LEASE_NOBODY && sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE)
             take_step(e, g, id, handover->step);
     }
 }
@@ -590,14 +590,14 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
 {
     struct sl_lease *l = e->lease;
     const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
-    const enum sl_owner_reason obstacle = sl_group_obstacle(e, g);
+    const enum sl_owner_reason obstacle = sl_group_blocker(e, g);
     const bool is_eligible = obstacle == SL_LEASE_ELIGIBLE;
     if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_isolated(l))
         g->take_back_ns = l->now_ns + g->config->preempt_delay_ns;
     if (!is_eligible)
         step_aside(e, g, obstacle);
     note_expiry(e, g);
-    const struct sl_rivalry rivalry = sl_rivals_count(e, g);
+    const struct sl_rivalry rivalry = sl_contenders_count(e, g);
     __atomic_store_n(&g->report.standbys, rivalry.standbys, __ATOMIC_RELAXED);
     if (g->is_wanted)
         count_lease(e, g, &votes, &rivalry);

@@ -34,7 +34,7 @@ enum coverage {
     COVERAGE_SERVED,
 };
 
-static enum coverage rival_coverage(const struct sl_engine *e, const struct sl_rival *r,
+static enum coverage rival_coverage(const struct sl_engine *e, const struct sl_contender *r,
                                     uint32_t group)
 {
     const struct sl_lease *l = e->lease;
@@ -124,7 +124,7 @@ static bool start_drain(struct sl_engine *e)
     l->drain.phase = SL_DRAIN_IDLE;
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         g->needs_successor =
-            g->self != SL_LEASE_NOBODY && sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE;
+            g->self != SL_LEASE_NOBODY && sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE;
         g->was_impaired = sl_group_is_impaired(g);
         is_needed |= g->needs_successor;
     }

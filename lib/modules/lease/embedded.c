@@ -36,8 +36,8 @@ unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, 
 int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t why,
                          bool is_present)
 {
-    const struct sl_owner_obstacle obstacle = {group, why, is_present};
-    return sl_node_run(node, now_ns, sl_ownership_set_obstacle, &obstacle, sizeof(obstacle));
+    const struct sl_owner_blocker obstacle = {group, why, is_present};
+    return sl_node_run(node, now_ns, sl_ownership_set_blocker, &obstacle, sizeof(obstacle));
 }
 
 int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to)

@@ -109,7 +109,7 @@ static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *inpu
             return SL_DROP_TARGET_MISMATCH;
         sl_cpu_charge(account, e->now_ns,
                       COST_COMPARISON_NS * sl_voter_max_comparisons(e->lease, id, &record.ask));
-        sl_rivals_note_ask(e->lease, id, &record.ask);
+        sl_contenders_note_ask(e->lease, id, &record.ask);
         answer(e, input, &record.ask);
     } else if (sl_grant_read(input->records, input->records_bytes, &record.grant)) {
         sl_asking_take(e, id, &record.grant);

@@ -124,7 +124,7 @@ static void group_start(struct sl_engine *e, struct sl_group *g,
         g->candidates[i] = sl_member_id(&e->cluster, name, strlen(name));
     }
     g->self = sl_group_candidate(g, e->self_id);
-    sl_rivals_add(e->lease, g);
+    sl_contenders_add(e->lease, g);
     g->obstacles = config->blockers;
     g->take_back_ns = e->lease->now_ns + config->preempt_delay_ns;
     g->report = (struct sl_owner_report){
@@ -162,7 +162,7 @@ void sl_group_plan_try(struct sl_engine *e, struct sl_group *g)
     g->try_ns = sl_lease_most(l->now_ns, g->rest_ns) + rank * l->step_ns;
 }
 
-enum sl_owner_reason sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g)
+enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl_group *g)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return SL_OWNER_LEAVING;
@@ -359,10 +359,10 @@ bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns)
     return true;
 }
 
-int sl_ownership_set_obstacle(struct sl_engine *e, uint64_t now_ns, const void *arguments,
+int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *arguments,
                               uint32_t bytes)
 {
-    const struct sl_owner_obstacle *o = arguments;
+    const struct sl_owner_blocker *o = arguments;
     if (!sl_lease_enter(e, now_ns))
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;

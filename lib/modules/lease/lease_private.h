@@ -54,7 +54,7 @@ struct sl_granted_votes {
 /* ---- this node as a candidate ---- */
 
 /* What this node knows of another candidate (rivals.c). */
-struct sl_rival {
+struct sl_contender {
     uint64_t id, life;
     struct sl_endpoint endpoint; /* stays when the view forgets the member */
     bool lacks_groups;
@@ -71,7 +71,7 @@ struct sl_rival {
 /* What this node knows of one witness. */
 struct sl_voter {
     uint64_t id;
-    struct sl_rival as_rival;
+    struct sl_contender as_rival;
     bool refuses_list;
     bool has_agreed;       /* it has had this node's list, or the list came by a checked step */
     uint64_t heard_ns;     /* when its newest answer came, also one with flags */
@@ -91,7 +91,7 @@ struct sl_group {
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
     uint32_t self;                                /* this node's index there, or SL_LEASE_NOBODY */
     uint32_t obstacles;                           /* the host's */
-    struct sl_rival *rivals[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
+    struct sl_contender *rivals[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
     bool is_wanted;         /* ASKs ask for it */
     uint32_t first_number;  /* answers to earlier ASKs do not count */
@@ -157,7 +157,7 @@ struct sl_lease {
     uint64_t list_ns; /* since when this node has the list */
     uint32_t voter_count;
     struct sl_voter voters[SL_OWNER_VOTERS_MAX];
-    struct sl_rival newcomer; /* the witness that `proposal` adds, if any */
+    struct sl_contender newcomer; /* the witness that `proposal` adds, if any */
     struct sl_proposal proposal;
     uint32_t report_count; /* any thread loads it */
     struct sl_owner_voter_report reports[SL_OWNER_VOTERS_MAX];
@@ -180,7 +180,7 @@ struct sl_lease {
     struct sl_cpu_budget peer_budget;      /* for configured witnesses and candidates */
     struct sl_cpu_budget bystander_budget; /* for all other members */
     uint32_t rival_count;
-    struct sl_rival rivals[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
+    struct sl_contender rivals[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
 };
 
 /* What the rivals that answer say of one group. */
@@ -281,7 +281,7 @@ bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t t
 /* Plans a try for this node's turn: each better candidate that is up asks one step earlier. */
 void sl_group_plan_try(struct sl_engine *e, struct sl_group *g);
 /* Why this node is not eligible; SL_LEASE_ELIGIBLE: it is. */
-enum sl_owner_reason sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g);
+enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl_group *g);
 void sl_group_want(struct sl_lease *l, struct sl_group *g);
 /* Opens the host's fence until until_ns, unless it is open for longer. */
 void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
@@ -324,14 +324,14 @@ bool sl_voters_object(const struct sl_lease *l, uint32_t group);
 uint64_t sl_voters_voted_until_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
 
 /* rivals.c */
-void sl_rivals_add(struct sl_lease *l, struct sl_group *g);
+void sl_contenders_add(struct sl_lease *l, struct sl_group *g);
 /* NULL: the member is no candidate of this node's groups. */
-struct sl_rival *sl_rivals_find(struct sl_lease *l, uint64_t id);
-void sl_rivals_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
+struct sl_contender *sl_contenders_find(struct sl_lease *l, uint64_t id);
+void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
                            struct sl_grant *grant);
-void sl_rivals_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
-void sl_rival_take(const struct sl_lease *l, struct sl_rival *r, const struct sl_grant *grant);
-struct sl_rivalry sl_rivals_count(const struct sl_engine *e, const struct sl_group *g);
+void sl_contenders_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
+void sl_contender_take(const struct sl_lease *l, struct sl_contender *r, const struct sl_grant *grant);
+struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl_group *g);
 
 /* candidate.c */
 void sl_asking_send(struct sl_engine *e);

@@ -37,15 +37,15 @@ void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confir
 
 /* ---- commands (command.h); each returns -ENOTSUP if the node has no `ownership` ---- */
 
-struct sl_owner_obstacle {
+struct sl_owner_blocker {
     uint32_t group;      /* or SL_OWNER_ALL_GROUPS */
     uint32_t why;        /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
     uint32_t is_present; /* 0: the obstacle is gone */
 };
 
-/* Does sl_owner_set_blocker(), with a struct sl_owner_obstacle. A leave, draining and maintenance
+/* Does sl_owner_set_blocker(), with a struct sl_owner_blocker. A leave, draining and maintenance
  * are obstacles by themselves. */
-int sl_ownership_set_obstacle(struct sl_engine *engine, uint64_t now_ns, const void *obstacle,
+int sl_ownership_set_blocker(struct sl_engine *engine, uint64_t now_ns, const void *obstacle,
                               uint32_t bytes);
 
 struct sl_owner_move {

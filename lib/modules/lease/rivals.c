@@ -19,12 +19,12 @@ static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
     /* The fence of a life that has crashed may still be open. */
     if (g->is_wanted || l->now_ns - l->started_ns < l->promise_ns)
         return SL_ROLE_WANTS;
-    const bool is_sound = sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(l) &&
+    const bool is_sound = sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(l) &&
                           (g->config->quorum == SL_QUORUM_OPTIONAL || !sl_lease_is_isolated(l));
     return is_sound ? SL_ROLE_STANDBY : SL_ROLE_NONE;
 }
 
-void sl_rivals_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
+void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
                            struct sl_grant *grant)
 {
     const struct sl_lease *l = e->lease;
@@ -47,7 +47,7 @@ void sl_rivals_write_roles(const struct sl_engine *e, const struct sl_asker *ask
 
 /* ---- the rivals' answers ---- */
 
-struct sl_rival *sl_rivals_find(struct sl_lease *l, uint64_t id)
+struct sl_contender *sl_contenders_find(struct sl_lease *l, uint64_t id)
 {
     for (uint32_t i = 0; i < l->rival_count; i++) {
         if (l->rivals[i].id == id)
@@ -56,19 +56,19 @@ struct sl_rival *sl_rivals_find(struct sl_lease *l, uint64_t id)
     return NULL;
 }
 
-void sl_rivals_add(struct sl_lease *l, struct sl_group *g)
+void sl_contenders_add(struct sl_lease *l, struct sl_group *g)
 {
     for (uint32_t i = 0; g->self != SL_LEASE_NOBODY && i < g->config->candidate_count; i++) {
         if (i == g->self)
             continue;
-        if (sl_rivals_find(l, g->candidates[i]) == NULL)
+        if (sl_contenders_find(l, g->candidates[i]) == NULL)
             l->rivals[l->rival_count++].id = g->candidates[i];
-        g->rivals[i] = sl_rivals_find(l, g->candidates[i]);
+        g->rivals[i] = sl_contenders_find(l, g->candidates[i]);
     }
 }
 
 /* What a rival got by its former list lasts for up to a promise, also beyond a crash. */
-static void note_list(const struct sl_lease *l, struct sl_rival *r, bool is_same)
+static void note_list(const struct sl_lease *l, struct sl_contender *r, bool is_same)
 {
     if (!is_same)
         r->same_list_ns = 0;
@@ -76,7 +76,7 @@ static void note_list(const struct sl_lease *l, struct sl_rival *r, bool is_same
         r->same_list_ns = l->now_ns + l->promise_ns;
 }
 
-void sl_rival_take(const struct sl_lease *l, struct sl_rival *r, const struct sl_grant *grant)
+void sl_contender_take(const struct sl_lease *l, struct sl_contender *r, const struct sl_grant *grant)
 {
     const uint64_t asked_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
     if (asked_ns < r->asked_ns ||
@@ -96,9 +96,9 @@ void sl_rival_take(const struct sl_lease *l, struct sl_rival *r, const struct sl
 }
 
 /* A rival that starts may have another list, and has not been silent in this life. */
-void sl_rivals_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+void sl_contenders_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
-    struct sl_rival *r = sl_rivals_find(l, id);
+    struct sl_contender *r = sl_contenders_find(l, id);
     if (r == NULL || r->life == ask->life)
         return;
     r->life = ask->life;
@@ -109,7 +109,7 @@ void sl_rivals_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *as
 /* ---- what follows from them ---- */
 
 /* A rival that served when it answered has stopped by then, unless it has renewed its lease. */
-static enum sl_role role_of(const struct sl_lease *l, const struct sl_rival *r,
+static enum sl_role role_of(const struct sl_lease *l, const struct sl_contender *r,
                             const struct sl_group *g)
 {
     const bool is_current =
@@ -120,7 +120,7 @@ static enum sl_role role_of(const struct sl_lease *l, const struct sl_rival *r,
 /* Could the rival get the group without any witness of this node's majority? One with another list,
  * or an unknown one, counts until it has been silent for longer than its fence stays open. A node
  * that starts may not reach it at once. */
-static bool may_compete(const struct sl_lease *l, const struct sl_rival *r,
+static bool may_compete(const struct sl_lease *l, const struct sl_contender *r,
                         const struct sl_group *g)
 {
     if (r == NULL)
@@ -134,7 +134,7 @@ static bool may_compete(const struct sl_lease *l, const struct sl_rival *r,
 
 /* Each of two rivals first wants the group, and then asks the other. So at least one of them finds
  * that the other wants it, too (Dekker's flags). */
-static bool has_consented(const struct sl_lease *l, const struct sl_rival *r,
+static bool has_consented(const struct sl_lease *l, const struct sl_contender *r,
                           const struct sl_group *g)
 {
     return r->asked_ns != 0 && r->asked_ns >= g->wanted_ns &&
@@ -143,7 +143,7 @@ static bool has_consented(const struct sl_lease *l, const struct sl_rival *r,
 }
 
 /* Both sides must come to the same result, so ids decide a tie: their files may differ. */
-static void count_owner(const struct sl_engine *e, const struct sl_rival *r,
+static void count_owner(const struct sl_engine *e, const struct sl_contender *r,
                         const struct sl_group *g, struct sl_rivalry *out)
 {
     const enum sl_role role = role_of(e->lease, r, g);
@@ -156,12 +156,12 @@ static void count_owner(const struct sl_engine *e, const struct sl_rival *r,
     out->must_stop |= r->asked_ns > g->wanted_ns && (role != own ? role > own : r->id < e->self_id);
 }
 
-struct sl_rivalry sl_rivals_count(const struct sl_engine *e, const struct sl_group *g)
+struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl_group *g)
 {
     const struct sl_lease *l = e->lease;
     struct sl_rivalry out = {.may_begin = true};
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
-        const struct sl_rival *r = g->rivals[i];
+        const struct sl_contender *r = g->rivals[i];
         out.standbys += role_of(l, r, g) == SL_ROLE_STANDBY;
         out.answering |= (uint32_t)(role_of(l, r, g) != SL_ROLE_NONE) << i;
         count_owner(e, r, g, &out);

@@ -286,7 +286,7 @@ bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
         sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
-    sl_rivals_write_roles(e, asker, grant);
+    sl_contenders_write_roles(e, asker, grant);
     if (!is_accepted)
         return true;
     /* A late ASK without a group must not end a later promise of that group. A copy of the
@@ -421,7 +421,7 @@ static void propose(struct sl_engine *e, const struct sl_owner_voters *list)
     struct sl_proposal next = {.expires_ns = l->now_ns + PROPOSAL_LIFETIME_NS,
                                .last_stale_number = l->number,
                                .count = list->count};
-    l->newcomer = (struct sl_rival){.id = 0};
+    l->newcomer = (struct sl_contender){.id = 0};
     for (uint32_t i = 0; i < list->count; i++) {
         next.ids[i] = id_at(e, list, i);
         next.voters_hash += next.ids[i];

@@ -263,8 +263,8 @@ void sim_leases_excuse(struct sim_node *node)
 
 void sim_leases_set_fit(struct sim_node *node, bool is_fit)
 {
-    const struct sl_owner_obstacle o = {SL_OWNER_ALL_GROUPS, SL_OWNER_CHECK_FAILED, !is_fit};
-    (void)sl_ownership_set_obstacle(node->engine, sim_node_now_ns(node), &o, sizeof(o));
+    const struct sl_owner_blocker o = {SL_OWNER_ALL_GROUPS, SL_OWNER_CHECK_FAILED, !is_fit};
+    (void)sl_ownership_set_blocker(node->engine, sim_node_now_ns(node), &o, sizeof(o));
 }
 
 void sim_leases_hand(struct sim_node *node, uint32_t to)

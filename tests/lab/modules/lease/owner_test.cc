@@ -151,7 +151,7 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
     kill(mover, SIGKILL);
 }
 
-TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
+TEST_F(Owners, ANodeHandsOverForEachBlockerAndWhenItStops)
 {
     const mode_t mask = umask(077); /* as in the unit */
     start("udp", "interface = eth0\nstate_file = @.owner\n" + CHECK +
