@@ -178,7 +178,7 @@ other_sources = lib_tables + files(
   'modules/lease/drain.c',
   'modules/lease/frames.c',
   'modules/lease/lease.c',
-  'modules/lease/rivals.c',
+  'modules/lease/contenders.c',
   'modules/lease/voter.c',
   'options/protocol_options.c',
   'options/renamed.c',

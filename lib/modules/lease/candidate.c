@@ -108,8 +108,8 @@ void sl_asking_send(struct sl_engine *e)
         l->now_ns + l->promise_ns / 4 - sl_random_next(&e->random) % (l->promise_ns / 100);
     describe(l, &ask);
     for (uint32_t i = 0; i < l->voter_count; i++)
-        ask_one(e, &l->voters[i].as_rival, &ask);
-    for (struct sl_contender *r = l->rivals; r < l->rivals + l->rival_count; r++) {
+        ask_one(e, &l->voters[i].as_contender, &ask);
+    for (struct sl_contender *r = l->contenders; r < l->contenders + l->contender_count; r++) {
         r->silent_ns = r->silent_ns != 0 ? r->silent_ns : l->now_ns;
         if (sl_voters_find(l, r->id) == NULL)
             ask_one(e, r, &ask);
@@ -170,7 +170,7 @@ static void count_votes(struct sl_lease *l, struct sl_voter *v)
 static void take_vote(struct sl_lease *l, struct sl_voter *v, const struct sl_grant *grant)
 {
     const uint64_t sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
-    sl_contender_take(l, &v->as_rival, grant);
+    sl_contender_take(l, &v->as_contender, grant);
     if (sent_ns < v->asked_ns || (v->asked_ns != 0 && grant->number == v->grant.number))
         return;
     v->version = grant->version;
@@ -193,15 +193,15 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
 {
     struct sl_lease *l = e->lease;
     struct sl_voter *voter = sl_voters_find(l, id);
-    struct sl_contender *rival = sl_contenders_find(l, id);
-    if ((voter == NULL && rival == NULL && id != l->newcomer.id) || grant->life != l->life ||
+    struct sl_contender *contender = sl_contenders_find(l, id);
+    if ((voter == NULL && contender == NULL && id != l->newcomer.id) || grant->life != l->life ||
         l->number - grant->number >= SL_LEASE_ASKS ||
         l->sent_ns[grant->number % SL_LEASE_ASKS] == 0) {
         sl_engine_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
-    if (rival != NULL)
-        sl_contender_take(l, rival, grant);
+    if (contender != NULL)
+        sl_contender_take(l, contender, grant);
     /* Other nodes send ASKs only for a proposal, so their copy of the votes would go stale. */
     if (voter != NULL && l->is_candidate)
         take_vote(l, voter, grant);
@@ -306,7 +306,7 @@ static void take_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint
     const uint32_t from = sl_group_candidate(g, id);
     const bool has_released = step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE;
     if (from != SL_LEASE_NOBODY && has_released)
-        g->rivals[from]->roles[sl_lease_index(e->lease, g)] = SL_ROLE_WANTS;
+        g->contenders[from]->roles[sl_lease_index(e->lease, g)] = SL_ROLE_WANTS;
     if (step == SL_HANDOVER_INVITE) {
         if (from != SL_LEASE_NOBODY || sl_voters_find(e->lease, id) != NULL)
             accept_invitation(e, g);
@@ -380,7 +380,7 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
         return false;
     if (votes->answers == 0)
         return sl_lease_is_isolated(l);
-    return votes->rival_votes == 0 && votes->free > 0 &&
+    return votes->contender_votes == 0 && votes->free > 0 &&
            (l->short_ns == 0 || sl_lease_has_been_short(l, SL_LEASE_SENDS * l->step_ns));
 }
 
@@ -389,10 +389,10 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
 static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
                        const struct sl_votes *votes, const struct sl_rivalry *rivalry)
 {
-    const uint32_t rival = sl_group_candidate(g, votes->rival_id);
-    return votes->rival_votes >= sl_lease_majority(l) ||
-           (rival != SL_LEASE_NOBODY && !(rivalry->answering >> rival & 1) &&
-            sl_group_is_better(g, rival, g->self));
+    const uint32_t contender = sl_group_candidate(g, votes->contender_id);
+    return votes->contender_votes >= sl_lease_majority(l) ||
+           (contender != SL_LEASE_NOBODY && !(rivalry->answering >> contender & 1) &&
+            sl_group_is_better(g, contender, g->self));
 }
 
 /* The deadline still follows the ASKs, so that the fence closes if this node hangs. */
@@ -474,13 +474,13 @@ static enum sl_owner_reason observe(struct sl_engine *e, struct sl_group *g,
     const bool is_short = sl_lease_is_isolated(l);
     const uint32_t least = g->config->quorum == SL_QUORUM_OPTIONAL && !g->is_wanted ? 1 : majority;
     const uint32_t possible =
-        l->voter_count - votes->answers + (votes->rival_id == known_id ? votes->rival_votes : 0);
-    if (votes->rival_votes >= least) {
-        sl_report_owner(e, g, votes->rival_id, votes->rival_votes, votes->rival_ns);
+        l->voter_count - votes->answers + (votes->contender_id == known_id ? votes->contender_votes : 0);
+    if (votes->contender_votes >= least) {
+        sl_report_owner(e, g, votes->contender_id, votes->contender_votes, votes->contender_ns);
         return SL_OWNER_STANDBY;
     }
     if (rivalry->owner_id != 0) {
-        sl_report_owner(e, g, rivalry->owner_id, votes->rival_votes, rivalry->owner_ns);
+        sl_report_owner(e, g, rivalry->owner_id, votes->contender_votes, rivalry->owner_ns);
         return SL_OWNER_STANDBY;
     }
     if (!is_short && known_id != 0 && possible >= majority)
@@ -567,7 +567,7 @@ static void plan(const struct sl_lease *l, const struct sl_group *g, const struc
 {
     const uint64_t soonest_ns = sl_lease_asked_ns(l) + l->step_ns;
     /* Where only its answers keep this node from the group, a rival is asked before they end. */
-    if (rivalry->is_contested || (rivalry->owner_id != 0 && votes->rival_id != rivalry->owner_id))
+    if (rivalry->is_contested || (rivalry->owner_id != 0 && votes->contender_id != rivalry->owner_id))
         lower(&due->ask_ns, l->renew_ns);
     if (rivalry->owner_id != 0)
         lower(&due->turn_ns, rivalry->owner_ns);
@@ -582,8 +582,8 @@ static void plan(const struct sl_lease *l, const struct sl_group *g, const struc
         lower(&due->ask_ns, soonest_ns + l->step_ns);
     }
     if (!g->is_wanted && g->config->quorum == SL_QUORUM_OPTIONAL &&
-        votes->rival_ns > sl_lease_asked_ns(l))
-        lower(&due->ask_ns, sl_lease_most(votes->rival_ns, soonest_ns));
+        votes->contender_ns > sl_lease_asked_ns(l))
+        lower(&due->ask_ns, sl_lease_most(votes->contender_ns, soonest_ns));
 }
 
 void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)

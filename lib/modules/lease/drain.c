@@ -34,7 +34,7 @@ enum coverage {
     COVERAGE_SERVED,
 };
 
-static enum coverage rival_coverage(const struct sl_engine *e, const struct sl_contender *r,
+static enum coverage contender_coverage(const struct sl_engine *e, const struct sl_contender *r,
                                     uint32_t group)
 {
     const struct sl_lease *l = e->lease;
@@ -71,7 +71,7 @@ static enum coverage evaluate_coverage(struct sl_engine *e)
             continue;
         enum coverage best = COVERAGE_NONE;
         for (uint32_t i = 0; i < g->config->candidate_count; i++) {
-            const enum coverage coverage = rival_coverage(e, g->rivals[i], group);
+            const enum coverage coverage = contender_coverage(e, g->contenders[i], group);
             best = coverage > best ? coverage : best;
         }
         if (best < worst) {

@@ -291,8 +291,8 @@ static void watch(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *
     const struct sl_lease *l = e->lease;
     const struct sl_asker *holder = sl_voter_holder(l, sl_lease_index(l, g), NULL);
     const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
-    if (votes.rival_votes >= sl_lease_majority(l)) {
-        sl_report_owner(e, g, votes.rival_id, votes.rival_votes, votes.rival_ns);
+    if (votes.contender_votes >= sl_lease_majority(l)) {
+        sl_report_owner(e, g, votes.contender_id, votes.contender_votes, votes.contender_ns);
     } else if (holder != NULL) {
         sl_report_owner(e, g, holder->id, 1, holder->until_ns);
         due->turn_ns = sl_lease_least(due->turn_ns, holder->until_ns);

@@ -53,7 +53,7 @@ struct sl_granted_votes {
 
 /* ---- this node as a candidate ---- */
 
-/* What this node knows of another candidate (rivals.c). */
+/* What this node knows of another candidate (contenders.c). */
 struct sl_contender {
     uint64_t id, life;
     struct sl_endpoint endpoint; /* stays when the view forgets the member */
@@ -71,7 +71,7 @@ struct sl_contender {
 /* What this node knows of one witness. */
 struct sl_voter {
     uint64_t id;
-    struct sl_contender as_rival;
+    struct sl_contender as_contender;
     bool refuses_list;
     bool has_agreed;       /* it has had this node's list, or the list came by a checked step */
     uint64_t heard_ns;     /* when its newest answer came, also one with flags */
@@ -91,7 +91,7 @@ struct sl_group {
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
     uint32_t self;                                /* this node's index there, or SL_LEASE_NOBODY */
     uint32_t obstacles;                           /* the host's */
-    struct sl_contender *rivals[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
+    struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
     bool is_wanted;         /* ASKs ask for it */
     uint32_t first_number;  /* answers to earlier ASKs do not count */
@@ -179,8 +179,8 @@ struct sl_lease {
     struct sl_granted_votes promises;
     struct sl_cpu_budget peer_budget;      /* for configured witnesses and candidates */
     struct sl_cpu_budget bystander_budget; /* for all other members */
-    uint32_t rival_count;
-    struct sl_contender rivals[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
+    uint32_t contender_count;
+    struct sl_contender contenders[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
 };
 
 /* What the rivals that answer say of one group. */
@@ -199,9 +199,9 @@ struct sl_votes {
     uint32_t answers;
     uint32_t free;     /* witnesses at which the group is free, or this node's */
     uint64_t free_ns;  /* when a majority will be free; SL_LEASE_NEVER: too few answers */
-    uint64_t rival_id; /* the other member with the most votes; 0: there is none */
-    uint32_t rival_votes;
-    uint64_t rival_ns; /* when the last of these votes ends */
+    uint64_t contender_id; /* the other member with the most votes; 0: there is none */
+    uint32_t contender_votes;
+    uint64_t contender_ns; /* when the last of these votes ends */
 };
 
 static inline uint64_t sl_lease_least(uint64_t a, uint64_t b)
@@ -323,7 +323,7 @@ bool sl_voters_object(const struct sl_lease *l, uint32_t group);
 /* When the promises of a majority end. *votes: the promises that count now. */
 uint64_t sl_voters_voted_until_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
 
-/* rivals.c */
+/* contenders.c */
 void sl_contenders_add(struct sl_lease *l, struct sl_group *g);
 /* NULL: the member is no candidate of this node's groups. */
 struct sl_contender *sl_contenders_find(struct sl_lease *l, uint64_t id);

@@ -221,9 +221,9 @@ static void promise(struct sl_lease *l, struct sl_asker *asker, const struct sl_
     release(&l->promises, asker);
     for (uint32_t place = 0; place < asker->count; place++) {
         const uint32_t index = asker->promises[place];
-        const struct sl_asker *rival = sl_voter_holder(l, index, asker);
-        if (rival != NULL) {
-            name_holder(grant, place, rival->id, rival->until_ns - l->now_ns);
+        const struct sl_asker *contender = sl_voter_holder(l, index, asker);
+        if (contender != NULL) {
+            name_holder(grant, place, contender->id, contender->until_ns - l->now_ns);
         } else if (!may_have(l, index, asker->id)) {
             name_holder(grant, place, 0, promise_ns);
         } else if (sl_group_bits_has(&ask->wanted, place)) {
@@ -349,7 +349,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
         struct sl_voter *found = sl_voters_find(l, id);
         if (found == NULL)
             *(found = &l->voters[l->voter_count++]) =
-                (struct sl_voter){.id = id, .as_rival.id = id};
+                (struct sl_voter){.id = id, .as_contender.id = id};
         const struct sl_voter voter = *found;
         *found = l->voters[i];
         l->voters[i] = voter;
@@ -357,8 +357,8 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
         l->voters_hash += id;
     }
     l->version = (uint16_t)list->version;
-    for (uint32_t i = 0; i < l->rival_count; i++)
-        l->rivals[i].same_list_ns = 0;
+    for (uint32_t i = 0; i < l->contender_count; i++)
+        l->contenders[i].same_list_ns = 0;
     l->list_ns = l->now_ns;
     l->is_voter = sl_voters_find(l, e->self_id) != NULL;
     l->must_ask = true;
@@ -559,11 +559,11 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
         uint32_t equal = 0;
         for (uint32_t i = 0; id != 0 && i < votes.answers; i++)
             equal += ids[i] == id;
-        if (equal <= votes.rival_votes)
+        if (equal <= votes.contender_votes)
             continue;
-        votes.rival_ns = id == votes.rival_id ? sl_lease_most(votes.rival_ns, end_ns) : end_ns;
-        votes.rival_id = id;
-        votes.rival_votes = equal;
+        votes.contender_ns = id == votes.contender_id ? sl_lease_most(votes.contender_ns, end_ns) : end_ns;
+        votes.contender_id = id;
+        votes.contender_votes = equal;
     }
     if (votes.answers >= sl_lease_majority(l))
         votes.free_ns = ends_ns[sl_lease_majority(l) - 1];

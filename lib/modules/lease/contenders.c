@@ -49,9 +49,9 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker 
 
 struct sl_contender *sl_contenders_find(struct sl_lease *l, uint64_t id)
 {
-    for (uint32_t i = 0; i < l->rival_count; i++) {
-        if (l->rivals[i].id == id)
-            return &l->rivals[i];
+    for (uint32_t i = 0; i < l->contender_count; i++) {
+        if (l->contenders[i].id == id)
+            return &l->contenders[i];
     }
     return NULL;
 }
@@ -62,8 +62,8 @@ void sl_contenders_add(struct sl_lease *l, struct sl_group *g)
         if (i == g->self)
             continue;
         if (sl_contenders_find(l, g->candidates[i]) == NULL)
-            l->rivals[l->rival_count++].id = g->candidates[i];
-        g->rivals[i] = sl_contenders_find(l, g->candidates[i]);
+            l->contenders[l->contender_count++].id = g->candidates[i];
+        g->contenders[i] = sl_contenders_find(l, g->candidates[i]);
     }
 }
 
@@ -161,7 +161,7 @@ struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl
     const struct sl_lease *l = e->lease;
     struct sl_rivalry out = {.may_begin = true};
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
-        const struct sl_contender *r = g->rivals[i];
+        const struct sl_contender *r = g->contenders[i];
         out.standbys += role_of(l, r, g) == SL_ROLE_STANDBY;
         out.answering |= (uint32_t)(role_of(l, r, g) != SL_ROLE_NONE) << i;
         count_owner(e, r, g, &out);
@@ -175,7 +175,7 @@ struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl
     /* A witness may be a candidate by its own file. */
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
         if (sl_group_candidate(g, v->id) == SL_LEASE_NOBODY)
-            count_owner(e, &v->as_rival, g, &out);
+            count_owner(e, &v->as_contender, g, &out);
     }
     return out;
 }
