@@ -36,7 +36,7 @@ packet_sources = files(
   'fastpath/stages.c',
   'fastpath/sync.c',
   'fastpath/predicted_ping.c',
-  'modules/bfd/board.c',
+  'modules/bfd/mailbox.c',
   'modules/bfd/filter.c',
   'modules/bfd/packet.c',
   'modules/bfd/sessions.c',

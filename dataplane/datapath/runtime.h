@@ -43,7 +43,7 @@ struct sl_runtime_config {
     uint64_t wall_s;              /* seconds since 1970, for the generation */
     struct sl_seal_node *sealing; /* NULL: frames are in the clear */
     const struct sl_private_key *node_key; /* with config->credentials; outlives the runtime */
-    struct sl_bfd_board *bfd; /* with room for bfd_sessions; outlives the runtime. NULL: no BFD */
+    struct sl_bfd_mailbox *bfd; /* with room for bfd_sessions; outlives the runtime. NULL: no BFD */
     uint32_t bfd_sessions;
     /* Resolves next hops if this node shares a program's IP address (struct sl_neighbor_host).
      * NULL: the address is the node's own. */

@@ -571,7 +571,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
         .resolve_context = o->context,
         .sealing = d->sealing != NULL ? &d->sealing->node : NULL,
         .node_key = d->trust != NULL ? &d->trust->credentials.node_key : NULL,
-        .bfd = d->peers.board,
+        .bfd = d->peers.mailbox,
         .bfd_sessions = d->peers.count,
         .wake = &d->control->loop.wake,
     };

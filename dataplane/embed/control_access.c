@@ -90,11 +90,11 @@ static int bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t
     struct sl_bfd_config config;
     struct sl_bfd_report report;
     uint32_t found = 0;
-    if (d->peers.board == NULL)
+    if (d->peers.mailbox == NULL)
         return -EOPNOTSUPP;
     while (found < count && *after < d->peers.count &&
-           sl_bfd_board_next(d->peers.board, (uint32_t)*after, &config)) {
-        if (!sl_bfd_board_read(d->peers.board, config.discriminator, &report))
+           sl_bfd_mailbox_next(d->peers.mailbox, (uint32_t)*after, &config)) {
+        if (!sl_bfd_mailbox_read(d->peers.mailbox, config.discriminator, &report))
             report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
         out[found++] = sl_inspection_bfd(&config, &report, sl_clock_now(&d->runtime.clock));
         *after = config.place + 1ull;

@@ -14,7 +14,7 @@ class TestNode
     TestNode(const std::string &name, const sl_port &port, rte_mempool *pool, uint8_t host,
              unsigned workers = 1, unsigned first_lcore = 1,
              const std::function<void(sl_config &)> &configure = {}, bool busy = false,
-             sl_bfd_board *bfd = nullptr, uint32_t bfd_sessions = 0)
+             sl_bfd_mailbox *bfd = nullptr, uint32_t bfd_sessions = 0)
     {
         uint8_t address[4] = {10, 0, 0, host};
         EXPECT_EQ(sl_profile_load(&config, "fast"), 0);

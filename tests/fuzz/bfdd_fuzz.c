@@ -52,7 +52,7 @@ static void check_answers(int fd)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct sl_bfd_judge judge = {
+    static const struct sl_bfd_provider judge = {
         .set = set, .remove = end_session, .status = status, .next_changed = next_changed};
     static struct sl_bfd_wanted wanted;
     static struct sl_log_rate refusals;

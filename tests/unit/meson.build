@@ -2,7 +2,7 @@ unit_sources = files(
   'gossip/detect/answers_test.cc',
   'gossip/member/admission_test.cc',
   'fastpath/reflection_test.cc',
-  'modules/bfd/bfd_board_test.cc',
+  'modules/bfd/bfd_mailbox_test.cc',
   'modules/bfd/bfd_echo_test.cc',
   'modules/bfd/bfd_link_test.cc',
   'modules/bfd/bfd_packet_test.cc',

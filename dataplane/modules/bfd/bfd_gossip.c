@@ -14,11 +14,11 @@
 
 #define TAGS_ONCE 16
 
-int sl_bfd_gossip_open(struct sl_bfd_gossip *g, struct sl_bfd_board *board, uint32_t capacity,
+int sl_bfd_gossip_open(struct sl_bfd_gossip *g, struct sl_bfd_mailbox *mailbox, uint32_t capacity,
                        struct sl_runtime *runtime)
 {
     *g = (struct sl_bfd_gossip){
-        .runtime = runtime, .board = board, .notices = {.host = &runtime->host}};
+        .runtime = runtime, .mailbox = mailbox, .notices = {.host = &runtime->host}};
     g->all = calloc(capacity, sizeof(g->all[0]));
     g->order = calloc(capacity, sizeof(g->order[0]));
     return g->all != NULL && g->order != NULL ? 0 : -ENOMEM;
@@ -64,7 +64,7 @@ static void end_session(struct sl_bfd_gossip *g, uint32_t place, uint64_t now_ns
     const struct sl_bfd_status ended = {.state = SL_BFD_ADMIN_DOWN,
                                         .diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN};
     notify(g, &g->all[place], &ended, now_ns);
-    sl_bfd_board_clear(g->board, place);
+    sl_bfd_mailbox_clear(g->mailbox, place);
     g->all[place] = (struct sl_bfd_follow){.turned_ns = now_ns};
 }
 
@@ -97,7 +97,7 @@ static void take_wishes(struct sl_bfd_gossip *g, uint64_t now_ns)
 {
     struct sl_bfd_config wish;
     bool any = false;
-    while (sl_bfd_board_next_wish(g->board, &wish)) {
+    while (sl_bfd_mailbox_next_wish(g->mailbox, &wish)) {
         take_wish(g, &wish, now_ns);
         any = true;
     }
@@ -272,7 +272,7 @@ static void judge(struct sl_bfd_gossip *g, uint32_t place, bool has_link, uint64
     if (status.state == f->state)
         return;
     f->state = status.state;
-    sl_bfd_board_write(g->board, &status, now_ns, true);
+    sl_bfd_mailbox_write(g->mailbox, &status, now_ns, true);
 }
 
 void sl_bfd_gossip_turn(struct sl_bfd_gossip *g)

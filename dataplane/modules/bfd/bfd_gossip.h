@@ -12,7 +12,7 @@
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/bfd/bfd_notices.h"
 #include "lib/api/macros.h"
-#include "lib/modules/bfd/board.h"
+#include "lib/modules/bfd/mailbox.h"
 
 __BEGIN_DECLS
 
@@ -39,7 +39,7 @@ struct sl_bfd_follow {
 struct sl_bfd_gossip {
     struct sl_runtime *runtime;
     struct sl_bfd_notices notices;
-    struct sl_bfd_board *board;
+    struct sl_bfd_mailbox *mailbox;
     struct sl_bfd_follow *all; /* by place */
     uint32_t *order;           /* places with sessions, by their remote addresses */
     uint32_t count;
@@ -48,7 +48,7 @@ struct sl_bfd_gossip {
 };
 
 /* board: with room for `capacity` sessions; outlives it. 0 or -ENOMEM. */
-int sl_bfd_gossip_open(struct sl_bfd_gossip *g, struct sl_bfd_board *board, uint32_t capacity,
+int sl_bfd_gossip_open(struct sl_bfd_gossip *g, struct sl_bfd_mailbox *mailbox, uint32_t capacity,
                        struct sl_runtime *runtime);
 void sl_bfd_gossip_close(struct sl_bfd_gossip *g);
 

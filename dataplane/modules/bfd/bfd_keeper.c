@@ -217,12 +217,12 @@ int sl_bfd_keeper_open(struct sl_bfd_keeper *k, const struct sl_options *options
     *k = (struct sl_bfd_keeper){.options = options, .dialled = -1};
     if (has_bfdd)
         k->dialled = sl_bfdd_dial(options->bfd.bfdd);
-    return sl_bfd_judges_open(&k->judges, &options->bfd.by_gossip, capacity, wake);
+    return sl_bfd_providers_open(&k->judges, &options->bfd.by_gossip, capacity, wake);
 }
 
 void sl_bfd_keeper_close(struct sl_bfd_keeper *k)
 {
-    sl_bfd_judges_close(&k->judges);
+    sl_bfd_providers_close(&k->judges);
     explicit_bzero(&k->auth, sizeof(k->auth));
     if (k->dialled >= 0)
         close(k->dialled);
@@ -290,7 +290,7 @@ static int set_own(struct sl_bfd_keeper *k, uint32_t i)
     const uint32_t plane = sl_options_is_on_second(k->options, config.path.remote);
     config.path.interface = interface_of(k, plane);
     set_local(plane == 0 ? &k->runtime->net : k->runtime->host.ports[plane].net, &config.path);
-    int error = sl_bfd_judges_set(&k->judges, &config);
+    int error = sl_bfd_providers_set(&k->judges, &config);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "BFD session %u does not start: %s", i + 1, strerror(-error));
     return error;
@@ -301,7 +301,7 @@ int sl_bfd_keeper_start(struct sl_bfd_keeper *k, struct sl_runtime *runtime)
     k->runtime = runtime;
     int error = sl_bfd_password_read(&k->options->bfd, &k->auth);
     if (error == 0)
-        error = sl_bfd_judges_start(&k->judges, runtime);
+        error = sl_bfd_providers_start(&k->judges, runtime);
     for (uint32_t i = 0; i < k->options->bfd.peers.count && error == 0; i++) {
         k->own[i] = new_discriminator(k);
         error = set_own(k, i);
@@ -330,7 +330,7 @@ static void change_peers(struct sl_bfd_keeper *k, const struct sl_prefixes *fres
     }
     for (uint32_t i = 0; i < before->count; i++) {
         if (find_peer(fresh, &before->all[i]) == fresh->count)
-            sl_bfd_judges_remove(&k->judges, k->own[i]);
+            sl_bfd_providers_remove(&k->judges, k->own[i]);
     }
     memcpy(k->own, own, fresh->count * sizeof(own[0]));
 }
@@ -360,9 +360,9 @@ int sl_bfd_keeper_reload(struct sl_bfd_keeper *k, struct sl_options_bfd *running
     running->multiplier = fresh->multiplier;
     running->echo_interval_ns = fresh->echo_interval_ns;
     running->by_gossip = fresh->by_gossip;
-    while (sl_bfd_judges_next(&k->judges, &after, &config)) {
+    while (sl_bfd_providers_next(&k->judges, &after, &config)) {
         if (!is_own(k, config.discriminator))
-            (void)sl_bfd_judges_set(&k->judges, &config); /* it may have another judge now */
+            (void)sl_bfd_providers_set(&k->judges, &config); /* it may have another judge now */
     }
     for (uint32_t i = 0; i < running->peers.count; i++)
         (void)set_own(k, i);
@@ -381,7 +381,7 @@ static int set(void *context, const struct sl_bfd_config *wanted)
     if (error != 0)
         return error;
     config.path.interface = interface_of(k, bfd_plane_of(k->options, &wanted->path));
-    return sl_bfd_judges_set(&k->judges, &config);
+    return sl_bfd_providers_set(&k->judges, &config);
 }
 
 static void remove_session(void *context, uint32_t discriminator)
@@ -389,14 +389,14 @@ static void remove_session(void *context, uint32_t discriminator)
     struct sl_bfd_keeper *k = context;
     bfd_refusals_remove(&k->refusals, discriminator);
     if (!is_own(k, discriminator))
-        sl_bfd_judges_remove(&k->judges, discriminator);
+        sl_bfd_providers_remove(&k->judges, discriminator);
 }
 
 static bool status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
 {
     const struct sl_bfd_keeper *k = context;
     struct sl_bfd_report report;
-    if (!sl_bfd_judges_read(&k->judges, discriminator, &report))
+    if (!sl_bfd_providers_read(&k->judges, discriminator, &report))
         return false;
     *out = report.status;
     return true;
@@ -405,7 +405,7 @@ static bool status(void *context, uint32_t discriminator, struct sl_bfd_status *
 static bool next_changed(void *context, uint32_t *discriminator)
 {
     struct sl_bfd_keeper *k = context;
-    while (sl_bfd_judges_next_changed(&k->judges, discriminator)) {
+    while (sl_bfd_providers_next_changed(&k->judges, discriminator)) {
         if (!is_own(k, *discriminator))
             return true;
     }
@@ -415,7 +415,7 @@ static bool next_changed(void *context, uint32_t *discriminator)
 int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop)
 {
     const char *path = k->options->bfd.bfdd;
-    k->judge = (struct sl_bfd_judge){.context = k,
+    k->judge = (struct sl_bfd_provider){.context = k,
                                      .set = set,
                                      .remove = remove_session,
                                      .status = status,
@@ -436,7 +436,7 @@ void sl_bfd_keeper_poll(struct sl_bfd_keeper *k)
     uint32_t discriminator;
     if (k->judges.packets == NULL)
         return;
-    sl_bfd_judges_turn(&k->judges);
+    sl_bfd_providers_turn(&k->judges);
     while (k->bfdd == NULL && next_changed(k, &discriminator))
         continue;
 }
@@ -445,10 +445,10 @@ void sl_bfd_keeper_leave(struct sl_bfd_keeper *k)
 {
     struct sl_bfd_config config;
     uint64_t after = 0;
-    while (k->judges.packets != NULL && sl_bfd_judges_next(&k->judges, &after, &config)) {
+    while (k->judges.packets != NULL && sl_bfd_providers_next(&k->judges, &after, &config)) {
         config.is_admin_down = true;
         if (is_own(k, config.discriminator))
-            (void)sl_bfd_judges_set(&k->judges, &config); /* there is room for it */
+            (void)sl_bfd_providers_set(&k->judges, &config); /* there is room for it */
     }
 }
 
@@ -458,10 +458,10 @@ static struct sl_node_bfd describe(const struct sl_bfd_keeper *k,
                                    const struct sl_bfd_config *config)
 {
     struct sl_bfd_report report;
-    if (!sl_bfd_judges_read(&k->judges, config->discriminator, &report))
+    if (!sl_bfd_providers_read(&k->judges, config->discriminator, &report))
         report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
     struct sl_node_bfd out = sl_inspection_bfd(config, &report, sl_clock_now(&k->runtime->clock));
-    out.by_gossip = sl_bfd_judges_by_gossip(&k->judges, config->path.remote);
+    out.by_gossip = sl_bfd_providers_by_gossip(&k->judges, config->path.remote);
     out.has_no_member =
         out.by_gossip && !sl_bfd_gossip_has_member(&k->judges.gossip, config->place);
     out.is_bfdd = !is_own(k, config->discriminator);
@@ -473,7 +473,7 @@ uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, stru
 {
     struct sl_bfd_config config;
     uint32_t found = 0;
-    while (found < count && sl_bfd_judges_next(&k->judges, after, &config))
+    while (found < count && sl_bfd_providers_next(&k->judges, after, &config))
         out[found++] = describe(k, &config);
     return found;
 }

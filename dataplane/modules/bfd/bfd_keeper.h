@@ -8,7 +8,7 @@
 
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
-#include "dataplane/modules/bfd/bfd_judges.h"
+#include "dataplane/modules/bfd/bfd_providers.h"
 #include "lib/modules/bfd/judge.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
@@ -35,8 +35,8 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *refusals,
 struct sl_bfd_keeper {
     const struct sl_options *options;
     struct sl_runtime *runtime;
-    struct sl_bfd_judges judges;
-    struct sl_bfd_judge judge; /* the judge that bfdd uses */
+    struct sl_bfd_providers judges;
+    struct sl_bfd_provider judge; /* the judge that bfdd uses */
     struct sl_bfdd *bfdd;
     struct sl_bfd_refusals refusals; /* sessions of bfdd that the port cannot serve */
     int dialled;                     /* connection to bfdd until `bfdd` is there; negative: none */

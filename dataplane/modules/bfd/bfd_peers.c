@@ -85,16 +85,16 @@ int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
     int rc = o->bfd_peer_count > 0 ? load_peers(o, peers, why) : 0;
     if (rc != 0 || o->bfd_peer_count == 0)
         return rc;
-    (void)sl_bfd_board_create(&arena, o->bfd_peer_count, NULL);
+    (void)sl_bfd_mailbox_create(&arena, o->bfd_peer_count, NULL);
     p->memory = sl_arena_allocate(&arena);
-    p->board = sl_bfd_board_create(&arena, o->bfd_peer_count, NULL);
-    if (p->board == NULL)
+    p->mailbox = sl_bfd_mailbox_create(&arena, o->bfd_peer_count, NULL);
+    if (p->mailbox == NULL)
         return -ENOMEM;
     for (; p->count < o->bfd_peer_count && rc == 0; p->count++) {
         const struct sl_bfd_config config = session(o, peers, p->count, &random);
         const char *name = peers[p->count].name;
         p->ids[p->count] = sl_member_id(cluster, name, strlen(name));
-        rc = sl_bfd_board_set(p->board, &config);
+        rc = sl_bfd_mailbox_set(p->mailbox, &config);
     }
     return rc;
 }
@@ -109,10 +109,10 @@ bool sl_bfd_peers_look(struct sl_bfd_peers *p)
     struct sl_bfd_report report;
     uint32_t discriminator;
     uint64_t up = p->up;
-    while (sl_bfd_board_next_changed(p->board, &discriminator)) {
+    while (sl_bfd_mailbox_next_changed(p->mailbox, &discriminator)) {
         const uint64_t bit = 1ull << discriminator % SL_DPDK_BFD_PEERS_MAX;
         const bool is_up =
-            sl_bfd_board_read(p->board, discriminator, &report) && report.status.state == SL_BFD_UP;
+            sl_bfd_mailbox_read(p->mailbox, discriminator, &report) && report.status.state == SL_BFD_UP;
         up = is_up ? up | bit : up & ~bit;
     }
     if (up == p->up)

@@ -2,7 +2,7 @@
 #pragma once
 /* Routers with which a node inside another program keeps BFD sessions, and whether each is up. */
 #include "lib/base/hash.h"
-#include "lib/modules/bfd/board.h"
+#include "lib/modules/bfd/mailbox.h"
 #include "lib/starling/dpdk.h"
 
 __BEGIN_DECLS
@@ -11,7 +11,7 @@ struct sl_bfd_peers {
     uint32_t count;
     uint64_t up; /* a bit for each router; worker 0 stores it, any thread loads it */
     uint64_t ids[SL_DPDK_BFD_PEERS_MAX];
-    struct sl_bfd_board *board; /* NULL: there are no routers. Only worker 0 takes its changes */
+    struct sl_bfd_mailbox *mailbox; /* NULL: there are no routers. Only worker 0 takes its changes */
     void *memory;
 };
 

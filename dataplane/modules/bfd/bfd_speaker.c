@@ -30,7 +30,7 @@ static void bfd_places_write(struct sl_bfd_speaker *s, const struct sl_bfd_statu
         return;
     do {
         own.discriminator = s->held[own.place];
-        sl_bfd_board_write(s->board, &own, s->now_ns, is_news);
+        sl_bfd_mailbox_write(s->mailbox, &own, s->now_ns, is_news);
         own.place = s->next[own.place];
     } while (own.place != status->place);
 }
@@ -70,7 +70,7 @@ static void leave(struct sl_bfd_speaker *s, uint32_t place)
         before = s->next[before];
     s->next[before] = other;
     s->held[place] = 0;
-    sl_bfd_board_clear(s->board, place);
+    sl_bfd_mailbox_clear(s->mailbox, place);
     if (other != place && status != NULL && status->place == place)
         sl_bfd_renumber(s->sessions, discriminator, s->held[other], other, s->now_ns);
     put_aside(s, discriminator);
@@ -84,7 +84,7 @@ static void join(struct sl_bfd_speaker *s, uint32_t place, const struct sl_bfd_s
         return;
     s->next[place] = s->next[status->place];
     s->next[status->place] = place;
-    sl_bfd_board_copy(s->board, status->place, place);
+    sl_bfd_mailbox_copy(s->mailbox, status->place, place);
 }
 
 static bool has(const struct sl_bfd_speaker *s, uint32_t place, const struct sl_bfd_status *status)
@@ -137,7 +137,7 @@ static bool bfd_places_fulfil(struct sl_bfd_speaker *s)
 {
     struct sl_bfd_config wish;
     uint32_t done = 0;
-    while (done < SL_BFD_TURN_WISHES && sl_bfd_board_next_wish(s->board, &wish)) {
+    while (done < SL_BFD_TURN_WISHES && sl_bfd_mailbox_next_wish(s->mailbox, &wish)) {
         fulfil(s, &wish);
         done++;
     }
@@ -312,11 +312,11 @@ static bool take_parts(struct sl_bfd_speaker *s, struct sl_arena *arena, struct 
     return s->sessions != NULL;
 }
 
-int sl_bfd_speaker_create(struct sl_bfd_speaker *s, struct sl_bfd_board *board, uint32_t capacity,
+int sl_bfd_speaker_create(struct sl_bfd_speaker *s, struct sl_bfd_mailbox *mailbox, uint32_t capacity,
                           struct sl_engine_host *host, struct sl_hash_key secret)
 {
     struct sl_arena arena = sl_arena_dry();
-    *s = (struct sl_bfd_speaker){.board = board, .host = host, .capacity = capacity};
+    *s = (struct sl_bfd_speaker){.mailbox = mailbox, .host = host, .capacity = capacity};
     (void)take_parts(s, &arena, secret);
     s->memory = sl_arena_allocate(&arena);
     return take_parts(s, &arena, secret) ? 0 : -ENOMEM;

@@ -2,7 +2,7 @@
 #pragma once
 /*
  * BFD on the engine's core: what the control thread wants comes over a board
- * (lib/modules/bfd/board.h), packets come from all workers. Owner: the engine's core.
+ * (lib/modules/bfd/mailbox.h), packets come from all workers. Owner: the engine's core.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,7 +11,7 @@
 
 #include "dataplane/datapath/engine_host.h"
 #include "lib/api/node_access.h"
-#include "lib/modules/bfd/board.h"
+#include "lib/modules/bfd/mailbox.h"
 #include "lib/modules/bfd/session.h"
 #include "lib/modules/bfd/sessions.h"
 #include "ports/modules/bfd/bfd.h"
@@ -32,7 +32,7 @@ struct sl_bfd_source {
 };
 
 struct sl_bfd_speaker {
-    struct sl_bfd_board *board;
+    struct sl_bfd_mailbox *mailbox;
     struct sl_bfd_sessions *sessions;
     struct sl_engine_host *host;
     uint32_t *held;     /* the discriminator wanted at each place of the board; 0: none */
@@ -53,7 +53,7 @@ struct sl_bfd_speaker {
 
 /* Both run on the control thread. board: has room for `capacity` sessions. All arguments must
  * outlive the speaker. Returns 0 or -ENOMEM. */
-int sl_bfd_speaker_create(struct sl_bfd_speaker *speaker, struct sl_bfd_board *board,
+int sl_bfd_speaker_create(struct sl_bfd_speaker *speaker, struct sl_bfd_mailbox *mailbox,
                           uint32_t capacity, struct sl_engine_host *host,
                           struct sl_hash_key secret);
 void sl_bfd_speaker_destroy(struct sl_bfd_speaker *speaker);

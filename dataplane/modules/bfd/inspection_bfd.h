@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Describes BFD sessions for ports. */
-#include "lib/modules/bfd/board.h"
+#include "lib/modules/bfd/mailbox.h"
 #include "lib/modules/bfd/node_bfd.h"
 
 /* Describes a BFD session that is judged by packets, and that the node's own options name. */

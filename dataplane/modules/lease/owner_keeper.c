@@ -78,7 +78,7 @@ static bool owner_keeper_lacks_mover(const struct sl_owner_keeper *k)
 {
     if (k->mover.socket < 0)
         return false;
-    const uint64_t alive_ns = __atomic_load_n(&k->mover.board->alive_ns, __ATOMIC_RELAXED);
+    const uint64_t alive_ns = __atomic_load_n(&k->mover.mailbox->alive_ns, __ATOMIC_RELAXED);
     return k->has_mover_ended || sl_loop_now_ns() > alive_ns + MOVER_HANGS_NS;
 }
 
@@ -97,7 +97,7 @@ static bool is_on_dead_port(const struct sl_owner_keeper *k, uint32_t group)
 static uint32_t obstacles_of(const struct sl_owner_keeper *k, uint32_t group, bool lacks_mover)
 {
     const union sl_mover_state state = {
-        .word = __atomic_load_n(&k->mover.board->groups[group].word, __ATOMIC_ACQUIRE)};
+        .word = __atomic_load_n(&k->mover.mailbox->groups[group].word, __ATOMIC_ACQUIRE)};
     const bool is_stranded = lacks_mover && sl_mover_has_group(k->options, group);
     const bool is_unhealthy = sl_mover_is_candidate(k->options, group) &&
                               sl_checks_first_failing(&k->options->groups[group].checks) != NULL;
@@ -198,7 +198,7 @@ static void look_for_snapshot(struct sl_owner_keeper *k)
 static void report_restorations(struct sl_owner_keeper *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count && k->commands < COMMANDS_MAX; i++) {
-        const uint32_t count = __atomic_load_n(&k->mover.board->restorations[i], __ATOMIC_RELAXED);
+        const uint32_t count = __atomic_load_n(&k->mover.mailbox->restorations[i], __ATOMIC_RELAXED);
         const struct sl_command command = {
             sl_ownership_repeat_taken, &i, sizeof(i), finish_command, k, 0};
         if (count == k->restorations[i] || sl_command_submit(&k->runtime->commands, &command) != 0)
@@ -425,7 +425,7 @@ static void report_fence(const struct sl_owner_keeper *k)
     uint32_t group = 0;
     for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
         const union sl_mover_state one = {
-            .word = __atomic_load_n(&k->mover.board->groups[i].word, __ATOMIC_ACQUIRE)};
+            .word = __atomic_load_n(&k->mover.mailbox->groups[i].word, __ATOMIC_ACQUIRE)};
         if (one.problem > worst.problem) {
             worst = one;
             group = i;
@@ -467,9 +467,9 @@ static const struct {
 /* A standby's single lost ping raises no alarm. */
 static bool suffers(const struct sl_owner_keeper *k, uint32_t group, enum sl_owner_reason why)
 {
-    const struct sl_mover_board *board = k->mover.board;
+    const struct sl_mover_mailbox *mailbox = k->mover.mailbox;
     if (why == SL_OWNER_NO_GATEWAY)
-        return __atomic_load_n(&board->lacks_gateway[group], __ATOMIC_RELAXED);
+        return __atomic_load_n(&mailbox->lacks_gateway[group], __ATOMIC_RELAXED);
     return (k->obstacles[group] & 1u << why) != 0;
 }
 
@@ -499,7 +499,7 @@ static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
 static void report_conflict(const struct sl_owner_keeper *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
-        const uint64_t word = __atomic_load_n(&k->mover.board->conflicts[i], __ATOMIC_RELAXED);
+        const uint64_t word = __atomic_load_n(&k->mover.mailbox->conflicts[i], __ATOMIC_RELAXED);
         const uint8_t *mac = (const uint8_t *)&word;
         if (word == 0)
             continue;

@@ -8,7 +8,7 @@
 
 #include "lib/modules/bfd/session.h"
 
-struct sl_bfd_judge {
+struct sl_bfd_provider {
     void *context;
     /* Like sl_bfd_set(). It may also return -ENODEV or -EAFNOSUPPORT if it cannot reach the
      * neighbor; the judge reports these to people itself. */

@@ -18,7 +18,7 @@
 struct sl_bfdd {
     struct sl_source source; /* due when the links need a check */
     struct sl_loop *loop;
-    const struct sl_bfd_judge *judge;
+    const struct sl_bfd_provider *judge;
     const char *path;
     int dialled;       /* a connection that has no link yet; -1: none */
     bool is_missed;    /* the last attempt failed, which was logged */
@@ -318,7 +318,7 @@ int sl_bfdd_dial(const char *path)
 }
 
 int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, int dialled,
-                 const struct sl_bfd_judge *judge)
+                 const struct sl_bfd_provider *judge)
 {
     struct sl_bfdd *b = calloc(1, sizeof(*b));
     if (b == NULL)

@@ -34,6 +34,6 @@ int sl_bfdd_dial_and_hold(const char *path, const void *none);
  * negative. The loop's news mean that sessions have changed. Returns 0, or -errno, in which case
  * the caller keeps the connection. */
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int dialled,
-                 const struct sl_bfd_judge *judge);
+                 const struct sl_bfd_provider *judge);
 
 __END_DECLS

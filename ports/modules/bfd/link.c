@@ -86,7 +86,7 @@ static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *c
  * cannot be changed continues as it was. */
 static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *config)
 {
-    const struct sl_bfd_judge *judge = link->judge;
+    const struct sl_bfd_provider *judge = link->judge;
     struct sl_bfd_status status;
     uint32_t replaced;
     int error = sl_bfd_wanted_add(link->wanted, config, link, &replaced);

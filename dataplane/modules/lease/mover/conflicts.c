@@ -117,7 +117,7 @@ void sl_mover_conflicts_turn(struct sl_mover_process *p)
             mac = take_answers(p, false, g->links[0]->is.index);
         if (has_stayed && g->options->v6.set && mac == 0)
             mac = take_answers(p, true, g->links[0]->is.index);
-        __atomic_store_n(&p->node.board->conflicts[p->search.group], mac, __ATOMIC_RELAXED);
+        __atomic_store_n(&p->node.mailbox->conflicts[p->search.group], mac, __ATOMIC_RELAXED);
         p->search.group = (p->search.group + 1) % count;
         p->search.due_ns = p->now_ns + SL_MOVER_SEARCH_NS / count;
         ask(p, &p->groups[p->search.group]);

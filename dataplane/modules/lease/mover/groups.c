@@ -239,7 +239,7 @@ static void keep(struct sl_mover_process *p, struct sl_mover_group *g)
     if (p->now_ns >= g->renew_ns && !g->options->assign)
         look_for_addresses(p, g);
     else if (p->now_ns >= g->renew_ns && set_addresses(p, g))
-        __atomic_fetch_add(&p->node.board->restorations[g - p->groups], 1, __ATOMIC_RELAXED);
+        __atomic_fetch_add(&p->node.mailbox->restorations[g - p->groups], 1, __ATOMIC_RELAXED);
     if (p->now_ns >= g->announce_ns)
         announce(p, g);
     sl_mover_wake_at(p, g->renew_ns);
@@ -268,7 +268,7 @@ uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add)
         const bool serves = until_ns > p->now_ns && (may_add || g->serves) &&
                             sl_mover_group_state(p, g).problem <= SL_MOVER_BEHIND;
         /* Another node may have served between two turns, so each opening is announced. */
-        const uint64_t openings = __atomic_load_n(&p->node.board->openings[i], __ATOMIC_ACQUIRE);
+        const uint64_t openings = __atomic_load_n(&p->node.mailbox->openings[i], __ATOMIC_ACQUIRE);
         if (serves != g->serves || (serves && may_add && openings != g->openings))
             change(p, g, serves);
         g->openings = openings;

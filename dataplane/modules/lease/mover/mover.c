@@ -90,7 +90,7 @@ bool sl_mover_set_deadline(const struct sl_mover *m, uint32_t group, uint64_t un
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     const bool opens = before_ns <= now_ns && until_ns > now_ns;
     if (opens)
-        __atomic_fetch_add(&m->board->openings[group], 1, __ATOMIC_RELEASE);
+        __atomic_fetch_add(&m->mailbox->openings[group], 1, __ATOMIC_RELEASE);
     if (opens || until_ns < before_ns)
         sl_mover_ring(m);
     return opens;
@@ -98,9 +98,9 @@ bool sl_mover_set_deadline(const struct sl_mover *m, uint32_t group, uint64_t un
 
 bool sl_mover_is_confirmed(const struct sl_mover *m, uint32_t group)
 {
-    const uint64_t confirmed = __atomic_load_n(&m->board->confirmed[group], __ATOMIC_ACQUIRE);
+    const uint64_t confirmed = __atomic_load_n(&m->mailbox->confirmed[group], __ATOMIC_ACQUIRE);
     return confirmed != 0 &&
-           confirmed == __atomic_load_n(&m->board->openings[group], __ATOMIC_RELAXED);
+           confirmed == __atomic_load_n(&m->mailbox->openings[group], __ATOMIC_RELAXED);
 }
 
 bool sl_mover_take_news(const struct sl_mover *m)
@@ -119,7 +119,7 @@ void sl_mover_stop(struct sl_mover *m)
         return;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
         __atomic_store_n(&m->until_ns[i], 0, __ATOMIC_SEQ_CST);
-    __atomic_store_n(&m->board->is_ending, 1, __ATOMIC_RELEASE);
+    __atomic_store_n(&m->mailbox->is_ending, 1, __ATOMIC_RELEASE);
     shutdown(m->socket, SHUT_WR);
     while (poll(&ended, 1, STOP_MS) > 0 && sl_mover_take_news(m))
         continue;

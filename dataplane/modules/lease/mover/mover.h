@@ -40,7 +40,7 @@ union sl_mover_state {
 };
 
 /* Memory that both processes share. */
-struct sl_mover_board {
+struct sl_mover_mailbox {
     /* The mover writes these. */
     uint64_t alive_ns; /* CLOCK_MONOTONIC */
     union sl_mover_state groups[SL_OWNER_GROUPS_MAX];
@@ -59,7 +59,7 @@ struct sl_mover {
     /* The end of each group's lease, by CLOCK_BOOTTIME. The engine's thread writes; the
      * kernel, the mover and workers read. */
     uint64_t *until_ns;
-    struct sl_mover_board *board;
+    struct sl_mover_mailbox *mailbox;
 };
 
 bool sl_mover_names_candidate(const struct sl_owner_group *group, const char *name);

@@ -53,9 +53,9 @@ static bool is_set_up(const struct sl_mover_process *p, const struct sl_mover_gr
 /* Returns whether a group's state has changed. */
 static bool publish(const struct sl_mover_process *p)
 {
-    struct sl_mover_board *board = p->node.board;
+    struct sl_mover_mailbox *mailbox = p->node.mailbox;
     bool is_news = false;
-    __atomic_store_n(&board->alive_ns, sl_time_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
+    __atomic_store_n(&mailbox->alive_ns, sl_time_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         if (p->groups[i].options == NULL)
             continue;
@@ -63,10 +63,10 @@ static bool publish(const struct sl_mover_process *p)
         bool lacks_gateway = false;
         for (uint32_t n = 0; n < g->check_count; n++)
             lacks_gateway |= sl_mover_check_fails(g->checks[n], true);
-        __atomic_store_n(&board->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
-        __atomic_store_n(&board->confirmed[i], is_set_up(p, g) ? g->openings : 0, __ATOMIC_RELEASE);
+        __atomic_store_n(&mailbox->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
+        __atomic_store_n(&mailbox->confirmed[i], is_set_up(p, g) ? g->openings : 0, __ATOMIC_RELEASE);
         const uint64_t word = sl_mover_group_state(p, g).word;
-        is_news |= __atomic_exchange_n(&board->groups[i].word, word, __ATOMIC_RELEASE) != word;
+        is_news |= __atomic_exchange_n(&mailbox->groups[i].word, word, __ATOMIC_RELEASE) != word;
     }
     return is_news;
 }
@@ -115,7 +115,7 @@ static void follow_node(struct sl_mover_process *p)
  * Otherwise it would silence an address that somebody adds by hand while no node runs. */
 static bool may_remove_fence(const struct sl_mover_process *p)
 {
-    bool may = __atomic_load_n(&p->node.board->is_ending, __ATOMIC_ACQUIRE) != 0;
+    bool may = __atomic_load_n(&p->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
         may &= p->groups[i].options == NULL || p->groups[i].options->assign;
     return may && sl_mover_has_fence(p->options);
@@ -129,7 +129,7 @@ static void outlive_node(struct sl_mover_process *p)
     if (may_remove_fence(p))
         sl_fence_sweep(NULL, 0);
     /* Without promote_secondaries, a leftover VIP would take the host's addresses with it. */
-    if (__atomic_load_n(&p->node.board->is_ending, __ATOMIC_ACQUIRE) != 0 &&
+    if (__atomic_load_n(&p->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0 &&
         sl_mover_has_fence(p->options) && sl_address_remove_all(p->netlink) == 0)
         sl_mover_links_restore(p);
 }

@@ -82,8 +82,8 @@ int sl_mover_start(struct sl_mover *m, const struct sl_options *o)
     if (has_fence && deadlines < 0)
         return sl_mover_refuse_fence(deadlines);
     m->until_ns = share(deadlines, SL_FENCE_BYTES);
-    m->board = share(-1, sizeof(*m->board));
-    int error = m->until_ns == NULL || m->board == NULL ? fail("mmap") : 0;
+    m->mailbox = share(-1, sizeof(*m->mailbox));
+    int error = m->until_ns == NULL || m->mailbox == NULL ? fail("mmap") : 0;
     if (error == 0 && is_needed(o))
         error = fork_process(m, o, deadlines);
     if (has_fence)

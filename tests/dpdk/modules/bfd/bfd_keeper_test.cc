@@ -254,7 +254,7 @@ TEST_F(BfdKeeper, AnotherConfigurationKeepsTheSessionsThatAreInBoth)
     EXPECT_EQ(session(9).multiplier, 5);
     sl_bfd_config config;
     after = 0;
-    ASSERT_TRUE(sl_bfd_judges_next(&keeper.judges, &after, &config));
+    ASSERT_TRUE(sl_bfd_providers_next(&keeper.judges, &after, &config));
     EXPECT_EQ(config.echo_tx_us, 20000u);
     EXPECT_EQ(config.min_echo_rx_us, 20000u);
     EXPECT_FALSE(session(9).by_gossip);

@@ -6,7 +6,7 @@
 #include "dataplane/datapath/worker.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"
-#include "tests/unit/modules/bfd/bfd_board.h"
+#include "tests/unit/modules/bfd/bfd_mailbox.h"
 
 namespace
 {
@@ -19,8 +19,8 @@ class Side
 {
   public:
     Side(const sl_port &port, rte_mempool *pool, uint8_t host)
-        : board(SESSIONS), node("bfd" + std::to_string(host), port, pool, host, 1, 1, {}, false,
-                                board.board, SESSIONS),
+        : mailbox(SESSIONS), node("bfd" + std::to_string(host), port, pool, host, 1, 1, {}, false,
+                                mailbox.mailbox, SESSIONS),
           worker(node.runtime.workers[0])
     {
         EXPECT_EQ(sl_receiver_start(&worker->receiver), 0);
@@ -34,13 +34,13 @@ class Side
     /* Requests a session at 3 x 50 ms, with echo packets unless `echo_us` is 0. */
     void want(uint32_t discriminator, uint8_t own, uint8_t other, uint32_t echo_us = 0)
     {
-        sl_bfd_config config = Board::config(discriminator);
+        sl_bfd_config config = Mailbox::config(discriminator);
         const uint8_t local[4] = {10, 0, 0, own}, remote[4] = {10, 0, 0, other};
         memcpy(config.path.local, sl_endpoint_v4(local, 0).ip, 16);
         memcpy(config.path.remote, sl_endpoint_v4(remote, 0).ip, 16);
         config.min_ttl = SL_BFD_TTL_DIRECT;
         config.echo_tx_us = config.min_echo_rx_us = echo_us;
-        EXPECT_EQ(sl_bfd_board_set(board.board, &config), 0);
+        EXPECT_EQ(sl_bfd_mailbox_set(mailbox.mailbox, &config), 0);
     }
 
     void turn(uint64_t now)
@@ -54,7 +54,7 @@ class Side
     sl_bfd_report report(uint32_t discriminator) const
     {
         sl_bfd_report found = {};
-        sl_bfd_board_read(board.board, discriminator, &found);
+        sl_bfd_mailbox_read(mailbox.mailbox, discriminator, &found);
         return found;
     }
     uint64_t dropped(sl_drop reason) const
@@ -62,7 +62,7 @@ class Side
         return worker->counters.drops[reason];
     }
 
-    Board board;
+    Mailbox mailbox;
     TestNode node;
     sl_worker *worker;
 };
@@ -156,7 +156,7 @@ TEST_F(BfdSpeaker, ASessionGoesOnUnderANewDiscriminator)
     run(10);
     EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
     EXPECT_EQ(a.report(9).ups, 1u);
-    sl_bfd_board_remove(a.board.board, 7); /* as bfdd's old one, a minute later */
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7); /* as bfdd's old one, a minute later */
     run(1000);
     EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
     EXPECT_EQ(b.report(8).downs, 0u);
@@ -181,11 +181,11 @@ TEST_F(BfdSpeaker, ASessionGoesOnWhileAnybodyWantsIt)
     come_up();
     a.want(9, 1, 2);
     run(10);
-    sl_bfd_board_remove(a.board.board, 9);
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 9);
     run(1000);
     EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
     EXPECT_EQ(b.report(8).downs, 0u);
-    sl_bfd_board_remove(a.board.board, 7);
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
     run(UNWANTED_MS);
     EXPECT_EQ(b.report(8).status.state, SL_BFD_DOWN);
 }
@@ -196,8 +196,8 @@ TEST_F(BfdSpeaker, SessionsGoOnIfAConfigurationIsReadAgain)
     come_up();
     a.want(9, 1, 3);
     run(10);
-    sl_bfd_board_remove(a.board.board, 7);
-    sl_bfd_board_remove(a.board.board, 9);
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 9);
     a.want(17, 1, 2);
     a.want(19, 1, 3);
     run(1000);
@@ -209,7 +209,7 @@ TEST_F(BfdSpeaker, SessionsGoOnIfAConfigurationIsReadAgain)
 TEST_F(BfdSpeaker, ASessionThatIsWantedAgainAMomentLaterGoesOn)
 {
     come_up();
-    sl_bfd_board_remove(a.board.board, 7);
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
     run(UNWANTED_MS / 2);
     a.want(9, 1, 2);
     run(1000);
@@ -224,8 +224,8 @@ TEST_F(BfdSpeaker, ASessionGoesOnInAnotherPlace)
     a.want(9, 1, 3);
     run(10);
     a.want(9, 1, 3); /* so its place is read first */
-    sl_bfd_board_remove(a.board.board, 7);
-    sl_bfd_board_remove(a.board.board, 9);
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 9);
     a.want(7, 1, 2);
     run(1000);
     EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
@@ -238,7 +238,7 @@ TEST_F(BfdSpeaker, SessionsThatNobodyWantsMakeRoomForOthers)
         a.want(10u + i, 1, uint8_t(10 + i));
     run(10);
     for (uint32_t i = 0; i < SESSIONS; i++)
-        sl_bfd_board_remove(a.board.board, 10 + i);
+        sl_bfd_mailbox_remove(a.mailbox.mailbox, 10 + i);
     for (uint8_t i = 0; i < SESSIONS; i++)
         a.want(20u + i, 1, uint8_t(20 + i));
     run(10);
@@ -249,7 +249,7 @@ TEST_F(BfdSpeaker, SessionsThatNobodyWantsMakeRoomForOthers)
 TEST_F(BfdSpeaker, ASessionThatEndsSaysSo)
 {
     come_up();
-    sl_bfd_board_remove(a.board.board, 7);
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
     EXPECT_LE(sl_bfd_speaker_deadline(&a.node.runtime.bfd), now + UNWANTED_MS * MS);
     run(UNWANTED_MS);
     EXPECT_EQ(b.report(8).status.state, SL_BFD_DOWN);

@@ -73,7 +73,7 @@ class BfdSpeaker
     std::deque<uint32_t> changed;
     std::map<uint32_t, uint8_t> states;
     size_t down_count = 0;
-    sl_bfd_judge judge = {};
+    sl_bfd_provider judge = {};
     std::string path;
     bool is_over = false;
     std::thread thread;

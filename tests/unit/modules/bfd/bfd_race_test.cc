@@ -3,7 +3,7 @@
 #include <atomic>
 #include <thread>
 
-#include "tests/unit/modules/bfd/bfd_board.h"
+#include "tests/unit/modules/bfd/bfd_mailbox.h"
 
 namespace
 {
@@ -11,15 +11,15 @@ namespace
 constexpr uint32_t PLACES = 8, ROUNDS = 100000;
 
 // Reports each session's configuration in its status: `sent` has the interval twice.
-void have_sessions(sl_bfd_board *board, const std::atomic<bool> &is_over)
+void have_sessions(sl_bfd_mailbox *mailbox, const std::atomic<bool> &is_over)
 {
     uint32_t held[PLACES] = {};
     while (!is_over) {
         sl_bfd_config wish;
-        if (!sl_bfd_board_next_wish(board, &wish))
+        if (!sl_bfd_mailbox_next_wish(mailbox, &wish))
             continue;
         if (wish.discriminator != held[wish.place])
-            sl_bfd_board_clear(board, wish.place);
+            sl_bfd_mailbox_clear(mailbox, wish.place);
         held[wish.place] = wish.discriminator;
         struct sl_bfd_status status = {};
         status.discriminator = wish.discriminator;
@@ -27,30 +27,30 @@ void have_sessions(sl_bfd_board *board, const std::atomic<bool> &is_over)
         status.sent.packets = wish.min_tx_us;
         status.sent.bytes = wish.min_rx_us;
         if (wish.discriminator != 0)
-            sl_bfd_board_write(board, &status, 1, true);
+            sl_bfd_mailbox_write(mailbox, &status, 1, true);
     }
 }
 
 TEST(BfdRace, WhatIsReadIsWholeAndTheLastWishIsFulfilled)
 {
-    Board b(PLACES);
+    Mailbox b(PLACES);
     std::atomic<bool> is_over{false};
-    std::thread other([&] { have_sessions(b.board, is_over); });
+    std::thread other([&] { have_sessions(b.mailbox, is_over); });
     uint64_t torn = 0;
     struct sl_bfd_report report;
     uint32_t changed;
     for (uint32_t i = 1; i <= ROUNDS; i++) {
         uint32_t discriminator = 1 + i % PLACES;
         if (i % 97 == 0)
-            sl_bfd_board_remove(b.board, discriminator);
+            sl_bfd_mailbox_remove(b.mailbox, discriminator);
         EXPECT_EQ(b.set(discriminator, i), 0);
-        while (sl_bfd_board_next_changed(b.board, &changed)) {
-            if (sl_bfd_board_read(b.board, changed, &report))
+        while (sl_bfd_mailbox_next_changed(b.mailbox, &changed)) {
+            if (sl_bfd_mailbox_read(b.mailbox, changed, &report))
                 torn += report.status.sent.packets != report.status.sent.bytes;
         }
     }
     for (uint32_t i = ROUNDS - PLACES + 1; i <= ROUNDS; i++) {
-        while (!sl_bfd_board_read(b.board, 1 + i % PLACES, &report) ||
+        while (!sl_bfd_mailbox_read(b.mailbox, 1 + i % PLACES, &report) ||
                report.status.sent.packets != i)
             std::this_thread::yield();
     }

@@ -25,7 +25,7 @@ struct Judge {
     std::deque<uint32_t> changed;
     std::map<uint32_t, uint8_t> states; // 0: AdminDown
     int refuses = 0, asked = 0;
-    sl_bfd_judge judge = {this, set, remove, status, next_changed};
+    sl_bfd_provider judge = {this, set, remove, status, next_changed};
 
     static int set(void *context, const sl_bfd_config *config)
     {

@@ -20,45 +20,45 @@ struct sl_bfd_report {
     uint64_t ups, downs;
 };
 
-struct sl_bfd_board; /* opaque, in the arena */
+struct sl_bfd_mailbox; /* opaque, in the arena */
 
 /* wake: wakes the thread that wants sessions when one has changed. Returns NULL if the arena is dry
  * or too small. */
-struct sl_bfd_board *sl_bfd_board_create(struct sl_arena *arena, uint32_t capacity,
+struct sl_bfd_mailbox *sl_bfd_mailbox_create(struct sl_arena *arena, uint32_t capacity,
                                          struct sl_wake *wake);
 
 /* ---- the thread that wants sessions ---- */
 
 /* Requests sl_bfd_set() from the other thread; the place is chosen here. 0, -EINVAL or -ENOSPC. */
-int sl_bfd_board_set(struct sl_bfd_board *board, const struct sl_bfd_config *config);
+int sl_bfd_mailbox_set(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_config *config);
 
 /* Nothing happens if there is no such session. */
-void sl_bfd_board_remove(struct sl_bfd_board *board, uint32_t discriminator);
+void sl_bfd_mailbox_remove(struct sl_bfd_mailbox *mailbox, uint32_t discriminator);
 
 /* false: there is no such session, or not yet. */
-bool sl_bfd_board_read(const struct sl_bfd_board *board, uint32_t discriminator,
+bool sl_bfd_mailbox_read(const struct sl_bfd_mailbox *mailbox, uint32_t discriminator,
                        struct sl_bfd_report *out);
 
 /* Takes the next session that has begun or changed; false: there is none. */
-bool sl_bfd_board_next_changed(struct sl_bfd_board *board, uint32_t *discriminator);
+bool sl_bfd_mailbox_next_changed(struct sl_bfd_mailbox *mailbox, uint32_t *discriminator);
 
 /* Copies the configuration of the first session from that place on; false: there is none. */
-bool sl_bfd_board_next(const struct sl_bfd_board *board, uint32_t place, struct sl_bfd_config *out);
+bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *mailbox, uint32_t place, struct sl_bfd_config *out);
 
 /* ---- the thread that runs sessions ---- */
 
 /* Takes the next place whose session is to change; discriminator 0: there is to be none. false:
  * nothing has changed. */
-bool sl_bfd_board_next_wish(struct sl_bfd_board *board, struct sl_bfd_config *out);
+bool sl_bfd_mailbox_next_wish(struct sl_bfd_mailbox *mailbox, struct sl_bfd_config *out);
 
 /* Writes a session's status to its place. is_news: the other thread is notified. */
-void sl_bfd_board_write(struct sl_bfd_board *board, const struct sl_bfd_status *status,
+void sl_bfd_mailbox_write(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_status *status,
                         uint64_t now_ns, bool is_news);
 
 /* The place has no session any more. */
-void sl_bfd_board_clear(struct sl_bfd_board *board, uint32_t place);
+void sl_bfd_mailbox_clear(struct sl_bfd_mailbox *mailbox, uint32_t place);
 
 /* Another place has the same session now: it begins with a copy of the report. */
-void sl_bfd_board_copy(struct sl_bfd_board *board, uint32_t from, uint32_t to);
+void sl_bfd_mailbox_copy(struct sl_bfd_mailbox *mailbox, uint32_t from, uint32_t to);
 
 __END_DECLS

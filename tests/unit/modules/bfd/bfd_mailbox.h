@@ -5,16 +5,16 @@
 
 #include <map>
 
-#include "lib/modules/bfd/board.h"
+#include "lib/modules/bfd/mailbox.h"
 #include "tests/unit/arena_memory.h"
 
-class Board
+class Mailbox
 {
   public:
-    explicit Board(uint32_t capacity) : memory(bytes_for(capacity))
+    explicit Mailbox(uint32_t capacity) : memory(bytes_for(capacity))
     {
-        board = sl_bfd_board_create(memory.arena(), capacity, nullptr);
-        EXPECT_NE(board, nullptr);
+        mailbox = sl_bfd_mailbox_create(memory.arena(), capacity, nullptr);
+        EXPECT_NE(mailbox, nullptr);
     }
 
     static sl_bfd_config config(uint32_t discriminator, uint32_t interval_us = 50000)
@@ -28,16 +28,16 @@ class Board
     int set(uint32_t discriminator, uint32_t interval_us = 50000)
     {
         sl_bfd_config wanted = config(discriminator, interval_us);
-        return sl_bfd_board_set(board, &wanted);
+        return sl_bfd_mailbox_set(mailbox, &wanted);
     }
 
-    sl_bfd_board *board;
+    sl_bfd_mailbox *mailbox;
 
   private:
     static size_t bytes_for(uint32_t capacity)
     {
         sl_arena dry = sl_arena_dry();
-        EXPECT_EQ(sl_bfd_board_create(&dry, capacity, nullptr), nullptr);
+        EXPECT_EQ(sl_bfd_mailbox_create(&dry, capacity, nullptr), nullptr);
         return dry.used_bytes;
     }
 

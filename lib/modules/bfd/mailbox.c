@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/modules/bfd/board.h"
+#include "lib/modules/bfd/mailbox.h"
 
 #include <errno.h>
 #include <string.h>
@@ -89,7 +89,7 @@ static bool queue_take(struct queue *q, uint32_t *place)
     return true;
 }
 
-struct sl_bfd_board {
+struct sl_bfd_mailbox {
     struct sl_wake *wake;
     /* From discriminators to places; used by the thread that wants sessions. */
     struct sl_slot_map map;
@@ -97,11 +97,11 @@ struct sl_bfd_board {
     struct queue wishes, changes;
 };
 
-struct sl_bfd_board *sl_bfd_board_create(struct sl_arena *arena, uint32_t capacity,
+struct sl_bfd_mailbox *sl_bfd_mailbox_create(struct sl_arena *arena, uint32_t capacity,
                                          struct sl_wake *wake)
 {
-    struct sl_bfd_board dry, *b = sl_arena_take(arena, 1, sizeof(*b));
-    struct sl_bfd_board *out = b != NULL ? b : &dry;
+    struct sl_bfd_mailbox dry, *b = sl_arena_take(arena, 1, sizeof(*b));
+    struct sl_bfd_mailbox *out = b != NULL ? b : &dry;
     sl_slot_map_create(&out->map, arena, capacity);
     queue_create(&out->wishes, arena, capacity);
     queue_create(&out->changes, arena, capacity);
@@ -112,7 +112,7 @@ struct sl_bfd_board *sl_bfd_board_create(struct sl_arena *arena, uint32_t capaci
 
 /* ---- the thread that wants sessions ---- */
 
-static void wish(struct sl_bfd_board *b, uint32_t place, const struct sl_bfd_config *config)
+static void wish(struct sl_bfd_mailbox *b, uint32_t place, const struct sl_bfd_config *config)
 {
     union wish one = {.config = *config};
     one.config.place = place;
@@ -121,7 +121,7 @@ static void wish(struct sl_bfd_board *b, uint32_t place, const struct sl_bfd_con
     queue_add(&b->wishes, place);
 }
 
-int sl_bfd_board_set(struct sl_bfd_board *b, const struct sl_bfd_config *config)
+int sl_bfd_mailbox_set(struct sl_bfd_mailbox *b, const struct sl_bfd_config *config)
 {
     if (!sl_bfd_config_is_valid(config))
         return -EINVAL;
@@ -134,7 +134,7 @@ int sl_bfd_board_set(struct sl_bfd_board *b, const struct sl_bfd_config *config)
     return 0;
 }
 
-void sl_bfd_board_remove(struct sl_bfd_board *b, uint32_t discriminator)
+void sl_bfd_mailbox_remove(struct sl_bfd_mailbox *b, uint32_t discriminator)
 {
     const struct sl_bfd_config none = {.discriminator = 0};
     uint32_t place = sl_slot_map_find(&b->map, discriminator);
@@ -144,7 +144,7 @@ void sl_bfd_board_remove(struct sl_bfd_board *b, uint32_t discriminator)
     wish(b, place, &none);
 }
 
-bool sl_bfd_board_read(const struct sl_bfd_board *b, uint32_t discriminator,
+bool sl_bfd_mailbox_read(const struct sl_bfd_mailbox *b, uint32_t discriminator,
                        struct sl_bfd_report *out)
 {
     uint32_t place = sl_slot_map_find(&b->map, discriminator);
@@ -156,7 +156,7 @@ bool sl_bfd_board_read(const struct sl_bfd_board *b, uint32_t discriminator,
     return out->status.discriminator == discriminator;
 }
 
-bool sl_bfd_board_next_changed(struct sl_bfd_board *b, uint32_t *discriminator)
+bool sl_bfd_mailbox_next_changed(struct sl_bfd_mailbox *b, uint32_t *discriminator)
 {
     uint32_t place;
     while (queue_take(&b->changes, &place)) {
@@ -167,7 +167,7 @@ bool sl_bfd_board_next_changed(struct sl_bfd_board *b, uint32_t *discriminator)
     return false;
 }
 
-bool sl_bfd_board_next(const struct sl_bfd_board *b, uint32_t place, struct sl_bfd_config *out)
+bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *b, uint32_t place, struct sl_bfd_config *out)
 {
     while (place < b->map.capacity && b->places[place].wish.config.discriminator == 0)
         place++;
@@ -180,7 +180,7 @@ bool sl_bfd_board_next(const struct sl_bfd_board *b, uint32_t place, struct sl_b
 /* ---- the thread that runs sessions ---- */
 
 /* If a configuration is being written, its place is queued again when the write is complete. */
-bool sl_bfd_board_next_wish(struct sl_bfd_board *b, struct sl_bfd_config *out)
+bool sl_bfd_mailbox_next_wish(struct sl_bfd_mailbox *b, struct sl_bfd_config *out)
 {
     uint32_t place;
     union wish one;
@@ -194,13 +194,13 @@ bool sl_bfd_board_next_wish(struct sl_bfd_board *b, struct sl_bfd_config *out)
     return false;
 }
 
-static void write_report(struct sl_bfd_board *b, uint32_t place, const struct sl_bfd_report *report)
+static void write_report(struct sl_bfd_mailbox *b, uint32_t place, const struct sl_bfd_report *report)
 {
     struct place *at = &b->places[place];
     copy_in(&at->report_version, at->report.words, report, WORDS(struct sl_bfd_report));
 }
 
-void sl_bfd_board_write(struct sl_bfd_board *b, const struct sl_bfd_status *status, uint64_t now_ns,
+void sl_bfd_mailbox_write(struct sl_bfd_mailbox *b, const struct sl_bfd_status *status, uint64_t now_ns,
                         bool is_news)
 {
     struct sl_bfd_report report = b->places[status->place].report.report;
@@ -218,13 +218,13 @@ void sl_bfd_board_write(struct sl_bfd_board *b, const struct sl_bfd_status *stat
     sl_wake_call(b->wake);
 }
 
-void sl_bfd_board_clear(struct sl_bfd_board *b, uint32_t place)
+void sl_bfd_mailbox_clear(struct sl_bfd_mailbox *b, uint32_t place)
 {
     const struct sl_bfd_report none = {.since_ns = 0};
     write_report(b, place, &none);
 }
 
-void sl_bfd_board_copy(struct sl_bfd_board *b, uint32_t from, uint32_t to)
+void sl_bfd_mailbox_copy(struct sl_bfd_mailbox *b, uint32_t from, uint32_t to)
 {
     write_report(b, to, &b->places[from].report.report);
 }

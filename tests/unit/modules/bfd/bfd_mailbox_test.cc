@@ -3,27 +3,27 @@
 // once.
 #include <cerrno>
 
-#include "tests/unit/modules/bfd/bfd_board.h"
+#include "tests/unit/modules/bfd/bfd_mailbox.h"
 
 namespace
 {
 
-class BfdBoard : public testing::Test, public Board
+class BfdMailbox : public testing::Test, public Mailbox
 {
   protected:
-    BfdBoard() : Board(2)
+    BfdMailbox() : Mailbox(2)
     {
     }
 
     uint32_t next_wish()
     {
         sl_bfd_config wish = {};
-        return sl_bfd_board_next_wish(board, &wish) ? wish.discriminator : NONE;
+        return sl_bfd_mailbox_next_wish(mailbox, &wish) ? wish.discriminator : NONE;
     }
     uint32_t next_changed()
     {
         uint32_t discriminator;
-        return sl_bfd_board_next_changed(board, &discriminator) ? discriminator : NONE;
+        return sl_bfd_mailbox_next_changed(mailbox, &discriminator) ? discriminator : NONE;
     }
     void write(uint32_t discriminator, uint8_t state, uint64_t now_ns, bool is_news = true)
     {
@@ -31,13 +31,13 @@ class BfdBoard : public testing::Test, public Board
         status.discriminator = discriminator;
         status.place = places.at(discriminator);
         status.state = state;
-        sl_bfd_board_write(board, &status, now_ns, is_news);
+        sl_bfd_mailbox_write(mailbox, &status, now_ns, is_news);
     }
     // Takes a wish, and remembers its place.
     void fulfil()
     {
         sl_bfd_config wish = {};
-        ASSERT_TRUE(sl_bfd_board_next_wish(board, &wish));
+        ASSERT_TRUE(sl_bfd_mailbox_next_wish(mailbox, &wish));
         places[wish.discriminator] = wish.place;
     }
 
@@ -45,48 +45,48 @@ class BfdBoard : public testing::Test, public Board
     std::map<uint32_t, uint32_t> places;
 };
 
-TEST_F(BfdBoard, AWishIsTakenOnceAndTheLatestCounts)
+TEST_F(BfdMailbox, AWishIsTakenOnceAndTheLatestCounts)
 {
     ASSERT_EQ(set(7, 100), 0);
     ASSERT_EQ(set(7, 200), 0);
     sl_bfd_config wish = {};
-    ASSERT_TRUE(sl_bfd_board_next_wish(board, &wish));
+    ASSERT_TRUE(sl_bfd_mailbox_next_wish(mailbox, &wish));
     EXPECT_EQ(wish.discriminator, 7u);
     EXPECT_EQ(wish.min_tx_us, 200u);
     EXPECT_EQ(next_wish(), NONE);
-    sl_bfd_board_remove(board, 7);
+    sl_bfd_mailbox_remove(mailbox, 7);
     EXPECT_EQ(next_wish(), 0u);
     EXPECT_EQ(next_wish(), NONE);
 }
 
-TEST_F(BfdBoard, ThereAreNoMoreSessionsThanPlaces)
+TEST_F(BfdMailbox, ThereAreNoMoreSessionsThanPlaces)
 {
     EXPECT_EQ(set(1), 0);
     EXPECT_EQ(set(2), 0);
     EXPECT_EQ(set(3), -ENOSPC);
     EXPECT_EQ(set(0), -EINVAL);
-    sl_bfd_board_remove(board, 1);
+    sl_bfd_mailbox_remove(mailbox, 1);
     EXPECT_EQ(set(3), 0);
 }
 
-TEST_F(BfdBoard, AReportIsReadOnlyUnderItsOwnSession)
+TEST_F(BfdMailbox, AReportIsReadOnlyUnderItsOwnSession)
 {
     struct sl_bfd_report report;
     set(7);
-    EXPECT_FALSE(sl_bfd_board_read(board, 7, &report)) << "nobody has taken it yet";
+    EXPECT_FALSE(sl_bfd_mailbox_read(mailbox, 7, &report)) << "nobody has taken it yet";
     fulfil();
     write(7, SL_BFD_DOWN, 5);
     EXPECT_EQ(next_changed(), 7u);
     EXPECT_EQ(next_changed(), NONE);
-    ASSERT_TRUE(sl_bfd_board_read(board, 7, &report));
+    ASSERT_TRUE(sl_bfd_mailbox_read(mailbox, 7, &report));
     EXPECT_EQ(report.since_ns, 5u);
-    sl_bfd_board_remove(board, 7);
-    EXPECT_FALSE(sl_bfd_board_read(board, 7, &report));
+    sl_bfd_mailbox_remove(mailbox, 7);
+    EXPECT_FALSE(sl_bfd_mailbox_read(mailbox, 7, &report));
     set(8); // at the same place
-    EXPECT_FALSE(sl_bfd_board_read(board, 8, &report));
+    EXPECT_FALSE(sl_bfd_mailbox_read(mailbox, 8, &report));
 }
 
-TEST_F(BfdBoard, CountersAreNoNews)
+TEST_F(BfdMailbox, CountersAreNoNews)
 {
     set(7);
     fulfil();
@@ -94,7 +94,7 @@ TEST_F(BfdBoard, CountersAreNoNews)
     EXPECT_EQ(next_changed(), NONE);
 }
 
-TEST_F(BfdBoard, UpsAndDownsAreCountedAlsoUnderANewDiscriminator)
+TEST_F(BfdMailbox, UpsAndDownsAreCountedAlsoUnderANewDiscriminator)
 {
     struct sl_bfd_report report;
     set(7);
@@ -106,32 +106,32 @@ TEST_F(BfdBoard, UpsAndDownsAreCountedAlsoUnderANewDiscriminator)
     write(7, SL_BFD_UP, 5);
     set(8);
     fulfil();
-    sl_bfd_board_copy(board, places[7], places[8]);
+    sl_bfd_mailbox_copy(mailbox, places[7], places[8]);
     write(8, SL_BFD_UP, 9);
-    ASSERT_TRUE(sl_bfd_board_read(board, 8, &report));
+    ASSERT_TRUE(sl_bfd_mailbox_read(mailbox, 8, &report));
     EXPECT_EQ(report.ups, 2u);
     EXPECT_EQ(report.downs, 1u);
     EXPECT_EQ(report.since_ns, 5u);
 }
 
-TEST_F(BfdBoard, ASessionThatEndedIsNoNews)
+TEST_F(BfdMailbox, ASessionThatEndedIsNoNews)
 {
     set(7);
     fulfil();
     write(7, SL_BFD_UP, 1);
-    sl_bfd_board_remove(board, 7);
+    sl_bfd_mailbox_remove(mailbox, 7);
     EXPECT_EQ(next_changed(), NONE);
 }
 
-TEST_F(BfdBoard, AllSessionsAreListed)
+TEST_F(BfdMailbox, AllSessionsAreListed)
 {
     sl_bfd_config found = {};
     set(7);
     set(8);
-    sl_bfd_board_remove(board, 7);
-    ASSERT_TRUE(sl_bfd_board_next(board, 0, &found));
+    sl_bfd_mailbox_remove(mailbox, 7);
+    ASSERT_TRUE(sl_bfd_mailbox_next(mailbox, 0, &found));
     EXPECT_EQ(found.discriminator, 8u);
-    EXPECT_FALSE(sl_bfd_board_next(board, found.place + 1, &found));
+    EXPECT_FALSE(sl_bfd_mailbox_next(mailbox, found.place + 1, &found));
 }
 
 } // namespace
