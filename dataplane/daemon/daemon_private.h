@@ -8,7 +8,7 @@
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/keys/key_keeper.h"
-#include "dataplane/keys/life_keeper.h"
+#include "dataplane/keys/key_epoch_mgr.h"
 #include "dataplane/monitor/service_report.h"
 #include "dataplane/platform/address_keeper.h"
 #include "dataplane/platform/platform.h"
@@ -33,7 +33,7 @@ struct sl_daemon {
     uint64_t leave_until_ns; /* 0: not leaving by signal */
     struct sl_reload reload;
     struct sl_key_keeper keys;
-    struct sl_life_keeper life;
+    struct sl_key_epoch_keeper life;
     uint32_t plane_count;
     struct sl_options *planes[SL_PLANES]; /* `options`, and a copy for [port.b] */
     struct sl_platform platforms[SL_PLANES];

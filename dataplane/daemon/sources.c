@@ -24,13 +24,13 @@ static void keep_clock(struct sl_daemon *d)
 
 static int open_life(struct sl_daemon *d)
 {
-    sl_life_keeper_open(&d->life, SL_VM_CLOCK_PATH);
+    sl_key_epoch_keeper_open(&d->life, SL_VM_CLOCK_PATH);
     return 0;
 }
 
 static void close_life(struct sl_daemon *d)
 {
-    sl_life_keeper_close(&d->life);
+    sl_key_epoch_keeper_close(&d->life);
 }
 
 /* Both clocks run at one rate, but somebody may set the wall clock. Differences below this limit
@@ -47,7 +47,7 @@ static void keep_wall(struct sl_daemon *d)
         sl_command_submit(&d->runtime.commands, &command) == 0)
         d->wall_zero_us = zero_us;
     if (sealing != NULL)
-        sl_life_keeper_poll(&d->life, sealing, zero_us);
+        sl_key_epoch_keeper_poll(&d->life, sealing, zero_us);
 }
 
 static int signals_fd(const struct sl_daemon *d)

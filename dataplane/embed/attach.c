@@ -523,7 +523,7 @@ static void describe(struct sl_dpdk *d, const struct sl_node_options *o)
     const uint64_t zero_us = sl_node_zero_us(read_clock(node), o->unix_time_ns);
     (void)sl_engine_set_wall(node->engine, d->runtime.host.now_ns, &zero_us, sizeof(zero_us));
     if (node->sealing != NULL)
-        sl_life_note_wall(&node->sealing->node, zero_us);
+        sl_key_epoch_note_wall(&node->sealing->node, zero_us);
     sl_changes_init(&d->changes, d->runtime.workers[0], &node->guard);
     d->runtime.checker.guard = &node->guard;
 }

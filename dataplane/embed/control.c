@@ -89,7 +89,7 @@ static void follow_wall_clock(struct sl_dpdk_control *c)
         sl_changes_post(&d->changes, &command) == 0)
         c->wall_zero_us = zero_us;
     if (d->sealing != NULL)
-        sl_life_note_wall(&d->sealing->node, zero_us);
+        sl_key_epoch_note_wall(&d->sealing->node, zero_us);
 }
 
 static void tick(struct sl_source *source, short ready)

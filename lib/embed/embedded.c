@@ -229,7 +229,7 @@ static int begin(struct sl_node *node, struct sl_arena *arena, const struct sl_c
     sl_lane_init(&own->lane, 0, 1, &own->counters);
     if (node->sealing != NULL) {
         own->lane.seal = &node->sealing->seal;
-        sl_life_note_wall(&node->sealing->node, zero_us);
+        sl_key_epoch_note_wall(&node->sealing->node, zero_us);
     }
     node->engine = sl_engine_create(arena, c, NULL, &host, sl_node_draw_secret(&node->options),
                                     unix_ns / SL_SECOND_NS, now_ns);
@@ -549,7 +549,7 @@ int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_t
     if (node->own != NULL)
         node->own->zero_ns = unix_time_ns - now_ns;
     if (node->sealing != NULL)
-        sl_life_note_wall(&node->sealing->node, zero_us);
+        sl_key_epoch_note_wall(&node->sealing->node, zero_us);
     return sl_node_run(node, now_ns, sl_engine_set_wall, &zero_us, sizeof(zero_us));
 }
 

@@ -76,9 +76,9 @@ static void take_old_counter(const struct sl_fast *fast, const struct sl_lane *l
     const uint64_t from_s = sl_key_number(body.lane_counter & SL_COUNTER_MAX) + 1ull;
     const uint64_t most_s = sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED));
     if (from_s + CLOCKS_DIFFER_S <= most_s)
-        sl_life_note_heard(lane->seal->node, body.lane_counter, (uint32_t)from_s, sign);
+        sl_key_epoch_note_heard(lane->seal->node, body.lane_counter, (uint32_t)from_s, sign);
     else
-        sl_life_note_too_late(lane->seal->node, body.lane_counter, lane->seal->heard.now_s, sign);
+        sl_key_epoch_note_too_late(lane->seal->node, body.lane_counter, lane->seal->heard.now_s, sign);
 }
 
 /* ---- the stages of a received frame ---- */

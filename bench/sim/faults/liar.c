@@ -138,7 +138,7 @@ static void write_body(struct sim_lie *l)
 /* Counters change their meaning at the bounds for a known life, for the far future, and for all. */
 static uint64_t draw_counter(struct sim_lie *l, uint64_t usual)
 {
-    static const uint64_t ahead_s[] = {0, 16, 4096, SL_LIFE_AHEAD_S, SL_GENERATION_AHEAD_S};
+    static const uint64_t ahead_s[] = {0, 16, 4096, SL_KEY_EPOCH_AHEAD_S, SL_GENERATION_AHEAD_S};
     if (sim_lie_chance(l, 50))
         return sim_lie_number(l, usual + sim_lie_below(l, 3000), SL_COUNTER_MAX);
     const uint64_t start_s = sim_lie_wall_s(l) + ahead_s[sim_lie_below(l, 5)];

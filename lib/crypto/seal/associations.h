@@ -34,7 +34,7 @@ __BEGIN_DECLS
 
 /* Lives that begin more than this many seconds from now are from the far future: their sender has a
  * wrong clock, or they are forged. */
-#define SL_LIFE_AHEAD_S (1u << 20)
+#define SL_KEY_EPOCH_AHEAD_S (1u << 20)
 
 struct sl_association {
     uint64_t sender_id; /* 0: free */

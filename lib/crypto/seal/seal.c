@@ -40,8 +40,8 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
 static uint64_t ready_to_close(struct sl_seal *s, const struct sl_key_ring *ring, uint8_t *frame,
                                uint32_t count)
 {
-    const struct sl_life life = sl_life_load(s->node);
-    const uint64_t life_salt = sl_life_salt(s->node, life);
+    const struct sl_key_epoch life = sl_key_epoch_load(s->node);
+    const uint64_t life_salt = sl_key_epoch_salt(s->node, life);
     uint64_t counter = s->counter;
     uint32_t number = sl_key_number(counter + count);
     if (number < life.count_from)

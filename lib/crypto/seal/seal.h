@@ -25,18 +25,18 @@ __BEGIN_DECLS
 
 /* A life lasts from the node's start, or from a sign that its counters went back (life.h), to the
  * next sign. */
-struct sl_life {
+struct sl_key_epoch {
     uint32_t count_from; /* counters begin at least here: the node's start, in seconds since 1970,
                             or later if others have seen a later life */
-    uint32_t salt;       /* differs in each life; the lower half of sl_life_salt() */
+    uint32_t salt;       /* differs in each life; the lower half of sl_key_epoch_salt() */
 } __attribute__((aligned(8)));
 
 /* What all lanes of a node share. */
 struct sl_seal_node {
     const struct sl_aead *aeads;    /* SL_SUITE_COUNT entries, by suite; fixed */
     const struct sl_key_ring *ring; /* RCU-published by the host; load with acquire */
-    struct sl_life life;    /* writers: the host before the start, then life.c, as a whole */
-    uint32_t salt_high;     /* the upper half of sl_life_salt(); life.c writes it before `life` */
+    struct sl_key_epoch life;    /* writers: the host before the start, then life.c, as a whole */
+    uint32_t salt_high;     /* the upper half of sl_key_epoch_salt(); life.c writes it before `life` */
     uint64_t wall_zero_us;  /* life.c: the wall clock when the monotonic one was 0; 0: not known */
     struct sl_seal *lanes;  /* all; fixed once they run */
     struct sl_pairs *pairs; /* NULL: members do not sign; fixed before the lanes are created */
@@ -45,9 +45,9 @@ struct sl_seal_node {
     uint64_t return_due_s;     /* the next one waits until then; the same */
 };
 
-static inline struct sl_life sl_life_load(const struct sl_seal_node *node)
+static inline struct sl_key_epoch sl_key_epoch_load(const struct sl_seal_node *node)
 {
-    struct sl_life life;
+    struct sl_key_epoch life;
     __atomic_load(&node->life, &life, __ATOMIC_ACQUIRE);
     return life;
 }
@@ -55,7 +55,7 @@ static inline struct sl_life sl_life_load(const struct sl_seal_node *node)
 /* What the headers' boot salt is combined with in `life`, which was just loaded. Only 8 bytes can
  * be loaded at once, so the upper half may be that of the next life. That is harmless: it makes one
  * more life, in which the counters go on. */
-static inline uint64_t sl_life_salt(const struct sl_seal_node *node, struct sl_life life)
+static inline uint64_t sl_key_epoch_salt(const struct sl_seal_node *node, struct sl_key_epoch life)
 {
     return (uint64_t)__atomic_load_n(&node->salt_high, __ATOMIC_RELAXED) << 32 | life.salt;
 }

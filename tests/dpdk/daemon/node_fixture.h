@@ -3,7 +3,7 @@
 /* A node with a large table, and the functions that ports call on it. */
 #define SL_TEST_LCORES "(0-1)@0"
 #include "dataplane/daemon/node.h"
-#include "dataplane/keys/life_keeper.h"
+#include "dataplane/keys/key_epoch_mgr.h"
 #include "ports/monitor/alarms.h"
 
 #include <urcu/urcu-qsbr.h>

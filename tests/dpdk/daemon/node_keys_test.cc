@@ -44,19 +44,19 @@ TEST_F(Node, SealsUnderNewKeysWhenTheHypervisorSaysThatTheMachineWasPutBack)
     const std::string path = dir.file("vmclock0");
     char page[4096] = "VCLK";
     sl_seal_node sealing{};
-    sl_life_keeper life;
+    sl_key_epoch_keeper life;
     std::ofstream(path, std::ios::binary).write(page, sizeof(page));
-    sl_life_keeper_open(&life, path.c_str());
-    sl_life_keeper_poll(&life, &sealing, 1);
-    EXPECT_EQ(sl_life_load(&sealing).salt, 0u);
+    sl_key_epoch_keeper_open(&life, path.c_str());
+    sl_key_epoch_keeper_poll(&life, &sealing, 1);
+    EXPECT_EQ(sl_key_epoch_load(&sealing).salt, 0u);
     page[16]++;
     std::ofstream(path, std::ios::binary).write(page, sizeof(page));
-    sl_life_keeper_poll(&life, &sealing, 1);
-    const uint32_t salt = sl_life_load(&sealing).salt;
+    sl_key_epoch_keeper_poll(&life, &sealing, 1);
+    const uint32_t salt = sl_key_epoch_load(&sealing).salt;
     EXPECT_NE(salt, 0u);
-    sl_life_keeper_poll(&life, &sealing, 1);
-    EXPECT_EQ(sl_life_load(&sealing).salt, salt);
-    sl_life_keeper_close(&life);
+    sl_key_epoch_keeper_poll(&life, &sealing, 1);
+    EXPECT_EQ(sl_key_epoch_load(&sealing).salt, salt);
+    sl_key_epoch_keeper_close(&life);
 }
 
 } // namespace node_test

@@ -39,9 +39,9 @@ struct CounterAhead : ::testing::Test {
         if (newest == 0)
             return refused;
         if (next + 60 <= now_s + SL_GENERATION_AHEAD_S)
-            sl_life_note_heard(&member.shared, newest, (uint32_t)next, newest);
+            sl_key_epoch_note_heard(&member.shared, newest, (uint32_t)next, newest);
         else
-            sl_life_note_too_late(&member.shared, newest, now_s, newest);
+            sl_key_epoch_note_too_late(&member.shared, newest, now_s, newest);
         return refused;
     }
 
@@ -83,7 +83,7 @@ TEST_F(CounterAhead, ByLittleMutesTheMemberUntilItHearsOfIt)
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_REPLAYED);
     ASSERT_EQ(sl_key_number(newest), NOW + 1000);
-    sl_life_note_heard(&member.shared, newest, sl_key_number(newest) + 1, 1);
+    sl_key_epoch_note_heard(&member.shared, newest, sl_key_number(newest) + 1, 1);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
 }
 
@@ -91,12 +91,12 @@ TEST_F(CounterAhead, OfTheNearFutureMutesTheMemberUntilItHearsOfIt)
 {
     ASSERT_EQ(claim(2, last_of(LATEST)), SL_DROP_COUNT);
     for (uint32_t salt = 3; salt < 6; salt++) {
-        const uint64_t number = NOW + SL_LIFE_AHEAD_S + (salt - 3) * 2;
+        const uint64_t number = NOW + SL_KEY_EPOCH_AHEAD_S + (salt - 3) * 2;
         ASSERT_EQ(claim(salt, last_of(number)), SL_DROP_COUNT);
         uint64_t newest = 0;
         ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
         ASSERT_EQ(sl_key_number(newest), number);
-        sl_life_note_heard(&member.shared, newest, sl_key_number(newest) + 1, salt);
+        sl_key_epoch_note_heard(&member.shared, newest, sl_key_number(newest) + 1, salt);
         EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     }
 }
@@ -104,17 +104,17 @@ TEST_F(CounterAhead, OfTheNearFutureMutesTheMemberUntilItHearsOfIt)
 /* The attacker has also sent the member a NACK. */
 TEST_F(CounterAhead, MutesNoMemberThatWasToldToCountFromTheFarFuture)
 {
-    sl_life_note_heard(&member.shared, last_of(LATEST - 101), LATEST - 100, 1);
+    sl_key_epoch_note_heard(&member.shared, last_of(LATEST - 101), LATEST - 100, 1);
     ASSERT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     ASSERT_EQ(sl_key_number(member.seal.counter), LATEST - 100);
     ASSERT_EQ(claim(2, last_of(LATEST)), SL_DROP_COUNT);
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
-    sl_life_note_too_late(&member.shared, newest, NOW + 1, 2);
+    sl_key_epoch_note_too_late(&member.shared, newest, NOW + 1, 2);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     EXPECT_EQ(sl_key_number(member.seal.counter), NOW + 1);
     const uint64_t salt = member.seal.boot_salt;
-    sl_life_note_too_late(&member.shared, newest, NOW + 2, 3);
+    sl_key_epoch_note_too_late(&member.shared, newest, NOW + 2, 3);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     EXPECT_EQ(member.seal.boot_salt, salt) << "it has come back already";
 }
@@ -124,11 +124,11 @@ TEST_F(CounterAhead, InSmallStepsMutesTheMemberForSecondsOnly)
 {
     constexpr uint64_t STEP = 4096, STEPS = 1000;
     ASSERT_EQ(claim(2, last_of(LATEST)), SL_DROP_COUNT);
-    ASSERT_EQ(claim(3, last_of(NOW + SL_LIFE_AHEAD_S)), SL_DROP_COUNT);
-    ASSERT_EQ(claim(4, last_of(NOW + SL_LIFE_AHEAD_S + 1)), SL_DROP_COUNT);
+    ASSERT_EQ(claim(3, last_of(NOW + SL_KEY_EPOCH_AHEAD_S)), SL_DROP_COUNT);
+    ASSERT_EQ(claim(4, last_of(NOW + SL_KEY_EPOCH_AHEAD_S + 1)), SL_DROP_COUNT);
     for (uint64_t i = 1; i <= STEPS; i++) {
         (void)claim(2, last_of(LATEST + i * STEP));
-        (void)claim(4, last_of(NOW + SL_LIFE_AHEAD_S + 1 + i * STEP));
+        (void)claim(4, last_of(NOW + SL_KEY_EPOCH_AHEAD_S + 1 + i * STEP));
     }
     sl_drop refused = SL_DROP_OLD_KEY_EPOCH;
     for (uint64_t second = 1; second < 5 && refused != SL_DROP_COUNT; second++) {
@@ -159,12 +159,12 @@ TEST_F(CounterAhead, OfManyMadeUpMembersTakesNoRealOnesRoomForGood)
 /* Its clock is ahead, and was not in its life before. */
 TEST_F(CounterAhead, OfTheMemberItselfIsWhatItHearsOfAfterItWasPutBack)
 {
-    Node next(10, NOW + 2 * SL_LIFE_AHEAD_S, 2);
+    Node next(10, NOW + 2 * SL_KEY_EPOCH_AHEAD_S, 2);
     ASSERT_EQ(b.receive(next.send()), SL_DROP_COUNT);
     next.seal.counter--;
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(next.send(), nullptr, &newest), SL_DROP_REPLAYED);
-    EXPECT_EQ(sl_key_number(newest), NOW + 2 * SL_LIFE_AHEAD_S);
+    EXPECT_EQ(sl_key_number(newest), NOW + 2 * SL_KEY_EPOCH_AHEAD_S);
 }
 
 /* It had a wrong clock, and somebody has recorded its frames. */

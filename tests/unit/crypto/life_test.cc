@@ -29,7 +29,7 @@ uint64_t sign_of(const Bytes &frame)
  * does. */
 void tell(Node &a, Node &member, uint64_t heard)
 {
-    sl_life_note_heard(&a.shared, heard, sl_key_number(heard) + 1, sign_of(member.send()));
+    sl_key_epoch_note_heard(&a.shared, heard, sl_key_number(heard) + 1, sign_of(member.send()));
 }
 
 TEST(Life, IsHeardAgainAfterAMembersAnswer)
@@ -48,7 +48,7 @@ TEST(Life, BeginsWhenOthersAcceptItWhateverTheClockShows)
 {
     for (uint64_t wall_s : {(uint64_t)0, BORN, (uint64_t)3500000000, UINT64_MAX / 1000}) {
         Node a(10), b(11);
-        a.shared.life = sl_life_at(wall_s);
+        a.shared.life = sl_key_epoch_at(wall_s);
         EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT) << wall_s;
     }
 }
@@ -83,7 +83,7 @@ TEST(Life, HasASaltThatTheSenderOfTheSignCannotKnow)
     Node a(10), guessed(10);
     a.shared.secret = {1, 2};
     for (Node *n : {&a, &guessed})
-        sl_life_renew(&n->shared, BORN + 1, 7);
+        sl_key_epoch_renew(&n->shared, BORN + 1, 7);
     EXPECT_NE(salt_of(a.send()), salt_of(guessed.send()));
 }
 
@@ -94,7 +94,7 @@ TEST(Life, ChangesAllBitsOfTheSalt)
     const uint64_t first = salt_of(a.send());
     uint64_t changed = 0;
     for (uint64_t sign = 0; sign < 64; sign++) {
-        sl_life_renew(&a.shared, 0, sign);
+        sl_key_epoch_renew(&a.shared, 0, sign);
         changed |= salt_of(a.send()) ^ first;
     }
     EXPECT_EQ(changed, UINT64_MAX);
@@ -106,8 +106,8 @@ TEST(Life, OfAMemberWithPairsReturnsFromTheFarFutureEverMoreRarely)
     PairNode a(10);
     uint32_t returns = 0;
     for (uint64_t now_s = BORN; now_s < BORN + 1000; now_s++) {
-        sl_life_renew(&a.shared, BORN + 2 * SL_LIFE_AHEAD_S, 1);
-        sl_life_note_too_late(&a.shared, SL_COUNTER_MAX, now_s, 2);
+        sl_key_epoch_renew(&a.shared, BORN + 2 * SL_KEY_EPOCH_AHEAD_S, 1);
+        sl_key_epoch_note_too_late(&a.shared, SL_COUNTER_MAX, now_s, 2);
         returns += a.shared.life.count_from == now_s;
     }
     EXPECT_EQ(returns, 10u);
@@ -118,7 +118,7 @@ TEST(Life, GoesOnWhileTheWallClockIsTurnedSlowly)
     Node a(10);
     const uint64_t salt = salt_of(a.send());
     for (uint64_t i = 0; i < 100; i++)
-        sl_life_note_wall(&a.shared, ZERO_US + i * 500);
+        sl_key_epoch_note_wall(&a.shared, ZERO_US + i * 500);
     EXPECT_EQ(salt_of(a.send()), salt);
 }
 
@@ -128,10 +128,10 @@ TEST(Life, BeginsAnewWhenTheWallClockJumps)
     Node a(10), b(11);
     std::vector<uint64_t> salts = {salt_of(a.send())};
     uint64_t zero_us = ZERO_US;
-    sl_life_note_wall(&a.shared, zero_us);
+    sl_key_epoch_note_wall(&a.shared, zero_us);
     for (uint64_t jump_us :
          {SECOND_US / 6, SECOND_US, -SECOND_US, 86400 * SECOND_US, -40 * 365 * 86400 * SECOND_US}) {
-        sl_life_note_wall(&a.shared, zero_us += jump_us);
+        sl_key_epoch_note_wall(&a.shared, zero_us += jump_us);
         const Bytes frame = a.send();
         EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
         EXPECT_EQ(std::count(salts.begin(), salts.end(), salt_of(frame)), 0);
@@ -171,9 +171,9 @@ TEST(Life, UsesNoKeyAndNonceTwiceAfterASign)
     uint64_t heard = 0;
     for (uint64_t life = 0; life < LIVES; life++) {
         Node a(10);
-        sl_life_note_wall(&a.shared, ZERO_US);
+        sl_key_epoch_note_wall(&a.shared, ZERO_US);
         if (life % 2 == 1)
-            sl_life_note_wall(&a.shared, ZERO_US + life * 600 * SECOND_US);
+            sl_key_epoch_note_wall(&a.shared, ZERO_US + life * 600 * SECOND_US);
         else if (life > 0)
             tell(a, member, heard);
         seal_many(a, frames() / LIVES, used);

@@ -311,7 +311,7 @@ TEST_F(SealedFast, KnowsItsOwnFramesInEachLife)
     };
     run(own());
     EXPECT_EQ(counters.drops[SL_DROP_FROM_SELF], 1u);
-    sl_life_renew(&self.shared, 0, 1);
+    sl_key_epoch_renew(&self.shared, 0, 1);
     run(own());
     EXPECT_EQ(counters.drops[SL_DROP_FROM_SELF], 2u);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/keys/life_keeper.h"
+#include "dataplane/keys/key_epoch_mgr.h"
 
 #include <unistd.h>
 
@@ -7,20 +7,20 @@
 #include "lib/crypto/seal/life.h"
 #include "ports/os/log.h"
 
-void sl_life_keeper_open(struct sl_life_keeper *k, const char *vm_clock)
+void sl_key_epoch_keeper_open(struct sl_key_epoch_keeper *k, const char *vm_clock)
 {
-    *k = (struct sl_life_keeper){.vm_clock = sl_vm_clock_open(vm_clock)};
+    *k = (struct sl_key_epoch_keeper){.vm_clock = sl_vm_clock_open(vm_clock)};
     k->generation = sl_vm_clock_generation(k->vm_clock);
 }
 
-void sl_life_keeper_poll(struct sl_life_keeper *k, struct sl_seal_node *node, uint64_t zero_us)
+void sl_key_epoch_keeper_poll(struct sl_key_epoch_keeper *k, struct sl_seal_node *node, uint64_t zero_us)
 {
     const uint64_t generation = sl_vm_clock_generation(k->vm_clock);
     if (generation != k->generation)
-        sl_life_renew(node, 0, generation);
+        sl_key_epoch_renew(node, 0, generation);
     k->generation = generation;
-    sl_life_note_wall(node, zero_us);
-    const uint32_t salt = sl_life_load(node).salt; /* workers may have changed it, too */
+    sl_key_epoch_note_wall(node, zero_us);
+    const uint32_t salt = sl_key_epoch_load(node).salt; /* workers may have changed it, too */
     if (salt != k->salt)
         SL_LOG(SL_LOG_NOTICE,
                "the clock or the frame counters of this machine jumped, as after the return to a "
@@ -28,7 +28,7 @@ void sl_life_keeper_poll(struct sl_life_keeper *k, struct sl_seal_node *node, ui
     k->salt = salt;
 }
 
-void sl_life_keeper_close(struct sl_life_keeper *k)
+void sl_key_epoch_keeper_close(struct sl_key_epoch_keeper *k)
 {
     if (k->vm_clock >= 0)
         close(k->vm_clock);
