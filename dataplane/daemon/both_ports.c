@@ -24,19 +24,19 @@ void sl_both_ports_take_options(struct sl_daemon *d)
 
 int sl_both_ports_lock_addresses(struct sl_daemon *d)
 {
-    int rc = sl_address_keeper_open(&d->addresses[0], d->planes[0]);
+    int rc = sl_address_mgr_open(&d->addresses[0], d->planes[0]);
     if (rc != 0 || d->plane_count == 1)
         return rc;
-    rc = sl_address_keeper_open(&d->addresses[1], d->planes[1]);
+    rc = sl_address_mgr_open(&d->addresses[1], d->planes[1]);
     if (rc != 0)
-        sl_address_keeper_close(&d->addresses[0]);
+        sl_address_mgr_close(&d->addresses[0]);
     return rc;
 }
 
 void sl_both_ports_unlock_addresses(struct sl_daemon *d)
 {
     for (uint32_t i = 0; i < d->plane_count; i++)
-        sl_address_keeper_close(&d->addresses[i]);
+        sl_address_mgr_close(&d->addresses[i]);
 }
 
 int sl_both_ports_open(struct sl_daemon *d)
@@ -87,6 +87,6 @@ struct sl_runtime_port sl_both_ports_get(struct sl_daemon *d, uint32_t plane)
 
 bool sl_both_ports_have_address(const struct sl_daemon *d)
 {
-    return sl_port_keeper_has_address(&d->keepers[0]) ||
-           (d->plane_count > 1 && sl_port_keeper_has_address(&d->keepers[1]));
+    return sl_port_mgr_has_address(&d->keepers[0]) ||
+           (d->plane_count > 1 && sl_port_mgr_has_address(&d->keepers[1]));
 }

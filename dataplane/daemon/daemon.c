@@ -68,7 +68,7 @@ static int daemon_runtime(struct sl_daemon *d)
         .first_lcore = 1,
         .busy = d->options->idle == SL_IDLE_BUSY,
         .wall_s = sl_daemon_realtime_ns() / SL_SECOND_NS,
-        .sealing = sl_key_keeper_node(&d->keys),
+        .sealing = sl_key_mgr_node(&d->keys),
         .node_key = &d->credentials->node_key,
         .wake = &d->loop.wake,
         .resolve = first.resolve,
@@ -144,7 +144,7 @@ static int daemon_serve(struct sl_daemon *d)
     if (rc == 0)
         rc = sl_runtime_launch(&d->runtime);
     for (uint32_t i = 0; rc == 0 && i < d->plane_count; i++)
-        sl_port_keeper_settle(&d->keepers[i]);
+        sl_port_mgr_settle(&d->keepers[i]);
     if (rc == 0)
         rc = sl_daemon_join(d);
     return rc;
@@ -225,7 +225,7 @@ static void daemon_loop(struct sl_daemon *d)
         SL_LOG(SL_LOG_NOTICE, "plane b is on %s, at %s", d->planes[1]->port.text,
                d->planes[1]->lacks_address ? "no address yet"
                                            : sl_endpoint_text(&d->options->config.second).text);
-    sl_key_keeper_announce(&d->keys);
+    sl_key_mgr_announce(&d->keys);
     announce_memory(d);
     while (!d->has_ended)
         sl_loop_turn(&d->loop, -1);
@@ -275,7 +275,7 @@ static void daemon_with_keys(struct sl_daemon *d)
         SL_LOG(SL_LOG_ERROR, "eventfd: %s; raise the limit of open files", strerror(-rc));
         return;
     }
-    if (sl_key_keeper_open(&d->keys, d->options, d->sandbox.group,
+    if (sl_key_mgr_open(&d->keys, d->options, d->sandbox.group,
                            sl_daemon_realtime_ns() / SL_SECOND_NS) != 0)
         return;
     rc = sl_both_ports_lock_addresses(d);
@@ -285,7 +285,7 @@ static void daemon_with_keys(struct sl_daemon *d)
     } else if (rc == -EADDRINUSE) {
         d->status = SL_EXIT_IN_USE;
     }
-    sl_key_keeper_close(&d->keys);
+    sl_key_mgr_close(&d->keys);
     sl_secret_memory_free(&d->credentials_memory);
 }
 
@@ -303,15 +303,15 @@ static int check_keys(struct sl_daemon *d)
 {
     char path[PATH_MAX];
     int rc = daemon_credentials(d);
-    if (rc == 0 && sl_key_keeper_find_file(d->options->key_file, path))
-        rc = sl_key_keeper_open(&d->keys, d->options, d->sandbox.group,
+    if (rc == 0 && sl_key_mgr_find_file(d->options->key_file, path))
+        rc = sl_key_mgr_open(&d->keys, d->options, d->sandbox.group,
                                 sl_daemon_realtime_ns() / SL_SECOND_NS);
     else if (rc == 0)
         SL_LOG(SL_LOG_WARNING,
                "security.key_file = %s is not checked: a name without a slash is a systemd "
                "credential, which only the service sees",
                d->options->key_file);
-    sl_key_keeper_close(&d->keys);
+    sl_key_mgr_close(&d->keys);
     return rc;
 }
 

@@ -7,12 +7,12 @@
 #include "dataplane/daemon/node.h"
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
-#include "dataplane/keys/key_keeper.h"
+#include "dataplane/keys/key_mgr.h"
 #include "dataplane/keys/key_epoch_mgr.h"
 #include "dataplane/monitor/service_report.h"
-#include "dataplane/platform/address_keeper.h"
+#include "dataplane/platform/address_mgr.h"
 #include "dataplane/platform/platform.h"
-#include "dataplane/platform/port_keeper.h"
+#include "dataplane/platform/port_mgr.h"
 #include "dataplane/platform/sandbox.h"
 #include "ports/control/server.h"
 #include "ports/device/ping.h"
@@ -32,16 +32,16 @@ struct sl_daemon {
     uint64_t wall_zero_us;   /* wall clock at the engine's time 0, as the engine has it */
     uint64_t leave_until_ns; /* 0: not leaving by signal */
     struct sl_reload reload;
-    struct sl_key_keeper keys;
-    struct sl_key_epoch_keeper life;
+    struct sl_key_mgr keys;
+    struct sl_key_epoch_mgr life;
     uint32_t plane_count;
     struct sl_options *planes[SL_PLANES]; /* `options`, and a copy for [port.b] */
     struct sl_platform platforms[SL_PLANES];
     struct sl_ping pings[SL_PLANES]; /* used with port.device = udp */
     struct sl_runtime runtime;
     struct sl_joiner joiner;
-    struct sl_address_keeper addresses[SL_PLANES];
-    struct sl_port_keeper keepers[SL_PLANES];
+    struct sl_address_mgr addresses[SL_PLANES];
+    struct sl_port_mgr keepers[SL_PLANES];
     struct sl_node_context context;
     struct sl_node_access node;
     struct sl_control_place control;

@@ -62,12 +62,12 @@ static bool end_with_node(int pipe_end)
            fcntl(pipe_end, F_SETFL, O_ASYNC) == 0 && poll(&closed, 1, 0) == 0;
 }
 
-static void become_follower(const struct sl_hook *hook, const char *control_socket, pid_t keeper)
+static void become_follower(const struct sl_hook *hook, const char *control_socket, pid_t mgr)
 {
     char path[PATH_MAX];
     find_command(path);
     block_only(0);
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == keeper)
+    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == mgr)
         execlp(path, COMMAND, "--socket", control_socket, "events", "--follow", "--exec",
                hook->program, filter_of(hook->events), (char *)NULL);
     _exit(127);
@@ -88,7 +88,7 @@ static void end_program(struct sl_follower *follower)
 static void keep_follower(const struct sl_hook *hook, const char *control_socket, int shared,
                           int node)
 {
-    pid_t keeper = getpid(), follower;
+    pid_t mgr = getpid(), follower;
     char text[12];
     struct sl_follower *state =
         mmap(NULL, sizeof(*state), PROT_READ | PROT_WRITE, MAP_SHARED, shared, 0);
@@ -101,7 +101,7 @@ static void keep_follower(const struct sl_hook *hook, const char *control_socket
         follower = fork();
         if (follower == 0) {
             __atomic_store_n(&state->pid, getpid(), __ATOMIC_RELAXED);
-            become_follower(hook, control_socket, keeper);
+            become_follower(hook, control_socket, mgr);
         }
         while (follower > 0 && waitpid(follower, NULL, 0) < 0 && errno == EINTR)
             continue;
@@ -130,30 +130,30 @@ void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_event
                    const char *control_socket)
 {
     int life[2]; /* the node keeps the end for writing open until it ends */
-    *hook = (struct sl_hook){.program = program, .events = events, .keeper = -1};
+    *hook = (struct sl_hook){.program = program, .events = events, .mgr = -1};
     if (program[0] == '\0' || pipe2(life, O_CLOEXEC) != 0)
         return;
     const int shared = memfd_create("follower", 0);
-    const pid_t keeper = share(hook, shared) ? fork() : -1;
-    if (keeper == 0) {
+    const pid_t mgr = share(hook, shared) ? fork() : -1;
+    if (mgr == 0) {
         close(life[1]);
         keep_follower(hook, control_socket, shared, life[0]);
     }
-    hook->keeper = keeper < 0 ? -1 : pidfd_open(keeper, 0);
+    hook->mgr = mgr < 0 ? -1 : pidfd_open(mgr, 0);
     close(life[0]);
     close(shared);
 }
 
-static bool has_keeper(const struct sl_hook *hook)
+static bool has_mgr(const struct sl_hook *hook)
 {
-    struct pollfd ended = {.fd = hook->keeper, .events = POLLIN};
-    return hook->keeper >= 0 && poll(&ended, 1, 0) == 0;
+    struct pollfd ended = {.fd = hook->mgr, .events = POLLIN};
+    return hook->mgr >= 0 && poll(&ended, 1, 0) == 0;
 }
 
 bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node, uint64_t now_ns)
 {
     struct sl_feed_event event;
-    if (!has_keeper(hook) || (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
+    if (!has_mgr(hook) || (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
         return false;
     while (node->event(node->context, &hook->cursor, &event) == 1) {
         if (event.type == SL_EVENT_VIP_RELEASED)
@@ -175,7 +175,7 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
 {
     if (hook->program[0] == '\0')
         return;
-    bool is_over = !has_keeper(hook);
+    bool is_over = !has_mgr(hook);
     int error = is_over ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
     if (is_over)
         sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0, "restart the node",

@@ -14,7 +14,7 @@ __BEGIN_DECLS
 struct sl_hook {
     const char *program; /* empty: none */
     enum sl_hook_events events;
-    int keeper; /* a pidfd; -1: it could not be started */
+    int mgr; /* a pidfd; -1: it could not be started */
     const struct sl_follower *follower;
     struct sl_event_cursor cursor;
     uint64_t last_given; /* sequence of the last event vip-released before `cursor` */

@@ -43,7 +43,7 @@ static int node_info(void *context, struct sl_node_info *info)
         snprintf(info->second_link, sizeof(info->second_link), "%s",
                  link_name(&n->runtime->second_port));
     }
-    sl_key_keeper_describe(n->keys, info->security, sizeof(info->security));
+    sl_key_mgr_describe(n->keys, info->security, sizeof(info->security));
     if (o->config.credentials != NULL)
         strncat(info->security, "; members sign",
                 sizeof(info->security) - strlen(info->security) - 1);
@@ -55,7 +55,7 @@ static int node_stats(void *context, struct sl_node_stats *stats)
     struct sl_node_context *n = context;
     sl_inspection_stats(&n->inspection, stats);
     stats->daemon = n->stats;
-    stats->keys = sl_key_keeper_stats(n->keys);
+    stats->keys = sl_key_mgr_stats(n->keys);
     for (uint32_t i = 0; i < n->runtime->host.port_count; i++)
         stats->counters.drops[SL_DROP_RX_MISSED] +=
             sl_port_counts(n->runtime->host.ports[i].port).missed;
@@ -105,10 +105,10 @@ static bool has_other_seed(const struct sl_node_context *n)
 static int node_keys(void *context, struct sl_node_keys *out)
 {
     const struct sl_node_context *n = context;
-    sl_inspection_keys(&n->inspection, sl_key_keeper_node(n->keys), out);
+    sl_inspection_keys(&n->inspection, sl_key_mgr_node(n->keys), out);
     if (out->member_count == 1 && has_other_seed(n))
         out->obstacle = SL_KEYS_NOT_JOINED;
-    if (out->count > 0 && !sl_key_keeper_has_file(n->keys))
+    if (out->count > 0 && !sl_key_mgr_has_file(n->keys))
         out->obstacle = SL_KEYS_FILE_DIFFERS;
     return 0;
 }

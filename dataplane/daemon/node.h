@@ -6,7 +6,7 @@
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/datapath/runtime.h"
-#include "dataplane/keys/key_keeper.h"
+#include "dataplane/keys/key_mgr.h"
 #include "dataplane/monitor/inspection.h"
 #include "lib/api/node_access.h"
 #include "ports/dns/joiner.h"
@@ -20,7 +20,7 @@ struct sl_node_context {
     const struct sl_options *options;
     struct sl_joiner *joiner;
     const struct sl_alarms *alarms;
-    struct sl_key_keeper *keys;
+    struct sl_key_mgr *keys;
     struct sl_reload *reload;
     struct sl_self_saver *saver;
     uint64_t started_ns;          /* CLOCK_MONOTONIC; the runtime's clock starts at it */

@@ -13,7 +13,7 @@ int sl_opener_jobs_start(struct sl_daemon *d)
 {
     static char keys[PATH_MAX];
     const struct sl_options *o = d->options;
-    if (o->security != SL_SECURITY_OFF && sl_key_keeper_find_file(o->key_file, keys))
+    if (o->security != SL_SECURITY_OFF && sl_key_mgr_find_file(o->key_file, keys))
         sl_opener_add(sl_opener_file, keys, NULL);
     sl_opener_add(sl_opener_file, o->file, NULL);
     sl_opener_add(sl_opener_file, o->certificate, NULL);

@@ -24,13 +24,13 @@ static void keep_clock(struct sl_daemon *d)
 
 static int open_life(struct sl_daemon *d)
 {
-    sl_key_epoch_keeper_open(&d->life, SL_VM_CLOCK_PATH);
+    sl_key_epoch_mgr_open(&d->life, SL_VM_CLOCK_PATH);
     return 0;
 }
 
 static void close_life(struct sl_daemon *d)
 {
-    sl_key_epoch_keeper_close(&d->life);
+    sl_key_epoch_mgr_close(&d->life);
 }
 
 /* Both clocks run at one rate, but somebody may set the wall clock. Differences below this limit
@@ -39,7 +39,7 @@ static void close_life(struct sl_daemon *d)
 
 static void keep_wall(struct sl_daemon *d)
 {
-    struct sl_seal_node *sealing = sl_key_keeper_node(&d->keys);
+    struct sl_seal_node *sealing = sl_key_mgr_node(&d->keys);
     uint64_t zero_us = sl_daemon_realtime_ns() / 1000 - sl_clock_now(&d->runtime.clock) / 1000;
     const struct sl_command command = {
         .run = sl_engine_set_wall, .arguments = &zero_us, .bytes = sizeof(zero_us)};
@@ -47,7 +47,7 @@ static void keep_wall(struct sl_daemon *d)
         sl_command_submit(&d->runtime.commands, &command) == 0)
         d->wall_zero_us = zero_us;
     if (sealing != NULL)
-        sl_key_epoch_keeper_poll(&d->life, sealing, zero_us);
+        sl_key_epoch_mgr_poll(&d->life, sealing, zero_us);
 }
 
 static int signals_fd(const struct sl_daemon *d)
@@ -74,28 +74,28 @@ static int open_ports(struct sl_daemon *d)
 {
     int rc = 0;
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
-        rc = sl_port_keeper_open(&d->keepers[i], d->planes[i], &d->options->config,
+        rc = sl_port_mgr_open(&d->keepers[i], d->planes[i], &d->options->config,
                                  &d->platforms[i], &d->runtime, &d->reporter.alarms);
     if (rc != 0) /* the first plane's sampler may be running */
-        sl_port_keeper_close(&d->keepers[0]);
+        sl_port_mgr_close(&d->keepers[0]);
     return rc;
 }
 
 static int port_fd(const struct sl_daemon *d)
 {
-    return sl_port_keeper_fd(&d->keepers[0]);
+    return sl_port_mgr_fd(&d->keepers[0]);
 }
 
 static int second_port_fd(const struct sl_daemon *d)
 {
-    return d->plane_count > 1 ? sl_port_keeper_fd(&d->keepers[1]) : -1;
+    return d->plane_count > 1 ? sl_port_mgr_fd(&d->keepers[1]) : -1;
 }
 
 static void keep_ports(struct sl_daemon *d)
 {
     int rc = 0;
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
-        rc = sl_port_keeper_poll(&d->keepers[i], &d->joiner);
+        rc = sl_port_mgr_poll(&d->keepers[i], &d->joiner);
     if (rc == -ENETRESET) {
         if (d->leave_until_ns == 0) /* an exit that was requested must not become a restart */
             d->status = SL_EXIT_FAILED;
@@ -109,18 +109,18 @@ static void keep_ports(struct sl_daemon *d)
 static void close_ports(struct sl_daemon *d)
 {
     for (uint32_t i = 0; i < d->plane_count; i++)
-        sl_port_keeper_close(&d->keepers[i]);
+        sl_port_mgr_close(&d->keepers[i]);
 }
 
 static void keep_addresses(struct sl_daemon *d)
 {
     for (uint32_t i = 0; i < d->plane_count; i++)
-        sl_address_keeper_poll(&d->addresses[i], &d->reporter.alarms, &d->node, &d->runtime.host);
+        sl_address_mgr_poll(&d->addresses[i], &d->reporter.alarms, &d->node, &d->runtime.host);
 }
 
 static int open_keys(struct sl_daemon *d)
 {
-    return sl_key_keeper_follow(&d->keys);
+    return sl_key_mgr_follow(&d->keys);
 }
 
 static void close_keys(struct sl_daemon *d)
@@ -130,7 +130,7 @@ static void close_keys(struct sl_daemon *d)
 
 static void keep_keys(struct sl_daemon *d)
 {
-    sl_key_keeper_poll(&d->keys, &d->runtime, &d->reporter.alarms);
+    sl_key_mgr_poll(&d->keys, &d->runtime, &d->reporter.alarms);
 }
 
 static int open_self(struct sl_daemon *d)
@@ -191,7 +191,7 @@ static int open_control(struct sl_daemon *d)
 {
     const int rc =
         sl_control_server_create(&d->server, &d->loop, &d->control, SL_CONTROL_PATIENCE, &d->node);
-    if (rc == 0 && d->hook.keeper >= 0)
+    if (rc == 0 && d->hook.mgr >= 0)
         sl_control_server_prefer(d->server, &d->hook.follower->pid);
     return rc;
 }

@@ -7,13 +7,13 @@
 #include "lib/crypto/seal/life.h"
 #include "ports/os/log.h"
 
-void sl_key_epoch_keeper_open(struct sl_key_epoch_keeper *k, const char *vm_clock)
+void sl_key_epoch_mgr_open(struct sl_key_epoch_mgr *k, const char *vm_clock)
 {
-    *k = (struct sl_key_epoch_keeper){.vm_clock = sl_vm_clock_open(vm_clock)};
+    *k = (struct sl_key_epoch_mgr){.vm_clock = sl_vm_clock_open(vm_clock)};
     k->generation = sl_vm_clock_generation(k->vm_clock);
 }
 
-void sl_key_epoch_keeper_poll(struct sl_key_epoch_keeper *k, struct sl_seal_node *node, uint64_t zero_us)
+void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *k, struct sl_seal_node *node, uint64_t zero_us)
 {
     const uint64_t generation = sl_vm_clock_generation(k->vm_clock);
     if (generation != k->generation)
@@ -28,7 +28,7 @@ void sl_key_epoch_keeper_poll(struct sl_key_epoch_keeper *k, struct sl_seal_node
     k->salt = salt;
 }
 
-void sl_key_epoch_keeper_close(struct sl_key_epoch_keeper *k)
+void sl_key_epoch_mgr_close(struct sl_key_epoch_mgr *k)
 {
     if (k->vm_clock >= 0)
         close(k->vm_clock);

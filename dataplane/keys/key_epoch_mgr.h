@@ -7,19 +7,19 @@
 
 __BEGIN_DECLS
 
-struct sl_key_epoch_keeper {
+struct sl_key_epoch_mgr {
     int vm_clock;        /* platform/machine.h; or -errno */
     uint64_t generation; /* the virtual machine's generation at the last check */
     uint32_t salt;       /* the boot salt at the last poll */
 };
 
 /* vm_clock: SL_VM_CLOCK_PATH, or a test's file. */
-void sl_key_epoch_keeper_open(struct sl_key_epoch_keeper *keeper, const char *vm_clock);
+void sl_key_epoch_mgr_open(struct sl_key_epoch_mgr *mgr, const char *vm_clock);
 
 /* Call it once a second. zero_us: see sl_key_epoch_note_wall(). */
-void sl_key_epoch_keeper_poll(struct sl_key_epoch_keeper *keeper, struct sl_seal_node *node,
+void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *mgr, struct sl_seal_node *node,
                          uint64_t zero_us);
 
-void sl_key_epoch_keeper_close(struct sl_key_epoch_keeper *keeper);
+void sl_key_epoch_mgr_close(struct sl_key_epoch_mgr *mgr);
 
 __END_DECLS

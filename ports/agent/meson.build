@@ -17,7 +17,7 @@ libsl_ports_base = static_library('sl_ports_base', files(
     '../monitor/reporter.c',
     '../monitor/seed_watch.c',
     '../monitor/setup_watch.c',
-    '../monitor/signing_keeper.c',
+    '../monitor/signing_mgr.c',
     '../monitor/signing_watch.c',
     '../monitor/swap_watch.c',
     '../os/disk_thread.c',

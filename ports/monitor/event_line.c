@@ -64,7 +64,7 @@ static void put_accused(struct sl_event_line *line, enum sl_log_level level,
         put(line, level, "member '%s' is %s", e->name, what);
 }
 
-/* Only conflicts about other hosts' addresses (id 0), because port_keeper.c reports those about
+/* Only conflicts about other hosts' addresses (id 0), because port_mgr.c reports those about
  * this node's own. */
 static void put_rival(struct sl_event_line *line, const struct sl_feed_event *e)
 {

@@ -68,7 +68,7 @@ void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_n
     if (!is_due(m, &m->checks_due_ns, SL_SECOND_NS, now_ns))
         return;
     sl_certificate_watch_poll(alarms, sl_engine_certificate_status(m->reader.engine));
-    sl_signing_keeper_poll(&m->signing, &m->reader, alarms);
+    sl_signing_mgr_poll(&m->signing, &m->reader, alarms);
     /* The nominal time keeps jitter from adding a whole interval to the seeds' timeout. */
     check_seeds(m, m->checks_due_ns);
 }

@@ -9,7 +9,7 @@
 #include "ports/monitor/census.h"
 #include "ports/monitor/reporter.h"
 #include "ports/monitor/seed_watch.h"
-#include "ports/monitor/signing_keeper.h"
+#include "ports/monitor/signing_mgr.h"
 
 __BEGIN_DECLS
 
@@ -30,7 +30,7 @@ struct sl_monitor {
     struct sl_census *census;
     struct sl_joiner *joiner; /**< NULL if the application calls sl_node_join() itself. */
     struct sl_seed_watch seeds;
-    struct sl_signing_keeper signing;
+    struct sl_signing_mgr signing;
     struct sl_lease_watch lease;
     uint64_t checks_due_ns, modules_due_ns;
 };

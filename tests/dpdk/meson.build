@@ -15,7 +15,7 @@ endforeach
 foreach name, sources : {
   'handoff': ['datapath/handoff_test.cc', 'datapath/checker_test.cc'],
   'idle': ['datapath/idle_test.cc'],
-  'node': ['daemon/node_test.cc', 'daemon/node_keys_test.cc', 'modules/bfd/bfd_keeper_test.cc'],
+  'node': ['daemon/node_test.cc', 'daemon/node_keys_test.cc', 'modules/bfd/bfd_mgr_test.cc'],
   'runtime': ['datapath/runtime_test.cc'],
   'worker': ['datapath/worker_test.cc', 'datapath/capture_test.cc', 'datapath/worker_stranger_test.cc',
     'datapath/worker_way_test.cc', 'modules/bfd/bfd_test.cc'],

@@ -99,9 +99,9 @@ TEST(EmbeddedNode, TakesNoMoreSeedsThanThereMayBe)
 static const uint8_t KEY[] = {0,  1,  2,  3,  4,  5,  6,  7,  8,  9,  10, 11, 12, 13, 14, 15,
                               16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31};
 
-struct Keeper : Host {
+struct Mgr : Host {
     using Host::Host;
-    ~Keeper() override
+    ~Mgr() override
     {
         Kill();
     }
@@ -111,13 +111,13 @@ struct Keeper : Host {
     void Own()
     {
         options.allocate = [](void *context, size_t bytes) -> void * {
-            auto *keeper = static_cast<Keeper *>(static_cast<Host *>(context));
-            if (keeper->blocks.size() >= keeper->allowed)
+            auto *mgr = static_cast<Mgr *>(static_cast<Host *>(context));
+            if (mgr->blocks.size() >= mgr->allowed)
                 return nullptr;
-            return keeper->blocks.insert({calloc(1, bytes), bytes}).first->first;
+            return mgr->blocks.insert({calloc(1, bytes), bytes}).first->first;
         };
         options.release = [](void *context, void *memory) {
-            auto &blocks = static_cast<Keeper *>(static_cast<Host *>(context))->blocks;
+            auto &blocks = static_cast<Mgr *>(static_cast<Host *>(context))->blocks;
             ASSERT_EQ(1u, blocks.count(memory));
             EXPECT_EQ(nullptr, memmem(memory, blocks[memory], KEY, sizeof(KEY))) << "a secret";
             blocks.erase(memory);
@@ -129,7 +129,7 @@ struct Keeper : Host {
 TEST(EmbeddedNode, TakesItsMemoryFromTheEmbedderAndGivesAllBack)
 {
     Network network;
-    Keeper host(network, "a", 1);
+    Mgr host(network, "a", 1);
     host.Own();
     host.options.keys = KEYS;
     host.Start();
@@ -142,7 +142,7 @@ TEST(EmbeddedNode, TakesItsMemoryFromTheEmbedderAndGivesAllBack)
 TEST(EmbeddedNode, LeavesNothingBehindWhenMemoryEnds)
 {
     Network network;
-    Keeper host(network, "a", 1);
+    Mgr host(network, "a", 1);
     host.Own();
     host.options.keys = KEYS;
     for (host.allowed = 0; host.allowed < 10; host.allowed++) {

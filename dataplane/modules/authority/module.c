@@ -6,14 +6,14 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/daemon/daemon_private.h"
-#include "dataplane/modules/authority/authority_keeper.h"
+#include "dataplane/modules/authority/authority_mgr.h"
 #include "lib/api/macros.h"
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/log_event.h"
 #include "ports/os/opener.h"
 
-static struct sl_authority_keeper keeper;
+static struct sl_authority_mgr mgr;
 static struct sl_policy_saver saver;
 static uint64_t revoked_until_ns; /* when a revoked node ends; 0: it is not revoked */
 
@@ -78,7 +78,7 @@ static int read_status(void *context, struct sl_node_authority *out)
 {
     const struct sl_node_context *n = context;
     out->store = n->options->store;
-    out->is_reading = keeper.source != NULL;
+    out->is_reading = mgr.source != NULL;
     urcu_qsbr_thread_online();
     bool is_known =
         sl_policies_status(n->runtime->loop.engine, sl_clock_now(&n->runtime->clock), &out->status);
@@ -117,16 +117,16 @@ static void expose(struct sl_node_access *access)
 
 static int open_authority(struct sl_daemon *d)
 {
-    sl_authority_keeper_open(&keeper, &d->loop, &d->node, &d->reporter.alarms, &d->options->store);
+    sl_authority_mgr_open(&mgr, &d->loop, &d->node, &d->reporter.alarms, &d->options->store);
     if (d->options->config.authority == NULL)
         return 0;
-    return sl_policy_saver_open(&saver, d->options->policies_file, &keeper);
+    return sl_policy_saver_open(&saver, d->options->policies_file, &mgr);
 }
 
 static void keep_authority(struct sl_daemon *d)
 {
     (void)d;
-    sl_authority_keeper_poll(&keeper);
+    sl_authority_mgr_poll(&mgr);
 }
 
 static void save_policies(struct sl_daemon *d)
@@ -139,7 +139,7 @@ static void close_authority(struct sl_daemon *d)
 {
     (void)d;
     sl_policy_saver_close(&saver);
-    sl_authority_keeper_close(&keeper);
+    sl_authority_mgr_close(&mgr);
 }
 
 /* A revoked node ends after REVOKED_NS, so that programs which follow it can see the revocation. A

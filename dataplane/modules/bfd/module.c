@@ -6,14 +6,14 @@
 
 #include "dataplane/config/option_value.h"
 #include "dataplane/daemon/daemon_private.h"
-#include "dataplane/modules/bfd/bfd_keeper.h"
+#include "dataplane/modules/bfd/bfd_mgr.h"
 #include "lib/api/macros.h"
 #include "ports/os/opener.h"
 #include "ports/os/plain_text.h"
 
 #define ALARM_DELAY_NS (3 * SL_SECOND_NS) /* a new session needs this long for its handshake */
 
-struct sl_bfd_keeper sl_daemon_bfd = {.dialled = -1};
+struct sl_bfd_mgr sl_daemon_bfd = {.dialled = -1};
 
 static int check(struct sl_daemon *d)
 {
@@ -28,7 +28,7 @@ static void add_jobs(const struct sl_daemon *d)
 
 static int open_module(struct sl_daemon *d)
 {
-    return sl_bfd_keeper_open(&sl_daemon_bfd, d->options, &d->loop.wake);
+    return sl_bfd_mgr_open(&sl_daemon_bfd, d->options, &d->loop.wake);
 }
 
 static void configure(struct sl_runtime_config *config)
@@ -46,7 +46,7 @@ static bool is_used(void)
 static int list(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
 {
     (void)context;
-    return is_used() ? (int)sl_bfd_keeper_list(&sl_daemon_bfd, after, out, count) : -EOPNOTSUPP;
+    return is_used() ? (int)sl_bfd_mgr_list(&sl_daemon_bfd, after, out, count) : -EOPNOTSUPP;
 }
 
 static void expose(struct sl_node_access *access)
@@ -56,12 +56,12 @@ static void expose(struct sl_node_access *access)
 
 static int start(struct sl_daemon *d)
 {
-    return sl_bfd_keeper_start(&sl_daemon_bfd, &d->runtime);
+    return sl_bfd_mgr_start(&sl_daemon_bfd, &d->runtime);
 }
 
 static void poll_sessions(struct sl_daemon *d)
 {
-    sl_bfd_keeper_poll(&sl_daemon_bfd);
+    sl_bfd_mgr_poll(&sl_daemon_bfd);
     sl_bfd_refusals_report(&sl_daemon_bfd.refusals, d->options, &d->reporter.alarms);
 }
 
@@ -88,7 +88,7 @@ static void monitor_sessions(struct sl_daemon *d)
 
 static int serve_bfdd(struct sl_daemon *d)
 {
-    return sl_bfd_keeper_serve(&sl_daemon_bfd, &d->loop);
+    return sl_bfd_mgr_serve(&sl_daemon_bfd, &d->loop);
 }
 
 static const struct sl_task tasks[] = {
@@ -113,7 +113,7 @@ static void reload(struct sl_reload *r)
         sl_reload_name_key(r->result.taken, o->section, o->key);
         is_new = true;
     }
-    if (is_new && sl_bfd_keeper_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd) != 0)
+    if (is_new && sl_bfd_mgr_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd) != 0)
         snprintf(r->result.error, sizeof(r->result.error),
                  "the password of [bfd] is not applied; see bfd.password_file, then reload again");
     sl_reload_continue(r);
@@ -121,12 +121,12 @@ static void reload(struct sl_reload *r)
 
 static void leave(void)
 {
-    sl_bfd_keeper_leave(&sl_daemon_bfd);
+    sl_bfd_mgr_leave(&sl_daemon_bfd);
 }
 
 static void close_module(void)
 {
-    sl_bfd_keeper_close(&sl_daemon_bfd);
+    sl_bfd_mgr_close(&sl_daemon_bfd);
 }
 
 const struct sl_daemon_module sl_bfd_daemon_module = {

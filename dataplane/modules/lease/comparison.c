@@ -27,7 +27,7 @@ struct settings {
 };
 
 struct comparison {
-    const struct sl_owner_keeper *keeper;
+    const struct sl_owner_mgr *mgr;
     const struct sl_node_access *node;
     struct sl_cluster cluster;
     struct settings own;
@@ -43,8 +43,8 @@ static uint32_t hash(const struct comparison *c, const void *bytes, size_t count
 /* The order of a list does not count; that of candidates shows in their priorities. */
 static void describe(struct comparison *c)
 {
-    const struct sl_options *o = c->keeper->options;
-    const struct sl_owner_voters *w = &c->keeper->witnesses;
+    const struct sl_options *o = c->mgr->options;
+    const struct sl_owner_voters *w = &c->mgr->witnesses;
     c->own.count = 1 + o->ownership.group_count;
     for (uint32_t i = 0; i < w->count; i++)
         c->own.rows[0][1] ^= hash(c, w->names[i], strlen(w->names[i]), 0);
@@ -134,11 +134,11 @@ static void compare_with(struct comparison *c, const char *name)
             return;
     }
     c->seen[c->seen_count++] = id;
-    if (strcmp(name, c->keeper->options->config.name) == 0 || !fetch(c, id, &other))
+    if (strcmp(name, c->mgr->options->config.name) == 0 || !fetch(c, id, &other))
         return;
     compare_rows(&t, NULL, c->own.rows[0], other.rows[0]);
     for (uint32_t i = 1; i < c->own.count; i++) {
-        const struct sl_owner_group *g = &c->keeper->options->leases[i - 1];
+        const struct sl_owner_group *g = &c->mgr->options->leases[i - 1];
         uint32_t at = 1;
         while (at < other.count && other.rows[at][0] != c->own.rows[i][0])
             at++;
@@ -148,19 +148,19 @@ static void compare_with(struct comparison *c, const char *name)
             name_key(&t, g->name, "(missing on that member)");
     }
     if (t.text[0] != '\0' && c->differing++ < NODES_MAX)
-        sl_alarms_raise(c->keeper->alarms, SL_ALARM_FAILOVER_MISMATCH, name, LASTS_NS,
+        sl_alarms_raise(c->mgr->alarms, SL_ALARM_FAILOVER_MISMATCH, name, LASTS_NS,
                         "use the same settings on every node, then run `starling reload` for voter "
                         "changes or restart for group changes; see starlingd(8)",
                         "member '%s' differs from this node in %s", name, t.text);
 }
 
-void sl_owner_compare(const struct sl_owner_keeper *k, const struct sl_node_access *node)
+void sl_owner_compare(const struct sl_owner_mgr *k, const struct sl_node_access *node)
 {
     const struct sl_options *o = k->options;
     if (o->config.ownership == NULL || o->config.kv_max_keys == 0)
         return;
     struct comparison c = {
-        .keeper = k, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};
+        .mgr = k, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};
     describe(&c);
     publish(&c);
     for (uint32_t i = 0; i < k->witnesses.count; i++)

@@ -9,11 +9,11 @@
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/lease/comparison.h"
 #include "dataplane/modules/lease/groups.h"
-#include "dataplane/modules/lease/owner_keeper.h"
+#include "dataplane/modules/lease/owner_mgr.h"
 #include "lib/api/macros.h"
 #include "ports/os/log.h"
 
-static struct sl_owner_keeper keeper = {.lock.fd = -1, .mover.socket = -1, .vm_clock = -1};
+static struct sl_owner_mgr mgr = {.lock.fd = -1, .mover.socket = -1, .vm_clock = -1};
 
 /* A node starts without the interface, which may still appear. */
 static int check(struct sl_daemon *d)
@@ -34,20 +34,20 @@ static int check(struct sl_daemon *d)
 
 static int prepare(struct sl_daemon *d)
 {
-    return sl_owner_keeper_open(&keeper, d->options);
+    return sl_owner_mgr_open(&mgr, d->options);
 }
 
 static int list(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
 {
     (void)context;
-    return sl_owner_report_list(&keeper, out);
+    return sl_owner_report_list(&mgr, out);
 }
 
 static int move(void *context, const struct sl_node_move *move, sl_command_done_fn done,
                 void *done_context)
 {
     (void)context;
-    return sl_owner_report_move(&keeper, move, done, done_context);
+    return sl_owner_report_move(&mgr, move, done, done_context);
 }
 
 static void expose(struct sl_node_access *access)
@@ -57,9 +57,9 @@ static void expose(struct sl_node_access *access)
 
 static int serve(struct sl_daemon *d)
 {
-    keeper.planes = d->plane_count > 1 ? d->planes : NULL;
-    d->monitor.lease.voters = &keeper.witnesses;
-    return sl_owner_keeper_serve(&keeper, &d->runtime, &d->loop, &d->reporter.alarms);
+    mgr.planes = d->plane_count > 1 ? d->planes : NULL;
+    d->monitor.lease.voters = &mgr.witnesses;
+    return sl_owner_mgr_serve(&mgr, &d->runtime, &d->loop, &d->reporter.alarms);
 }
 
 /* How long a reload waits for replies from a majority of the new witnesses. */
@@ -79,13 +79,13 @@ static void repeat_reload(struct sl_daemon *d)
 
 static void look_at_mover(struct sl_daemon *d)
 {
-    if (keeper.has_mover_ended)
+    if (mgr.has_mover_ended)
         sl_daemon_lose_child(d, "mover");
 }
 
 static void compare(struct sl_daemon *d)
 {
-    sl_owner_compare(&keeper, &d->node);
+    sl_owner_compare(&mgr, &d->node);
 }
 
 static const struct sl_task tasks[] = {
@@ -97,7 +97,7 @@ static const struct sl_task tasks[] = {
 static void describe(const struct sl_node_context *node, struct sl_node_info *info)
 {
     (void)node;
-    sl_owner_report_duties(&keeper, info);
+    sl_owner_report_duties(&mgr, info);
 }
 
 static bool has_voters(const struct sl_reload *r)
@@ -132,7 +132,7 @@ static void finish_voters(void *context, uint64_t token, int result)
         return;
     }
     if (result == 0) {
-        keeper.witnesses = r->fresh->ownership.voters;
+        mgr.witnesses = r->fresh->ownership.voters;
         sl_reload_name_key(r->result.taken, "failover", "voters");
     } else {
         snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not applied: %s",
@@ -161,7 +161,7 @@ static void reload(struct sl_reload *r)
     const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
     if (!sl_groups_are_equal(r->options, r->fresh))
         sl_reload_name_key(r->result.waiting, "vip", "*");
-    if (!has_voters(r) || memcmp(fresh, &keeper.witnesses, sizeof(*fresh)) == 0) {
+    if (!has_voters(r) || memcmp(fresh, &mgr.witnesses, sizeof(*fresh)) == 0) {
         sl_reload_continue(r);
         return;
     }
@@ -171,7 +171,7 @@ static void reload(struct sl_reload *r)
 
 static void close_module(void)
 {
-    sl_owner_keeper_close(&keeper);
+    sl_owner_mgr_close(&mgr);
 }
 
 const struct sl_daemon_module sl_lease_daemon_module = {

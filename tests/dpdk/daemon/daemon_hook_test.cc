@@ -44,23 +44,23 @@ TEST_F(Daemon, AHookGetsTheEventsThatItIsFor)
     EXPECT_EQ(ends(), 0) << said;
 }
 
-TEST_F(Daemon, AHookOutlastsSighupAndIsAnAlarmWithoutItsKeeper)
+TEST_F(Daemon, AHookOutlastsSighupAndIsAnAlarmWithoutItsMgr)
 {
     start({"--hook.program", hook("echo \"$STARLING_EVENT for $PPID\"")});
     pid_t follower = says_pid(" for ");
     ASSERT_GT(follower, 1) << said;
     std::ifstream status("/proc/" + std::to_string(follower) + "/status");
-    pid_t keeper = 0;
+    pid_t mgr = 0;
     for (std::string line; std::getline(status, line);)
         if (line.rfind("PPid:", 0) == 0)
-            keeper = (pid_t)std::stoi(line.substr(5));
-    ASSERT_GT(keeper, 1);
-    ASSERT_NE(keeper, child);
+            mgr = (pid_t)std::stoi(line.substr(5));
+    ASSERT_GT(mgr, 1);
+    ASSERT_NE(mgr, child);
     said.clear();
-    kill(keeper, SIGHUP);
+    kill(mgr, SIGHUP);
     kill(follower, SIGHUP);
     ASSERT_GT(says_pid(" for "), 1) << said;
-    kill(keeper, SIGKILL);
+    kill(mgr, SIGKILL);
     EXPECT_TRUE(says("events are no longer delivered")) << said;
     kill(child, SIGTERM);
     EXPECT_EQ(ends(), 0) << "its follower ends with it: " << said;

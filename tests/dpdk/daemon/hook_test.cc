@@ -22,12 +22,12 @@ class Hook : public CapturedLog
     Hook()
     {
         hook.program = "prog";
-        hook.keeper = pidfd_open(getpid(), 0);
+        hook.mgr = pidfd_open(getpid(), 0);
         hook.follower = &follower;
     }
     ~Hook() override
     {
-        close(hook.keeper);
+        close(hook.mgr);
     }
 
     std::string alarm()
@@ -63,18 +63,18 @@ TEST_F(Hook, IsAnAlarmWhileItsProgramKeepsFailing)
     EXPECT_EQ(alarm(), "");
 }
 
-TEST_F(Hook, WhoseKeeperHasEndedGetsNoMore)
+TEST_F(Hook, WhoseMgrHasEndedGetsNoMore)
 {
     follower.error = ENOENT; // no longer of interest
     pid_t child = fork();
     if (child == 0)
         _exit(0);
-    close(hook.keeper);
-    hook.keeper = pidfd_open(child, 0);
+    close(hook.mgr);
+    hook.mgr = pidfd_open(child, 0);
     waitpid(child, nullptr, 0);
     EXPECT_EQ(alarm(), "events are no longer delivered to prog (hook.program)");
-    close(hook.keeper);
-    hook.keeper = -1; // it could not be started
+    close(hook.mgr);
+    hook.mgr = -1; // it could not be started
     EXPECT_EQ(alarm(), "events are no longer delivered to prog (hook.program)");
 }
 

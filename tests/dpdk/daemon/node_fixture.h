@@ -39,7 +39,7 @@ class Node : public testing::Test
         context.runtime = &node->runtime;
         context.options = &options;
         context.alarms = &alarms;
-        context.keys = &keeper;
+        context.keys = &mgr;
         asked = sl_node_of(&context);
     }
 
@@ -48,7 +48,7 @@ class Node : public testing::Test
         free(context.inspection.accusations);
         node.reset();
         ports.reset();
-        sl_key_keeper_close(&keeper);
+        sl_key_mgr_close(&mgr);
         urcu_qsbr_unregister_thread();
     }
 
@@ -110,7 +110,7 @@ class Node : public testing::Test
         sl_group_key key;
         EXPECT_EQ(sl_key_file_create(file.c_str(), SL_SUITE_AES_128_GCM, &key), 0);
         snprintf(options.key_file, sizeof(options.key_file), "%s", file.c_str());
-        EXPECT_EQ(sl_key_keeper_open(&keeper, &options, getegid(), 1700000000), 0);
+        EXPECT_EQ(sl_key_mgr_open(&mgr, &options, getegid(), 1700000000), 0);
         return key.id;
     }
 
@@ -119,7 +119,7 @@ class Node : public testing::Test
     std::unique_ptr<TestNode> node;
     sl_options options = {};
     sl_alarms alarms = {};
-    sl_key_keeper keeper = {}; // without a key, unless the test seals
+    sl_key_mgr mgr = {}; // without a key, unless the test seals
     sl_node_context context = {};
     sl_node_access asked = {};
 };

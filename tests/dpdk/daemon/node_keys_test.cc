@@ -32,10 +32,10 @@ TEST_F(Node, DoesNotCountFromATimeThatNobodyBelieves)
 {
     TempDir dir;
     seal(dir.file("keys"));
-    EXPECT_EQ(keeper.store->node.life.count_from, 1700000000u);
-    sl_key_keeper_close(&keeper);
-    ASSERT_EQ(sl_key_keeper_open(&keeper, &options, getegid(), 3800000000), 0);
-    EXPECT_EQ(keeper.store->node.life.count_from, SL_GENERATION_START_MAX);
+    EXPECT_EQ(mgr.store->node.life.count_from, 1700000000u);
+    sl_key_mgr_close(&mgr);
+    ASSERT_EQ(sl_key_mgr_open(&mgr, &options, getegid(), 3800000000), 0);
+    EXPECT_EQ(mgr.store->node.life.count_from, SL_GENERATION_START_MAX);
 }
 
 TEST_F(Node, SealsUnderNewKeysWhenTheHypervisorSaysThatTheMachineWasPutBack)
@@ -44,19 +44,19 @@ TEST_F(Node, SealsUnderNewKeysWhenTheHypervisorSaysThatTheMachineWasPutBack)
     const std::string path = dir.file("vmclock0");
     char page[4096] = "VCLK";
     sl_seal_node sealing{};
-    sl_key_epoch_keeper life;
+    sl_key_epoch_mgr life;
     std::ofstream(path, std::ios::binary).write(page, sizeof(page));
-    sl_key_epoch_keeper_open(&life, path.c_str());
-    sl_key_epoch_keeper_poll(&life, &sealing, 1);
+    sl_key_epoch_mgr_open(&life, path.c_str());
+    sl_key_epoch_mgr_poll(&life, &sealing, 1);
     EXPECT_EQ(sl_key_epoch_load(&sealing).salt, 0u);
     page[16]++;
     std::ofstream(path, std::ios::binary).write(page, sizeof(page));
-    sl_key_epoch_keeper_poll(&life, &sealing, 1);
+    sl_key_epoch_mgr_poll(&life, &sealing, 1);
     const uint32_t salt = sl_key_epoch_load(&sealing).salt;
     EXPECT_NE(salt, 0u);
-    sl_key_epoch_keeper_poll(&life, &sealing, 1);
+    sl_key_epoch_mgr_poll(&life, &sealing, 1);
     EXPECT_EQ(sl_key_epoch_load(&sealing).salt, salt);
-    sl_key_epoch_keeper_close(&life);
+    sl_key_epoch_mgr_close(&life);
 }
 
 } // namespace node_test

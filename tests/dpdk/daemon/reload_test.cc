@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "dataplane/config/options_load.h"
-#include "dataplane/modules/bfd/bfd_keeper.h"
+#include "dataplane/modules/bfd/bfd_mgr.h"
 #include "tests/unit/captured_log.h"
 #include "tests/unit/temp_dir.h"
 
@@ -89,7 +89,7 @@ class Reload : public CapturedLog
     std::unique_ptr<sl_options> options = std::make_unique<sl_options>();
     sl_loop loop = {};
     sl_joiner joiner = {};
-    sl_bfd_keeper &bfd = sl_daemon_bfd;
+    sl_bfd_mgr &bfd = sl_daemon_bfd;
     sl_node_access node = {};
     sl_service_report service = {};
     struct sl_reload reload = {};
@@ -106,14 +106,14 @@ TEST_F(Reload, BfdSessionsNeedARestartOnlyIfTheNodeStartedWithoutAny)
     EXPECT_TRUE(said("applied: nothing; needs a restart: bfd.peers"));
     sl_wake wake = {};
     options->bfd.peers.count = 1;
-    ASSERT_EQ(sl_bfd_keeper_open(&bfd, options.get(), &wake), 0);
+    ASSERT_EQ(sl_bfd_mgr_open(&bfd, options.get(), &wake), 0);
     options->bfd.peers.count = 0;
     sl_runtime runtime = {};
     bfd.runtime = &runtime;
     hang_up();
     EXPECT_TRUE(said("applied: bfd.peers; needs a restart: nothing"));
     EXPECT_EQ(options->bfd.peers.count, 1u);
-    sl_bfd_keeper_close(&bfd);
+    sl_bfd_mgr_close(&bfd);
     bfd = {};
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/keys/key_keeper.h"
+#include "dataplane/keys/key_mgr.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@
 
 #define HANGS "key file: its file system or the process starling-opener does not answer"
 
-static int create_store(struct sl_key_keeper *k, uint64_t wall_s)
+static int create_store(struct sl_key_mgr *k, uint64_t wall_s)
 {
     struct sl_hash_key secret;
     if (getrandom(&secret, sizeof(secret), 0) != (ssize_t)sizeof(secret)) {
@@ -32,7 +32,7 @@ static int create_store(struct sl_key_keeper *k, uint64_t wall_s)
     return -ENOMEM;
 }
 
-static int check_suites(const struct sl_key_keeper *k, const struct sl_key_ring *ring, char *why)
+static int check_suites(const struct sl_key_mgr *k, const struct sl_key_ring *ring, char *why)
 {
     const char *suite = sl_key_store_missing_suite(k->store, ring);
     if (suite == NULL)
@@ -45,7 +45,7 @@ static int check_suites(const struct sl_key_keeper *k, const struct sl_key_ring 
 
 /* A name without a slash is that of a credential, which systemd gives to its service alone
  * (systemd.exec(5), LoadCredential=). */
-bool sl_key_keeper_find_file(const char *name, char path[PATH_MAX])
+bool sl_key_mgr_find_file(const char *name, char path[PATH_MAX])
 {
     const char *folder = getenv("CREDENTIALS_DIRECTORY");
     const bool is_credential = strchr(name, '/') == NULL;
@@ -69,7 +69,7 @@ static int open_file(void *path)
     return sl_opener_read(path);
 }
 
-static int load(struct sl_key_keeper *k, struct sl_config *config, gid_t group)
+static int load(struct sl_key_mgr *k, struct sl_config *config, gid_t group)
 {
     char why[SL_KEY_FILE_WHY];
     struct sl_key_ring *ring = sl_key_store_clear_spare(k->store);
@@ -91,13 +91,13 @@ static int load(struct sl_key_keeper *k, struct sl_config *config, gid_t group)
     return 0;
 }
 
-int sl_key_keeper_open(struct sl_key_keeper *k, struct sl_options *options, gid_t group,
+int sl_key_mgr_open(struct sl_key_mgr *k, struct sl_options *options, gid_t group,
                        uint64_t wall_s)
 {
     memset(k, 0, sizeof(*k));
     if (options->security == SL_SECURITY_OFF)
         return 0;
-    int rc = sl_key_keeper_find_file(options->key_file, k->path)
+    int rc = sl_key_mgr_find_file(options->key_file, k->path)
                  ? 0
                  : refuse_credential(options->key_file);
     if (rc == 0)
@@ -105,17 +105,17 @@ int sl_key_keeper_open(struct sl_key_keeper *k, struct sl_options *options, gid_
     if (rc == 0)
         rc = load(k, &options->config, group);
     if (rc != 0)
-        sl_key_keeper_close(k);
+        sl_key_mgr_close(k);
     return rc;
 }
 
-void sl_key_keeper_close(struct sl_key_keeper *k)
+void sl_key_mgr_close(struct sl_key_mgr *k)
 {
     sl_key_store_destroy(k->store);
     memset(k, 0, sizeof(*k));
 }
 
-void sl_key_keeper_announce(const struct sl_key_keeper *k)
+void sl_key_mgr_announce(const struct sl_key_mgr *k)
 {
     if (k->path[0] == '\0') {
         SL_LOG(SL_LOG_WARNING,
@@ -129,12 +129,12 @@ void sl_key_keeper_announce(const struct sl_key_keeper *k)
            sl_suite_name((enum sl_suite)used->suite), sl_aead_name(&k->store->aeads[used->suite]));
 }
 
-struct sl_seal_node *sl_key_keeper_node(struct sl_key_keeper *k)
+struct sl_seal_node *sl_key_mgr_node(struct sl_key_mgr *k)
 {
     return k->path[0] != '\0' ? &k->store->node : NULL;
 }
 
-void sl_key_keeper_describe(const struct sl_key_keeper *k, char *out, size_t out_bytes)
+void sl_key_mgr_describe(const struct sl_key_mgr *k, char *out, size_t out_bytes)
 {
     if (k->store == NULL) {
         snprintf(out, out_bytes, "off");
@@ -146,14 +146,14 @@ void sl_key_keeper_describe(const struct sl_key_keeper *k, char *out, size_t out
              sl_aead_name(&k->store->aeads[used->suite]));
 }
 
-struct sl_key_stats sl_key_keeper_stats(const struct sl_key_keeper *k)
+struct sl_key_stats sl_key_mgr_stats(const struct sl_key_mgr *k)
 {
     return sl_key_store_stats(k->store);
 }
 
 /* ---- changes of the file ---- */
 
-static void publish(struct sl_key_keeper *k, const struct sl_key_ring *found, uint64_t now_ns)
+static void publish(struct sl_key_mgr *k, const struct sl_key_ring *found, uint64_t now_ns)
 {
     char ids[5 * SL_RING_KEYS_MAX + 1] = "";
     struct sl_key_ring *next = memcpy(sl_key_store_clear_spare(k->store), found, sizeof(*found));
@@ -169,13 +169,13 @@ static void publish(struct sl_key_keeper *k, const struct sl_key_ring *found, ui
 
 static void finish_note(void *context, uint64_t token, int result)
 {
-    struct sl_key_keeper *k = context;
+    struct sl_key_mgr *k = context;
     (void)token;
     k->is_noted &= result == 0;
 }
 
 /* After a failure the next poll tries again. */
-static void note_keys(struct sl_key_keeper *k, struct sl_runtime *runtime)
+static void note_keys(struct sl_key_mgr *k, struct sl_runtime *runtime)
 {
     const struct sl_key_note note = sl_key_ring_note(k->store->node.ring);
     const struct sl_command command = {.run = sl_engine_note_keys,
@@ -187,20 +187,20 @@ static void note_keys(struct sl_key_keeper *k, struct sl_runtime *runtime)
 }
 
 /* The disk thread's job. */
-static int look_at_file(void *keeper)
+static int look_at_file(void *mgr)
 {
-    struct sl_key_keeper *k = keeper;
+    struct sl_key_mgr *k = mgr;
     const int rc = sl_key_follower_look(&k->file, sl_loop_now_ns(), &k->store->file_ring, k->why);
     return rc != 0 ? rc : check_suites(k, &k->store->file_ring, k->why);
 }
 
-int sl_key_keeper_follow(struct sl_key_keeper *k)
+int sl_key_mgr_follow(struct sl_key_mgr *k)
 {
     k->disk = (struct sl_disk_thread){.job = look_at_file, .context = k};
     return sl_disk_thread_open(&k->disk);
 }
 
-void sl_key_keeper_poll(struct sl_key_keeper *k, struct sl_runtime *runtime,
+void sl_key_mgr_poll(struct sl_key_mgr *k, struct sl_runtime *runtime,
                         struct sl_alarms *alarms)
 {
     int rc = -EINPROGRESS;
@@ -219,7 +219,7 @@ void sl_key_keeper_poll(struct sl_key_keeper *k, struct sl_runtime *runtime,
         note_keys(k, runtime);
 }
 
-bool sl_key_keeper_has_file(struct sl_key_keeper *k)
+bool sl_key_mgr_has_file(struct sl_key_mgr *k)
 {
     char why[SL_KEY_FILE_WHY];
     struct sl_key_ring *there = sl_key_store_clear_spare(k->store);

@@ -32,7 +32,7 @@ struct sl_bfd_refusals {
 void sl_bfd_refusals_report(const struct sl_bfd_refusals *refusals,
                             const struct sl_options *options, struct sl_alarms *alarms);
 
-struct sl_bfd_keeper {
+struct sl_bfd_mgr {
     const struct sl_options *options;
     struct sl_runtime *runtime;
     struct sl_bfd_providers judges;
@@ -45,39 +45,39 @@ struct sl_bfd_keeper {
 };
 
 /* The one of starlingd (module.c). */
-extern struct sl_bfd_keeper sl_daemon_bfd;
+extern struct sl_bfd_mgr sl_daemon_bfd;
 
 /* Connects to bfdd, if it listens. Before the runtime opens, which gets `judges.packets` and
  * `judges.capacity`. 0, or -errno after logging one line.
  */
-int sl_bfd_keeper_open(struct sl_bfd_keeper *k, const struct sl_options *options,
+int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options,
                        struct sl_wake *wake);
-void sl_bfd_keeper_close(struct sl_bfd_keeper *k);
+void sl_bfd_mgr_close(struct sl_bfd_mgr *k);
 
 /* Begins the sessions of the configuration. 0, or -errno after logging one line. */
-int sl_bfd_keeper_start(struct sl_bfd_keeper *k, struct sl_runtime *runtime);
+int sl_bfd_mgr_start(struct sl_bfd_mgr *k, struct sl_runtime *runtime);
 
 /* Takes over a new configuration, except for bfdd's socket. running: the [bfd] part of `options`.
  * Call it only if `judges.packets` is set. 0, or -errno after logging one line: the former password
  * stays. */
-int sl_bfd_keeper_reload(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
+int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
                          const struct sl_options_bfd *fresh);
 
 /* Connects to bfdd, if the configuration names one. 0, or -errno after
  * logging one line. */
-int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop);
+int sl_bfd_mgr_serve(struct sl_bfd_mgr *k, struct sl_loop *loop);
 
 /* Call it for news, and once a second. */
-void sl_bfd_keeper_poll(struct sl_bfd_keeper *k);
+void sl_bfd_mgr_poll(struct sl_bfd_mgr *k);
 
 /* Sets the configured sessions to AdminDown before an orderly end, which notifies their neighbors.
  * Sessions of bfdd get no notice: a node that restarts in time resumes them, and otherwise bfdd
  * takes them over. */
-void sl_bfd_keeper_leave(struct sl_bfd_keeper *k);
+void sl_bfd_mgr_leave(struct sl_bfd_mgr *k);
 
 /* Copies up to `count` sessions; *after: 0, and then what the last call left there. Returns how
  * many. */
-uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, struct sl_node_bfd *out,
+uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_node_bfd *out,
                             uint32_t count);
 
 /* Names the key that authenticates BFD packets between this node and its configured neighbors. */

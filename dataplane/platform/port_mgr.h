@@ -17,7 +17,7 @@
 
 __BEGIN_DECLS
 
-struct sl_port_keeper {
+struct sl_port_mgr {
     struct sl_options *options; /* of its plane */
     struct sl_config *config;   /* the node's, with the addresses of both planes */
     struct sl_engine_port *own; /* the runtime's parts for its plane */
@@ -48,26 +48,26 @@ struct sl_port_keeper {
 };
 
 /* Before the workers start. 0, or -errno after logging one line. */
-int sl_port_keeper_open(struct sl_port_keeper *keeper, struct sl_options *options,
+int sl_port_mgr_open(struct sl_port_mgr *mgr, struct sl_options *options,
                         struct sl_config *config, struct sl_platform *platform,
                         struct sl_runtime *runtime, struct sl_alarms *alarms);
 
 /* After the workers started: waits at most a second until they know whether our address is free. */
-void sl_port_keeper_settle(const struct sl_port_keeper *keeper);
+void sl_port_mgr_settle(const struct sl_port_mgr *mgr);
 
 /* Is this node's address its own? If another host uses it, the node waits until it is free. */
-bool sl_port_keeper_has_address(const struct sl_port_keeper *keeper);
+bool sl_port_mgr_has_address(const struct sl_port_mgr *mgr);
 
-/* Readable when sl_port_keeper_poll() has something to do; -1: look now and then. */
-int sl_port_keeper_fd(const struct sl_port_keeper *keeper);
+/* Readable when sl_port_mgr_poll() has something to do; -1: look now and then. */
+int sl_port_mgr_fd(const struct sl_port_mgr *mgr);
 
 /* While the port cannot be opened again, the workers stand still unless there is another plane, and
  * further attempts follow. 0, or -errno after logging one line: the workers cannot go on. joiner:
  * knows the seeds' addresses, by which a node on the machine's address chooses its own.
  * -ENETRESET: the device has failed and no other plane works. The workers still run, so that the
  * caller can shut down in order. */
-int sl_port_keeper_poll(struct sl_port_keeper *keeper, struct sl_joiner *joiner);
+int sl_port_mgr_poll(struct sl_port_mgr *mgr, struct sl_joiner *joiner);
 
-void sl_port_keeper_close(struct sl_port_keeper *keeper);
+void sl_port_mgr_close(struct sl_port_mgr *mgr);
 
 __END_DECLS

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/platform/address_keeper.h"
+#include "dataplane/platform/address_mgr.h"
 
 #include <stdio.h>
 
@@ -7,10 +7,10 @@
 
 #define REFUSED_NS 60000000000ull /* how long an alarm shows that another process was refused */
 
-int sl_address_keeper_open(struct sl_address_keeper *k, const struct sl_options *o)
+int sl_address_mgr_open(struct sl_address_mgr *k, const struct sl_options *o)
 {
     uint16_t port = (uint16_t)o->udp_port;
-    *k = (struct sl_address_keeper){.locks = {{-1}, {-1}}, .whole = {-1}};
+    *k = (struct sl_address_mgr){.locks = {{-1}, {-1}}, .whole = {-1}};
     if (o->v4.set)
         k->addresses[0] = sl_endpoint_v4(o->v4.address, port);
     if (o->v6.set)
@@ -21,7 +21,7 @@ int sl_address_keeper_open(struct sl_address_keeper *k, const struct sl_options 
             rc = sl_address_lock_take(&k->locks[i], &o->port, o->vlan, &k->addresses[i]);
     }
     if (rc != 0)
-        sl_address_keeper_close(k);
+        sl_address_mgr_close(k);
     return rc;
 }
 
@@ -42,7 +42,7 @@ static int report_rival(struct sl_engine *engine, uint64_t now_ns, const void *a
     return 0;
 }
 
-void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_alarms *alarms,
+void sl_address_mgr_poll(struct sl_address_mgr *k, struct sl_alarms *alarms,
                             const struct sl_node_access *node, struct sl_engine_host *host)
 {
     (void)sl_address_lock_refused(&k->whole); /* makes room in its queue */
@@ -69,7 +69,7 @@ void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_alarms *alarm
     }
 }
 
-void sl_address_keeper_close(struct sl_address_keeper *k)
+void sl_address_mgr_close(struct sl_address_mgr *k)
 {
     for (int i = 0; i < 2; i++)
         sl_address_lock_release(&k->locks[i]);

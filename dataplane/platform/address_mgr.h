@@ -7,17 +7,17 @@
 #include "ports/device/address_lock.h"
 #include "ports/monitor/alarms.h"
 
-struct sl_address_keeper {
+struct sl_address_mgr {
     struct sl_endpoint addresses[2]; /* IPv4 and IPv6; port 0 = has none */
     struct sl_address_lock locks[2], whole;
     pid_t refused; /* the process that the alarm names */
 };
 
 /* Before the port is opened. 0, or -errno after logging one line: -EADDRINUSE. */
-int sl_address_keeper_open(struct sl_address_keeper *keeper, const struct sl_options *options);
+int sl_address_mgr_open(struct sl_address_mgr *mgr, const struct sl_options *options);
 
 /* Call it periodically. host: the engine's host, through which `node` reports the event. */
-void sl_address_keeper_poll(struct sl_address_keeper *keeper, struct sl_alarms *alarms,
+void sl_address_mgr_poll(struct sl_address_mgr *mgr, struct sl_alarms *alarms,
                             const struct sl_node_access *node, struct sl_engine_host *host);
 
-void sl_address_keeper_close(struct sl_address_keeper *keeper);
+void sl_address_mgr_close(struct sl_address_mgr *mgr);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/monitor/signing_keeper.h"
+#include "ports/monitor/signing_mgr.h"
 
 #include <stdio.h>
 
@@ -39,7 +39,7 @@ static bool survey_some(const struct sl_engine_reader *reader, struct sl_signing
     return count == LOOK_AT_ONCE && *after_id != UINT64_MAX;
 }
 
-void sl_signing_keeper_poll(struct sl_signing_keeper *k, const struct sl_engine_reader *reader,
+void sl_signing_mgr_poll(struct sl_signing_mgr *k, const struct sl_engine_reader *reader,
                             struct sl_alarms *alarms)
 {
     const uint64_t lasts_ns = reader->config->unsigned_for_ns;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How the control thread handles BFD sessions: whose they are, and what judges them. The lab tests
  * this with real neighbors (tests/lab/modules/bfd/bfd_node_test.cc). */
-#include "dataplane/modules/bfd/bfd_keeper.h"
+#include "dataplane/modules/bfd/bfd_mgr.h"
 
 #include <net/if.h>
 #include <urcu/urcu-qsbr.h>
@@ -17,10 +17,10 @@
 namespace
 {
 /* The node is 10.0.0.1; 10.0.0.2 is judged by packets, 10.0.0.9 by gossip. */
-class BfdKeeper : public testing::Test
+class BfdMgr : public testing::Test
 {
   protected:
-    BfdKeeper()
+    BfdMgr()
     {
         urcu_qsbr_register_thread();
         urcu_qsbr_thread_offline();
@@ -30,18 +30,18 @@ class BfdKeeper : public testing::Test
         options.bfd.multiplier = 3;
         add(options.bfd.peers, "10.0.0.2 10.0.0.9");
         add(options.bfd.by_gossip, "10.0.0.8/30");
-        EXPECT_EQ(sl_bfd_keeper_open(&keeper, &options, &wake), 0);
+        EXPECT_EQ(sl_bfd_mgr_open(&mgr, &options, &wake), 0);
         ports = std::make_unique<CrossedPorts>(pool.get(), 1);
         node = std::make_unique<TestNode>("keeper", ports->port[0], pool.get(), 1);
-        EXPECT_EQ(sl_bfd_keeper_start(&keeper, &node->runtime), 0);
-        EXPECT_EQ(sl_bfd_keeper_serve(&keeper, nullptr), 0);
+        EXPECT_EQ(sl_bfd_mgr_start(&mgr, &node->runtime), 0);
+        EXPECT_EQ(sl_bfd_mgr_serve(&mgr, nullptr), 0);
     }
 
-    ~BfdKeeper() override
+    ~BfdMgr() override
     {
         node.reset();
         ports.reset();
-        sl_bfd_keeper_close(&keeper);
+        sl_bfd_mgr_close(&mgr);
         urcu_qsbr_unregister_thread();
     }
 
@@ -78,8 +78,8 @@ class BfdKeeper : public testing::Test
     {
         sl_node_bfd all[4];
         uint64_t after = 0;
-        sl_bfd_keeper_poll(&keeper);
-        uint32_t count = sl_bfd_keeper_list(&keeper, &after, all, 4);
+        sl_bfd_mgr_poll(&mgr);
+        uint32_t count = sl_bfd_mgr_list(&mgr, &after, all, 4);
         for (uint32_t i = 0; i < count; i++) {
             if (all[i].remote.ip[15] == host)
                 return all[i];
@@ -113,7 +113,7 @@ class BfdKeeper : public testing::Test
         config.discriminator = discriminator;
         config.min_tx_us = config.min_rx_us = 50000;
         config.detect_multiplier = 3;
-        return keeper.judge.set(keeper.judge.context, &config);
+        return mgr.judge.set(mgr.judge.context, &config);
     }
 
     /* The control thread's loop is woken, so that bfdd learns of changes. */
@@ -123,11 +123,11 @@ class BfdKeeper : public testing::Test
     std::unique_ptr<CrossedPorts> ports;
     std::unique_ptr<TestNode> node;
     sl_options options = {};
-    sl_bfd_keeper keeper = {};
+    sl_bfd_mgr mgr = {};
     sl_event_cursor cursor = {};
 };
 
-TEST_F(BfdKeeper, EachNeighborHasItsJudge)
+TEST_F(BfdMgr, EachNeighborHasItsJudge)
 {
     EXPECT_FALSE(session(2).by_gossip);
     EXPECT_TRUE(session(9).by_gossip);
@@ -135,10 +135,10 @@ TEST_F(BfdKeeper, EachNeighborHasItsJudge)
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdKeeper, ByGossipANeighborIsUpWhileItIsALiveMember)
+TEST_F(BfdMgr, ByGossipANeighborIsUpWhileItIsALiveMember)
 {
     know(9, SL_ALIVE);
-    keeper.judges.gossip.search_ns = 0;
+    mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     becomes(9, SL_SUSPECT);
     EXPECT_EQ(session(9).state, SL_BFD_UP) << "it may only be slow";
@@ -152,11 +152,11 @@ TEST_F(BfdKeeper, ByGossipANeighborIsUpWhileItIsALiveMember)
 }
 
 /* Its tag named the address for a while. */
-TEST_F(BfdKeeper, AnAddressThatItsMemberGaveUpIsDown)
+TEST_F(BfdMgr, AnAddressThatItsMemberGaveUpIsDown)
 {
     know(3, SL_ALIVE);
     EXPECT_TRUE(session(9).has_no_member);
-    sl_bfd_gossip &gossip = keeper.judges.gossip;
+    sl_bfd_gossip &gossip = mgr.judges.gossip;
     sl_bfd_follow &follow = gossip.all[gossip.order[0]];
     follow.member_id = 3;
     follow.claimed_ns = sl_clock_now(&node->runtime.clock);
@@ -169,42 +169,42 @@ TEST_F(BfdKeeper, AnAddressThatItsMemberGaveUpIsDown)
 }
 
 /* This node's tag names the other's address, perhaps by mistake. */
-TEST_F(BfdKeeper, AMemberThatGossipsAtAnAddressGoesBeforeOneThatOnlyClaimsIt)
+TEST_F(BfdMgr, AMemberThatGossipsAtAnAddressGoesBeforeOneThatOnlyClaimsIt)
 {
     sl_engine *engine = node->runtime.loop.engine;
     uint64_t now_ns = sl_clock_now(&node->runtime.clock);
     ASSERT_EQ(sl_tags_replace(engine, now_ns, "bfd=10.0.0.9", 12), 0);
     know(9, SL_ALIVE);
-    keeper.judges.gossip.search_ns = 0;
+    mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
     becomes(9, SL_DEAD);
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
-    keeper.judges.gossip.search_ns = 0;
+    mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_DOWN) << "a claim does not bring a dead neighbor to life";
     EXPECT_EQ(event(), "");
     auto *view = const_cast<sl_view *>(sl_engine_view(engine));
     sl_view_remove(view, sl_view_find(view, 9, nullptr), sl_word(1700000000, 1, SL_LEFT));
-    keeper.judges.gossip.search_ns = 0;
+    mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP) << "an operator removed the dead one";
     EXPECT_EQ(event(), "bfd-up keeper 9 ");
 }
 
-TEST_F(BfdKeeper, GossipBringsNoSessionUpBeforeTheNodeHasJoined)
+TEST_F(BfdMgr, GossipBringsNoSessionUpBeforeTheNodeHasJoined)
 {
     const uint64_t now_ns = sl_clock_now(&node->runtime.clock);
     ASSERT_EQ(sl_tags_replace(node->runtime.loop.engine, now_ns, "bfd=10.0.0.9", 12), 0);
-    keeper.judges.gossip.search_ns = 0;
+    mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     know(10, SL_ALIVE); /* this also makes the node a member */
     EXPECT_EQ(session(9).state, SL_BFD_UP);
 }
 
-TEST_F(BfdKeeper, WhatGossipSaysIsAnEvent)
+TEST_F(BfdMgr, WhatGossipSaysIsAnEvent)
 {
     know(9, SL_ALIVE);
-    keeper.judges.gossip.search_ns = 0;
+    mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
     EXPECT_EQ(session(9).state, SL_BFD_UP);
@@ -214,10 +214,10 @@ TEST_F(BfdKeeper, WhatGossipSaysIsAnEvent)
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
 }
 
-TEST_F(BfdKeeper, FailedHealthCheckIsNotAnAdministrativeShutdown)
+TEST_F(BfdMgr, FailedHealthCheckIsNotAnAdministrativeShutdown)
 {
     know(9, SL_ALIVE);
-    keeper.judges.gossip.search_ns = 0;
+    mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
     sl_engine *engine = node->runtime.loop.engine;
@@ -226,18 +226,18 @@ TEST_F(BfdKeeper, FailedHealthCheckIsNotAnAdministrativeShutdown)
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
 }
 
-TEST_F(BfdKeeper, ASessionThatBfddNoLongerWantsGoesDownFirst)
+TEST_F(BfdMgr, ASessionThatBfddNoLongerWantsGoesDownFirst)
 {
     know(10, SL_ALIVE);
     ASSERT_EQ(want(10, 77), 0);
     EXPECT_EQ(session(10).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m10 10 ");
-    keeper.judge.remove(keeper.judge.context, 77);
-    sl_bfd_keeper_poll(&keeper);
+    mgr.judge.remove(mgr.judge.context, 77);
+    sl_bfd_mgr_poll(&mgr);
     EXPECT_EQ(event(), "bfd-down m10 10 admin-down");
 }
 
-TEST_F(BfdKeeper, AnotherConfigurationKeepsTheSessionsThatAreInBoth)
+TEST_F(BfdMgr, AnotherConfigurationKeepsTheSessionsThatAreInBoth)
 {
     sl_options_bfd fresh = {};
     uint64_t after = 0;
@@ -248,13 +248,13 @@ TEST_F(BfdKeeper, AnotherConfigurationKeepsTheSessionsThatAreInBoth)
     fresh.interval_ns = 70000000;
     fresh.multiplier = 5;
     fresh.echo_interval_ns = 20000000;
-    sl_bfd_keeper_reload(&keeper, &options.bfd, &fresh);
+    sl_bfd_mgr_reload(&mgr, &options.bfd, &fresh);
     EXPECT_EQ(session(9).discriminator, kept);
     EXPECT_EQ(session(9).min_tx_us, 70000u);
     EXPECT_EQ(session(9).multiplier, 5);
     sl_bfd_config config;
     after = 0;
-    ASSERT_TRUE(sl_bfd_providers_next(&keeper.judges, &after, &config));
+    ASSERT_TRUE(sl_bfd_providers_next(&mgr.judges, &after, &config));
     EXPECT_EQ(config.echo_tx_us, 20000u);
     EXPECT_EQ(config.min_echo_rx_us, 20000u);
     EXPECT_FALSE(session(9).by_gossip);
@@ -263,23 +263,23 @@ TEST_F(BfdKeeper, AnotherConfigurationKeepsTheSessionsThatAreInBoth)
     EXPECT_TRUE(session(3).by_gossip) << "bfdd's sessions may have another judge as well";
     sl_node_bfd all[4];
     after = 0;
-    EXPECT_EQ(sl_bfd_keeper_list(&keeper, &after, all, 4), 3u) << "10.0.0.2 is gone";
+    EXPECT_EQ(sl_bfd_mgr_list(&mgr, &after, all, 4), 3u) << "10.0.0.2 is gone";
     know(3, SL_ALIVE);
-    keeper.judges.gossip.search_ns = 0;
+    mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(3).state, SL_BFD_UP);
 }
 
-TEST_F(BfdKeeper, ADeadLinkTakesAllDown)
+TEST_F(BfdMgr, ADeadLinkTakesAllDown)
 {
     know(9, SL_ALIVE);
-    keeper.judges.gossip.search_ns = 0;
+    mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     node->runtime.port.trusts_kernel = true;
     node->runtime.port.kernel_link = SL_LINK_DOWN;
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdKeeper, RefusesWhatThePortCannotDo)
+TEST_F(BfdMgr, RefusesWhatThePortCannotDo)
 {
     EXPECT_EQ(want(3, 77, if_nametoindex("lo")), 0);
     EXPECT_EQ(want(4, 78, if_nametoindex("lo") + 1000), -ENODEV);
@@ -288,12 +288,12 @@ TEST_F(BfdKeeper, RefusesWhatThePortCannotDo)
 }
 
 /* bfdd hands it over again and again, and may then want it no more. */
-TEST_F(BfdKeeper, RefusedSessionsAreAnAlarmAsLongAsBfddWantsThem)
+TEST_F(BfdMgr, RefusedSessionsAreAnAlarmAsLongAsBfddWantsThem)
 {
     const uint32_t other = if_nametoindex("lo") + 1000;
     auto alarms = std::make_unique<sl_alarms>();
     auto said = [&] {
-        sl_bfd_refusals_report(&keeper.refusals, &options, alarms.get());
+        sl_bfd_refusals_report(&mgr.refusals, &options, alarms.get());
         return std::string(alarms->count == 1 ? alarms->list[0].shown.text : "");
     };
     EXPECT_EQ(said(), "");
@@ -302,33 +302,33 @@ TEST_F(BfdKeeper, RefusedSessionsAreAnAlarmAsLongAsBfddWantsThem)
         EXPECT_EQ(want(5, 79, other), -ENODEV);
     }
     EXPECT_NE(said().find("10.0.0.4:3784 (and 1 more)"), std::string::npos) << said();
-    keeper.judge.remove(keeper.judge.context, 78);
+    mgr.judge.remove(mgr.judge.context, 78);
     EXPECT_NE(said().find("10.0.0.5:3784 has no BFD"), std::string::npos) << said();
     EXPECT_EQ(want(5, 79), 0) << "it is on the port's interface now";
     EXPECT_EQ(said(), "");
 }
 
-TEST_F(BfdKeeper, BfddCannotTakeASessionOfTheConfiguration)
+TEST_F(BfdMgr, BfddCannotTakeASessionOfTheConfiguration)
 {
     uint32_t own = session(2).discriminator, changed;
     EXPECT_EQ(want(3, own), -EEXIST);
-    keeper.judge.remove(keeper.judge.context, own);
+    mgr.judge.remove(mgr.judge.context, own);
     EXPECT_EQ(session(2).discriminator, own);
-    while (keeper.judge.next_changed(keeper.judge.context, &changed))
+    while (mgr.judge.next_changed(mgr.judge.context, &changed))
         EXPECT_NE(changed, own);
 }
 
-TEST_F(BfdKeeper, BfddHearsAtOnceWhatGossipSays)
+TEST_F(BfdMgr, BfddHearsAtOnceWhatGossipSays)
 {
     struct sl_bfd_status status;
     uint32_t changed;
     know(10, SL_ALIVE);
     ASSERT_EQ(want(10, 77), 0);
-    ASSERT_TRUE(keeper.judge.next_changed(keeper.judge.context, &changed));
+    ASSERT_TRUE(mgr.judge.next_changed(mgr.judge.context, &changed));
     EXPECT_EQ(changed, 77u);
-    ASSERT_TRUE(keeper.judge.status(keeper.judge.context, 77, &status));
+    ASSERT_TRUE(mgr.judge.status(mgr.judge.context, 77, &status));
     EXPECT_EQ(status.state, SL_BFD_UP);
-    keeper.judge.remove(keeper.judge.context, 77);
-    EXPECT_FALSE(keeper.judge.status(keeper.judge.context, 77, &status));
+    mgr.judge.remove(mgr.judge.context, 77);
+    EXPECT_FALSE(mgr.judge.status(mgr.judge.context, 77, &status));
 }
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/modules/lease/owner_keeper.h"
+#include "dataplane/modules/lease/owner_mgr.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -34,7 +34,7 @@ static uint64_t read_clock(void *context)
     return sl_time_ns(CLOCK_BOOTTIME);
 }
 
-static void announce(struct sl_owner_keeper *k, uint32_t group)
+static void announce(struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_neighbor_host host = sl_engine_port_neighbors(&k->runtime->host.ports[0]);
     k->announcements[group].left -= k->announcements[group].left > 0;
@@ -55,7 +55,7 @@ static void announce(struct sl_owner_keeper *k, uint32_t group)
 
 static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
-    struct sl_owner_keeper *k = context;
+    struct sl_owner_mgr *k = context;
     if (sl_mover_set_deadline(&k->mover, group, until_ns) && k->served.count > 0) {
         k->announcements[group].left = ANNOUNCEMENTS;
         k->announcements[group].next_ns = 0;
@@ -67,14 +67,14 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 
 static bool is_confirmed(void *context, uint32_t group)
 {
-    const struct sl_owner_keeper *k = context;
+    const struct sl_owner_mgr *k = context;
     return sl_mover_is_confirmed(&k->mover, group) || !sl_mover_has_group(k->options, group);
 }
 
 /* ---- the control thread ---- */
 
 /* Whether the mover has ended, or has not run for some seconds. */
-static bool owner_keeper_lacks_mover(const struct sl_owner_keeper *k)
+static bool owner_mgr_lacks_mover(const struct sl_owner_mgr *k)
 {
     if (k->mover.socket < 0)
         return false;
@@ -84,7 +84,7 @@ static bool owner_keeper_lacks_mover(const struct sl_owner_keeper *k)
 
 /* Two nodes both see a plane as down if either loses its port, so the plane's state alone would
  * leave a VIP on a dead port. `is_down` excludes drivers that never report a link. */
-static bool is_on_dead_port(const struct sl_owner_keeper *k, uint32_t group)
+static bool is_on_dead_port(const struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
     if (k->planes == NULL || !sl_group_has_address(g) || sl_group_is_fenced(g) ||
@@ -94,7 +94,7 @@ static bool is_on_dead_port(const struct sl_owner_keeper *k, uint32_t group)
     return __atomic_load_n(&p->is_down, __ATOMIC_RELAXED) && sl_port_carrier(p->port) != SL_LINK_UP;
 }
 
-static uint32_t obstacles_of(const struct sl_owner_keeper *k, uint32_t group, bool lacks_mover)
+static uint32_t obstacles_of(const struct sl_owner_mgr *k, uint32_t group, bool lacks_mover)
 {
     const union sl_mover_state state = {
         .word = __atomic_load_n(&k->mover.mailbox->groups[group].word, __ATOMIC_ACQUIRE)};
@@ -115,7 +115,7 @@ static bool is_in_network(const struct sl_options_family *a, const struct sl_opt
 
 /* Whether one of the group's interfaces is in a plane that is down. A port need not name its
  * interface; then the network decides. */
-static bool is_silent(const struct sl_owner_keeper *k, const struct sl_options_group *g,
+static bool is_silent(const struct sl_owner_mgr *k, const struct sl_options_group *g,
                       const char *link)
 {
     const struct sl_engine_stats *stats = sl_engine_stats(k->runtime->loop.engine);
@@ -136,7 +136,7 @@ static bool is_silent(const struct sl_owner_keeper *k, const struct sl_options_g
 
 /* A standby has this obstacle sooner and longer than an owner, so that a plane that fails and
  * returns for both moves nothing. */
-static uint32_t plane_blocker(struct sl_owner_keeper *k, uint32_t group)
+static uint32_t plane_blocker(struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
     /* A gateway is the better test, because two members alone both find the plane down. */
@@ -159,7 +159,7 @@ static uint32_t plane_blocker(struct sl_owner_keeper *k, uint32_t group)
 
 static void finish_command(void *context, uint64_t token, int result)
 {
-    struct sl_owner_keeper *k = context;
+    struct sl_owner_mgr *k = context;
     (void)token;
     (void)result;
     k->commands--;
@@ -167,7 +167,7 @@ static void finish_command(void *context, uint64_t token, int result)
 
 /* New obstacles go first, so that the node is not eligible between two of them. Returns false if
  * the engine takes no more commands now. */
-static bool send_obstacles(struct sl_owner_keeper *k, uint32_t group, uint32_t wanted)
+static bool send_obstacles(struct sl_owner_mgr *k, uint32_t group, uint32_t wanted)
 {
     while (k->obstacles[group] != wanted) {
         const uint32_t added = wanted & ~k->obstacles[group];
@@ -186,7 +186,7 @@ static bool send_obstacles(struct sl_owner_keeper *k, uint32_t group, uint32_t w
     return true;
 }
 
-static void look_for_snapshot(struct sl_owner_keeper *k)
+static void look_for_snapshot(struct sl_owner_mgr *k)
 {
     const struct sl_command command = {.run = sl_ownership_note_snapshot};
     const uint64_t generation = sl_vm_clock_generation(k->vm_clock);
@@ -195,7 +195,7 @@ static void look_for_snapshot(struct sl_owner_keeper *k)
 }
 
 /* Routes have gone with the address, so the hook must run again. */
-static void report_restorations(struct sl_owner_keeper *k)
+static void report_restorations(struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count && k->commands < COMMANDS_MAX; i++) {
         const uint32_t count = __atomic_load_n(&k->mover.mailbox->restorations[i], __ATOMIC_RELAXED);
@@ -212,17 +212,17 @@ static void report_restorations(struct sl_owner_keeper *k)
     }
 }
 
-static void owner_report_alarms(struct sl_owner_keeper *k);
+static void owner_report_alarms(struct sl_owner_mgr *k);
 
 static void run(struct sl_source *source, short ready)
 {
-    struct sl_owner_keeper *k = source->context;
+    struct sl_owner_mgr *k = source->context;
     bool is_sent = true;
     if (ready != 0 && !sl_mover_take_news(&k->mover)) {
         k->has_mover_ended = true;
         source->fd = -1;
     }
-    const bool lacks_mover = owner_keeper_lacks_mover(k);
+    const bool lacks_mover = owner_mgr_lacks_mover(k);
     for (uint32_t i = 0; i < k->options->ownership.group_count && is_sent; i++)
         is_sent = send_obstacles(k, i, obstacles_of(k, i, lacks_mover) | plane_blocker(k, i));
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_NEWS_NS);
@@ -244,7 +244,7 @@ static void remove_old_fence(const struct sl_options *o)
 }
 
 /* A second start must fail before its mover touches anything of the running node. */
-static int lock_groups(struct sl_owner_keeper *k)
+static int lock_groups(struct sl_owner_mgr *k)
 {
     const struct sl_options *o = k->options;
     if (sl_mover_has_fence(o))
@@ -257,7 +257,7 @@ static int lock_groups(struct sl_owner_keeper *k)
     return 0;
 }
 
-static void add_served(struct sl_owner_keeper *k, uint32_t group)
+static void add_served(struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
     for (int is_v6 = 0; is_v6 < 2 && g->interface[0] == '\0'; is_v6++) {
@@ -268,9 +268,9 @@ static void add_served(struct sl_owner_keeper *k, uint32_t group)
     }
 }
 
-int sl_owner_keeper_open(struct sl_owner_keeper *k, struct sl_options *o)
+int sl_owner_mgr_open(struct sl_owner_mgr *k, struct sl_options *o)
 {
-    *k = (struct sl_owner_keeper){.options = o,
+    *k = (struct sl_owner_mgr){.options = o,
                                   .lock.fd = -1,
                                   .mover.socket = -1,
                                   .vm_clock = -1,
@@ -288,7 +288,7 @@ int sl_owner_keeper_open(struct sl_owner_keeper *k, struct sl_options *o)
     return error;
 }
 
-int sl_owner_keeper_serve(struct sl_owner_keeper *k, struct sl_runtime *runtime,
+int sl_owner_mgr_serve(struct sl_owner_mgr *k, struct sl_runtime *runtime,
                           struct sl_loop *loop, struct sl_alarms *alarms)
 {
     if (k->options->config.ownership == NULL)
@@ -306,7 +306,7 @@ int sl_owner_keeper_serve(struct sl_owner_keeper *k, struct sl_runtime *runtime,
     return sl_loop_add(loop, &k->source);
 }
 
-void sl_owner_keeper_close(struct sl_owner_keeper *k)
+void sl_owner_mgr_close(struct sl_owner_mgr *k)
 {
     sl_mover_stop(&k->mover);
     sl_address_lock_release(&k->lock);
@@ -319,7 +319,7 @@ void sl_owner_keeper_close(struct sl_owner_keeper *k)
 _Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BYTES_MAX + 1),
                "room for all candidates");
 
-static bool is_voter(const struct sl_owner_keeper *k)
+static bool is_voter(const struct sl_owner_mgr *k)
 {
     bool is = false;
     for (uint32_t i = 0; i < k->witnesses.count; i++)
@@ -333,7 +333,7 @@ static void write_address(char *out, size_t bytes, int family, const struct sl_o
         snprintf(out + strlen(out), bytes - strlen(out), "/%u", f->prefix_bits);
 }
 
-static void describe(const struct sl_owner_keeper *k, uint32_t group,
+static void describe(const struct sl_owner_mgr *k, uint32_t group,
                      const struct sl_owner_report *r, struct sl_node_owner *out)
 {
     const struct sl_owner_group *lease = &k->options->leases[group];
@@ -357,7 +357,7 @@ static void describe(const struct sl_owner_keeper *k, uint32_t group,
         strcat(strcat(out->candidates, i > 0 ? " " : ""), lease->candidates[i].name);
 }
 
-int sl_owner_report_list(const struct sl_owner_keeper *k,
+int sl_owner_report_list(const struct sl_owner_mgr *k,
                          struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
 {
     struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
@@ -369,7 +369,7 @@ int sl_owner_report_list(const struct sl_owner_keeper *k,
     return (int)count;
 }
 
-void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info *info)
+void sl_owner_report_duties(const struct sl_owner_mgr *k, struct sl_node_info *info)
 {
     const uint32_t count = k->runtime != NULL ? k->options->ownership.group_count : 0;
     const struct sl_owner_group *blocker =
@@ -382,7 +382,7 @@ void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info
         strcpy(info->waits_for, "a voter does not vote during its first 4 s");
 }
 
-int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_move *wanted,
+int sl_owner_report_move(const struct sl_owner_mgr *k, const struct sl_node_move *wanted,
                          sl_command_done_fn done, void *done_context)
 {
     const uint32_t count = k->options->ownership.group_count;
@@ -419,7 +419,7 @@ static const struct {
     [SL_MOVER_FILE_REFUSED] = {"the node cannot write", "check that its directory exists"},
 };
 
-static void report_fence(const struct sl_owner_keeper *k)
+static void report_fence(const struct sl_owner_mgr *k)
 {
     union sl_mover_state worst = {.word = 0};
     uint32_t group = 0;
@@ -433,7 +433,7 @@ static void report_fence(const struct sl_owner_keeper *k)
     }
     const struct sl_options_group *g = &k->options->groups[group];
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
-    if (owner_keeper_lacks_mover(k))
+    if (owner_mgr_lacks_mover(k))
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
                         "the starling-mover process is not running, so this node cannot own groups "
                         "that need it");
@@ -465,7 +465,7 @@ static const struct {
 };
 
 /* A standby's single lost ping raises no alarm. */
-static bool suffers(const struct sl_owner_keeper *k, uint32_t group, enum sl_owner_reason why)
+static bool suffers(const struct sl_owner_mgr *k, uint32_t group, enum sl_owner_reason why)
 {
     const struct sl_mover_mailbox *mailbox = k->mover.mailbox;
     if (why == SL_OWNER_NO_GATEWAY)
@@ -473,7 +473,7 @@ static bool suffers(const struct sl_owner_keeper *k, uint32_t group, enum sl_own
     return (k->obstacles[group] & 1u << why) != 0;
 }
 
-static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
+static void report_obstacles(const struct sl_owner_mgr *k, uint64_t now_ns)
 {
     const uint32_t count = k->options->ownership.group_count;
     for (size_t i = 0; i < SL_COUNT_OF(OBSTACLES); i++) {
@@ -496,7 +496,7 @@ static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
 }
 
 /* The alarm outlasts one search, whose question or answer may be lost. */
-static void report_conflict(const struct sl_owner_keeper *k)
+static void report_conflict(const struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
         const uint64_t word = __atomic_load_n(&k->mover.mailbox->conflicts[i], __ATOMIC_RELAXED);
@@ -514,7 +514,7 @@ static void report_conflict(const struct sl_owner_keeper *k)
 }
 
 /* Raises and clears the alarms of the groups. */
-static void owner_report_alarms(struct sl_owner_keeper *k)
+static void owner_report_alarms(struct sl_owner_mgr *k)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     report_fence(k);

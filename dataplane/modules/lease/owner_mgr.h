@@ -13,7 +13,7 @@
 
 __BEGIN_DECLS
 
-struct sl_owner_keeper {
+struct sl_owner_mgr {
     const struct sl_options *options;
     struct sl_runtime *runtime;
     struct sl_alarms *alarms;
@@ -42,24 +42,24 @@ struct sl_owner_keeper {
  * completes options->ownership. Call it before the process has threads or secrets, and after it has
  * forked its other children. 0, or -errno after logging one line; -EADDRINUSE: another node has the
  * fence or the files. */
-int sl_owner_keeper_open(struct sl_owner_keeper *keeper, struct sl_options *options);
+int sl_owner_mgr_open(struct sl_owner_mgr *mgr, struct sl_options *options);
 
 /* Call it before the workers start. 0 or -errno. */
-int sl_owner_keeper_serve(struct sl_owner_keeper *keeper, struct sl_runtime *runtime,
+int sl_owner_mgr_serve(struct sl_owner_mgr *mgr, struct sl_runtime *runtime,
                           struct sl_loop *loop, struct sl_alarms *alarms);
 
 /* Call it after the workers have stopped, also if opening has failed. */
-void sl_owner_keeper_close(struct sl_owner_keeper *keeper);
+void sl_owner_mgr_close(struct sl_owner_mgr *mgr);
 
 /* ---- what the node shows of its groups, and what is wrong with them ---- */
 
 /* These two are the functions `owners` and `move` of struct sl_lease_access. */
-int sl_owner_report_list(const struct sl_owner_keeper *keeper,
+int sl_owner_report_list(const struct sl_owner_mgr *mgr,
                          struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
-int sl_owner_report_move(const struct sl_owner_keeper *keeper, const struct sl_node_move *move,
+int sl_owner_report_move(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,
                          sl_command_done_fn done, void *done_context);
 
 /* Sets `waits_for` and `needed_for`. */
-void sl_owner_report_duties(const struct sl_owner_keeper *keeper, struct sl_node_info *info);
+void sl_owner_report_duties(const struct sl_owner_mgr *mgr, struct sl_node_info *info);
 
 __END_DECLS

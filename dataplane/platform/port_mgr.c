@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/platform/port_keeper.h"
+#include "dataplane/platform/port_mgr.h"
 
 #include <errno.h>
 #include <net/if.h>
@@ -129,7 +129,7 @@ static void link_report(struct sl_alarms *alarms, const struct sl_options *optio
 
 /* A client of memif connects only when its port opens, so the port must open again once the server
  * is back. A server accepts its clients by itself. */
-static bool keeper_can_redial(struct sl_port_keeper *k)
+static bool mgr_can_redial(struct sl_port_mgr *k)
 {
     const struct sl_port_spec *spec = &k->options->port;
     uint64_t now_ns = sl_loop_now_ns();
@@ -142,7 +142,7 @@ static bool keeper_can_redial(struct sl_port_keeper *k)
     return is_served;
 }
 
-static void keeper_note_seeds(struct sl_port_keeper *k, const struct sl_joiner *joiner)
+static void mgr_note_seeds(struct sl_port_mgr *k, const struct sl_joiner *joiner)
 {
     static struct sl_seed_state states[SL_SEEDS_MAX]; /* larger than a stack should hold */
     if (!k->options->finds_address || k->seed_results == joiner->results)
@@ -154,7 +154,7 @@ static void keeper_note_seeds(struct sl_port_keeper *k, const struct sl_joiner *
 }
 
 /* The engine notices that long frames are lost, but not where. */
-static void keeper_report_mtu(struct sl_port_keeper *k)
+static void mgr_report_mtu(struct sl_port_mgr *k)
 {
     char why[SL_OPTIONS_WHY];
     bool is_short = !sl_machine_address_fits_frames(k->options, why, sizeof(why));
@@ -165,13 +165,13 @@ static void keeper_report_mtu(struct sl_port_keeper *k)
 
 /* A turn lasts long enough for a try to reconnect. Its length is random, because nodes that take
  * turns in step might never meet. */
-static void keeper_begin_turn(struct sl_port_keeper *k)
+static void mgr_begin_turn(struct sl_port_mgr *k)
 {
     const uint64_t least_ns = k->config->reconnect_interval_ns;
     k->turn_ns = sl_loop_now_ns() + least_ns + rte_rand_max(least_ns);
 }
 
-static void keeper_say_address(const struct sl_port_keeper *k, const char *more)
+static void mgr_say_address(const struct sl_port_mgr *k, const char *more)
 {
     const struct sl_options *o = k->options;
     const struct sl_config *c = &o->config;
@@ -184,19 +184,19 @@ static void keeper_say_address(const struct sl_port_keeper *k, const char *more)
            o->finds_address ? o->address_reason : "it is configured", more);
 }
 
-static void reopen_start(struct sl_port_keeper *k)
+static void reopen_start(struct sl_port_mgr *k)
 {
     k->redial_ns = sl_loop_now_ns() + HANDSHAKE_NS;
     k->address_wait_ns = ADDRESS_NS_MIN;
     k->interface = if_nametoindex(k->options->port.device);
-    keeper_begin_turn(k);
+    mgr_begin_turn(k);
     if (k->options->finds_address && !k->options->lacks_address)
-        keeper_say_address(k, "");
+        mgr_say_address(k, "");
 }
 
 /* Holds the addresses at which members answer, and tries others until they do. Returns whether the
  * node's address has changed. */
-static bool keeper_search(struct sl_port_keeper *k)
+static bool mgr_search(struct sl_port_mgr *k)
 {
     struct sl_address_search *s = &k->search;
     const struct sl_probe_counts counts = sl_engine_probe_counts(k->runtime->loop.engine);
@@ -207,11 +207,11 @@ static bool keeper_search(struct sl_port_keeper *k)
         return true;
     if (k->tries > 0 && counts.answered > 0) {
         k->tries = 0;
-        keeper_say_address(k, "");
+        mgr_say_address(k, "");
     }
     if (sl_loop_now_ns() < k->turn_ns)
         return false;
-    keeper_begin_turn(k);
+    mgr_begin_turn(k);
     const bool has_moved = sl_machine_address_try_next(k->options, s);
     k->tries += has_moved;
     return has_moved;
@@ -219,7 +219,7 @@ static bool keeper_search(struct sl_port_keeper *k)
 
 /* A node on the machine's own address goes where that goes (DHCP, a moved virtual machine), unless
  * one is configured. */
-static bool keeper_has_moved(struct sl_port_keeper *k)
+static bool mgr_has_moved(struct sl_port_mgr *k)
 {
     struct sl_options *o = k->options;
     uint64_t now_ns = sl_loop_now_ns();
@@ -228,13 +228,13 @@ static bool keeper_has_moved(struct sl_port_keeper *k)
         (!is_lost && !k->watch.addresses_changed && now_ns < RTE_MIN(k->address_ns, k->turn_ns)))
         return false;
     const uint64_t cpu_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID);
-    bool has_moved = keeper_search(k) || if_nametoindex(o->port.device) != k->interface;
+    bool has_moved = mgr_search(k) || if_nametoindex(o->port.device) != k->interface;
     k->address_wait_ns = k->watch.addresses_changed
                              ? ADDRESS_NS_MIN
                              : RTE_MIN(2 * k->address_wait_ns,
                                        o->lacks_address ? ADDRESS_NS_LACKING : ADDRESS_NS_MAX);
     k->address_ns = now_ns + k->address_wait_ns;
-    keeper_report_mtu(k);
+    mgr_report_mtu(k);
     k->watch.addresses_changed = false;
     __atomic_store_n(&k->own->port->kernel_link,
                      sl_machine_address_has_link(o) ? SL_LINK_UP : SL_LINK_DOWN, __ATOMIC_RELAXED);
@@ -244,23 +244,23 @@ static bool keeper_has_moved(struct sl_port_keeper *k)
     return (has_moved || is_lost) && !o->lacks_address;
 }
 
-static bool keeper_lacks_program(const struct sl_port_keeper *k)
+static bool mgr_lacks_program(const struct sl_port_mgr *k)
 {
     return k->options->port.kind == SL_PORT_AF_XDP && k->watch.own_program != 0 &&
            k->watch.program == 0;
 }
 
 /* An interface must be there and up first. */
-static bool keeper_can_reopen(struct sl_port_keeper *k)
+static bool mgr_can_reopen(struct sl_port_mgr *k)
 {
     char why[SL_OPTIONS_WHY];
     if (sl_loop_now_ns() < k->reopen_ns)
         return false;
-    if (keeper_can_redial(k) || keeper_has_moved(k))
+    if (mgr_can_redial(k) || mgr_has_moved(k))
         return true;
     const enum sl_port_kind kind = k->options->port.kind;
     if (kind == SL_PORT_AF_XDP)
-        return k->watch.replaced || keeper_lacks_program(k);
+        return k->watch.replaced || mgr_lacks_program(k);
     const bool is_awaited = k->own->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
     if (!is_awaited && !k->watch.replaced)
         return false;
@@ -268,7 +268,7 @@ static bool keeper_can_reopen(struct sl_port_keeper *k)
 }
 
 /* The interface may have been deleted again meanwhile, or is not yet as the node needs it. */
-static void keeper_try_later(struct sl_port_keeper *k, int error)
+static void mgr_try_later(struct sl_port_mgr *k, int error)
 {
     k->reported_link = SL_LINK_GONE;
     k->reopen_wait_ns =
@@ -281,9 +281,9 @@ static void keeper_try_later(struct sl_port_keeper *k, int error)
 }
 
 /* A command of the engine: takes the addresses of one plane from its options. */
-static int move(struct sl_engine *engine, uint64_t now_ns, const void *keeper, uint32_t bytes)
+static int move(struct sl_engine *engine, uint64_t now_ns, const void *mgr, uint32_t bytes)
 {
-    const struct sl_port_keeper *k = keeper;
+    const struct sl_port_mgr *k = mgr;
     struct sl_config *c = k->config;
     (void)bytes;
     sl_options_claim(k->options, c);
@@ -293,16 +293,16 @@ static int move(struct sl_engine *engine, uint64_t now_ns, const void *keeper, u
 }
 
 /* Moves the node to the machine's new address, while the workers are stopped. */
-static void keeper_move(struct sl_port_keeper *k, struct sl_joiner *joiner)
+static void mgr_move(struct sl_port_mgr *k, struct sl_joiner *joiner)
 {
     int error = sl_engine_loop_run(&k->runtime->loop, move, k, sizeof(*k));
-    keeper_say_address(k, error == 0 ? "" : ", but cannot announce it yet");
+    mgr_say_address(k, error == 0 ? "" : ", but cannot announce it yet");
     k->search.at_move = sl_engine_probe_counts(k->runtime->loop.engine);
-    keeper_begin_turn(k);
+    mgr_begin_turn(k);
     sl_joiner_note_move(joiner);
 }
 
-static int start_watching(struct sl_port_keeper *k)
+static int start_watching(struct sl_port_mgr *k)
 {
     sl_link_watch_start(&k->watch, k->own->port);
     const int rc =
@@ -316,7 +316,7 @@ static int start_watching(struct sl_port_keeper *k)
 
 /* Takes the port from the workers. Closing and opening may take longer than a member may pause, so
  * the workers go on meanwhile if there is another plane. */
-static int keeper_take_away(struct sl_port_keeper *k)
+static int mgr_take_away(struct sl_port_mgr *k)
 {
     if (k->own->port->is_lost)
         return 0;
@@ -329,7 +329,7 @@ static int keeper_take_away(struct sl_port_keeper *k)
     return sl_options_has_planes(k->options) ? sl_runtime_launch(k->runtime) : 0;
 }
 
-static int keeper_give_back(struct sl_port_keeper *k, struct sl_joiner *joiner)
+static int mgr_give_back(struct sl_port_mgr *k, struct sl_joiner *joiner)
 {
     const struct sl_port_spec *spec = &k->options->port;
     k->reopen_wait_ns = 0;
@@ -345,7 +345,7 @@ static int keeper_give_back(struct sl_port_keeper *k, struct sl_joiner *joiner)
     if (rc != 0)
         return rc;
     if (spec->kind == SL_PORT_UDP)
-        keeper_move(k, joiner);
+        mgr_move(k, joiner);
     else if (spec->kind == SL_PORT_MEMIF)
         SL_LOG(SL_LOG_NOTICE, "port %s: opened again, because there is a server at its socket",
                spec->text);
@@ -363,13 +363,13 @@ static bool needs_start(const struct sl_port_spec *spec)
            (spec->kind == SL_PORT_MEMIF && !sl_memif_may_connect(spec));
 }
 
-static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner)
+static int port_mgr_reopen(struct sl_port_mgr *k, struct sl_joiner *joiner)
 {
-    keeper_note_seeds(k, joiner);
-    if (!keeper_can_reopen(k))
+    mgr_note_seeds(k, joiner);
+    if (!mgr_can_reopen(k))
         return 0;
     const char *why =
-        keeper_lacks_program(k) ? "its XDP program was removed" : "its device or its server is new";
+        mgr_lacks_program(k) ? "its XDP program was removed" : "its device or its server is new";
     if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->own->port->is_lost) {
         why = "its server has refused this node";
         sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
@@ -382,19 +382,19 @@ static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner
                k->options->port.text, why);
         return -ENODEV;
     }
-    int rc = keeper_take_away(k);
+    int rc = mgr_take_away(k);
     if (rc != 0)
         return rc;
     rc = sl_platform_reopen(k->platform, k->own->port->missed_earlier);
     if (rc == 0)
-        return keeper_give_back(k, joiner);
-    keeper_try_later(k, rc);
+        return mgr_give_back(k, joiner);
+    mgr_try_later(k, rc);
     return 0;
 }
 
 /* ---- device reset and removal ---- */
 
-static enum sl_port_fault detect_fault(struct sl_port_keeper *k)
+static enum sl_port_fault detect_fault(struct sl_port_mgr *k)
 {
     const struct sl_port_spec *spec = &k->options->port;
     char path[128];
@@ -407,7 +407,7 @@ static enum sl_port_fault detect_fault(struct sl_port_keeper *k)
     return sl_port_fault_poll(k->own->port);
 }
 
-static bool other_plane_is_up(const struct sl_port_keeper *k)
+static bool other_plane_is_up(const struct sl_port_mgr *k)
 {
     return sl_options_has_planes(k->options) &&
            sl_port_link(k->runtime->host.ports[1 - k->options->plane].port) == SL_LINK_UP;
@@ -415,7 +415,7 @@ static bool other_plane_is_up(const struct sl_port_keeper *k)
 
 /* Initializing a device needs privileges that the sandbox has dropped, so recovery is a restart.
  * That would move the VIPs, and is left to the operator for as long as the other plane is up. */
-static int handle_fault(struct sl_port_keeper *k)
+static int handle_fault(struct sl_port_mgr *k)
 {
     const struct sl_port_spec *spec = &k->options->port;
     k->platform->port.keeps_mbufs = true; /* the driver may fail to stop its queues */
@@ -436,7 +436,7 @@ static int handle_fault(struct sl_port_keeper *k)
                     "check `dmesg`, and restart starlingd when the device is available",
                     "port %s: %s; %s", spec->text, sl_port_fault_text(k->fault),
                     link_consequence(k->options));
-    const int rc = keeper_take_away(k);
+    const int rc = mgr_take_away(k);
     sl_port_release(&k->platform->port, spec);
     return rc;
 }
@@ -447,11 +447,11 @@ static int handle_fault(struct sl_port_keeper *k)
 #define SETTLE_LOOKS_MAX 200
 #define XDP_LOOK_NS      2000000000ull /* rtnetlink does not report a change of queues */
 
-int sl_port_keeper_open(struct sl_port_keeper *k, struct sl_options *options,
+int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options,
                         struct sl_config *config, struct sl_platform *platform,
                         struct sl_runtime *runtime, struct sl_alarms *alarms)
 {
-    *k = (struct sl_port_keeper){.options = options,
+    *k = (struct sl_port_mgr){.options = options,
                                  .config = config,
                                  .platform = platform,
                                  .runtime = runtime,
@@ -467,7 +467,7 @@ int sl_port_keeper_open(struct sl_port_keeper *k, struct sl_options *options,
     return rc != 0 ? rc : start_watching(k);
 }
 
-void sl_port_keeper_settle(const struct sl_port_keeper *k)
+void sl_port_mgr_settle(const struct sl_port_mgr *k)
 {
     const struct timespec pause = {0, SETTLE_LOOK_NS};
     for (unsigned i = 0; i < SETTLE_LOOKS_MAX; i++) {
@@ -477,12 +477,12 @@ void sl_port_keeper_settle(const struct sl_port_keeper *k)
     }
 }
 
-bool sl_port_keeper_has_address(const struct sl_port_keeper *k)
+bool sl_port_mgr_has_address(const struct sl_port_mgr *k)
 {
     return sl_neighbors_address(k->own->neighbors) == SL_ADDRESS_HELD;
 }
 
-static void keeper_report_rival(struct sl_port_keeper *k)
+static void mgr_report_rival(struct sl_port_mgr *k)
 {
     struct rte_ether_addr mac;
     uint64_t rival = 0;
@@ -490,7 +490,7 @@ static void keeper_report_rival(struct sl_port_keeper *k)
     if (sl_neighbors_rival(k->own->neighbors, &mac))
         rival = sl_mac_pack(&mac);
     /* The node probes its address now and then; until that succeeds, it waits. */
-    bool waits = !sl_port_keeper_has_address(k);
+    bool waits = !sl_port_mgr_has_address(k);
     if (rival == k->reported_rival && waits == k->reported_taken)
         return;
     k->reported_rival = rival;
@@ -510,18 +510,18 @@ static void keeper_report_rival(struct sl_port_keeper *k)
                               : "is also claiming or probing for this node's address");
 }
 
-int sl_port_keeper_fd(const struct sl_port_keeper *k)
+int sl_port_mgr_fd(const struct sl_port_mgr *k)
 {
     return k->watch.fd;
 }
 
-static bool has_kernel_addresses(const struct sl_port_keeper *k)
+static bool has_kernel_addresses(const struct sl_port_mgr *k)
 {
     enum sl_port_kind kind = k->options->port.kind;
     return kind == SL_PORT_AF_PACKET || kind == SL_PORT_AF_XDP;
 }
 
-static void keeper_report_addresses(struct sl_port_keeper *k)
+static void mgr_report_addresses(struct sl_port_mgr *k)
 {
     const struct sl_options *o = k->options;
     char address[SL_HOST_USE_SIZE];
@@ -541,7 +541,7 @@ static void keeper_report_addresses(struct sl_port_keeper *k)
 
 /* Frames that the kernel merged cannot be told apart any more. DPDK's other drivers get them before
  * they are merged. */
-static void keeper_stop_merging(struct sl_port_keeper *k)
+static void mgr_stop_merging(struct sl_port_mgr *k)
 {
     const struct sl_port_spec *spec = &k->options->port;
     char advice[sizeof(((struct sl_alarm *)0)->advice)];
@@ -567,7 +567,7 @@ static void keeper_stop_merging(struct sl_port_keeper *k)
 }
 
 /* A node whose program was replaced does not end, because it could not start again. */
-static void keeper_report_xdp(struct sl_port_keeper *k)
+static void mgr_report_xdp(struct sl_port_mgr *k)
 {
     const struct sl_options *o = k->options;
     if (o->port.kind != SL_PORT_AF_XDP || k->own->port->is_lost || sl_loop_now_ns() < k->xdp_ns)
@@ -587,7 +587,7 @@ static void keeper_report_xdp(struct sl_port_keeper *k)
         sl_alarms_clear(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o));
 }
 
-static void keeper_report_link(struct sl_port_keeper *k)
+static void mgr_report_link(struct sl_port_mgr *k)
 {
     enum sl_link link = sl_port_link(k->own->port);
     k->was_up |= link == SL_LINK_UP;
@@ -597,22 +597,22 @@ static void keeper_report_link(struct sl_port_keeper *k)
     link_report(k->alarms, k->options, k->own->port, link);
 }
 
-int sl_port_keeper_poll(struct sl_port_keeper *k, struct sl_joiner *joiner)
+int sl_port_mgr_poll(struct sl_port_mgr *k, struct sl_joiner *joiner)
 {
     sl_link_watch_run(&k->watch, k->own->port);
     if (k->fault == SL_PORT_FAULT_NONE)
         k->fault = detect_fault(k);
     if (k->fault != SL_PORT_FAULT_NONE)
         return handle_fault(k);
-    keeper_report_link(k);
-    keeper_report_rival(k);
-    keeper_report_addresses(k);
-    keeper_stop_merging(k);
-    keeper_report_xdp(k);
-    return port_keeper_reopen(k, joiner);
+    mgr_report_link(k);
+    mgr_report_rival(k);
+    mgr_report_addresses(k);
+    mgr_stop_merging(k);
+    mgr_report_xdp(k);
+    return port_mgr_reopen(k, joiner);
 }
 
-void sl_port_keeper_close(struct sl_port_keeper *k)
+void sl_port_mgr_close(struct sl_port_mgr *k)
 {
     sl_port_sampler_stop(&k->sampler);
     sl_link_watch_close(&k->watch);

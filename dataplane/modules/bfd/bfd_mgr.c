@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/modules/bfd/bfd_keeper.h"
+#include "dataplane/modules/bfd/bfd_mgr.h"
 
 #include <errno.h>
 #include <net/if.h>
@@ -207,20 +207,20 @@ int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_aut
 
 /* ---- opening and closing ---- */
 
-int sl_bfd_keeper_open(struct sl_bfd_keeper *k, const struct sl_options *options,
+int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options,
                        struct sl_wake *wake)
 {
     bool has_bfdd = options->bfd.bfdd[0] != '\0';
     uint32_t capacity = has_bfdd || options->bfd.peers.count > 0 ? SL_PREFIXES_MAX : 0;
     if (has_bfdd)
         capacity += SL_BFD_WANTED_MAX;
-    *k = (struct sl_bfd_keeper){.options = options, .dialled = -1};
+    *k = (struct sl_bfd_mgr){.options = options, .dialled = -1};
     if (has_bfdd)
         k->dialled = sl_bfdd_dial(options->bfd.bfdd);
     return sl_bfd_providers_open(&k->judges, &options->bfd.by_gossip, capacity, wake);
 }
 
-void sl_bfd_keeper_close(struct sl_bfd_keeper *k)
+void sl_bfd_mgr_close(struct sl_bfd_mgr *k)
 {
     sl_bfd_providers_close(&k->judges);
     explicit_bzero(&k->auth, sizeof(k->auth));
@@ -230,7 +230,7 @@ void sl_bfd_keeper_close(struct sl_bfd_keeper *k)
 
 /* ---- sessions of the configuration ---- */
 
-static bool is_own(const struct sl_bfd_keeper *k, uint32_t discriminator)
+static bool is_own(const struct sl_bfd_mgr *k, uint32_t discriminator)
 {
     uint32_t i = 0;
     while (i < k->options->bfd.peers.count && k->own[i] != discriminator)
@@ -240,7 +240,7 @@ static bool is_own(const struct sl_bfd_keeper *k, uint32_t discriminator)
 
 /* Random, so that nobody who does not see the packets can guess it (RFC 5880, 6.8.1). 0: the kernel
  * gives none. */
-static uint32_t new_discriminator(const struct sl_bfd_keeper *k)
+static uint32_t new_discriminator(const struct sl_bfd_mgr *k)
 {
     uint32_t number;
     do {
@@ -275,13 +275,13 @@ static struct sl_bfd_config own_config(const struct sl_options_bfd *bfd, const u
     return config;
 }
 
-static uint32_t interface_of(const struct sl_bfd_keeper *k, uint32_t plane)
+static uint32_t interface_of(const struct sl_bfd_mgr *k, uint32_t plane)
 {
     return sl_options_has_planes(k->options) ? sl_net_bfd_interface(plane) : 0;
 }
 
 /* Begins or changes the session with neighbor `i` of the configuration. */
-static int set_own(struct sl_bfd_keeper *k, uint32_t i)
+static int set_own(struct sl_bfd_mgr *k, uint32_t i)
 {
     const struct sl_options_bfd *bfd = &k->options->bfd;
     struct sl_bfd_config config = own_config(bfd, bfd->peers.all[i].ip);
@@ -296,7 +296,7 @@ static int set_own(struct sl_bfd_keeper *k, uint32_t i)
     return error;
 }
 
-int sl_bfd_keeper_start(struct sl_bfd_keeper *k, struct sl_runtime *runtime)
+int sl_bfd_mgr_start(struct sl_bfd_mgr *k, struct sl_runtime *runtime)
 {
     k->runtime = runtime;
     int error = sl_bfd_password_read(&k->options->bfd, &k->auth);
@@ -320,7 +320,7 @@ static uint32_t find_peer(const struct sl_prefixes *peers, const struct sl_prefi
 }
 
 /* Neighbors that stay keep their discriminators, and with them their sessions. */
-static void change_peers(struct sl_bfd_keeper *k, const struct sl_prefixes *fresh)
+static void change_peers(struct sl_bfd_mgr *k, const struct sl_prefixes *fresh)
 {
     const struct sl_prefixes *before = &k->options->bfd.peers;
     uint32_t own[SL_PREFIXES_MAX];
@@ -336,7 +336,7 @@ static void change_peers(struct sl_bfd_keeper *k, const struct sl_prefixes *fres
 }
 
 /* Returns 0, or -errno; after an error the former password stays. */
-static int change_password(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
+static int change_password(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
                            const struct sl_options_bfd *fresh)
 {
     int error = sl_bfd_password_read(fresh, &k->auth);
@@ -348,7 +348,7 @@ static int change_password(struct sl_bfd_keeper *k, struct sl_options_bfd *runni
     return 0;
 }
 
-int sl_bfd_keeper_reload(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
+int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
                          const struct sl_options_bfd *fresh)
 {
     struct sl_bfd_config config;
@@ -373,7 +373,7 @@ int sl_bfd_keeper_reload(struct sl_bfd_keeper *k, struct sl_options_bfd *running
 
 static int set(void *context, const struct sl_bfd_config *wanted)
 {
-    struct sl_bfd_keeper *k = context;
+    struct sl_bfd_mgr *k = context;
     struct sl_bfd_config config = *wanted;
     if (is_own(k, wanted->discriminator))
         return -EEXIST;
@@ -386,7 +386,7 @@ static int set(void *context, const struct sl_bfd_config *wanted)
 
 static void remove_session(void *context, uint32_t discriminator)
 {
-    struct sl_bfd_keeper *k = context;
+    struct sl_bfd_mgr *k = context;
     bfd_refusals_remove(&k->refusals, discriminator);
     if (!is_own(k, discriminator))
         sl_bfd_providers_remove(&k->judges, discriminator);
@@ -394,7 +394,7 @@ static void remove_session(void *context, uint32_t discriminator)
 
 static bool status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
 {
-    const struct sl_bfd_keeper *k = context;
+    const struct sl_bfd_mgr *k = context;
     struct sl_bfd_report report;
     if (!sl_bfd_providers_read(&k->judges, discriminator, &report))
         return false;
@@ -404,7 +404,7 @@ static bool status(void *context, uint32_t discriminator, struct sl_bfd_status *
 
 static bool next_changed(void *context, uint32_t *discriminator)
 {
-    struct sl_bfd_keeper *k = context;
+    struct sl_bfd_mgr *k = context;
     while (sl_bfd_providers_next_changed(&k->judges, discriminator)) {
         if (!is_own(k, *discriminator))
             return true;
@@ -412,7 +412,7 @@ static bool next_changed(void *context, uint32_t *discriminator)
     return false;
 }
 
-int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop)
+int sl_bfd_mgr_serve(struct sl_bfd_mgr *k, struct sl_loop *loop)
 {
     const char *path = k->options->bfd.bfdd;
     k->judge = (struct sl_bfd_provider){.context = k,
@@ -431,7 +431,7 @@ int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop)
 }
 
 /* If there is a bfdd, its loop source consumes the changes. Otherwise they are discarded here. */
-void sl_bfd_keeper_poll(struct sl_bfd_keeper *k)
+void sl_bfd_mgr_poll(struct sl_bfd_mgr *k)
 {
     uint32_t discriminator;
     if (k->judges.packets == NULL)
@@ -441,7 +441,7 @@ void sl_bfd_keeper_poll(struct sl_bfd_keeper *k)
         continue;
 }
 
-void sl_bfd_keeper_leave(struct sl_bfd_keeper *k)
+void sl_bfd_mgr_leave(struct sl_bfd_mgr *k)
 {
     struct sl_bfd_config config;
     uint64_t after = 0;
@@ -454,7 +454,7 @@ void sl_bfd_keeper_leave(struct sl_bfd_keeper *k)
 
 /* ---- what others see ---- */
 
-static struct sl_node_bfd describe(const struct sl_bfd_keeper *k,
+static struct sl_node_bfd describe(const struct sl_bfd_mgr *k,
                                    const struct sl_bfd_config *config)
 {
     struct sl_bfd_report report;
@@ -468,7 +468,7 @@ static struct sl_node_bfd describe(const struct sl_bfd_keeper *k,
     return out;
 }
 
-uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, struct sl_node_bfd *out,
+uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_node_bfd *out,
                             uint32_t count)
 {
     struct sl_bfd_config config;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How facts get from a store to the engine.
-#include "dataplane/modules/authority/authority_keeper.h"
+#include "dataplane/modules/authority/authority_mgr.h"
 
 #include <gtest/gtest.h>
 
@@ -16,14 +16,14 @@ namespace authority
 namespace
 {
 /* Holds commands, as the engine's ring does, until the test lets them run. */
-class Keeper : public testing::Test
+class Mgr : public testing::Test
 {
   protected:
-    Keeper()
+    Mgr()
     {
         node.context = this;
         node.submit = [](void *context, const struct sl_command *command) {
-            Keeper *t = static_cast<Keeper *>(context);
+            Mgr *t = static_cast<Mgr *>(context);
             if (t->commands.size() >= t->room)
                 return -EAGAIN;
             t->commands.push_back(*command);
@@ -32,13 +32,13 @@ class Keeper : public testing::Test
             return 0;
         };
         const auto read_status = [](void *context, struct sl_node_authority *out) {
-            out->status.is_relay = static_cast<Keeper *>(context)->is_relay;
-            out->status.digest = 1 + static_cast<Keeper *>(context)->held.size();
+            out->status.is_relay = static_cast<Mgr *>(context)->is_relay;
+            out->status.digest = 1 + static_cast<Mgr *>(context)->held.size();
             return 0;
         };
         const auto list_policies = [](void *context, uint64_t *after, struct sl_policy *out,
                                    uint32_t count) {
-            const std::vector<struct sl_policy> &held = static_cast<Keeper *>(context)->held;
+            const std::vector<struct sl_policy> &held = static_cast<Mgr *>(context)->held;
             uint32_t found = 0;
             while (found < count && *after < held.size())
                 out[found++] = held[(*after)++];
@@ -47,15 +47,15 @@ class Keeper : public testing::Test
         SL_NODE_EXPOSE(&node, authority, list_policies, read_status);
         EXPECT_EQ(sl_loop_open(&loop), 0);
     }
-    ~Keeper() override
+    ~Mgr() override
     {
-        sl_authority_keeper_close(&keeper);
+        sl_authority_mgr_close(&mgr);
         sl_loop_close(&loop);
     }
     void open()
     {
-        sl_authority_keeper_open(&keeper, &loop, &node, &alarms, &owner.store);
-        sl_authority_keeper_poll(&keeper);
+        sl_authority_mgr_open(&mgr, &loop, &node, &alarms, &owner.store);
+        sl_authority_mgr_poll(&mgr);
     }
     /* Runs all commands that come until the store has proved itself. Returns how many facts the
      * engine took. */
@@ -82,7 +82,7 @@ class Keeper : public testing::Test
     struct sl_loop loop;
     struct sl_node_access node = {};
     struct sl_alarms alarms = {};
-    struct sl_authority_keeper keeper = {};
+    struct sl_authority_mgr mgr = {};
     std::deque<struct sl_command> commands;
     std::vector<struct sl_policy> held; /* by the engine */
     struct sl_authority_heartbeat heartbeat = {};
@@ -90,7 +90,7 @@ class Keeper : public testing::Test
     bool is_relay = false;
 };
 
-TEST_F(Keeper, HandsAllPoliciesOverBeforeItSaysThatTheyAreComplete)
+TEST_F(Mgr, HandsAllPoliciesOverBeforeItSaysThatTheyAreComplete)
 {
     const int count = 50; /* more than may be in flight */
     for (int i = 0; i < count; i++)
@@ -101,7 +101,7 @@ TEST_F(Keeper, HandsAllPoliciesOverBeforeItSaysThatTheyAreComplete)
     EXPECT_TRUE(heartbeat.is_complete);
 }
 
-TEST_F(Keeper, APolicyThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
+TEST_F(Mgr, APolicyThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
 {
     owner.revoke("n1");
     for (int error : {ENOSPC, EMSGSIZE}) {
@@ -109,11 +109,11 @@ TEST_F(Keeper, APolicyThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
         EXPECT_EQ(run(-error), 0);
         EXPECT_TRUE(heartbeat.is_complete);
         EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
-        sl_authority_keeper_close(&keeper);
+        sl_authority_mgr_close(&mgr);
     }
 }
 
-TEST_F(Keeper, ManyPoliciesThatFindNoRoomDoNotHoldUpTheHeartbeat)
+TEST_F(Mgr, ManyPoliciesThatFindNoRoomDoNotHoldUpTheHeartbeat)
 {
     for (int i = 0; i < 50; i++)
         owner.write("set/" + std::to_string(i), SL_POLICY_SET);
@@ -129,21 +129,21 @@ TEST_F(Keeper, ManyPoliciesThatFindNoRoomDoNotHoldUpTheHeartbeat)
     EXPECT_EQ(heartbeat.revision, owner.revision(50));
 }
 
-TEST_F(Keeper, APolicyThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
+TEST_F(Mgr, APolicyThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
 {
     owner.revoke("n1");
     open();
     EXPECT_EQ(run(-ENOSPC), 0);
-    sl_authority_keeper_poll(&keeper);
+    sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(run(), 0);
     EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
-    keeper.again_ns = 0;
-    sl_authority_keeper_poll(&keeper);
+    mgr.again_ns = 0;
+    sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(run(), 1);
     EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
-TEST_F(Keeper, APolicyThatMustWaitIsTriedAgain)
+TEST_F(Mgr, APolicyThatMustWaitIsTriedAgain)
 {
     owner.revoke("n1");
     open();
@@ -153,13 +153,13 @@ TEST_F(Keeper, APolicyThatMustWaitIsTriedAgain)
     commands.pop_front();
     command.done(command.context, command.token, -EAGAIN);
     EXPECT_TRUE(commands.empty());
-    sl_authority_keeper_poll(&keeper);
+    sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(run(), 1);
     EXPECT_TRUE(heartbeat.is_complete);
 }
 
 /* When a restarted node first reads the store, the facts from its file are still in flight. */
-TEST_F(Keeper, PoliciesThatWereSavedComeBackAtTheNextStart)
+TEST_F(Mgr, PoliciesThatWereSavedComeBackAtTheNextStart)
 {
     const std::string path = folder.path + "/saved";
     const int count = 40; /* more than may be in flight, and than a page holds */
@@ -169,7 +169,7 @@ TEST_F(Keeper, PoliciesThatWereSavedComeBackAtTheNextStart)
     for (int start = 0; start < 3; start++) {
         struct sl_policy_saver saver = {};
         open();
-        sl_policy_saver_open(&saver, path.c_str(), &keeper);
+        sl_policy_saver_open(&saver, path.c_str(), &mgr);
         if (start > 0)
             held.clear();
         do
@@ -189,22 +189,22 @@ TEST_F(Keeper, PoliciesThatWereSavedComeBackAtTheNextStart)
         EXPECT_TRUE(commands.empty());
         EXPECT_EQ(held.size(), (size_t)count);
         sl_policy_saver_close(&saver);
-        sl_authority_keeper_close(&keeper);
+        sl_authority_mgr_close(&mgr);
     }
 }
 
-TEST_F(Keeper, AFileThatCannotBeWrittenIsAnAlarm)
+TEST_F(Mgr, AFileThatCannotBeWrittenIsAnAlarm)
 {
     struct sl_policy_saver saver = {};
     open();
-    sl_policy_saver_open(&saver, (folder.path + "/none/saved").c_str(), &keeper);
+    sl_policy_saver_open(&saver, (folder.path + "/none/saved").c_str(), &mgr);
     EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_SAVE_FAILED));
     sl_policy_saver_poll(&saver);
     sl_policy_saver_close(&saver);
 }
 
 /* The store of facts is full, and no grace period will change that. */
-TEST_F(Keeper, APolicyThatWaitsForEverDoesNotHoldUpTheHeartbeat)
+TEST_F(Mgr, APolicyThatWaitsForEverDoesNotHoldUpTheHeartbeat)
 {
     owner.revoke("n1");
     open();
@@ -215,26 +215,26 @@ TEST_F(Keeper, APolicyThatWaitsForEverDoesNotHoldUpTheHeartbeat)
         struct sl_command command = commands.front();
         commands.pop_front();
         command.done(command.context, command.token, -EAGAIN);
-        sl_authority_keeper_poll(&keeper);
+        sl_authority_mgr_poll(&mgr);
         ASSERT_LT(++tries, 100);
         ASSERT_FALSE(commands.empty());
     }
     EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
-TEST_F(Keeper, ReadsAnEtcdOnlyWhileItIsARelay)
+TEST_F(Mgr, ReadsAnEtcdOnlyWhileItIsARelay)
 {
     owner = Authority("http://127.0.0.1:1");
     open();
-    EXPECT_EQ(keeper.source, nullptr);
+    EXPECT_EQ(mgr.source, nullptr);
     is_relay = true;
-    sl_authority_keeper_poll(&keeper);
-    EXPECT_NE(keeper.source, nullptr);
+    sl_authority_mgr_poll(&mgr);
+    EXPECT_NE(mgr.source, nullptr);
     while (!sl_alarms_has(&alarms, SL_ALARM_STORE_UNREACHABLE))
         sl_loop_turn(&loop, 1000);
     is_relay = false;
-    sl_authority_keeper_poll(&keeper);
-    EXPECT_EQ(keeper.source, nullptr);
+    sl_authority_mgr_poll(&mgr);
+    EXPECT_EQ(mgr.source, nullptr);
     EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_STORE_UNREACHABLE));
 }
 } // namespace

@@ -5,11 +5,11 @@
 #include "ports/monitor/engine_reader.h"
 #include "ports/monitor/signing_watch.h"
 
-struct sl_signing_keeper {
+struct sl_signing_mgr {
     struct sl_signing_watch watch;
     bool is_over; /* this node takes signed claims alone */
 };
 
 /* Call it once a second. */
-void sl_signing_keeper_poll(struct sl_signing_keeper *keeper, const struct sl_engine_reader *reader,
+void sl_signing_mgr_poll(struct sl_signing_mgr *mgr, const struct sl_engine_reader *reader,
                             struct sl_alarms *alarms);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/modules/authority/authority_keeper.h"
+#include "dataplane/modules/authority/authority_mgr.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -34,14 +34,14 @@ struct sl_waiting_policy {
 
 /* ---- to the engine ---- */
 
-static void append(struct sl_authority_keeper *k, struct sl_waiting_policy *policy)
+static void append(struct sl_authority_mgr *k, struct sl_waiting_policy *policy)
 {
     policy->next = NULL;
     *k->end = policy;
     k->end = &policy->next;
 }
 
-static void refuse(struct sl_authority_keeper *k, int error)
+static void refuse(struct sl_authority_mgr *k, int error)
 {
     const char *why = strerror(error), *advice = "check the node's memory limits";
     if (error == ENOSPC) {
@@ -56,12 +56,12 @@ static void refuse(struct sl_authority_keeper *k, int error)
                     "this node is missing policy records: %s", why);
 }
 
-static void pump(struct sl_authority_keeper *k);
+static void pump(struct sl_authority_mgr *k);
 
 /* A fact that finds room only after a grace period is retried in the next turn. */
 static void finish(void *context, uint64_t token, int result)
 {
-    struct sl_authority_keeper *k = context;
+    struct sl_authority_mgr *k = context;
     struct sl_waiting_policy *policy = (struct sl_waiting_policy *)(uintptr_t)token;
     k->under_way--;
     if (result == -EAGAIN && k->turn - policy->turn < PATIENCE_TURNS) {
@@ -78,7 +78,7 @@ static void finish(void *context, uint64_t token, int result)
     pump(k);
 }
 
-static bool submit_first(struct sl_authority_keeper *k)
+static bool submit_first(struct sl_authority_mgr *k)
 {
     struct sl_waiting_policy *policy = k->first;
     const struct sl_command command = {.run = sl_policies_put,
@@ -99,7 +99,7 @@ static bool submit_first(struct sl_authority_keeper *k)
 /* Submits the queued facts, then the heartbeat which says that all are in. The heartbeat is
  * submitted even if a fact was refused: otherwise a single fact too many would in time stop the
  * whole cluster. */
-static void pump(struct sl_authority_keeper *k)
+static void pump(struct sl_authority_mgr *k)
 {
     while (k->first != NULL && k->under_way < UNDER_WAY_MAX && submit_first(k))
         continue;
@@ -115,7 +115,7 @@ static void pump(struct sl_authority_keeper *k)
 /* ---- from the store ---- */
 
 /* Hands a fact of another source to the engine; its signature is good. */
-static void authority_keeper_take(struct sl_authority_keeper *k, const struct sl_policy *policy)
+static void authority_mgr_take(struct sl_authority_mgr *k, const struct sl_policy *policy)
 {
     uint8_t record[SL_STATE_BYTES_MAX];
     uint32_t bytes = sl_policy_write(record, sizeof(record), &k->cluster, policy);
@@ -133,12 +133,12 @@ static void authority_keeper_take(struct sl_authority_keeper *k, const struct sl
 
 static void take_policy(void *context, const struct sl_policy *policy)
 {
-    authority_keeper_take(context, policy);
+    authority_mgr_take(context, policy);
 }
 
 static void take_heartbeat(void *context, const struct sl_authority_heartbeat *heartbeat)
 {
-    struct sl_authority_keeper *k = context;
+    struct sl_authority_mgr *k = context;
     k->heartbeat = *heartbeat;
     k->has_heartbeat = true;
     pump(k);
@@ -154,7 +154,7 @@ static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
 static void take_alarm(void *context, enum sl_authority_alarm alarm, const char *text,
                        const char *advice)
 {
-    struct sl_authority_keeper *k = context;
+    struct sl_authority_mgr *k = context;
     if (text != NULL)
         sl_alarms_raise(k->alarms, kinds[alarm], "", 0, advice, "%s", text);
     else
@@ -163,7 +163,7 @@ static void take_alarm(void *context, enum sl_authority_alarm alarm, const char 
 
 /* ---- turns ---- */
 
-static void begin(struct sl_authority_keeper *k)
+static void begin(struct sl_authority_mgr *k)
 {
     const struct sl_authority_news news = {
         .context = k, .policy = take_policy, .heartbeat = take_heartbeat, .alarm = take_alarm};
@@ -179,7 +179,7 @@ static void begin(struct sl_authority_keeper *k)
         SL_LOG(SL_LOG_INFO, "reads the authority's facts from %s", k->store->place);
 }
 
-static void end(struct sl_authority_keeper *k)
+static void end(struct sl_authority_mgr *k)
 {
     sl_authority_source_close(k->source);
     k->source = NULL;
@@ -187,16 +187,16 @@ static void end(struct sl_authority_keeper *k)
         sl_alarms_clear(k->alarms, kinds[i], NULL);
 }
 
-void sl_authority_keeper_open(struct sl_authority_keeper *k, struct sl_loop *loop,
+void sl_authority_mgr_open(struct sl_authority_mgr *k, struct sl_loop *loop,
                               const struct sl_node_access *node, struct sl_alarms *alarms,
                               const struct sl_authority_store *store)
 {
-    *k = (struct sl_authority_keeper){.loop = loop, .node = node, .alarms = alarms, .store = store};
+    *k = (struct sl_authority_mgr){.loop = loop, .node = node, .alarms = alarms, .store = store};
     k->end = &k->first;
     k->cluster = sl_cluster_from_name(store->cluster);
 }
 
-void sl_authority_keeper_poll(struct sl_authority_keeper *k)
+void sl_authority_mgr_poll(struct sl_authority_mgr *k)
 {
     struct sl_node_authority now;
     k->turn++;
@@ -216,7 +216,7 @@ void sl_authority_keeper_poll(struct sl_authority_keeper *k)
     pump(k);
 }
 
-void sl_authority_keeper_close(struct sl_authority_keeper *k)
+void sl_authority_mgr_close(struct sl_authority_mgr *k)
 {
     sl_authority_source_close(k->source);
     k->source = NULL;
@@ -237,12 +237,12 @@ void sl_authority_keeper_close(struct sl_authority_keeper *k)
 
 static void take(void *context, const struct sl_policy *policy)
 {
-    authority_keeper_take(context, policy);
+    authority_mgr_take(context, policy);
 }
 
 static void look_at_error(const struct sl_policy_saver *s, int error)
 {
-    struct sl_alarms *alarms = s->keeper->alarms;
+    struct sl_alarms *alarms = s->mgr->alarms;
     if (error == 0)
         sl_alarms_clear(alarms, SL_ALARM_POLICY_SAVE_FAILED, NULL);
     else
@@ -260,18 +260,18 @@ static int write_file(void *saver)
 }
 
 int sl_policy_saver_open(struct sl_policy_saver *s, const char *path,
-                       struct sl_authority_keeper *keeper)
+                       struct sl_authority_mgr *mgr)
 {
     if (path[0] == '\0')
         return 0;
-    *s = (struct sl_policy_saver){.keeper = keeper, .path = path, .fd = sl_saved_file_open(path)};
-    int bad = s->fd < 0 ? 0 : sl_saved_policies_read(s->fd, keeper->store, take, keeper);
+    *s = (struct sl_policy_saver){.mgr = mgr, .path = path, .fd = sl_saved_file_open(path)};
+    int bad = s->fd < 0 ? 0 : sl_saved_policies_read(s->fd, mgr->store, take, mgr);
     if (bad > 0)
         SL_LOG(SL_LOG_WARNING,
                "%s: %d lines have no effect, because this cluster's authority signed no such facts",
                path, bad);
     look_at_error(s, s->fd < 0 ? s->fd : bad < 0 ? bad : 0);
-    s->disk = (struct sl_disk_thread){.job = write_file, .context = s, .wake = &keeper->loop->wake};
+    s->disk = (struct sl_disk_thread){.job = write_file, .context = s, .wake = &mgr->loop->wake};
     return s->fd < 0 ? 0 : sl_disk_thread_open(&s->disk);
 }
 
@@ -302,15 +302,15 @@ static int write_lines(const struct sl_node_access *node, FILE *out)
 static bool make_text(struct sl_policy_saver *s)
 {
     struct sl_node_authority now;
-    if (!sl_authority_keeper_is_idle(s->keeper) ||
-        SL_NODE_MODULE(s->keeper->node, authority)->status(s->keeper->node->context, &now) != 0 ||
+    if (!sl_authority_mgr_is_idle(s->mgr) ||
+        SL_NODE_MODULE(s->mgr->node, authority)->status(s->mgr->node->context, &now) != 0 ||
         now.status.digest == s->digest)
         return false;
     free(s->text);
     s->text = NULL;
     s->text_digest = now.status.digest;
     FILE *out = open_memstream(&s->text, &s->text_bytes);
-    int error = out == NULL ? -ENOMEM : write_lines(s->keeper->node, out);
+    int error = out == NULL ? -ENOMEM : write_lines(s->mgr->node, out);
     if (out != NULL && fclose(out) != 0)
         error = -ENOMEM;
     if (error != 0)
@@ -332,7 +332,7 @@ static void take_result(struct sl_policy_saver *s)
 
 void sl_policy_saver_poll(struct sl_policy_saver *s)
 {
-    if (s->keeper == NULL || s->fd < 0)
+    if (s->mgr == NULL || s->fd < 0)
         return;
     take_result(s);
     const uint64_t begun_ns = sl_loop_now_ns();
@@ -344,7 +344,7 @@ void sl_policy_saver_poll(struct sl_policy_saver *s)
 
 void sl_policy_saver_close(struct sl_policy_saver *s)
 {
-    if (s->keeper == NULL || s->fd < 0)
+    if (s->mgr == NULL || s->fd < 0)
         return;
     sl_disk_thread_close(&s->disk);
     take_result(s);

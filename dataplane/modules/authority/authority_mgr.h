@@ -19,7 +19,7 @@ __BEGIN_DECLS
 
 struct sl_waiting_policy;
 
-struct sl_authority_keeper {
+struct sl_authority_mgr {
     struct sl_loop *loop;
     const struct sl_node_access *node;
     struct sl_alarms *alarms;
@@ -37,26 +37,26 @@ struct sl_authority_keeper {
 };
 
 /* All arguments must outlive the keeper. If the store's `place` is empty, nothing is read. */
-void sl_authority_keeper_open(struct sl_authority_keeper *keeper, struct sl_loop *loop,
+void sl_authority_mgr_open(struct sl_authority_mgr *mgr, struct sl_loop *loop,
                               const struct sl_node_access *node, struct sl_alarms *alarms,
                               const struct sl_authority_store *store);
 
 /* Has the engine taken all facts that it was given? */
-static inline bool sl_authority_keeper_is_idle(const struct sl_authority_keeper *keeper)
+static inline bool sl_authority_mgr_is_idle(const struct sl_authority_mgr *mgr)
 {
-    return keeper->first == NULL && keeper->under_way == 0;
+    return mgr->first == NULL && mgr->under_way == 0;
 }
 
 /* Call it once a second: starts or stops reading the store. */
-void sl_authority_keeper_poll(struct sl_authority_keeper *keeper);
+void sl_authority_mgr_poll(struct sl_authority_mgr *mgr);
 
 /* After the engine has ended. */
-void sl_authority_keeper_close(struct sl_authority_keeper *keeper);
+void sl_authority_mgr_close(struct sl_authority_mgr *mgr);
 
 /* Saves the facts that this node knows, and brings them back at its next start. The file is written
  * in a thread of its own. */
 struct sl_policy_saver {
-    struct sl_authority_keeper *keeper; /* NULL: nothing is saved */
+    struct sl_authority_mgr *mgr; /* NULL: nothing is saved */
     const char *path;
     int fd;          /* or -errno */
     uint64_t digest; /* sl_authority_status.digest of the facts in the file */
@@ -70,7 +70,7 @@ struct sl_policy_saver {
 /* Hands the saved facts to the keeper. All arguments must outlive the saver. path: empty if nothing
  * is to be saved. 0, or -errno after logging one line. */
 int sl_policy_saver_open(struct sl_policy_saver *saver, const char *path,
-                       struct sl_authority_keeper *keeper);
+                       struct sl_authority_mgr *mgr);
 
 /* Takes the result of the last save, and begins the next if the facts have changed and the pause
  * is over. Call it after each wake of the keeper's loop, and once a second. */
