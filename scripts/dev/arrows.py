@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 FOLDERS = {"lib": set(), "ports": {"lib"}, "dataplane": {"lib", "ports"},
            "bench": {"lib", "ports", "dataplane"}, "tests": {"lib", "ports", "dataplane", "bench"}}
 DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # defines a function that other files may call
-ACYCLIC = ["bench/sim", "dataplane/config", "dataplane/modules/lease/mover", "lib/embed"]
+ACYCLIC = ["bench/sim", "dataplane/config", "dataplane/modules/lease/vip_proc", "lib/embed"]
 EVERYWHERE = {"lib": {"api", "starling"}}  # rooms that every other room of the folder may include
 # The files of the core that include a header of a module. This list may only shrink.
 KNOW_MODULES = set("""dataplane/config/options.h dataplane/datapath/engine_loop.h dataplane/datapath/handoff.h

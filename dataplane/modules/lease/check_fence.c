@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/modules/lease/mover/mover.h"
+#include "dataplane/modules/lease/vip_proc/vip_proc.h"
 #include "ports/device/address_lock.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/netlink.h"
@@ -16,7 +16,7 @@ static bool needs_fence(const struct sl_options *o, const char *link)
     bool needs = false;
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         const struct sl_options_group *g = &o->groups[i];
-        if (!sl_group_is_fenced(g) || !sl_mover_is_candidate(o, i))
+        if (!sl_group_is_fenced(g) || !sl_vip_proc_is_candidate(o, i))
             continue;
         needs |= strcmp(g->interface, link) == 0;
         for (uint32_t n = 0; n < g->uplinks.count; n++)

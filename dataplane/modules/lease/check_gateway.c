@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Doctor check for groups that need a gateway to fail over when a plane goes down. */
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/modules/lease/mover/mover.h"
+#include "dataplane/modules/lease/vip_proc/vip_proc.h"
 
 void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *f)
 {
@@ -13,7 +13,7 @@ void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *f)
         return;
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         const struct sl_options_group *g = &o->groups[i];
-        if (!sl_mover_is_candidate(o, i) || o->leases[i].candidate_count < 2 ||
+        if (!sl_vip_proc_is_candidate(o, i) || o->leases[i].candidate_count < 2 ||
             !sl_group_has_address(g) || g->v4.has_gateway || g->v6.has_gateway)
             continue;
         sl_finding_add(f, SL_LOG_WARNING,

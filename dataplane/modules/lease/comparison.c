@@ -144,7 +144,7 @@ static void compare_with(struct comparison *c, const char *name)
             at++;
         if (at < other.count)
             compare_rows(&t, g->name, c->own.rows[i], other.rows[at]);
-        else if (sl_mover_names_candidate(g, name))
+        else if (sl_vip_proc_names_candidate(g, name))
             name_key(&t, g->name, "(missing on that member)");
     }
     if (t.text[0] != '\0' && c->differing++ < NODES_MAX)

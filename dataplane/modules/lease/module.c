@@ -13,7 +13,7 @@
 #include "lib/api/macros.h"
 #include "ports/os/log.h"
 
-static struct sl_owner_mgr mgr = {.lock.fd = -1, .mover.socket = -1, .vm_clock = -1};
+static struct sl_owner_mgr mgr = {.lock.fd = -1, .vip_proc.socket = -1, .vm_clock = -1};
 
 /* A node starts without the interface, which may still appear. */
 static int check(struct sl_daemon *d)
@@ -21,7 +21,7 @@ static int check(struct sl_daemon *d)
     const struct sl_options *o = d->options;
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         const struct sl_options_group *g = &o->groups[i];
-        if (!sl_mover_is_candidate(o, i))
+        if (!sl_vip_proc_is_candidate(o, i))
             continue;
         if (g->interface[0] != '\0' && if_nametoindex(g->interface) == 0)
             SL_LOG(SL_LOG_WARNING,
@@ -77,9 +77,9 @@ static void repeat_reload(struct sl_daemon *d)
         submit_voters(waiting_reload, sl_ownership_set_voters);
 }
 
-static void look_at_mover(struct sl_daemon *d)
+static void look_at_vip_proc(struct sl_daemon *d)
 {
-    if (mgr.has_mover_ended)
+    if (mgr.has_vip_proc_ended)
         sl_daemon_lose_child(d, "mover");
 }
 
@@ -89,7 +89,7 @@ static void compare(struct sl_daemon *d)
 }
 
 static const struct sl_task tasks[] = {
-    {.open = serve, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_mover},
+    {.open = serve, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_vip_proc},
     {.every_ms = 1000, .run = compare},
     {.every_ms = 2 * SL_DAEMON_TICK_MS, .run = repeat_reload},
 };

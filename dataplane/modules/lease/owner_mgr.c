@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "dataplane/modules/checks/results.h"
-#include "dataplane/modules/lease/mover/spawn.h"
+#include "dataplane/modules/lease/vip_proc/spawn.h"
 #include "dataplane/platform/machine.h"
 #include "lib/api/macros.h"
 #include "ports/modules/lease/fence/fence.h"
@@ -17,7 +17,7 @@
 #include "ports/os/log.h"
 
 #define TICK_NS        200000000ull
-#define MOVER_HANGS_NS (3 * SL_MOVER_TICK_NS)
+#define VIP_PROC_HANGS_NS (3 * SL_VIP_PROC_TICK_NS)
 #define ANNOUNCEMENTS  4 /* on the node's own port, each with a renewal of the lease */
 #define ANNOUNCE_NS    20000000ull
 #define REANNOUNCE_NS  4000000000ull /* after these, for hosts that were cut off during the move */
@@ -43,7 +43,7 @@ static void announce(struct sl_owner_mgr *k, uint32_t group)
     for (uint32_t i = 0; i < k->served.count; i++) {
         const struct sl_served_address *one = &k->served.all[i];
         struct rte_mbuf *m =
-            one->until_ns == &k->mover.until_ns[group] ? host.allocate(host.context) : NULL;
+            one->until_ns == &k->vip_proc.until_ns[group] ? host.allocate(host.context) : NULL;
         if (m == NULL)
             continue;
         sl_served_announce(&k->runtime->net, m, &one->at);
@@ -56,7 +56,7 @@ static void announce(struct sl_owner_mgr *k, uint32_t group)
 static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
     struct sl_owner_mgr *k = context;
-    if (sl_mover_set_deadline(&k->mover, group, until_ns) && k->served.count > 0) {
+    if (sl_vip_proc_set_deadline(&k->vip_proc, group, until_ns) && k->served.count > 0) {
         k->announcements[group].left = ANNOUNCEMENTS;
         k->announcements[group].next_ns = 0;
     }
@@ -68,18 +68,18 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 static bool is_confirmed(void *context, uint32_t group)
 {
     const struct sl_owner_mgr *k = context;
-    return sl_mover_is_confirmed(&k->mover, group) || !sl_mover_has_group(k->options, group);
+    return sl_vip_proc_is_confirmed(&k->vip_proc, group) || !sl_vip_proc_has_group(k->options, group);
 }
 
 /* ---- the control thread ---- */
 
 /* Whether the mover has ended, or has not run for some seconds. */
-static bool owner_mgr_lacks_mover(const struct sl_owner_mgr *k)
+static bool owner_mgr_lacks_vip_proc(const struct sl_owner_mgr *k)
 {
-    if (k->mover.socket < 0)
+    if (k->vip_proc.socket < 0)
         return false;
-    const uint64_t alive_ns = __atomic_load_n(&k->mover.mailbox->alive_ns, __ATOMIC_RELAXED);
-    return k->has_mover_ended || sl_loop_now_ns() > alive_ns + MOVER_HANGS_NS;
+    const uint64_t alive_ns = __atomic_load_n(&k->vip_proc.mailbox->alive_ns, __ATOMIC_RELAXED);
+    return k->has_vip_proc_ended || sl_loop_now_ns() > alive_ns + VIP_PROC_HANGS_NS;
 }
 
 /* Two nodes both see a plane as down if either loses its port, so the plane's state alone would
@@ -88,18 +88,18 @@ static bool is_on_dead_port(const struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
     if (k->planes == NULL || !sl_group_has_address(g) || sl_group_is_fenced(g) ||
-        !sl_mover_is_candidate(k->options, group))
+        !sl_vip_proc_is_candidate(k->options, group))
         return false;
     const struct sl_engine_port *p = &k->runtime->host.ports[0];
     return __atomic_load_n(&p->is_down, __ATOMIC_RELAXED) && sl_port_carrier(p->port) != SL_LINK_UP;
 }
 
-static uint32_t obstacles_of(const struct sl_owner_mgr *k, uint32_t group, bool lacks_mover)
+static uint32_t obstacles_of(const struct sl_owner_mgr *k, uint32_t group, bool lacks_vip_proc)
 {
-    const union sl_mover_state state = {
-        .word = __atomic_load_n(&k->mover.mailbox->groups[group].word, __ATOMIC_ACQUIRE)};
-    const bool is_stranded = lacks_mover && sl_mover_has_group(k->options, group);
-    const bool is_unhealthy = sl_mover_is_candidate(k->options, group) &&
+    const union sl_vip_proc_state state = {
+        .word = __atomic_load_n(&k->vip_proc.mailbox->groups[group].word, __ATOMIC_ACQUIRE)};
+    const bool is_stranded = lacks_vip_proc && sl_vip_proc_has_group(k->options, group);
+    const bool is_unhealthy = sl_vip_proc_is_candidate(k->options, group) &&
                               sl_checks_first_failing(&k->options->groups[group].checks) != NULL;
     return state.obstacles | (is_unhealthy ? 1u << SL_OWNER_CHECK_FAILED : 0) |
            (is_stranded ? 1u << SL_OWNER_NO_FENCE : 0) |
@@ -141,10 +141,10 @@ static uint32_t plane_blocker(struct sl_owner_mgr *k, uint32_t group)
     const struct sl_options_group *g = &k->options->groups[group];
     /* A gateway is the better test, because two members alone both find the plane down. */
     if (k->planes == NULL || g->v4.has_gateway || g->v6.has_gateway ||
-        !sl_mover_is_candidate(k->options, group))
+        !sl_vip_proc_is_candidate(k->options, group))
         return 0;
     const uint64_t now_ns = read_clock(k);
-    const bool serves = __atomic_load_n(&k->mover.until_ns[group], __ATOMIC_ACQUIRE) > now_ns;
+    const bool serves = __atomic_load_n(&k->vip_proc.until_ns[group], __ATOMIC_ACQUIRE) > now_ns;
     bool is_cut = g->uplinks.count > 0;
     for (uint32_t i = 0; i < g->uplinks.count; i++)
         is_cut &= is_silent(k, g, g->uplinks.names[i]);
@@ -198,7 +198,7 @@ static void look_for_snapshot(struct sl_owner_mgr *k)
 static void report_restorations(struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count && k->commands < COMMANDS_MAX; i++) {
-        const uint32_t count = __atomic_load_n(&k->mover.mailbox->restorations[i], __ATOMIC_RELAXED);
+        const uint32_t count = __atomic_load_n(&k->vip_proc.mailbox->restorations[i], __ATOMIC_RELAXED);
         const struct sl_command command = {
             sl_ownership_repeat_taken, &i, sizeof(i), finish_command, k, 0};
         if (count == k->restorations[i] || sl_command_submit(&k->runtime->commands, &command) != 0)
@@ -218,13 +218,13 @@ static void run(struct sl_source *source, short ready)
 {
     struct sl_owner_mgr *k = source->context;
     bool is_sent = true;
-    if (ready != 0 && !sl_mover_take_news(&k->mover)) {
-        k->has_mover_ended = true;
+    if (ready != 0 && !sl_vip_proc_take_news(&k->vip_proc)) {
+        k->has_vip_proc_ended = true;
         source->fd = -1;
     }
-    const bool lacks_mover = owner_mgr_lacks_mover(k);
+    const bool lacks_vip_proc = owner_mgr_lacks_vip_proc(k);
     for (uint32_t i = 0; i < k->options->ownership.group_count && is_sent; i++)
-        is_sent = send_obstacles(k, i, obstacles_of(k, i, lacks_mover) | plane_blocker(k, i));
+        is_sent = send_obstacles(k, i, obstacles_of(k, i, lacks_vip_proc) | plane_blocker(k, i));
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_NEWS_NS);
     look_for_snapshot(k);
     report_restorations(k);
@@ -238,7 +238,7 @@ static void run(struct sl_source *source, short ready)
 static void remove_old_fence(const struct sl_options *o)
 {
     struct sl_process_name holder;
-    if (sl_fence_has_mark(sl_mover_mark(o)) && !sl_address_lock_has_fence(&holder) &&
+    if (sl_fence_has_mark(sl_vip_proc_mark(o)) && !sl_address_lock_has_fence(&holder) &&
         sl_fence_sweep(NULL, 0) > 0)
         SL_LOG(SL_LOG_NOTICE, "no group needs the fence any more: it is removed from the kernel");
 }
@@ -247,11 +247,11 @@ static void remove_old_fence(const struct sl_options *o)
 static int lock_groups(struct sl_owner_mgr *k)
 {
     const struct sl_options *o = k->options;
-    if (sl_mover_has_fence(o))
+    if (sl_vip_proc_has_fence(o))
         return sl_address_lock_take_fence(&k->lock, &o->port);
     remove_old_fence(o);
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
-        if (sl_mover_is_candidate(o, i) && o->groups[i].file[0] != '\0')
+        if (sl_vip_proc_is_candidate(o, i) && o->groups[i].file[0] != '\0')
             return sl_address_lock_take_file(&k->lock, &o->port, o->groups[i].file);
     }
     return 0;
@@ -262,9 +262,9 @@ static void add_served(struct sl_owner_mgr *k, uint32_t group)
     const struct sl_options_group *g = &k->options->groups[group];
     for (int is_v6 = 0; is_v6 < 2 && g->interface[0] == '\0'; is_v6++) {
         const struct sl_options_family *f = is_v6 ? &g->v6 : &g->v4;
-        if (f->set && sl_mover_is_candidate(k->options, group))
+        if (f->set && sl_vip_proc_is_candidate(k->options, group))
             k->served.all[k->served.count++] = (struct sl_served_address){
-                sl_options_endpoint(f->address, is_v6), &k->mover.until_ns[group]};
+                sl_options_endpoint(f->address, is_v6), &k->vip_proc.until_ns[group]};
     }
 }
 
@@ -272,12 +272,12 @@ int sl_owner_mgr_open(struct sl_owner_mgr *k, struct sl_options *o)
 {
     *k = (struct sl_owner_mgr){.options = o,
                                   .lock.fd = -1,
-                                  .mover.socket = -1,
+                                  .vip_proc.socket = -1,
                                   .vm_clock = -1,
                                   .witnesses = o->ownership.voters};
     int error = lock_groups(k);
     if (error == 0 && o->config.ownership != NULL)
-        error = sl_mover_start(&k->mover, o);
+        error = sl_vip_proc_start(&k->vip_proc, o);
     for (uint32_t i = 0; i < o->ownership.group_count && error == 0; i++) {
         o->leases[i].blockers = k->obstacles[i] = obstacles_of(k, i, false);
         add_served(k, i);
@@ -301,14 +301,14 @@ int sl_owner_mgr_serve(struct sl_owner_mgr *k, struct sl_runtime *runtime,
     sl_ownership_require_confirmation(runtime->loop.engine, is_confirmed);
     runtime->net.served = k->served.count > 0 ? &k->served : NULL;
     k->source =
-        (struct sl_source){.fd = k->mover.socket, .events = POLLIN, .run = run, .context = k};
+        (struct sl_source){.fd = k->vip_proc.socket, .events = POLLIN, .run = run, .context = k};
     sl_checks_subscribe(&k->source);
     return sl_loop_add(loop, &k->source);
 }
 
 void sl_owner_mgr_close(struct sl_owner_mgr *k)
 {
-    sl_mover_stop(&k->mover);
+    sl_vip_proc_stop(&k->vip_proc);
     sl_address_lock_release(&k->lock);
     if (k->vm_clock >= 0)
         close(k->vm_clock);
@@ -337,7 +337,7 @@ static void describe(const struct sl_owner_mgr *k, uint32_t group,
                      const struct sl_owner_report *r, struct sl_node_owner *out)
 {
     const struct sl_owner_group *lease = &k->options->leases[group];
-    const uint64_t until_ns = __atomic_load_n(&k->mover.until_ns[group], __ATOMIC_ACQUIRE);
+    const uint64_t until_ns = __atomic_load_n(&k->vip_proc.until_ns[group], __ATOMIC_ACQUIRE);
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     const uint64_t since_ns = r->since_ns != 0 ? r->since_ns : k->started_ns;
     *out = (struct sl_node_owner){.for_ns = now_ns > since_ns ? now_ns - since_ns : 0,
@@ -405,27 +405,27 @@ int sl_owner_report_move(const struct sl_owner_mgr *k, const struct sl_node_move
 static const struct {
     const char *text, *advice;
 } PROBLEMS[] = {
-    [SL_MOVER_BEHIND] = {"another filter runs before the fence and may let packets bypass it on",
+    [SL_VIP_PROC_BEHIND] = {"another filter runs before the fence and may let packets bypass it on",
                          "check `tc filter show dev INTERFACE ingress` (and `egress`) and `bpftool "
                          "net`; that filter must pass packets on to the next one"},
-    [SL_MOVER_FENCE_LOST] = {"the fence was removed and has been reinstalled on",
+    [SL_VIP_PROC_FENCE_LOST] = {"the fence was removed and has been reinstalled on",
                              "find the program that removes tc filters or the clsact qdisc"},
-    [SL_MOVER_FENCE_REFUSED] = {"the kernel rejected the fence on",
+    [SL_VIP_PROC_FENCE_REFUSED] = {"the kernel rejected the fence on",
                                 "check `tc qdisc show`: the fence requires the clsact qdisc"},
-    [SL_MOVER_NOT_ETHERNET] = {"the fence does not support the link type of",
+    [SL_VIP_PROC_NOT_ETHERNET] = {"the fence does not support the link type of",
                                "use an Ethernet interface"},
-    [SL_MOVER_ADDRESS_REFUSED] = {"the kernel rejected an address change on",
+    [SL_VIP_PROC_ADDRESS_REFUSED] = {"the kernel rejected an address change on",
                                   "check `ip address` and, for address6, the disable_ipv6 sysctl"},
-    [SL_MOVER_FILE_REFUSED] = {"the node cannot write", "check that its directory exists"},
+    [SL_VIP_PROC_FILE_REFUSED] = {"the node cannot write", "check that its directory exists"},
 };
 
 static void report_fence(const struct sl_owner_mgr *k)
 {
-    union sl_mover_state worst = {.word = 0};
+    union sl_vip_proc_state worst = {.word = 0};
     uint32_t group = 0;
     for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
-        const union sl_mover_state one = {
-            .word = __atomic_load_n(&k->mover.mailbox->groups[i].word, __ATOMIC_ACQUIRE)};
+        const union sl_vip_proc_state one = {
+            .word = __atomic_load_n(&k->vip_proc.mailbox->groups[i].word, __ATOMIC_ACQUIRE)};
         if (one.problem > worst.problem) {
             worst = one;
             group = i;
@@ -433,15 +433,15 @@ static void report_fence(const struct sl_owner_mgr *k)
     }
     const struct sl_options_group *g = &k->options->groups[group];
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
-    if (owner_mgr_lacks_mover(k))
+    if (owner_mgr_lacks_vip_proc(k))
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
                         "the starling-mover process is not running, so this node cannot own groups "
                         "that need it");
-    else if (worst.problem != SL_MOVER_FINE)
+    else if (worst.problem != SL_VIP_PROC_FINE)
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, PROBLEMS[worst.problem].advice,
                         "group '%s': %s %s%s%s", k->options->leases[group].name,
                         PROBLEMS[worst.problem].text,
-                        worst.problem == SL_MOVER_FILE_REFUSED ? g->file : link,
+                        worst.problem == SL_VIP_PROC_FILE_REFUSED ? g->file : link,
                         worst.error != 0 ? ": " : "", worst.error ? strerror(worst.error) : "");
     else
         sl_alarms_clear(k->alarms, SL_ALARM_FENCE_FAILED, "");
@@ -467,7 +467,7 @@ static const struct {
 /* A standby's single lost ping raises no alarm. */
 static bool suffers(const struct sl_owner_mgr *k, uint32_t group, enum sl_owner_reason why)
 {
-    const struct sl_mover_mailbox *mailbox = k->mover.mailbox;
+    const struct sl_vip_proc_mailbox *mailbox = k->vip_proc.mailbox;
     if (why == SL_OWNER_NO_GATEWAY)
         return __atomic_load_n(&mailbox->lacks_gateway[group], __ATOMIC_RELAXED);
     return (k->obstacles[group] & 1u << why) != 0;
@@ -499,12 +499,12 @@ static void report_obstacles(const struct sl_owner_mgr *k, uint64_t now_ns)
 static void report_conflict(const struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
-        const uint64_t word = __atomic_load_n(&k->mover.mailbox->conflicts[i], __ATOMIC_RELAXED);
+        const uint64_t word = __atomic_load_n(&k->vip_proc.mailbox->conflicts[i], __ATOMIC_RELAXED);
         const uint8_t *mac = (const uint8_t *)&word;
         if (word == 0)
             continue;
         sl_alarms_raise(
-            k->alarms, SL_ALARM_DUPLICATE_VIP, "", SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
+            k->alarms, SL_ALARM_DUPLICATE_VIP, "", SL_VIP_PROC_SEARCH_NS + SL_VIP_PROC_TICK_NS,
             "locate that host by its MAC address and remove the VIP from it",
             "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, responds for the VIP of group '%s'",
             k->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5],

@@ -4,7 +4,7 @@
  * the fence and the mover, and the mover's obstacles go to the engine. Control thread, unless a
  * field says otherwise. */
 #include "dataplane/datapath/runtime.h"
-#include "dataplane/modules/lease/mover/mover.h"
+#include "dataplane/modules/lease/vip_proc/vip_proc.h"
 #include "lib/modules/lease/node_owners.h"
 #include "ports/device/address_lock.h"
 #include "ports/modules/lease/served.h"
@@ -18,8 +18,8 @@ struct sl_owner_mgr {
     struct sl_runtime *runtime;
     struct sl_alarms *alarms;
     struct sl_address_lock lock;
-    struct sl_mover mover;
-    bool has_mover_ended;
+    struct sl_vip_proc vip_proc;
+    bool has_vip_proc_ended;
     struct sl_source source;
     struct sl_owner_voters witnesses;        /* the list that the engine uses */
     uint32_t obstacles[SL_OWNER_GROUPS_MAX]; /* as the engine has them */

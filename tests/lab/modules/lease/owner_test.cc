@@ -116,7 +116,7 @@ class Owners : public LabTest
                      [&] { return net().bash("cat \"$RUN/n1.owner\" || :") == number + "\n"; });
     }
 
-    pid_t mover_of(Node &node)
+    pid_t vip_proc_of(Node &node)
     {
         return std::stoi(
             net().bash("pgrep -P " + std::to_string(node.process().pid()) + " starling-mover"));
@@ -134,8 +134,8 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
     on(1, "tc filter add dev eth0 egress prio 1 handle 1 bpf da bytecode '1,6 0 0 0'");
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     EXPECT_NE(filters(1).find("handle 0x1 "), std::string::npos);
-    const pid_t mover = mover_of(*cluster[0]);
-    kill(mover, SIGSTOP);
+    const pid_t vip_proc = vip_proc_of(*cluster[0]);
+    kill(vip_proc, SIGSTOP);
     cluster[0]->process().signal(SIGSTOP);
     on(1, "ip address replace 10.77.0.100/24 dev eth0"); /* without the lifetime */
     on(1, "ip address replace fd77::100/64 dev eth0 nodad");
@@ -148,7 +148,7 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
               std::string::npos);
     on(1, "tc qdisc del dev eth0 clsact");
     EXPECT_TRUE(serves(1)) << "only the fence has kept the address silent";
-    kill(mover, SIGKILL);
+    kill(vip_proc, SIGKILL);
 }
 
 TEST_F(Owners, ANodeHandsOverForEachBlockerAndWhenItStops)
@@ -185,7 +185,7 @@ TEST_F(Owners, ANodeHandsOverForEachBlockerAndWhenItStops)
     EXPECT_FALSE(has_address(1));
     EXPECT_EQ(filters(1), "");
 
-    kill(mover_of(*cluster[1]), SIGKILL);
+    kill(vip_proc_of(*cluster[1]), SIGKILL);
     EXPECT_EQ(cluster[1]->process().ends(), 1);
 }
 
@@ -325,7 +325,7 @@ TEST_F(Owners, TheFileSurvivesASecondStartAndIsRepaired)
     for (int i = 0; i < 3; i++)
         add_node("udp", "state_file = @.owner\n");
     ASSERT_TRUE(file_says("1"));
-    EXPECT_EQ(status_of(mover_of(*cluster[0]), "CapPrm"), "0000000000000002") << "DAC_OVERRIDE";
+    EXPECT_EQ(status_of(vip_proc_of(*cluster[0]), "CapPrm"), "0000000000000002") << "DAC_OVERRIDE";
     const auto written = std::filesystem::last_write_time(folder() + "/n1.owner");
     Process second(net().inside("1", {SL_DAEMON_PROGRAM, "--config", cluster[0]->config}));
     EXPECT_EQ(second.ends(), 4);
@@ -358,8 +358,8 @@ TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
     node.start();
     ASSERT_TRUE(node.logs("is up on"));
     EXPECT_EQ(net().bash(in_tree + "cat roots/state; rm -r \"$RUN/n1.tree\""), "0\n");
-    EXPECT_EQ(status_of(mover_of(node), "CapEff"), "0000000000000002") << "DAC_OVERRIDE";
-    EXPECT_EQ(status_of(mover_of(node), "CapPrm"), "0000000000000002");
+    EXPECT_EQ(status_of(vip_proc_of(node), "CapEff"), "0000000000000002") << "DAC_OVERRIDE";
+    EXPECT_EQ(status_of(vip_proc_of(node), "CapPrm"), "0000000000000002");
 }
 
 TEST_F(Owners, AFenceIsRefusedInATimeNamespaceWithAnotherClock)
@@ -382,13 +382,13 @@ TEST_F(Owners, AFalseDeadlineOpensNeitherTheFenceNorTheFile)
     for (int i = 0; i < 2; i++)
         add_node("udp", "interface = eth0\n" + CHECK + "false\n");
     ASSERT_TRUE(serves(1));
-    const pid_t mover = mover_of(*cluster[0]);
-    kill(mover, SIGSTOP);
+    const pid_t vip_proc = vip_proc_of(*cluster[0]);
+    kill(vip_proc, SIGSTOP);
     inside.attack("memory", INT64_MAX);
     EXPECT_EQ(cluster[0]->process().ends(), 0);
     on(1, "ip address replace 10.77.0.100/24 dev eth0"); /* without the lifetime */
     EXPECT_EQ(answerer(V4), 0);
-    kill(mover, SIGCONT);
+    kill(vip_proc, SIGCONT);
     EXPECT_TRUE(file_says("0"));
 }
 
@@ -490,11 +490,11 @@ TEST_F(Owners, TheLastCandidateThatCanServeDrainsOnlyByForce)
 TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
-    const pid_t mover = mover_of(*cluster[1]);
-    kill(mover, SIGSTOP);
+    const pid_t vip_proc = vip_proc_of(*cluster[1]);
+    kill(vip_proc, SIGSTOP);
     EXPECT_NE(cluster[0]->ask({"drain"})->ends(), 0);
     EXPECT_TRUE(serves(1));
-    kill(mover, SIGCONT);
+    kill(vip_proc, SIGCONT);
 }
 
 TEST_F(Owners, ANodeThatStopsWaitsForItsHook)

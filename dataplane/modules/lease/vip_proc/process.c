@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The start, the loop and the end of the mover's process. */
-#include "dataplane/modules/lease/mover/mover_private.h"
+#include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 #include "ports/os/process.h"
 
 /* The signals that end the node stay blocked: the mover ends after the node, never before it. */
-static int open_descriptors(struct sl_mover_process *p, int deadlines)
+static int open_descriptors(struct sl_vip_proc_child *p, int deadlines)
 {
     p->netlink = sl_netlink_open(0);
     p->news = sl_netlink_open(RTMGRP_LINK | RTMGRP_TC | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
@@ -27,9 +27,9 @@ static int open_descriptors(struct sl_mover_process *p, int deadlines)
     return p->announcer < 0 ? p->announcer : sl_fence_load(&p->fence, deadlines);
 }
 
-static void limit_rights(const struct sl_mover_process *p)
+static void limit_rights(const struct sl_vip_proc_child *p)
 {
-    uint64_t needed = sl_mover_has_fence(p->options) ? SL_CAN(NET_ADMIN) : 0;
+    uint64_t needed = sl_vip_proc_has_fence(p->options) ? SL_CAN(NET_ADMIN) : 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         const struct sl_options_group *o = p->groups[i].options;
         if (o != NULL && o->file[0] != '\0')
@@ -38,54 +38,54 @@ static void limit_rights(const struct sl_mover_process *p)
     (void)sl_privilege_keep(needed);
 }
 
-static void begin_turn(struct sl_mover_process *p)
+static void begin_turn(struct sl_vip_proc_child *p)
 {
     p->now_ns = sl_time_ns(CLOCK_BOOTTIME);
-    p->next_ns = p->now_ns + SL_MOVER_TICK_NS;
+    p->next_ns = p->now_ns + SL_VIP_PROC_TICK_NS;
 }
 
-static bool is_set_up(const struct sl_mover_process *p, const struct sl_mover_group *g)
+static bool is_set_up(const struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
 {
     return g->serves && (g->options->assign || g->missed_ns == 0) &&
-           (sl_mover_group_state(p, g).obstacles & ~(1u << SL_OWNER_NO_GATEWAY)) == 0;
+           (sl_vip_proc_group_state(p, g).obstacles & ~(1u << SL_OWNER_NO_GATEWAY)) == 0;
 }
 
 /* Returns whether a group's state has changed. */
-static bool publish(const struct sl_mover_process *p)
+static bool publish(const struct sl_vip_proc_child *p)
 {
-    struct sl_mover_mailbox *mailbox = p->node.mailbox;
+    struct sl_vip_proc_mailbox *mailbox = p->node.mailbox;
     bool is_news = false;
     __atomic_store_n(&mailbox->alive_ns, sl_time_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         if (p->groups[i].options == NULL)
             continue;
-        const struct sl_mover_group *g = &p->groups[i];
+        const struct sl_vip_proc_group *g = &p->groups[i];
         bool lacks_gateway = false;
         for (uint32_t n = 0; n < g->check_count; n++)
-            lacks_gateway |= sl_mover_check_fails(g->checks[n], true);
+            lacks_gateway |= sl_vip_proc_check_fails(g->checks[n], true);
         __atomic_store_n(&mailbox->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
         __atomic_store_n(&mailbox->confirmed[i], is_set_up(p, g) ? g->openings : 0, __ATOMIC_RELEASE);
-        const uint64_t word = sl_mover_group_state(p, g).word;
+        const uint64_t word = sl_vip_proc_group_state(p, g).word;
         is_news |= __atomic_exchange_n(&mailbox->groups[i].word, word, __ATOMIC_RELEASE) != word;
     }
     return is_news;
 }
 
-static int start(struct sl_mover_process *p, int deadlines)
+static int start(struct sl_vip_proc_child *p, int deadlines)
 {
     int error = open_descriptors(p, deadlines);
     if (error == 0)
-        error = sl_mover_conflicts_open(p);
+        error = sl_vip_proc_conflicts_open(p);
     if (error != 0)
-        return sl_mover_refuse_fence(error);
+        return sl_vip_proc_refuse_fence(error);
     begin_turn(p);
-    error = sl_mover_groups_open(p);
+    error = sl_vip_proc_groups_open(p);
     if (error == 0)
-        error = sl_mover_links_start(p);
-    return error != 0 ? error : sl_mover_groups_start(p);
+        error = sl_vip_proc_links_start(p);
+    return error != 0 ? error : sl_vip_proc_groups_start(p);
 }
 
-static void sleep_until_next(const struct sl_mover_process *p, struct pollfd *fds, uint32_t count)
+static void sleep_until_next(const struct sl_vip_proc_child *p, struct pollfd *fds, uint32_t count)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     const uint64_t left_ns = p->next_ns > now_ns ? p->next_ns - now_ns : 0;
@@ -94,59 +94,59 @@ static void sleep_until_next(const struct sl_mover_process *p, struct pollfd *fd
 }
 
 /* The node's end is noticed first, because its next life may have put another fence in place. */
-static void follow_node(struct sl_mover_process *p)
+static void follow_node(struct sl_vip_proc_child *p)
 {
-    struct pollfd fds[2 + SL_MOVER_CHECKS_MAX] = {{p->node.socket, POLLIN, 0},
+    struct pollfd fds[2 + SL_VIP_PROC_CHECKS_MAX] = {{p->node.socket, POLLIN, 0},
                                                   {p->news, POLLIN, 0}};
-    while (sl_mover_take_news(&p->node)) {
+    while (sl_vip_proc_take_news(&p->node)) {
         begin_turn(p);
-        sl_mover_links_take_news(p);
-        sl_mover_links_turn(p);
-        sl_mover_groups_turn(p, true);
-        sl_mover_checks_turn(p);
-        sl_mover_conflicts_turn(p);
+        sl_vip_proc_links_take_news(p);
+        sl_vip_proc_links_turn(p);
+        sl_vip_proc_groups_turn(p, true);
+        sl_vip_proc_checks_turn(p);
+        sl_vip_proc_conflicts_turn(p);
         if (publish(p))
-            sl_mover_ring(&p->node);
-        sleep_until_next(p, fds, 2 + sl_mover_checks_fds(p, fds + 2));
+            sl_vip_proc_ring(&p->node);
+        sleep_until_next(p, fds, 2 + sl_vip_proc_checks_fds(p, fds + 2));
     }
 }
 
 /* The fence stays after a crash, and if another program assigns an address that it guards.
  * Otherwise it would silence an address that somebody adds by hand while no node runs. */
-static bool may_remove_fence(const struct sl_mover_process *p)
+static bool may_remove_fence(const struct sl_vip_proc_child *p)
 {
     bool may = __atomic_load_n(&p->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
         may &= p->groups[i].options == NULL || p->groups[i].options->assign;
-    return may && sl_mover_has_fence(p->options);
+    return may && sl_vip_proc_has_fence(p->options);
 }
 
 /* After a crash the addresses stay until their leases end, because nobody else may serve before. */
-static void outlive_node(struct sl_mover_process *p)
+static void outlive_node(struct sl_vip_proc_child *p)
 {
-    for (begin_turn(p); sl_mover_groups_turn(p, false) > 0; begin_turn(p))
+    for (begin_turn(p); sl_vip_proc_groups_turn(p, false) > 0; begin_turn(p))
         sleep_until_next(p, NULL, 0);
     if (may_remove_fence(p))
         sl_fence_sweep(NULL, 0);
     /* Without promote_secondaries, a leftover VIP would take the host's addresses with it. */
     if (__atomic_load_n(&p->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0 &&
-        sl_mover_has_fence(p->options) && sl_address_remove_all(p->netlink) == 0)
-        sl_mover_links_restore(p);
+        sl_vip_proc_has_fence(p->options) && sl_address_remove_all(p->netlink) == 0)
+        sl_vip_proc_links_restore(p);
 }
 
-void sl_mover_run(const struct sl_mover *node, const struct sl_options *options, int deadlines)
+void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *options, int deadlines)
 {
-    static struct sl_mover_process p; /* larger than a stack should hold */
+    static struct sl_vip_proc_child p; /* larger than a stack should hold */
     p.node = *node;
     p.options = options;
-    p.fence.mark = sl_mover_mark(options);
+    p.fence.mark = sl_vip_proc_mark(options);
     sl_privilege_close_others(node->socket, deadlines);
     prctl(PR_SET_NAME, "starling-mover");
     if (start(&p, deadlines) != 0)
         _exit(1);
     limit_rights(&p);
     publish(&p);
-    sl_mover_ring(&p.node);
+    sl_vip_proc_ring(&p.node);
     follow_node(&p);
     outlive_node(&p);
     _exit(0);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The search for other hosts that answer for a served address, one group at a time. A filter in the
  * kernel picks their answers, and the mover learns only the sender: it reads no byte of a frame. */
-#include "dataplane/modules/lease/mover/mover_private.h"
+#include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
 #include <net/if.h>
@@ -36,14 +36,14 @@ static bool listen_for(int listener, bool is_v6, const uint8_t *ip)
     return setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0;
 }
 
-int sl_mover_conflicts_open(struct sl_mover_process *p)
+int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *p)
 {
     const int least_bytes = 0;
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
         for (uint32_t i = 0; i < p->options->ownership.group_count; i++) {
             const struct sl_options_group *o = &p->options->groups[i];
             const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
-            if (!f->set || !sl_group_is_fenced(o) || !sl_mover_is_candidate(p->options, i))
+            if (!f->set || !sl_group_is_fenced(o) || !sl_vip_proc_is_candidate(p->options, i))
                 continue;
             const int fd =
                 socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(is_v6 ? ETH_P_IPV6 : ETH_P_ARP));
@@ -58,7 +58,7 @@ int sl_mover_conflicts_open(struct sl_mover_process *p)
 }
 
 /* Linux answers ARP on each interface that is on the same switch. */
-static bool is_this_machine(const struct sl_mover_process *p, const uint8_t *mac)
+static bool is_this_machine(const struct sl_vip_proc_child *p, const uint8_t *mac)
 {
     struct if_nameindex *all = if_nameindex();
     bool is = false;
@@ -74,7 +74,7 @@ static bool is_this_machine(const struct sl_mover_process *p, const uint8_t *mac
 }
 
 /* Empties a listener. Returns the MAC address of another host that has answered on `link`, or 0. */
-static uint64_t take_answers(const struct sl_mover_process *p, bool is_v6, uint32_t link)
+static uint64_t take_answers(const struct sl_vip_proc_child *p, bool is_v6, uint32_t link)
 {
     uint64_t mac = 0;
     for (int i = 0; i < ANSWERS_MAX; i++) {
@@ -89,7 +89,7 @@ static uint64_t take_answers(const struct sl_mover_process *p, bool is_v6, uint3
     return mac;
 }
 
-static void ask(struct sl_mover_process *p, const struct sl_mover_group *g)
+static void ask(struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
 {
     const bool may_ask = g->serves && g->link_count > 0 && g->links[0]->is.is_ethernet;
     p->search.opening = may_ask ? g->openings : 0;
@@ -104,10 +104,10 @@ static void ask(struct sl_mover_process *p, const struct sl_mover_group *g)
     }
 }
 
-void sl_mover_conflicts_turn(struct sl_mover_process *p)
+void sl_vip_proc_conflicts_turn(struct sl_vip_proc_child *p)
 {
     const uint32_t count = p->options->ownership.group_count;
-    const struct sl_mover_group *g = &p->groups[p->search.group];
+    const struct sl_vip_proc_group *g = &p->groups[p->search.group];
     if (p->now_ns >= p->search.due_ns) {
         /* If the group was away meanwhile, its rightful owner has answered. */
         const bool has_stayed =
@@ -119,8 +119,8 @@ void sl_mover_conflicts_turn(struct sl_mover_process *p)
             mac = take_answers(p, true, g->links[0]->is.index);
         __atomic_store_n(&p->node.mailbox->conflicts[p->search.group], mac, __ATOMIC_RELAXED);
         p->search.group = (p->search.group + 1) % count;
-        p->search.due_ns = p->now_ns + SL_MOVER_SEARCH_NS / count;
+        p->search.due_ns = p->now_ns + SL_VIP_PROC_SEARCH_NS / count;
         ask(p, &p->groups[p->search.group]);
     }
-    sl_mover_wake_at(p, p->search.due_ns);
+    sl_vip_proc_wake_at(p, p->search.due_ns);
 }

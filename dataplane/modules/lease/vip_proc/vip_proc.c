@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The node's side of the mover. */
-#include "dataplane/modules/lease/mover/mover_private.h"
+#include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
 #include <string.h>
@@ -17,12 +17,12 @@ _Static_assert(SL_OWNER_GROUPS_MAX <= SL_FENCE_DEADLINES,
                "the fence has a deadline for each group");
 _Static_assert(SL_OWNER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS, "the fence accepts each true deadline");
 
-bool sl_mover_is_candidate(const struct sl_options *o, uint32_t group)
+bool sl_vip_proc_is_candidate(const struct sl_options *o, uint32_t group)
 {
-    return sl_mover_names_candidate(&o->leases[group], o->config.name);
+    return sl_vip_proc_names_candidate(&o->leases[group], o->config.name);
 }
 
-bool sl_mover_names_candidate(const struct sl_owner_group *g, const char *name)
+bool sl_vip_proc_names_candidate(const struct sl_owner_group *g, const char *name)
 {
     for (uint32_t i = 0; i < g->candidate_count; i++) {
         if (strcmp(g->candidates[i].name, name) == 0)
@@ -31,29 +31,29 @@ bool sl_mover_names_candidate(const struct sl_owner_group *g, const char *name)
     return false;
 }
 
-bool sl_mover_has_group(const struct sl_options *o, uint32_t group)
+bool sl_vip_proc_has_group(const struct sl_options *o, uint32_t group)
 {
     const struct sl_options_group *g = &o->groups[group];
-    return sl_mover_is_candidate(o, group) && (g->interface[0] != '\0' || g->file[0] != '\0' ||
+    return sl_vip_proc_is_candidate(o, group) && (g->interface[0] != '\0' || g->file[0] != '\0' ||
                                                g->v4.has_gateway || g->v6.has_gateway);
 }
 
-bool sl_mover_has_fence(const struct sl_options *o)
+bool sl_vip_proc_has_fence(const struct sl_options *o)
 {
     bool has = false;
     for (uint32_t i = 0; i < o->ownership.group_count; i++)
-        has |= sl_mover_is_candidate(o, i) && sl_group_is_fenced(&o->groups[i]);
+        has |= sl_vip_proc_is_candidate(o, i) && sl_group_is_fenced(&o->groups[i]);
     return has;
 }
 
-uint32_t sl_mover_mark(const struct sl_options *o)
+uint32_t sl_vip_proc_mark(const struct sl_options *o)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(o->config.cluster_name);
     return (uint32_t)sl_member_id(&cluster, o->config.name, strlen(o->config.name)) &
            SL_FENCE_MARKS;
 }
 
-uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link_address out[2])
+uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g, struct sl_link_address out[2])
 {
     uint32_t count = 0;
     for (int is_v6 = 0; is_v6 < 2 && g->link_count > 0; is_v6++) {
@@ -67,7 +67,7 @@ uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link
     return count;
 }
 
-int sl_mover_refuse_fence(int error)
+int sl_vip_proc_refuse_fence(int error)
 {
     SL_LOG(SL_LOG_ERROR,
            "[vip]: the kernel refuses the fence for the groups' addresses: %s; it needs Linux 5.8, "
@@ -77,14 +77,14 @@ int sl_mover_refuse_fence(int error)
 }
 
 /* A full socket already holds a byte that wakes the other side. */
-void sl_mover_ring(const struct sl_mover *m)
+void sl_vip_proc_ring(const struct sl_vip_proc *m)
 {
     if (m->socket >= 0)
         (void)send(m->socket, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 /* The clock is read after the store: if the mover has seen the old deadline pass, so does this. */
-bool sl_mover_set_deadline(const struct sl_mover *m, uint32_t group, uint64_t until_ns)
+bool sl_vip_proc_set_deadline(const struct sl_vip_proc *m, uint32_t group, uint64_t until_ns)
 {
     const uint64_t before_ns = __atomic_exchange_n(&m->until_ns[group], until_ns, __ATOMIC_SEQ_CST);
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
@@ -92,18 +92,18 @@ bool sl_mover_set_deadline(const struct sl_mover *m, uint32_t group, uint64_t un
     if (opens)
         __atomic_fetch_add(&m->mailbox->openings[group], 1, __ATOMIC_RELEASE);
     if (opens || until_ns < before_ns)
-        sl_mover_ring(m);
+        sl_vip_proc_ring(m);
     return opens;
 }
 
-bool sl_mover_is_confirmed(const struct sl_mover *m, uint32_t group)
+bool sl_vip_proc_is_confirmed(const struct sl_vip_proc *m, uint32_t group)
 {
     const uint64_t confirmed = __atomic_load_n(&m->mailbox->confirmed[group], __ATOMIC_ACQUIRE);
     return confirmed != 0 &&
            confirmed == __atomic_load_n(&m->mailbox->openings[group], __ATOMIC_RELAXED);
 }
 
-bool sl_mover_take_news(const struct sl_mover *m)
+bool sl_vip_proc_take_news(const struct sl_vip_proc *m)
 {
     char bytes[256];
     ssize_t got;
@@ -112,7 +112,7 @@ bool sl_mover_take_news(const struct sl_mover *m)
     return got < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
-void sl_mover_stop(struct sl_mover *m)
+void sl_vip_proc_stop(struct sl_vip_proc *m)
 {
     struct pollfd ended = {.fd = m->socket, .events = POLLIN};
     if (m->socket < 0)
@@ -121,7 +121,7 @@ void sl_mover_stop(struct sl_mover *m)
         __atomic_store_n(&m->until_ns[i], 0, __ATOMIC_SEQ_CST);
     __atomic_store_n(&m->mailbox->is_ending, 1, __ATOMIC_RELEASE);
     shutdown(m->socket, SHUT_WR);
-    while (poll(&ended, 1, STOP_MS) > 0 && sl_mover_take_news(m))
+    while (poll(&ended, 1, STOP_MS) > 0 && sl_vip_proc_take_news(m))
         continue;
     close(m->socket);
     m->socket = -1;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/modules/lease/mover/spawn.h"
+#include "dataplane/modules/lease/vip_proc/spawn.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -8,14 +8,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "dataplane/modules/lease/mover/mover_private.h"
+#include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 #include "ports/os/log.h"
 
 static bool is_needed(const struct sl_options *o)
 {
     bool is = false;
     for (uint32_t i = 0; i < o->ownership.group_count; i++)
-        is |= sl_mover_has_group(o, i);
+        is |= sl_vip_proc_has_group(o, i);
     return is;
 }
 
@@ -55,7 +55,7 @@ static void *share(int fd, size_t bytes)
 }
 
 /* The process sends its first byte when the fence stands. If it fails, it logs why and ends. */
-static int fork_process(struct sl_mover *m, const struct sl_options *o, int deadlines)
+static int fork_process(struct sl_vip_proc *m, const struct sl_options *o, int deadlines)
 {
     int ends[2];
     char byte;
@@ -64,7 +64,7 @@ static int fork_process(struct sl_mover *m, const struct sl_options *o, int dead
     const pid_t child = fork();
     if (child == 0) {
         m->socket = ends[1];
-        sl_mover_run(m, o, deadlines);
+        sl_vip_proc_run(m, o, deadlines);
     }
     int error = child < 0 ? fail("fork") : 0;
     close(ends[1]);
@@ -72,15 +72,15 @@ static int fork_process(struct sl_mover *m, const struct sl_options *o, int dead
     return error != 0 || recv(m->socket, &byte, 1, 0) == 1 ? error : -ECHILD;
 }
 
-int sl_mover_start(struct sl_mover *m, const struct sl_options *o)
+int sl_vip_proc_start(struct sl_vip_proc *m, const struct sl_options *o)
 {
-    const bool has_fence = sl_mover_has_fence(o);
-    *m = (struct sl_mover){.socket = -1};
+    const bool has_fence = sl_vip_proc_has_fence(o);
+    *m = (struct sl_vip_proc){.socket = -1};
     if (has_fence && check_clock() != 0)
         return -EINVAL;
     const int deadlines = has_fence ? sl_fence_create_deadlines() : -1;
     if (has_fence && deadlines < 0)
-        return sl_mover_refuse_fence(deadlines);
+        return sl_vip_proc_refuse_fence(deadlines);
     m->until_ns = share(deadlines, SL_FENCE_BYTES);
     m->mailbox = share(-1, sizeof(*m->mailbox));
     int error = m->until_ns == NULL || m->mailbox == NULL ? fail("mmap") : 0;

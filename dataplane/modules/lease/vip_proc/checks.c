@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Pings the groups' tracked addresses. An address counts as down until its first reply. */
-#include "dataplane/modules/lease/mover/mover_private.h"
+#include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 /* Candidates ping at different moments. A standby counts the gateway as silent from its first lost
  * ping until this many answers, and an owner only after at least this many losses. So a gateway
  * that goes and returns for both moves nothing. */
 #define PINGS_APART 3
 
-static bool is_same(const struct sl_mover_check *a, const struct sl_mover_check *b)
+static bool is_same(const struct sl_vip_proc_check *a, const struct sl_vip_proc_check *b)
 {
     if (a->interval_ns != b->interval_ns || a->failures_max != b->failures_max)
         return false;
     return sl_ip_equal(&a->gateway, &b->gateway) && a->link == b->link;
 }
 
-struct sl_mover_check *sl_mover_checks_add(struct sl_mover_process *p,
-                                           const struct sl_mover_group *g,
+struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
+                                           const struct sl_vip_proc_group *g,
                                            const struct sl_endpoint *gateway)
 {
-    struct sl_mover_check *c = &p->checks[p->check_count];
-    *c = (struct sl_mover_check){.gateway = *gateway,
+    struct sl_vip_proc_check *c = &p->checks[p->check_count];
+    *c = (struct sl_vip_proc_check){.gateway = *gateway,
                                  .link = sl_ip_is_link_local(gateway->ip) ? g->links[0] : NULL,
                                  .owed = 1,
                                  .interval_ns = g->options->track_interval_ns,
@@ -34,10 +34,10 @@ struct sl_mover_check *sl_mover_checks_add(struct sl_mover_process *p,
     return c;
 }
 
-uint32_t sl_mover_checks_fds(const struct sl_mover_process *p, struct pollfd *fds)
+uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd *fds)
 {
     uint32_t count = 0;
-    for (const struct sl_mover_check *c = p->checks; c < p->checks + p->check_count; c++) {
+    for (const struct sl_vip_proc_check *c = p->checks; c < p->checks + p->check_count; c++) {
         if (c->is_open)
             fds[count++] = (struct pollfd){.fd = sl_endpoint_is_v4(&c->gateway) ? c->ping.v4_fd
                                                                                 : c->ping.v6_fd,
@@ -46,14 +46,14 @@ uint32_t sl_mover_checks_fds(const struct sl_mover_process *p, struct pollfd *fd
     return count;
 }
 
-bool sl_mover_check_fails(const struct sl_mover_check *c, bool is_owner)
+bool sl_vip_proc_check_fails(const struct sl_vip_proc_check *c, bool is_owner)
 {
     return is_owner ? c->failures >= c->failures_max && c->failures >= PINGS_APART : c->owed > 0;
 }
 
-void sl_mover_checks_turn(struct sl_mover_process *p)
+void sl_vip_proc_checks_turn(struct sl_vip_proc_child *p)
 {
-    for (struct sl_mover_check *c = p->checks; c < p->checks + p->check_count; c++) {
+    for (struct sl_vip_proc_check *c = p->checks; c < p->checks + p->check_count; c++) {
         if (c->is_open && sl_ping_has_answered(&c->ping, &c->gateway, p->now_ns)) {
             c->is_open = false;
             c->failures = 0;
@@ -69,6 +69,6 @@ void sl_mover_checks_turn(struct sl_mover_process *p)
             c->ping.link = c->link != NULL ? c->link->is.index : 0;
             sl_ping_ask(&c->ping, &c->gateway, p->now_ns);
         }
-        sl_mover_wake_at(p, c->due_ns);
+        sl_vip_proc_wake_at(p, c->due_ns);
     }
 }

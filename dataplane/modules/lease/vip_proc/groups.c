@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The addresses and files of the groups. */
-#include "dataplane/modules/lease/mover/mover_private.h"
+#include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,14 +16,14 @@
 #include "ports/os/process.h"
 
 #define RENEW_NS (SL_ADDRESS_LIFETIME_S * SL_SECOND_NS / 3)
-#define HELD_NS  (5 * SL_MOVER_TICK_NS) /* how long a failure keeps the node from its group */
+#define HELD_NS  (5 * SL_VIP_PROC_TICK_NS) /* how long a failure keeps the node from its group */
 
 /* Time for another program to add the addresses, and the pause if it has not. The pause must end,
  * because keepalived adds them only at an owner. Both double with each failure in a row. */
-#define ASSIGN_NS            (10 * SL_MOVER_TICK_NS)
+#define ASSIGN_NS            (10 * SL_VIP_PROC_TICK_NS)
 #define ASSIGN_DOUBLINGS_MAX 2
 /* Interval of the checks for a missing address, on which a drain may be waiting. */
-#define ASSIGN_POLL_NS       (SL_MOVER_TICK_NS / 5)
+#define ASSIGN_POLL_NS       (SL_VIP_PROC_TICK_NS / 5)
 
 /* Pauses after each announcement, because any one may be lost. The last pause repeats, because
  * a host that was cut off during a move may keep the old MAC address for hours. */
@@ -33,7 +33,7 @@ static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
 /* ---- the start ---- */
 
 /* The fence would silence an address that the machine needs for itself. */
-static int refuse_foreign(const struct sl_mover_process *p, uint32_t group, const uint8_t ip[16])
+static int refuse_foreign(const struct sl_vip_proc_child *p, uint32_t group, const uint8_t ip[16])
 {
     char name[IF_NAMESIZE] = "?";
     const int link = sl_address_find_foreign(p->netlink, ip);
@@ -53,41 +53,41 @@ static int refuse_foreign(const struct sl_mover_process *p, uint32_t group, cons
     return -EEXIST;
 }
 
-static int guard(const struct sl_mover_process *p, uint32_t group)
+static int guard(const struct sl_vip_proc_child *p, uint32_t group)
 {
-    const struct sl_mover_group *g = &p->groups[group];
+    const struct sl_vip_proc_group *g = &p->groups[group];
     struct sl_link_address addresses[2];
-    const uint32_t count = sl_mover_group_addresses(g, addresses);
+    const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
     for (uint32_t i = 0; i < count; i++) {
         int error = g->options->assign ? refuse_foreign(p, group, addresses[i].ip) : 0;
         if (error != 0)
             return error;
         error = sl_fence_guard(&p->fence, addresses[i].ip, group);
         if (error != 0)
-            return sl_mover_refuse_fence(error);
+            return sl_vip_proc_refuse_fence(error);
     }
     return 0;
 }
 
-static void read_group(struct sl_mover_process *p, struct sl_mover_group *g)
+static void read_group(struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     const struct sl_options_group *o = g->options;
     for (uint32_t i = 0; o->interface[0] != '\0' && i <= o->uplinks.count; i++)
-        g->links[g->link_count++] = sl_mover_links_add(
+        g->links[g->link_count++] = sl_vip_proc_links_add(
             p, i == 0 ? o->interface : o->uplinks.names[i - 1], sl_group_is_fenced(o));
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
         const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
         const struct sl_endpoint gateway = sl_options_endpoint(f->gateway, is_v6);
         if (f->has_gateway)
-            g->checks[g->check_count++] = sl_mover_checks_add(p, g, &gateway);
+            g->checks[g->check_count++] = sl_vip_proc_checks_add(p, g, &gateway);
     }
 }
 
-int sl_mover_groups_open(struct sl_mover_process *p)
+int sl_vip_proc_groups_open(struct sl_vip_proc_child *p)
 {
     int error = 0;
     for (uint32_t i = 0; i < p->options->ownership.group_count && error == 0; i++) {
-        if (!sl_mover_has_group(p->options, i))
+        if (!sl_vip_proc_has_group(p->options, i))
             continue;
         p->groups[i].options = &p->options->groups[i];
         read_group(p, &p->groups[i]);
@@ -98,7 +98,7 @@ int sl_mover_groups_open(struct sl_mover_process *p)
 
 /* ---- serving ---- */
 
-static int open_file(const struct sl_mover_group *g, int flags)
+static int open_file(const struct sl_vip_proc_group *g, int flags)
 {
     const mode_t mask = umask(022); /* the unit's mask would leave the file to root alone */
     const int fd = sl_privilege_open(g->options->file, flags, SL_ANY_USER);
@@ -107,7 +107,7 @@ static int open_file(const struct sl_mover_group *g, int flags)
 }
 
 /* The file is never empty, so that a reader always finds a number. 0 or -errno. */
-static int write_file(const struct sl_mover_group *g)
+static int write_file(const struct sl_vip_proc_group *g)
 {
     struct stat file;
     if (g->options->file[0] == '\0')
@@ -125,7 +125,7 @@ static int write_file(const struct sl_mover_group *g)
 
 /* Another program may have changed or removed the file. One that is right is not written, because
  * that would wake those who watch it. 0 or -errno. */
-static int keep_file(const struct sl_mover_group *g)
+static int keep_file(const struct sl_vip_proc_group *g)
 {
     char text[4] = "";
     const int fd = open_file(g, O_RDONLY);
@@ -136,8 +136,8 @@ static int keep_file(const struct sl_mover_group *g)
     return strcmp(text, g->serves ? "1\n" : "0\n") == 0 ? 0 : write_file(g);
 }
 
-static void note(const struct sl_mover_process *p, struct sl_mover_group *g,
-                 enum sl_mover_problem problem, int error)
+static void note(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g,
+                 enum sl_vip_proc_problem problem, int error)
 {
     if (error >= 0)
         return;
@@ -148,15 +148,15 @@ static void note(const struct sl_mover_process *p, struct sl_mover_group *g,
 
 /* Adds or renews the addresses while the group serves, and else removes them. Returns whether one
  * was added. */
-static bool set_addresses(const struct sl_mover_process *p, struct sl_mover_group *g)
+static bool set_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
-    const uint32_t count = g->options->assign ? sl_mover_group_addresses(g, addresses) : 0;
+    const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
     bool is_added = false;
     for (uint32_t i = 0; i < count && addresses[i].link != 0; i++) {
         const int result =
             (g->serves ? sl_address_add : sl_address_remove)(p->netlink, &addresses[i]);
-        note(p, g, SL_MOVER_ADDRESS_REFUSED, result);
+        note(p, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
         is_added |= result > 0;
     }
     g->renew_ns = p->now_ns + (g->options->assign ? RENEW_NS : ASSIGN_POLL_NS);
@@ -164,17 +164,17 @@ static bool set_addresses(const struct sl_mover_process *p, struct sl_mover_grou
 }
 
 /* An address that was there gets a moment to return, as when its program reloads. */
-static void look_for_addresses(const struct sl_mover_process *p, struct sl_mover_group *g)
+static void look_for_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
-    const uint32_t count = sl_mover_group_addresses(g, addresses);
+    const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
     bool is_missing = false;
     for (uint32_t i = 0; i < count; i++)
         is_missing |= sl_address_find_foreign(p->netlink, addresses[i].ip) == 0;
     if (!is_missing) {
         g->missed_ns = g->doublings = 0;
     } else if (g->missed_ns == 0) {
-        g->missed_ns = p->now_ns + SL_MOVER_TICK_NS;
+        g->missed_ns = p->now_ns + SL_VIP_PROC_TICK_NS;
     } else if (p->now_ns >= g->missed_ns && p->now_ns >= g->unassigned_ns) {
         g->unassigned_ns = p->now_ns + (ASSIGN_NS << g->doublings);
         g->doublings += g->doublings < ASSIGN_DOUBLINGS_MAX;
@@ -183,10 +183,10 @@ static void look_for_addresses(const struct sl_mover_process *p, struct sl_mover
     g->renew_ns = is_missing ? p->now_ns + ASSIGN_POLL_NS : UINT64_MAX;
 }
 
-static void announce(const struct sl_mover_process *p, struct sl_mover_group *g)
+static void announce(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
-    const uint32_t count = g->options->assign ? sl_mover_group_addresses(g, addresses) : 0;
+    const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
     for (uint32_t i = 0; i < count; i++)
         sl_served_link_announce(&g->links[0]->is, p->announcer, addresses[i].ip);
     g->announce_ns = p->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
@@ -195,16 +195,16 @@ static void announce(const struct sl_mover_process *p, struct sl_mover_group *g)
 
 /* The kernel never uses an IPv6 address that somebody has added by hand while the last owner had
  * it, not even after it is replaced. */
-static void remove_duplicate(const struct sl_mover_process *p, const struct sl_mover_group *g)
+static void remove_duplicate(const struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
     const uint32_t count =
-        g->options->assign && g->options->v6.set ? sl_mover_group_addresses(g, addresses) : 0;
+        g->options->assign && g->options->v6.set ? sl_vip_proc_group_addresses(g, addresses) : 0;
     if (count > 0)
         (void)sl_address_remove(p->netlink, &addresses[count - 1]);
 }
 
-static void change(const struct sl_mover_process *p, struct sl_mover_group *g, bool serves)
+static void change(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g, bool serves)
 {
     if (serves && !g->serves)
         remove_duplicate(p, g);
@@ -214,16 +214,16 @@ static void change(const struct sl_mover_process *p, struct sl_mover_group *g, b
     set_addresses(p, g);
     if (serves)
         announce(p, g);
-    note(p, g, SL_MOVER_FILE_REFUSED, write_file(g));
+    note(p, g, SL_VIP_PROC_FILE_REFUSED, write_file(g));
 }
 
-int sl_mover_groups_start(struct sl_mover_process *p)
+int sl_vip_proc_groups_start(struct sl_vip_proc_child *p)
 {
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
-        struct sl_mover_group *g = &p->groups[i];
+        struct sl_vip_proc_group *g = &p->groups[i];
         if (g->options != NULL)
             change(p, g, false);
-        if (g->problem != SL_MOVER_FILE_REFUSED)
+        if (g->problem != SL_VIP_PROC_FILE_REFUSED)
             continue;
         SL_LOG(SL_LOG_ERROR, "[vip %s] state_file: cannot write %s: %s; choose a file in /run",
                p->options->leases[i].name, g->options->file,
@@ -234,7 +234,7 @@ int sl_mover_groups_start(struct sl_mover_process *p)
     return 0;
 }
 
-static void keep(struct sl_mover_process *p, struct sl_mover_group *g)
+static void keep(struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     if (p->now_ns >= g->renew_ns && !g->options->assign)
         look_for_addresses(p, g);
@@ -242,12 +242,12 @@ static void keep(struct sl_mover_process *p, struct sl_mover_group *g)
         __atomic_fetch_add(&p->node.mailbox->restorations[g - p->groups], 1, __ATOMIC_RELAXED);
     if (p->now_ns >= g->announce_ns)
         announce(p, g);
-    sl_mover_wake_at(p, g->renew_ns);
-    sl_mover_wake_at(p, g->announce_ns);
+    sl_vip_proc_wake_at(p, g->renew_ns);
+    sl_vip_proc_wake_at(p, g->announce_ns);
 }
 
 /* A deadline beyond the longest promise is false, and is cleared before it can open the fence. */
-static uint64_t read_deadline(const struct sl_mover_process *p, uint32_t group)
+static uint64_t read_deadline(const struct sl_vip_proc_child *p, uint32_t group)
 {
     uint64_t *shared = &p->node.until_ns[group];
     uint64_t until_ns = __atomic_load_n(shared, __ATOMIC_SEQ_CST);
@@ -257,16 +257,16 @@ static uint64_t read_deadline(const struct sl_mover_process *p, uint32_t group)
     return 0;
 }
 
-uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add)
+uint32_t sl_vip_proc_groups_turn(struct sl_vip_proc_child *p, bool may_add)
 {
     uint32_t served = 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
-        struct sl_mover_group *g = &p->groups[i];
+        struct sl_vip_proc_group *g = &p->groups[i];
         if (g->options == NULL)
             continue;
         const uint64_t until_ns = read_deadline(p, i);
         const bool serves = until_ns > p->now_ns && (may_add || g->serves) &&
-                            sl_mover_group_state(p, g).problem <= SL_MOVER_BEHIND;
+                            sl_vip_proc_group_state(p, g).problem <= SL_VIP_PROC_BEHIND;
         /* Another node may have served between two turns, so each opening is announced. */
         const uint64_t openings = __atomic_load_n(&p->node.mailbox->openings[i], __ATOMIC_ACQUIRE);
         if (serves != g->serves || (serves && may_add && openings != g->openings))
@@ -275,9 +275,9 @@ uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add)
         if (serves && may_add)
             keep(p, g);
         if (may_add)
-            note(p, g, SL_MOVER_FILE_REFUSED, keep_file(g));
+            note(p, g, SL_VIP_PROC_FILE_REFUSED, keep_file(g));
         if (serves)
-            sl_mover_wake_at(p, until_ns);
+            sl_vip_proc_wake_at(p, until_ns);
         served += serves;
     }
     return served;
@@ -285,7 +285,7 @@ uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add)
 
 /* ---- obstacles ---- */
 
-static bool has_carrier(const struct sl_mover_group *g)
+static bool has_carrier(const struct sl_vip_proc_group *g)
 {
     bool has_uplink = g->link_count <= 1;
     for (uint32_t i = 1; i < g->link_count; i++)
@@ -293,10 +293,10 @@ static bool has_carrier(const struct sl_mover_group *g)
     return has_uplink && (g->link_count == 0 || g->links[0]->is.has_carrier);
 }
 
-union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
-                                          const struct sl_mover_group *g)
+union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *p,
+                                          const struct sl_vip_proc_group *g)
 {
-    union sl_mover_state state = {.word = 0};
+    union sl_vip_proc_state state = {.word = 0};
     if (p->now_ns < g->held_ns) {
         state.problem = (uint8_t)g->problem;
         state.error = (uint16_t)g->error;
@@ -308,15 +308,15 @@ union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
         state.error = (uint16_t)g->links[i]->error;
         state.link = (uint8_t)i;
     }
-    if (state.problem > SL_MOVER_BEHIND)
+    if (state.problem > SL_VIP_PROC_BEHIND)
         state.obstacles |= 1u << SL_OWNER_NO_FENCE;
     if (p->now_ns < g->unassigned_ns)
         state.obstacles |= 1u << SL_OWNER_NOT_ASSIGNED;
     if (!has_carrier(g))
         state.obstacles |= 1u << SL_OWNER_NO_CARRIER;
     for (uint32_t i = 0; i < g->check_count; i++) {
-        const struct sl_mover_check *c = g->checks[i];
-        if (sl_mover_check_fails(c, g->serves))
+        const struct sl_vip_proc_check *c = g->checks[i];
+        if (sl_vip_proc_check_fails(c, g->serves))
             state.obstacles |= 1u << SL_OWNER_NO_GATEWAY;
     }
     return state;
