@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "ports/os/folder.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 struct reader {
     const char *path;
@@ -149,7 +149,7 @@ int sl_config_file_read(const char *path, sl_config_entry_fn take, void *argumen
         .path = path, .why = why, .why_bytes = why_bytes, .take = take, .argument = argument};
     /* A plain open() waits for the writer of a pipe. */
     FILE *file = fopen(path, "re");
-    const int fd = file != NULL ? 0 : errno == EACCES ? sl_opener_read(path) : -errno;
+    const int fd = file != NULL ? 0 : errno == EACCES ? sl_broker_read(path) : -errno;
     if (fd > 0)
         file = fdopen(fd, "r");
     if (file == NULL) {

@@ -18,7 +18,7 @@
 #include "lib/base/version.h"
 #include "lib/options/protocol_options.h"
 #include "ports/control/socket_path.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 /* ---- the example and the help ---- */
 
@@ -354,7 +354,7 @@ static int take_flags(struct loader *l, int argc, char *const argv[], FILE *out)
 static int read_file(struct loader *l)
 {
     if (l->config == NULL && access(SL_OPTIONS_FILE, F_OK) != 0 &&
-        !sl_opener_has(sl_opener_file, SL_OPTIONS_FILE))
+        !sl_broker_has(sl_broker_file, SL_OPTIONS_FILE))
         return 0;
     if (l->config == NULL)
         l->config = SL_OPTIONS_FILE;

@@ -10,12 +10,12 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/daemon/both_ports.h"
-#include "dataplane/daemon/opener_jobs.h"
+#include "dataplane/daemon/broker_jobs.h"
 #include "lib/api/macros.h"
 #include "ports/control/service_manager.h"
 #include "ports/os/credential_file.h"
 #include "ports/os/log_event.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 
 #define MODULE(name) &sl_##name##_daemon_module,
@@ -188,7 +188,7 @@ void sl_daemon_lose_child(struct sl_daemon *d, const char *name)
 
 void sl_daemon_look_at_end(struct sl_daemon *d)
 {
-    if (sl_opener_has_ended())
+    if (sl_broker_has_ended())
         sl_daemon_lose_child(d, "opener");
     bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
@@ -351,7 +351,7 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
         return SL_EXIT_OPTIONS;
     sl_hook_start(&d.hook, options->hook_program, (enum sl_hook_events)options->hook_events,
                   options->control_socket);
-    if (sl_opener_jobs_start(&d) != 0)
+    if (sl_broker_jobs_start(&d) != 0)
         return SL_EXIT_FAILED;
     int rc = 0;
     SL_MODULES_WITH (sl_daemon_modules, prepare, m)
@@ -362,6 +362,6 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
         d.status = SL_EXIT_IN_USE;
     SL_MODULES_WITH (sl_daemon_modules, close, m)
         m->close();
-    sl_opener_stop();
+    sl_broker_stop();
     return d.status;
 }

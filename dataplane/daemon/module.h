@@ -38,7 +38,7 @@ struct sl_daemon_module {
     /* The only call of `starlingd --check`, and not made by a start. Reads the files and users that
      * the options name. It changes nothing on the machine, where a node may be running. */
     int (*check)(struct sl_daemon *d);
-    /* Names the files and sockets of root's that it opens later (ports/os/opener.h). */
+    /* Names the files and sockets of root's that it opens later (ports/os/broker.h). */
     void (*add_jobs)(const struct sl_daemon *d);
     /* The process has no threads and no secrets yet, so this may fork. -EADDRINUSE: another node
      * has what it needs. */

@@ -13,7 +13,7 @@
 #include "ports/monitor/monitor.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 #define HANGS "key file: its file system or the process starling-opener does not answer"
 
@@ -66,7 +66,7 @@ static int refuse_credential(const char *name)
 
 static int open_file(void *path)
 {
-    return sl_opener_read(path);
+    return sl_broker_read(path);
 }
 
 static int load(struct sl_key_mgr *k, struct sl_config *config, gid_t group)

@@ -21,7 +21,7 @@
 #include "ports/device/xdp_program.h"
 #include "ports/net/nd.h"
 #include "ports/os/log.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 #include "ports/os/socket_file.h"
 
 /* ---- checks before EAL starts, because its own messages do not help an operator ---- */
@@ -317,7 +317,7 @@ static void platform_close_port(struct sl_platform *s)
     /* The sandboxed driver cannot remove the file, and crashes if a client connects after the
      * close. */
     if (s->port.is_open && sl_memif_is_server(&s->options->port))
-        (void)sl_opener_run(sl_socket_file_remove, s->options->port.device, NULL);
+        (void)sl_broker_run(sl_socket_file_remove, s->options->port.device, NULL);
     sl_port_close(&s->port);
     for (unsigned i = 0; i < s->workers && !s->port.keeps_mbufs; i++)
         SL_ASSERT(rte_mempool_in_use_count(s->packets[i]) == 0);

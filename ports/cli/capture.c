@@ -21,7 +21,7 @@
 #include "ports/control/protocol.h"
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"
-#include "ports/os/packet_opener.h"
+#include "ports/os/packet_broker.h"
 #include "ports/os/plain_text.h"
 
 /* ---- writing pcapng ---- */
@@ -136,7 +136,7 @@ struct capture {
     uint64_t for_ns;                 /* 0: until it is interrupted */
     uint64_t end_ns;                 /* CLOCK_MONOTONIC */
     const char *key_file;            /* NULL: sealed frames stay as they are */
-    struct sl_packet_opener *opener; /* NULL without a key file */
+    struct sl_packet_broker *broker; /* NULL without a key file */
     uint64_t packets, lost, closed;
 };
 
@@ -203,8 +203,8 @@ static int receive_all(struct capture *c)
             continue;
         c->packets++;
         c->lost += packet.head.lost;
-        if (c->opener != NULL &&
-            !sl_packet_open(c->opener, packet.head.data, packet.head.bytes, packet.head.time_ns))
+        if (c->broker != NULL &&
+            !sl_packet_open(c->broker, packet.head.data, packet.head.bytes, packet.head.time_ns))
             c->closed++;
         if (!pcapng_add(c->out, &packet.head))
             code = fail_write(c);
@@ -272,15 +272,15 @@ static int capture(struct capture *c)
 
 static int capture_open(struct capture *c)
 {
-    struct sl_packet_opener opener;
+    struct sl_packet_broker broker;
     char why[SL_KEY_FILE_WHY];
     if (c->key_file == NULL)
         return capture(c);
-    if (sl_packet_opener_begin(&opener, c->key_file, why) != 0)
+    if (sl_packet_broker_begin(&broker, c->key_file, why) != 0)
         return sl_cli_fail(c->cli, SL_CLI_REFUSED, "%s", why);
-    c->opener = &opener;
+    c->broker = &broker;
     int code = capture(c);
-    sl_packet_opener_end(&opener);
+    sl_packet_broker_end(&broker);
     return code;
 }
 

@@ -18,7 +18,7 @@
 #include "ports/os/local_peer.h"
 #include "ports/os/lock_file.h"
 #include "ports/os/log.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 #include "ports/os/socket_file.h"
 
 /* ---- rights ---- */
@@ -273,16 +273,16 @@ static int make_file(const char *path, const void *place)
 
 void sl_control_listen_add_jobs(const struct sl_control_place *place)
 {
-    sl_opener_add(sl_socket_file_find, place->path, NULL);
-    sl_opener_add(make_file, place->path, place);
-    sl_opener_add(sl_socket_file_remove, place->path, NULL);
+    sl_broker_add(sl_socket_file_find, place->path, NULL);
+    sl_broker_add(make_file, place->path, place);
+    sl_broker_add(sl_socket_file_remove, place->path, NULL);
 }
 
 static int look_at_file(const char *path, struct stat *file)
 {
     if (lstat(path, file) == 0)
         return 0;
-    const int fd = errno == EACCES ? sl_opener_run(sl_socket_file_find, path, NULL) : -errno;
+    const int fd = errno == EACCES ? sl_broker_run(sl_socket_file_find, path, NULL) : -errno;
     if (fd < 0)
         return fd;
     fstat(fd, file);
@@ -298,7 +298,7 @@ bool sl_control_listener_is_reachable(const struct sl_control_listener *l)
 int sl_control_listen_again(struct sl_control_listener *l, const struct sl_control_place *place)
 {
     struct stat file = {.st_ino = 0};
-    const int fd = sl_opener_run(make_file, l->path, place);
+    const int fd = sl_broker_run(make_file, l->path, place);
     if (fd < 0)
         return fd;
     (void)listen(fd, BACKLOG); /* clients see the process that called this last as their peer */
@@ -315,7 +315,7 @@ void sl_control_listener_close(struct sl_control_listener *l)
     if (l->fd < 0)
         return;
     if (sl_control_listener_is_reachable(l))
-        (void)sl_opener_run(sl_socket_file_remove, l->path, NULL);
+        (void)sl_broker_run(sl_socket_file_remove, l->path, NULL);
     close(l->fd);
     l->fd = -1;
 }

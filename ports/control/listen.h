@@ -52,7 +52,7 @@ bool sl_control_listener_is_reachable(const struct sl_control_listener *listener
 int sl_control_listen_again(struct sl_control_listener *listener,
                             const struct sl_control_place *place);
 
-/* Lets the opener (ports/os/opener.h) find, make and remove the file. */
+/* Lets the opener (ports/os/broker.h) find, make and remove the file. */
 void sl_control_listen_add_jobs(const struct sl_control_place *place);
 
 /* Closes, and removes the file unless somebody has replaced it. */

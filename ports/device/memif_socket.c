@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 #include "ports/os/socket_file.h"
 
 #define GREETING_MS 100
@@ -42,7 +42,7 @@ bool sl_memif_may_connect(const struct sl_port_spec *spec)
  * uses. */
 bool sl_memif_is_served(const struct sl_port_spec *spec)
 {
-    struct pollfd greeting = {.fd = sl_opener_run(sl_memif_dial, spec->device, NULL),
+    struct pollfd greeting = {.fd = sl_broker_run(sl_memif_dial, spec->device, NULL),
                               .events = POLLIN};
     if (greeting.fd < 0)
         return false;

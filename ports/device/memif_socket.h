@@ -22,7 +22,7 @@ bool sl_memif_is_abstract(const struct sl_port_spec *spec);
 /* Returns whether a server greets a new connection. Waits at most 100 ms. */
 bool sl_memif_is_served(const struct sl_port_spec *spec);
 
-/* The opener's job (ports/os/opener.h) behind sl_memif_is_served(). */
+/* The opener's job (ports/os/broker.h) behind sl_memif_is_served(). */
 int sl_memif_dial(const char *path, const void *none);
 
 /* Whether this process's user may open the port as a client. */

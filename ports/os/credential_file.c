@@ -11,7 +11,7 @@
 #include "lib/base/secret_memory.h"
 #include "ports/os/folder.h"
 #include "ports/os/key_file.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 /* Nobody else may read a private key, or write a file that decides which keys this node trusts.
  * A node's key comes by the same means as its key file, so the same rule applies. */
@@ -124,7 +124,7 @@ int sl_certificate_reload(const char *path, const struct sl_config *config,
                           struct sl_certificate *out, char *why, size_t why_bytes)
 {
     struct sl_credential parsed;
-    const int fd = sl_opener_read(path);
+    const int fd = sl_broker_read(path);
     if (fd < 0)
         return sl_refuse(-fd, why, why_bytes, "%s: %s; restore the certificate, and reload again",
                          path, strerror(-fd));

@@ -14,7 +14,7 @@ int sl_socket_file_clear(const char *path, char why[SL_SOCKET_FILE_WHY]);
 /* Connects without waiting. type: such as SOCK_STREAM. Returns the descriptor or -errno. */
 int sl_socket_file_dial(const char *path, int type);
 
-/* Two jobs for the opener (opener.h). The first returns a descriptor that only identifies the file
+/* Two jobs for the opener (broker.h). The first returns a descriptor that only identifies the file
  * (O_PATH), the second 0. Both fail with -ENOTSOCK if the file is no socket. */
 int sl_socket_file_find(const char *path, const void *none);
 int sl_socket_file_remove(const char *path, const void *none);

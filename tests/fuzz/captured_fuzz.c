@@ -5,7 +5,7 @@
 
 #include "lib/api/limits.h"
 #include "lib/base/assert.h"
-#include "ports/os/packet_opener.h"
+#include "ports/os/packet_broker.h"
 #include "tests/fuzz/fuzz.h"
 
 /* The size of an Ethernet header with a VLAN, IPv6 and UDP. */
@@ -13,22 +13,22 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct sl_packet_opener opener = {.key_file = "/dev/null"};
+    static struct sl_packet_broker broker = {.key_file = "/dev/null"};
     uint8_t packet[HEADERS_BYTES + SL_FRAME_BYTES_MAX];
-    if (opener.reader.memory == NULL) { /* the key of the vector in WIRE.md */
+    if (broker.reader.memory == NULL) { /* the key of the vector in WIRE.md */
         uint8_t secret[SL_SECRET_BYTES];
         for (uint8_t i = 0; i < sizeof(secret); i++)
             secret[i] = i;
         const struct sl_group_key key = sl_group_key_make(SL_SUITE_AES_128_GCM, secret);
         void *memory = aligned_alloc(64, (sl_seal_reader_bytes() + 63) / 64 * 64);
         SL_ASSERT(memory != NULL);
-        sl_seal_reader_init(&opener.reader, memory);
-        SL_ASSERT(sl_key_ring_install(&opener.reader.ring, &key) == 0);
+        sl_seal_reader_init(&broker.reader, memory);
+        SL_ASSERT(sl_key_ring_install(&broker.reader.ring, &key) == 0);
     }
     if (size > sizeof(packet))
         return 0;
     memcpy(packet, data, size);
-    if (!sl_packet_open(&opener, packet, (uint32_t)size, 0))
+    if (!sl_packet_open(&broker, packet, (uint32_t)size, 0))
         SL_ASSERT(memcmp(packet, data, size) == 0);
     return 0;
 }

@@ -194,7 +194,7 @@ TEST_F(Sandbox, AReloadReadsFilesThatOnlyRootMayRead)
     EXPECT_EQ(node->ask({"reload"})->ends(), 0);
 }
 
-TEST_F(Sandbox, TheOpenerPassesOnlyRegularFilesAndFollowsNoLinkOfTheNodesUser)
+TEST_F(Sandbox, TheBrokerPassesOnlyRegularFilesAndFollowsNoLinkOfTheNodesUser)
 {
     ASSERT_TRUE(starts({"--security.user=54321"}));
     std::filesystem::rename(node->config, roots + "/real");
@@ -207,19 +207,19 @@ TEST_F(Sandbox, TheOpenerPassesOnlyRegularFilesAndFollowsNoLinkOfTheNodesUser)
     EXPECT_NE(reload().find("cannot open: Is a directory"), std::string::npos) << reload();
 }
 
-TEST_F(Sandbox, ANodeOutlastsAnOpenerThatHangsAndEndsAfterOneThatHasEnded)
+TEST_F(Sandbox, ANodeOutlastsAnBrokerThatHangsAndEndsAfterOneThatHasEnded)
 {
     ASSERT_EQ(chown(node->keys.c_str(), 0, 54321) | chmod(node->keys.c_str(), 0640), 0);
     ASSERT_TRUE(starts({"--security.user=54321"}));
-    const pid_t opener = child("starling-opener");
-    kill(opener, SIGSTOP);
+    const pid_t broker = child("starling-opener");
+    kill(broker, SIGSTOP);
     EXPECT_TRUE(node->logs("starling-opener does not answer")) << "it opens the key file, too";
     EXPECT_TRUE(
         await("the reload fails", [&] { return reload().find("timed out") != std::string::npos; }));
     EXPECT_NE(node->phase(), "");
-    kill(opener, SIGCONT);
+    kill(broker, SIGCONT);
     EXPECT_TRUE(await("a reload works", [&] { return node->ask({"reload"})->ends() == 0; }));
-    kill(opener, SIGKILL);
+    kill(broker, SIGKILL);
     reload();
     EXPECT_EQ(node->process().ends(), 1);
     EXPECT_TRUE(node->logs("starling-opener has ended"));

@@ -11,7 +11,7 @@
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/log_event.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 static struct sl_authority_mgr mgr;
 static struct sl_policy_saver saver;
@@ -20,11 +20,11 @@ static uint64_t revoked_until_ns; /* when a revoked node ends; 0: it is not revo
 static void add_jobs(const struct sl_daemon *d)
 {
     const struct sl_options *o = d->options;
-    sl_opener_add(sl_opener_file, sl_store_path(o->store.place), NULL);
-    sl_opener_add(sl_opener_file, o->store.password_file, NULL);
-    sl_opener_add(sl_http_copy_file, o->store.ca, NULL);
-    sl_opener_add(sl_http_copy_file, o->store.certificate, NULL);
-    sl_opener_add(sl_http_copy_file, o->store.key, NULL);
+    sl_broker_add(sl_broker_file, sl_store_path(o->store.place), NULL);
+    sl_broker_add(sl_broker_file, o->store.password_file, NULL);
+    sl_broker_add(sl_http_copy_file, o->store.ca, NULL);
+    sl_broker_add(sl_http_copy_file, o->store.certificate, NULL);
+    sl_broker_add(sl_http_copy_file, o->store.key, NULL);
 }
 
 /* Loads the authority's public key, which is needed for facts even if members do not sign. */

@@ -16,7 +16,7 @@
 #include "ports/modules/bfd/bfd.h"
 #include "ports/modules/bfd/wanted.h"
 #include "ports/os/log.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 
 /* ---- refusals ---- */
@@ -164,7 +164,7 @@ int sl_bfd_password_open(const char *key, const void *arguments)
         argc++;
     if (sl_options_load(&fresh, argc, argv, stderr, why, sizeof(why)) != SL_OPTIONS_RUN)
         return -EINVAL;
-    return sl_opener_file(fresh.bfd.password_file, NULL);
+    return sl_broker_file(fresh.bfd.password_file, NULL);
 }
 
 /* Copies the first line. */
@@ -172,9 +172,9 @@ static int read_line(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
 {
     /* Has room for a newline, and for one byte too many. */
     char line[SL_BFD_KEY_BYTES_MAX + 3] = "";
-    int fd = sl_opener_read(path);
-    if (fd == -EACCES && sl_opener_has(sl_bfd_password_open, SL_BFD_PASSWORD_KEY))
-        fd = sl_opener_run(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, NULL);
+    int fd = sl_broker_read(path);
+    if (fd == -EACCES && sl_broker_has(sl_bfd_password_open, SL_BFD_PASSWORD_KEY))
+        fd = sl_broker_run(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, NULL);
     if (fd < 0)
         return fd;
     bool is_read = read(fd, line, sizeof(line) - 1) > 0;

@@ -83,7 +83,7 @@ uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_
 /* Names the key that authenticates BFD packets between this node and its configured neighbors. */
 #define SL_BFD_PASSWORD_KEY "bfd.password_file"
 
-/* The opener's job (ports/os/opener.h) for SL_BFD_PASSWORD_KEY. arguments: those of starlingd. */
+/* The opener's job (ports/os/broker.h) for SL_BFD_PASSWORD_KEY. arguments: those of starlingd. */
 int sl_bfd_password_open(const char *key, const void *arguments);
 
 /* Reads the password's file, if there is to be authentication. 0, or -errno after logging one line

@@ -8,7 +8,7 @@
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/bfd/bfd_mgr.h"
 #include "lib/api/macros.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 
 #define ALARM_DELAY_NS (3 * SL_SECOND_NS) /* a new session needs this long for its handshake */
@@ -22,8 +22,8 @@ static int check(struct sl_daemon *d)
 
 static void add_jobs(const struct sl_daemon *d)
 {
-    sl_opener_add(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
-    sl_opener_add(sl_bfdd_dial_and_hold, d->options->bfd.bfdd, NULL);
+    sl_broker_add(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
+    sl_broker_add(sl_bfdd_dial_and_hold, d->options->bfd.bfdd, NULL);
 }
 
 static int open_module(struct sl_daemon *d)

@@ -16,7 +16,7 @@
 #include "dataplane/modules/checks/verdict.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/log.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 #define MS_NS            1000000ull
 #define RESTART_DELAY_MS 1000
@@ -267,7 +267,7 @@ static _Noreturn void supervise(const struct sl_check_options *options)
 {
     const int32_t died = -1;
     struct pollfd hangup = {.fd = runner.socket};
-    sl_opener_stop();
+    sl_broker_stop();
     sl_privilege_close_others(runner.socket, -1);
     signal(SIGCHLD, SIG_DFL);
     prctl(PR_SET_NAME, "starling-check");

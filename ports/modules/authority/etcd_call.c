@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "ports/control/json.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 #define CALL_TIMEOUT_MS 3000l
 #define LINE_BYTES_MAX  (16u << 20) /* etcd's own limit for a request is 1.5 MB */
@@ -199,7 +199,7 @@ json_t *sl_etcd_from_number(uint64_t number)
 /* Reads the file's first line into `out`, which is all zeros. */
 static int read_password(const char *path, char out[PASSWORD_BYTES])
 {
-    const int fd = sl_opener_read(path);
+    const int fd = sl_broker_read(path);
     if (fd < 0)
         return fd;
     const bool is_read = read(fd, out, PASSWORD_BYTES - 1) > 0;

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 #define COPY_BYTES_MAX     (16u << 20)
 #define SOCKETS_MAX        16
@@ -295,7 +295,7 @@ static int set_headers(struct sl_http_request *request, const struct sl_http_pos
 
 int sl_http_copy_file(const char *path, const void *none)
 {
-    const int file = sl_opener_file(path, none);
+    const int file = sl_broker_file(path, none);
     if (file < 0)
         return file;
     const int copy = memfd_create("copy", MFD_CLOEXEC);
@@ -314,8 +314,8 @@ static void set_file(CURL *handle, CURLoption option, const char *path, int *cop
     char name[32];
     if (unless_empty(path) == NULL)
         return;
-    const bool needs_copy = sl_opener_has(sl_http_copy_file, path) && access(path, R_OK) != 0;
-    const int fresh = needs_copy ? sl_opener_run(sl_http_copy_file, path, NULL) : -1;
+    const bool needs_copy = sl_broker_has(sl_http_copy_file, path) && access(path, R_OK) != 0;
+    const int fresh = needs_copy ? sl_broker_run(sl_http_copy_file, path, NULL) : -1;
     if (fresh > 0 && *copy != 0) {
         dup2(fresh, *copy);
         close(fresh);

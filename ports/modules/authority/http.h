@@ -20,7 +20,7 @@ struct sl_http_identity {
     const char *ca, *certificate, *key;
 };
 
-/* The opener's job (ports/os/opener.h) for each file of an identity. */
+/* The opener's job (ports/os/broker.h) for each file of an identity. */
 int sl_http_copy_file(const char *path, const void *none);
 
 /* The caller sets the functions and keeps the struct until `end`, or until it cancels. */

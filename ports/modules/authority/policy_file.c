@@ -14,12 +14,12 @@
 #include "lib/base/refuse.h"
 #include "lib/modules/authority/policy.h"
 #include "ports/control/json.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 json_t *sl_policy_file_read(const char *path, int *error, char *why, size_t why_bytes)
 {
     json_error_t wrong;
-    int fd = sl_opener_read(path);
+    int fd = sl_broker_read(path);
     *error = fd < 0 ? fd : -EBADMSG;
     if (fd < 0) {
         snprintf(why, why_bytes, "%s", strerror(-*error));

@@ -12,7 +12,7 @@
 
 #include "lib/api/macros.h"
 #include "ports/modules/authority/policy_file.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 /* How often the file is polled, because inotify misses changes on network file systems. */
 #define LOOK_NS SL_SECOND_NS
@@ -57,7 +57,7 @@ static bool drain_events(const struct sl_watched_file *f)
 static bool has_changed(struct sl_watched_file *f)
 {
     struct stat now = {0};
-    const int fd = sl_opener_read(f->path);
+    const int fd = sl_broker_read(f->path);
     bool is_there = fd >= 0 && fstat(fd, &now) == 0;
     if (fd >= 0)
         close(fd);

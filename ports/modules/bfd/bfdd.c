@@ -12,7 +12,7 @@
 #include "ports/modules/bfd/link.h"
 #include "ports/modules/bfd/wanted.h"
 #include "ports/os/log.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 #include "ports/os/socket_file.h"
 
 struct sl_bfdd {
@@ -308,13 +308,13 @@ int sl_bfdd_dial_and_hold(const char *path, const void *none)
     const int fd = sl_socket_file_dial(path, SOCK_STREAM);
     (void)none;
     if (fd >= 0)
-        sl_opener_hold(fd);
+        sl_broker_hold(fd);
     return fd;
 }
 
 int sl_bfdd_dial(const char *path)
 {
-    return sl_opener_run(sl_bfdd_dial_and_hold, path, NULL);
+    return sl_broker_run(sl_bfdd_dial_and_hold, path, NULL);
 }
 
 int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, int dialled,

@@ -27,7 +27,7 @@ struct sl_bfdd; /* opaque */
  * or -errno. */
 int sl_bfdd_dial(const char *path);
 
-/* The job behind sl_bfdd_dial(), for the opener (ports/os/opener.h). */
+/* The job behind sl_bfdd_dial(), for the opener (ports/os/broker.h). */
 int sl_bfdd_dial_and_hold(const char *path, const void *none);
 
 /* `loop`, `path` and `judge` must outlive it. It takes over `dialled`, a connection, unless that is

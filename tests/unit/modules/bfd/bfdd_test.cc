@@ -14,7 +14,7 @@
 #include <string>
 
 #include "ports/modules/bfd/wanted.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 #include "tests/unit/captured_log.h"
 #include "tests/unit/modules/bfd/bfdd_messages.h"
 
@@ -68,15 +68,15 @@ class Bfdd : public CapturedLog
         path = "/tmp/starling-bfdd-" + std::to_string(getpid()) + ".sock";
         listen_again();
         EXPECT_EQ(sl_loop_open(&loop), 0);
-        sl_opener_add(sl_bfdd_dial_and_hold, path.c_str(), nullptr);
-        EXPECT_EQ(sl_opener_start(getuid()), 0);
+        sl_broker_add(sl_bfdd_dial_and_hold, path.c_str(), nullptr);
+        EXPECT_EQ(sl_broker_start(getuid()), 0);
         EXPECT_EQ(
             sl_bfdd_open(&bfdd, &loop, path.c_str(), sl_bfdd_dial(path.c_str()), &judge.judge), 0);
     }
     ~Bfdd() override
     {
         sl_loop_close(&loop);
-        sl_opener_stop();
+        sl_broker_stop();
         for (int fd : links)
             close(fd);
         stop_listening();
@@ -269,7 +269,7 @@ TEST_F(Bfdd, HasALinkLeftWhenTheNodeHasEnded)
     hear(first);
     int newest = link();
     sl_loop_close(&loop);
-    sl_opener_stop();
+    sl_broker_stop();
     EXPECT_EQ(sl_loop_open(&loop), 0);
     EXPECT_EQ(hear(first), Bytes());
     set(newest, 5);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/os/packet_opener.h"
+#include "ports/os/packet_broker.h"
 
 #include <errno.h>
 #include <netinet/ip.h>
@@ -66,17 +66,17 @@ static void set_checksum(const struct datagram *d)
     memcpy(checksum, &sum, sizeof(sum));
 }
 
-static void read_again(struct sl_packet_opener *opener, uint64_t now_ns)
+static void read_again(struct sl_packet_broker *broker, uint64_t now_ns)
 {
     struct sl_key_ring ring;
     char why[SL_KEY_FILE_WHY];
-    opener->read_ns = now_ns;
-    if (sl_key_file_load(opener->key_file, NULL, &ring, why) == 0)
-        opener->reader.ring = ring;
+    broker->read_ns = now_ns;
+    if (sl_key_file_load(broker->key_file, NULL, &ring, why) == 0)
+        broker->reader.ring = ring;
     explicit_bzero(&ring, sizeof(ring));
 }
 
-bool sl_packet_open(struct sl_packet_opener *opener, uint8_t *packet, uint32_t bytes,
+bool sl_packet_open(struct sl_packet_broker *broker, uint8_t *packet, uint32_t bytes,
                     uint64_t time_ns)
 {
     struct datagram d;
@@ -86,17 +86,17 @@ bool sl_packet_open(struct sl_packet_opener *opener, uint8_t *packet, uint32_t b
     uint32_t frame_bytes = d.bytes - (uint32_t)sizeof(struct udphdr);
     if (!sl_seal_reader_wants(frame, frame_bytes))
         return true;
-    bool is_open = sl_seal_reader_open(&opener->reader, frame, frame_bytes);
-    if (!is_open && time_ns >= opener->read_ns + READ_AGAIN_NS) {
-        read_again(opener, time_ns);
-        is_open = sl_seal_reader_open(&opener->reader, frame, frame_bytes);
+    bool is_open = sl_seal_reader_open(&broker->reader, frame, frame_bytes);
+    if (!is_open && time_ns >= broker->read_ns + READ_AGAIN_NS) {
+        read_again(broker, time_ns);
+        is_open = sl_seal_reader_open(&broker->reader, frame, frame_bytes);
     }
     if (is_open)
         set_checksum(&d);
     return is_open;
 }
 
-int sl_packet_opener_begin(struct sl_packet_opener *opener, const char *key_file,
+int sl_packet_broker_begin(struct sl_packet_broker *broker, const char *key_file,
                            char why[SL_KEY_FILE_WHY])
 {
     const uint32_t bytes = (sl_seal_reader_bytes() + 63) / 64 * 64;
@@ -105,17 +105,17 @@ int sl_packet_opener_begin(struct sl_packet_opener *opener, const char *key_file
         snprintf(why, SL_KEY_FILE_WHY, "no memory for the keys");
         return -ENOMEM;
     }
-    *opener = (struct sl_packet_opener){.key_file = key_file};
-    sl_seal_reader_init(&opener->reader, memory);
-    int error = sl_key_file_load(key_file, NULL, &opener->reader.ring, why);
+    *broker = (struct sl_packet_broker){.key_file = key_file};
+    sl_seal_reader_init(&broker->reader, memory);
+    int error = sl_key_file_load(key_file, NULL, &broker->reader.ring, why);
     if (error != 0)
-        sl_packet_opener_end(opener);
+        sl_packet_broker_end(broker);
     return error;
 }
 
-void sl_packet_opener_end(struct sl_packet_opener *opener)
+void sl_packet_broker_end(struct sl_packet_broker *broker)
 {
-    void *memory = opener->reader.memory;
-    sl_seal_reader_close(&opener->reader);
+    void *memory = broker->reader.memory;
+    sl_seal_reader_close(&broker->reader);
     free(memory);
 }

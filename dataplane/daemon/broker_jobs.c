@@ -1,32 +1,32 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/daemon/opener_jobs.h"
+#include "dataplane/daemon/broker_jobs.h"
 
 #include <string.h>
 
 #include "lib/api/macros.h"
 #include "ports/device/memif_socket.h"
 #include "ports/os/log.h"
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 #include "ports/os/socket_file.h"
 
-int sl_opener_jobs_start(struct sl_daemon *d)
+int sl_broker_jobs_start(struct sl_daemon *d)
 {
     static char keys[PATH_MAX];
     const struct sl_options *o = d->options;
     if (o->security != SL_SECURITY_OFF && sl_key_mgr_find_file(o->key_file, keys))
-        sl_opener_add(sl_opener_file, keys, NULL);
-    sl_opener_add(sl_opener_file, o->file, NULL);
-    sl_opener_add(sl_opener_file, o->certificate, NULL);
+        sl_broker_add(sl_broker_file, keys, NULL);
+    sl_broker_add(sl_broker_file, o->file, NULL);
+    sl_broker_add(sl_broker_file, o->certificate, NULL);
     SL_MODULES_WITH (sl_daemon_modules, add_jobs, m)
         m->add_jobs(d);
     sl_control_listen_add_jobs(&d->control);
     for (uint32_t i = 0; i < d->plane_count; i++) {
         const struct sl_port_spec *port = &d->planes[i]->port;
         if (port->kind == SL_PORT_MEMIF)
-            sl_opener_add(sl_memif_is_server(port) ? sl_socket_file_remove : sl_memif_dial,
+            sl_broker_add(sl_memif_is_server(port) ? sl_socket_file_remove : sl_memif_dial,
                           port->device, NULL);
     }
-    const int rc = sl_opener_start(d->sandbox.user);
+    const int rc = sl_broker_start(d->sandbox.user);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
                "cannot start the process starling-opener: %s; see the limits of this process",

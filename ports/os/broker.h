@@ -13,40 +13,40 @@
 
 __BEGIN_DECLS
 
-#define SL_OPENER_PATIENCE_MS 2000
+#define SL_BROKER_PATIENCE_MS 2000
 
 /* Returns a descriptor, 0 if it has none to give, or -errno. */
-typedef int (*sl_opener_job)(const char *path, const void *context);
+typedef int (*sl_broker_job)(const char *path, const void *context);
 
 /* Adds a job before the start, unless `path` is empty. The arguments must outlive the opener. */
-void sl_opener_add(sl_opener_job job, const char *path, const void *context);
+void sl_broker_add(sl_broker_job job, const char *path, const void *context);
 
 /* Whether the job was added for this path. Any thread. */
-bool sl_opener_has(sl_opener_job job, const char *path);
+bool sl_broker_has(sl_broker_job job, const char *path);
 
 /* Call it before the process has threads or secrets. node: the user that the node will become. 0 or
  * -errno. */
-int sl_opener_start(uid_t node);
+int sl_broker_start(uid_t node);
 
 /* Runs the job in the opener if it was added, and else here. -ETIMEDOUT: the opener hangs; only the
  * first such call waits. -EPIPE: it has ended. */
-int sl_opener_run(sl_opener_job job, const char *path, const void *context);
+int sl_broker_run(sl_broker_job job, const char *path, const void *context);
 
 /* Whether a call has found that the opener has ended. */
-bool sl_opener_has_ended(void);
+bool sl_broker_has_ended(void);
 
 /* Lets the opener end, and forgets its jobs. */
-void sl_opener_stop(void);
+void sl_broker_stop(void);
 
 /* The job that opens a regular file for reading. It follows no link of the node's user. */
-int sl_opener_file(const char *path, const void *none);
+int sl_broker_file(const char *path, const void *none);
 
 /* Opens a file for reading. If the opener has that job, it does it, so a file system that hangs
  * stops only the opener. Returns the descriptor or -errno. */
-int sl_opener_read(const char *path);
+int sl_broker_read(const char *path);
 
 /* A job calls it: the opener keeps this connection open instead of the last one, even if the node
  * is killed. After the node's end it waits up to a second for the peer to send something on it. */
-void sl_opener_hold(int connection);
+void sl_broker_hold(int connection);
 
 __END_DECLS

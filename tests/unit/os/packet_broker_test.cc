@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "ports/os/packet_opener.h"
+#include "ports/os/packet_broker.h"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -38,24 +38,24 @@ uint32_t sum_of(const Bytes &packet, size_t addresses_at, size_t udp_at)
     return sum;
 }
 
-struct PacketOpener : ::testing::Test {
+struct PacketBroker : ::testing::Test {
     TempDir dir;
     std::string path = dir.write("keys", KEY);
-    sl_packet_opener opener{};
+    sl_packet_broker broker{};
     char why[SL_KEY_FILE_WHY] = "";
 
     void begin()
     {
         ASSERT_EQ(chmod(path.c_str(), 0600), 0);
-        ASSERT_EQ(sl_packet_opener_begin(&opener, path.c_str(), why), 0) << why;
+        ASSERT_EQ(sl_packet_broker_begin(&broker, path.c_str(), why), 0) << why;
     }
     bool open(Bytes &packet, uint64_t time_ns = 0)
     {
-        return sl_packet_open(&opener, packet.data(), (uint32_t)packet.size(), time_ns);
+        return sl_packet_open(&broker, packet.data(), (uint32_t)packet.size(), time_ns);
     }
 };
 
-TEST_F(PacketOpener, OpensFramesInBothFamiliesAndSetsTheirChecksum)
+TEST_F(PacketBroker, OpensFramesInBothFamiliesAndSetsTheirChecksum)
 {
     begin();
     const Bytes clear = vector_on_page("ping");
@@ -66,10 +66,10 @@ TEST_F(PacketOpener, OpensFramesInBothFamiliesAndSetsTheirChecksum)
     }
     EXPECT_EQ(sum_of(v4, 26, 34), 0xffffu);
     EXPECT_EQ(sum_of(v6, 26, 58), 0xffffu);
-    sl_packet_opener_end(&opener);
+    sl_packet_broker_end(&broker);
 }
 
-TEST_F(PacketOpener, ReadsTheFileAgainWhenTheKeysHaveChanged)
+TEST_F(PacketBroker, ReadsTheFileAgainWhenTheKeysHaveChanged)
 {
     std::ofstream(path) << "AES-128-GCM " << std::string(64, 'a') << "\n";
     begin();
@@ -78,6 +78,6 @@ TEST_F(PacketOpener, ReadsTheFileAgainWhenTheKeysHaveChanged)
     EXPECT_FALSE(open(one, 999999999)) << "at most once a second";
     EXPECT_EQ(one, packet("ipv4"));
     EXPECT_TRUE(open(one, 1000000000));
-    sl_packet_opener_end(&opener);
+    sl_packet_broker_end(&broker);
 }
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/os/opener.h"
+#include "ports/os/broker.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,7 +19,7 @@
 
 static struct {
     struct {
-        sl_opener_job run;
+        sl_broker_job run;
         const char *path;
         const void *context;
     } jobs[JOBS_MAX];
@@ -30,7 +30,7 @@ static struct {
     bool has_ended;  /* a call has found the socket closed; any thread reads it */
     bool is_running; /* this process is the opener */
     int held;
-} opener = {.socket = -1, .held = -1};
+} broker = {.socket = -1, .held = -1};
 
 static pthread_mutex_t one_caller = PTHREAD_MUTEX_INITIALIZER; /* guards the socket and is_late */
 
@@ -72,63 +72,63 @@ static void send_result(int node, int result)
 static _Noreturn void serve(int node)
 {
     uint8_t i;
-    opener.is_running = true;
+    broker.is_running = true;
     sl_privilege_close_others(node, -1);
     prctl(PR_SET_NAME, "starling-opener");
     prctl(PR_SET_DUMPABLE, 0);
     (void)sl_privilege_keep(SL_CAN(DAC_OVERRIDE) | SL_CAN(CHOWN));
-    while (recv(node, &i, 1, 0) == 1 && i < opener.count)
-        send_result(node, opener.jobs[i].run(opener.jobs[i].path, opener.jobs[i].context));
+    while (recv(node, &i, 1, 0) == 1 && i < broker.count)
+        send_result(node, broker.jobs[i].run(broker.jobs[i].path, broker.jobs[i].context));
     close_range(STDIN_FILENO, STDERR_FILENO, 0); /* a reader of the log need not wait */
-    struct pollfd held = {.fd = opener.held, .events = POLLIN};
+    struct pollfd held = {.fd = broker.held, .events = POLLIN};
     if (held.fd >= 0)
         poll(&held, 1, HOLD_MS);
     _exit(0);
 }
 
-void sl_opener_hold(int connection)
+void sl_broker_hold(int connection)
 {
-    if (!opener.is_running)
+    if (!broker.is_running)
         return;
-    if (opener.held >= 0)
-        close(opener.held);
-    opener.held = dup(connection);
+    if (broker.held >= 0)
+        close(broker.held);
+    broker.held = dup(connection);
 }
 
-int sl_opener_file(const char *path, const void *none)
+int sl_broker_file(const char *path, const void *none)
 {
     (void)none;
-    return sl_privilege_open(path, O_RDONLY, opener.node);
+    return sl_privilege_open(path, O_RDONLY, broker.node);
 }
 
 /* ---- the node ---- */
 
-void sl_opener_add(sl_opener_job job, const char *path, const void *context)
+void sl_broker_add(sl_broker_job job, const char *path, const void *context)
 {
-    SL_ASSERT(opener.socket < 0 && opener.count < JOBS_MAX);
+    SL_ASSERT(broker.socket < 0 && broker.count < JOBS_MAX);
     if (path != NULL && path[0] != '\0')
-        opener.jobs[opener.count++] = (typeof(opener.jobs[0])){job, path, context};
+        broker.jobs[broker.count++] = (typeof(broker.jobs[0])){job, path, context};
 }
 
 /* Returns the job's number, or opener.count. */
-static uint8_t find(sl_opener_job job, const char *path)
+static uint8_t find(sl_broker_job job, const char *path)
 {
     uint8_t i = 0;
-    while (i < opener.count &&
-           (opener.jobs[i].run != job || strcmp(opener.jobs[i].path, path) != 0))
+    while (i < broker.count &&
+           (broker.jobs[i].run != job || strcmp(broker.jobs[i].path, path) != 0))
         i++;
     return i;
 }
 
-bool sl_opener_has(sl_opener_job job, const char *path)
+bool sl_broker_has(sl_broker_job job, const char *path)
 {
-    return opener.socket >= 0 && find(job, path) < opener.count;
+    return broker.socket >= 0 && find(job, path) < broker.count;
 }
 
-int sl_opener_start(uid_t node)
+int sl_broker_start(uid_t node)
 {
     int ends[2];
-    opener.node = node;
+    broker.node = node;
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
         return -errno;
     const pid_t child = fork();
@@ -136,20 +136,20 @@ int sl_opener_start(uid_t node)
         serve(ends[1]);
     const int error = child < 0 ? -errno : 0;
     close(ends[1]);
-    opener.socket = ends[0];
+    broker.socket = ends[0];
     return error;
 }
 
 static int receive_result(int patience_ms)
 {
-    struct pollfd ready = {.fd = opener.socket, .events = POLLIN};
+    struct pollfd ready = {.fd = broker.socket, .events = POLLIN};
     struct answer a;
-    opener.is_late = TEMP_FAILURE_RETRY(poll(&ready, 1, patience_ms)) <= 0;
-    if (opener.is_late)
+    broker.is_late = TEMP_FAILURE_RETRY(poll(&ready, 1, patience_ms)) <= 0;
+    if (broker.is_late)
         return -ETIMEDOUT;
     prepare(&a, 1);
-    const bool has_ended = recvmsg(opener.socket, &a.message, MSG_CMSG_CLOEXEC) <= 0;
-    __atomic_store_n(&opener.has_ended, has_ended, __ATOMIC_RELAXED);
+    const bool has_ended = recvmsg(broker.socket, &a.message, MSG_CMSG_CLOEXEC) <= 0;
+    __atomic_store_n(&broker.has_ended, has_ended, __ATOMIC_RELAXED);
     if (has_ended || a.result <= 0)
         return has_ended ? -EPIPE : a.result;
     const struct cmsghdr *header = CMSG_FIRSTHDR(&a.message);
@@ -161,18 +161,18 @@ static int receive_result(int patience_ms)
 
 static int ask(uint8_t number)
 {
-    const int unwanted = opener.is_late ? receive_result(0) : 0;
+    const int unwanted = broker.is_late ? receive_result(0) : 0;
     if (unwanted > 0)
         close(unwanted);
-    if (opener.is_late)
+    if (broker.is_late)
         return -ETIMEDOUT;
-    (void)send(opener.socket, &number, 1, MSG_NOSIGNAL);
-    return receive_result(SL_OPENER_PATIENCE_MS);
+    (void)send(broker.socket, &number, 1, MSG_NOSIGNAL);
+    return receive_result(SL_BROKER_PATIENCE_MS);
 }
 
-int sl_opener_run(sl_opener_job job, const char *path, const void *context)
+int sl_broker_run(sl_broker_job job, const char *path, const void *context)
 {
-    if (!sl_opener_has(job, path))
+    if (!sl_broker_has(job, path))
         return job(path, context);
     pthread_mutex_lock(&one_caller);
     const int result = ask(find(job, path));
@@ -180,22 +180,22 @@ int sl_opener_run(sl_opener_job job, const char *path, const void *context)
     return result;
 }
 
-int sl_opener_read(const char *path)
+int sl_broker_read(const char *path)
 {
-    if (sl_opener_has(sl_opener_file, path))
-        return sl_opener_run(sl_opener_file, path, NULL);
+    if (sl_broker_has(sl_broker_file, path))
+        return sl_broker_run(sl_broker_file, path, NULL);
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     return fd >= 0 ? fd : -errno;
 }
 
-bool sl_opener_has_ended(void)
+bool sl_broker_has_ended(void)
 {
-    return __atomic_load_n(&opener.has_ended, __ATOMIC_RELAXED);
+    return __atomic_load_n(&broker.has_ended, __ATOMIC_RELAXED);
 }
 
-void sl_opener_stop(void)
+void sl_broker_stop(void)
 {
-    if (opener.socket >= 0)
-        close(opener.socket);
-    opener = (typeof(opener)){.socket = -1, .held = -1};
+    if (broker.socket >= 0)
+        close(broker.socket);
+    broker = (typeof(broker)){.socket = -1, .held = -1};
 }
