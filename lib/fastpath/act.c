@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The third stage: acts on one opened frame. */
 #include "lib/fastpath/backlog.h"
-#include "lib/fastpath/pass_private.h"
+#include "lib/fastpath/frame_ctx_private.h"
 #include "lib/fastpath/sealed_private.h"
 #include "lib/modules/lease/lease_record.h"
 #include "lib/wire/frame_take.h"
@@ -28,21 +28,21 @@ static bool is_own_address(const struct sl_fast *fast, const struct sl_endpoint 
            is_of(&fast->self_second, from) || is_of(&fast->bound_second, from);
 }
 
-static enum sl_verdict hand_to_engine(struct sl_pass *pass, bool urgent)
+static enum sl_verdict hand_to_engine(struct sl_frame_ctx *pass, bool urgent)
 {
     pass->to_engine = true;
     pass->urgent |= urgent;
     return SL_VERDICT_DONE;
 }
 
-static inline bool may_ack(struct sl_pass *pass)
+static inline bool may_ack(struct sl_frame_ctx *pass)
 {
     if (sl_backlog_is_read(pass->lane, pass->now_ns) && !sl_backlog_may_ack(pass))
         return false;
-    return pass->is_load_low || sl_pass_may_ack_under_load(pass);
+    return pass->is_load_low || sl_frame_ctx_may_ack_under_load(pass);
 }
 
-static inline enum sl_verdict answer_ping(struct sl_pass *pass)
+static inline enum sl_verdict answer_ping(struct sl_frame_ctx *pass)
 {
     const struct sl_probe_body *body = &pass->body.probe;
     /* Even without an ACK, the frame's records count, and so does its word for this node. */
@@ -67,12 +67,12 @@ static inline enum sl_verdict answer_ping(struct sl_pass *pass)
     uint32_t length_bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
     const struct sl_rumor_block *block = __atomic_load_n(&pass->fast->block, __ATOMIC_ACQUIRE);
     if (block != NULL && may_piggyback)
-        length_bytes = sl_pass_piggyback(pass, block, length_bytes);
+        length_bytes = sl_frame_ctx_piggyback(pass, block, length_bytes);
     sl_count(&pass->lane->counters->pings_answered, 1);
-    return sl_pass_answer(pass, SL_FRAME_ACK, length_bytes, SL_CLASS_PROBE);
+    return sl_frame_ctx_answer(pass, SL_FRAME_ACK, length_bytes, SL_CLASS_PROBE);
 }
 
-static enum sl_verdict on_ack(struct sl_pass *pass)
+static enum sl_verdict on_ack(struct sl_frame_ctx *pass)
 {
     const struct sl_probe_body *body = &pass->body.probe;
     if (body->prober_id == pass->fast->self_id)
@@ -80,47 +80,47 @@ static enum sl_verdict on_ack(struct sl_pass *pass)
     /* Relays only the target's own ACK, so only once. Otherwise two members with crossed views
      * could relay it for ever. */
     if (body->target_id != pass->frame->header.sender_id)
-        return sl_pass_drop(pass, SL_DROP_TARGET_MISMATCH);
-    if (sl_pass_sender(pass)->slot == SL_SLOT_NONE)
-        return sl_pass_drop(pass, SL_DROP_SENDER_UNVALIDATED);
-    return sl_pass_relay(pass, SL_FRAME_ACK, body->prober_id);
+        return sl_frame_ctx_drop(pass, SL_DROP_TARGET_MISMATCH);
+    if (sl_frame_ctx_sender(pass)->slot == SL_SLOT_NONE)
+        return sl_frame_ctx_drop(pass, SL_DROP_SENDER_UNVALIDATED);
+    return sl_frame_ctx_relay(pass, SL_FRAME_ACK, body->prober_id);
 }
 
-static enum sl_verdict on_probe(struct sl_pass *pass)
+static enum sl_verdict on_probe(struct sl_frame_ctx *pass)
 {
     const struct sl_probe_body *body = &pass->body.probe;
     switch (__builtin_expect(pass->frame->header.type, SL_FRAME_PING)) {
     case SL_FRAME_PING:
         if (body->target_id != pass->fast->self_id)
-            return sl_pass_drop(pass, SL_DROP_TARGET_MISMATCH);
+            return sl_frame_ctx_drop(pass, SL_DROP_TARGET_MISMATCH);
         return answer_ping(pass);
     case SL_FRAME_PING_REQ:
         if (body->prober_id != pass->frame->header.sender_id)
-            return sl_pass_drop(pass, SL_DROP_WIRE_FIELD);
-        return body->target_id == pass->fast->self_id ? answer_ping(pass) : sl_pass_help(pass);
+            return sl_frame_ctx_drop(pass, SL_DROP_WIRE_FIELD);
+        return body->target_id == pass->fast->self_id ? answer_ping(pass) : sl_frame_ctx_help(pass);
     case SL_FRAME_ACK:
         return on_ack(pass);
     default: /* NACK */
         if (body->prober_id != pass->fast->self_id)
-            return sl_pass_drop(pass, SL_DROP_TARGET_MISMATCH);
+            return sl_frame_ctx_drop(pass, SL_DROP_TARGET_MISMATCH);
         return hand_to_engine(pass, true);
     }
 }
 
 /* Another node uses this node's id. Its PING to that id is answered, so that both learn of the
  * conflict. Its SYNC_REQUEST is answered as well, because this node may be its only seed. */
-static enum sl_verdict on_conflict(struct sl_pass *pass)
+static enum sl_verdict on_conflict(struct sl_frame_ctx *pass)
 {
     hand_to_engine(pass, true);
     if (pass->frame->header.type == SL_FRAME_PING &&
         pass->body.probe.target_id == pass->fast->self_id)
         return answer_ping(pass);
     if (pass->frame->header.type == SL_FRAME_SYNC_REQUEST)
-        return sl_pass_answer_sync(pass);
+        return sl_frame_ctx_answer_sync(pass);
     return SL_VERDICT_DONE;
 }
 
-static enum sl_verdict dispatch(struct sl_pass *pass)
+static enum sl_verdict dispatch(struct sl_frame_ctx *pass)
 {
     const uint8_t type = pass->frame->header.type;
     if (pass->frame->header.sender_id == pass->fast->self_id)
@@ -130,18 +130,18 @@ static enum sl_verdict dispatch(struct sl_pass *pass)
     if (type == SL_FRAME_GOSSIP)
         return SL_VERDICT_DONE;
     if (type == SL_FRAME_SYNC_REQUEST)
-        return sl_pass_answer_sync(pass);
+        return sl_frame_ctx_answer_sync(pass);
     if (type == SL_FRAME_STATE_REQUEST)
-        return sl_pass_answer_state(pass);
+        return sl_frame_ctx_answer_state(pass);
     if (type == SL_FRAME_SYNC || type == SL_FRAME_STATE) {
-        pass->digest_bytes = (uint16_t)sl_pass_keep_digests(pass);
+        pass->digest_bytes = (uint16_t)sl_frame_ctx_keep_digests(pass);
         return hand_to_engine(pass, false);
     }
-    return sl_pass_answer_pull(pass);
+    return sl_frame_ctx_answer_pull(pass);
 }
 
 /* Two members without recent changes must agree; if they do not, records were lost. */
-static void compare_views(struct sl_pass *pass)
+static void compare_views(struct sl_frame_ctx *pass)
 {
     const struct sl_view_summary *own = pass->own;
     struct sl_lane *lane = pass->lane;
@@ -159,12 +159,12 @@ static void compare_views(struct sl_pass *pass)
     pass->to_engine = true;
 }
 
-static inline bool is_charged(struct sl_pass *pass)
+static inline bool is_charged(struct sl_frame_ctx *pass)
 {
-    return __builtin_expect(pass->is_load_low, 1) || sl_pass_sender_is_validated(pass);
+    return __builtin_expect(pass->is_load_low, 1) || sl_frame_ctx_sender_is_validated(pass);
 }
 
-static void hand_over(struct sl_pass *pass)
+static void hand_over(struct sl_frame_ctx *pass)
 {
     struct sl_input *input = pass->input;
     input->received_ns = pass->now_ns;
@@ -193,7 +193,7 @@ static void hand_over(struct sl_pass *pass)
 _Static_assert(SL_LANE_CONFIRMED == 1 << (64 - 56), "the top byte is the place");
 
 /* false: a field has a forbidden value. */
-static inline bool read_body(struct sl_pass *pass, uint8_t type)
+static inline bool read_body(struct sl_frame_ctx *pass, uint8_t type)
 {
     struct sl_sync_body *sync = &pass->body.sync;
     pass->records_at = sl_frame_records_at(type);
@@ -211,14 +211,14 @@ static inline bool read_body(struct sl_pass *pass, uint8_t type)
 }
 
 /* Is this a PING that looks for another node of this name at this address, or the answer to one? */
-static bool is_of_conflict(const struct sl_pass *pass, uint8_t type)
+static bool is_of_conflict(const struct sl_frame_ctx *pass, uint8_t type)
 {
     const struct sl_probe_body *body = &pass->body.probe;
     return (type == SL_FRAME_PING || type == SL_FRAME_ACK) &&
            body->prober_id == pass->fast->self_id && body->target_id == pass->fast->self_id;
 }
 
-static inline bool is_of_lease(const struct sl_pass *pass)
+static inline bool is_of_lease(const struct sl_frame_ctx *pass)
 {
     return pass->frame->header.type == SL_FRAME_GOSSIP &&
            sl_lease_record_is(pass->io->bytes + SL_HEADER_BYTES,
@@ -227,7 +227,7 @@ static inline bool is_of_lease(const struct sl_pass *pass)
 
 /* The last checks that may refuse a frame, once its body and records can be read and before it has
  * any effect. */
-static inline enum sl_drop accept(struct sl_pass *pass)
+static inline enum sl_drop accept(struct sl_frame_ctx *pass)
 {
     const struct sl_header *header = &pass->frame->header;
     const uint8_t type = header->type;
@@ -250,20 +250,20 @@ static inline enum sl_drop accept(struct sl_pass *pass)
         if (is_own_address(pass->fast, &pass->io->from) && !is_of_conflict(pass, type))
             return SL_DROP_DUPLICATE_NODE;
     }
-    return pass->received_bytes == pass->records_at || is_of_lease(pass) || sl_pass_filter(pass)
+    return pass->received_bytes == pass->records_at || is_of_lease(pass) || sl_frame_ctx_filter(pass)
                ? SL_DROP_COUNT
                : SL_DROP_RECORD_MALFORMED;
 }
 
 /* Many joiners send their gossip to the few members that have answered them. Such a member must
  * save these bytes elsewhere, although it has not validated the senders yet. */
-static inline bool is_member_gossip(struct sl_pass *pass)
+static inline bool is_member_gossip(struct sl_frame_ctx *pass)
 {
     return sl_frame_is_gossip(pass->frame->header.type) &&
-           sl_pass_sender(pass)->standing == SL_STANDING_KNOWN;
+           sl_frame_ctx_sender(pass)->standing == SL_STANDING_KNOWN;
 }
 
-static inline void charge(struct sl_pass *pass)
+static inline void charge(struct sl_frame_ctx *pass)
 {
     struct sl_lane *lane = pass->lane;
     uint32_t bytes = pass->received_bytes + pass->sent_bytes;
@@ -276,7 +276,7 @@ static inline void charge(struct sl_pass *pass)
     sl_count(&lane->counters->charged_bytes, bytes);
 }
 
-static inline void count_records(struct sl_pass *pass)
+static inline void count_records(struct sl_frame_ctx *pass)
 {
     struct sl_counters *counters = pass->lane->counters;
     sl_count(&counters->records_stale, pass->stale_count);
@@ -287,25 +287,25 @@ static inline void count_records(struct sl_pass *pass)
     }
 }
 
-/* Unvalidated senders' frames have shares of their own (sl_pass_may_serve()). */
-static __attribute__((noinline)) bool is_beyond_share(struct sl_pass *pass)
+/* Unvalidated senders' frames have shares of their own (sl_frame_ctx_may_serve()). */
+static __attribute__((noinline)) bool is_beyond_share(struct sl_frame_ctx *pass)
 {
     const struct sl_header *header = &pass->frame->header;
     uint64_t cap = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED);
-    return header->type > SL_FRAME_PING_REQ && sl_pass_sender_is_validated(pass) &&
+    return header->type > SL_FRAME_PING_REQ && sl_frame_ctx_sender_is_validated(pass) &&
            sl_share_take(&pass->lane->shares, header->sender_id, pass->now_ns, pass->received_bytes,
                          cap);
 }
 
-static __attribute__((noinline)) enum sl_verdict act_on_lease(struct sl_pass *pass)
+static __attribute__((noinline)) enum sl_verdict act_on_lease(struct sl_frame_ctx *pass)
 {
-    const enum sl_verdict verdict = sl_pass_take_lease(pass);
+    const enum sl_verdict verdict = sl_frame_ctx_take_lease(pass);
     if (verdict == SL_VERDICT_DONE)
         hand_over(pass);
     return verdict;
 }
 
-static inline bool is_message(const struct sl_pass *pass)
+static inline bool is_message(const struct sl_frame_ctx *pass)
 {
     return pass->frame->header.type == SL_FRAME_GOSSIP && pass->received_bytes > SL_HEADER_BYTES &&
            pass->io->bytes[SL_HEADER_BYTES] == SL_RECORD_MESSAGE;
@@ -315,15 +315,15 @@ static inline bool is_message(const struct sl_pass *pass)
  * keeps a sender at its limit from losing messages that were delayed on the way. */
 #define MESSAGE_SENDER_PERCENT 125
 
-static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_pass *pass)
+static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_frame_ctx *pass)
 {
     const struct sl_cpu_account account = {&pass->lane->messages,
                                            MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
                                            sl_share_id(&pass->frame->header)};
-    if (sl_pass_sender(pass)->standing < SL_STANDING_KNOWN || pass->novel_bytes != 0 ||
-        !sl_pass_keep(pass, pass->io->bytes + SL_HEADER_BYTES,
+    if (sl_frame_ctx_sender(pass)->standing < SL_STANDING_KNOWN || pass->novel_bytes != 0 ||
+        !sl_frame_ctx_keep(pass, pass->io->bytes + SL_HEADER_BYTES,
                       sl_be16_load(pass->io->bytes + SL_HEADER_BYTES + 2)))
-        return sl_pass_drop(pass, SL_DROP_MESSAGE_REJECTED);
+        return sl_frame_ctx_drop(pass, SL_DROP_MESSAGE_REJECTED);
     if (!sl_cpu_has_credit(account, pass->now_ns)) {
         sl_frame_refuse(pass->lane, pass->frame, SL_DROP_MESSAGE_RATE);
         return SL_VERDICT_DROP;
@@ -334,20 +334,20 @@ static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_pass *
     return SL_VERDICT_DONE;
 }
 
-static inline enum sl_verdict act(struct sl_pass *pass)
+static inline enum sl_verdict act(struct sl_frame_ctx *pass)
 {
     enum sl_drop refused = accept(pass);
     if (refused != SL_DROP_COUNT)
-        return sl_pass_drop(pass, refused);
+        return sl_frame_ctx_drop(pass, refused);
     if (__builtin_expect(is_of_lease(pass), 0))
         return act_on_lease(pass);
     if (__builtin_expect(is_message(pass), 0))
         return act_on_message(pass);
     sl_backlog_note_frame(pass->lane, pass->now_ns);
     pass->is_load_low =
-        sl_pass_has_room(pass, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
+        sl_frame_ctx_has_room(pass, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
     if (!pass->is_load_low && is_beyond_share(pass))
-        return sl_pass_drop(pass, SL_DROP_SENDER_RATE_LIMIT);
+        return sl_frame_ctx_drop(pass, SL_DROP_SENDER_RATE_LIMIT);
     enum sl_verdict verdict = dispatch(pass);
     if (verdict == SL_VERDICT_DROP)
         return verdict;
@@ -365,7 +365,7 @@ static inline enum sl_verdict act(struct sl_pass *pass)
 void sl_fast_act(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                  struct sl_frame *frame, struct sl_input *input)
 {
-    struct sl_pass pass; /* not zeroed as a whole: most of it is only used by rare frames */
+    struct sl_frame_ctx pass; /* not zeroed as a whole: most of it is only used by rare frames */
     frame->io->to_engine = false;
     if (frame->verdict != SL_VERDICT_DONE)
         return;

@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/fastpath/pass_private.h"
+#include "lib/fastpath/frame_ctx_private.h"
 #include "lib/store/view/paths.h"
 #include "lib/wire/record.h"
 
 /* Longest frame that reaches the sender. */
-static uint32_t pmtu_bytes(struct sl_pass *pass)
+static uint32_t pmtu_bytes(struct sl_frame_ctx *pass)
 {
     const struct sl_fast *fast = pass->fast;
     uint32_t least = __atomic_load_n(&fast->pmtu_bytes_least, __ATOMIC_RELAXED);
-    if (least == fast->frame_bytes || sl_pass_sender(pass)->standing < SL_STANDING_KNOWN)
+    if (least == fast->frame_bytes || sl_frame_ctx_sender(pass)->standing < SL_STANDING_KNOWN)
         return least;
-    uint32_t slot = sl_pass_sender(pass)->slot;
+    uint32_t slot = sl_frame_ctx_sender(pass)->slot;
     uint16_t zone = __atomic_load_n(&fast->zone_of_slot[slot], __ATOMIC_RELAXED);
     return __atomic_load_n(&fast->pmtu_bytes[zone], __ATOMIC_RELAXED);
 }
 
-uint32_t sl_pass_answer_bytes(struct sl_pass *pass)
+uint32_t sl_frame_ctx_answer_bytes(struct sl_frame_ctx *pass)
 {
     const uint32_t pmtu = pmtu_bytes(pass);
     const uint32_t limit = pass->io->room_bytes < pmtu ? pass->io->room_bytes : pmtu;
-    return pass->received_bytes < limit && !sl_pass_sender_is_validated(pass) ? pass->received_bytes
+    return pass->received_bytes < limit && !sl_frame_ctx_sender_is_validated(pass) ? pass->received_bytes
                                                                               : limit;
 }
 
@@ -30,7 +30,7 @@ uint32_t sl_pass_answer_bytes(struct sl_pass *pass)
 #define UNVALIDATED_ACKS_SIXTEENTHS  2
 #define UNVALIDATED_SYNCS_SIXTEENTHS 3
 
-bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traffic)
+bool sl_frame_ctx_may_serve(struct sl_frame_ctx *pass, uint32_t bytes, enum sl_class traffic)
 {
     struct sl_lane *lane = pass->lane;
     bool is_ack = traffic == SL_CLASS_PROBE;
@@ -65,11 +65,11 @@ static uint32_t block_bytes_that_fit(const struct sl_rumor_block *block, uint32_
 
 /* Bytes of rumors that this answer may piggyback. Each peer gets a block once per lane, so an
  * unvalidated sender that pings a lot cannot drain the quota for long. */
-static uint32_t piggyback_limit(struct sl_pass *pass, uint64_t key)
+static uint32_t piggyback_limit(struct sl_frame_ctx *pass, uint64_t key)
 {
     struct sl_lane *lane = pass->lane;
     if (lane->blocks_sent[key >> 54] == key ||
-        !sl_pass_has_room(pass, SL_RUMOR_BLOCK_BYTES, SL_BLOCKS_SIXTEENTHS))
+        !sl_frame_ctx_has_room(pass, SL_RUMOR_BLOCK_BYTES, SL_BLOCKS_SIXTEENTHS))
         return 0;
     uint64_t quota = pass->fast->piggyback_bytes_per_second / lane->lane_count;
     uint64_t sent = sl_meter_sum(&lane->piggybacked, pass->now_ns);
@@ -78,12 +78,12 @@ static uint32_t piggyback_limit(struct sl_pass *pass, uint64_t key)
 
 _Static_assert(SL_LANE_BLOCKS == 1 << (64 - 54), "the top ten bits are the place");
 
-uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumor_block *block,
+uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *pass, const struct sl_rumor_block *block,
                            uint32_t length_bytes)
 {
     uint64_t key = sl_lane_block_key(pass->frame->header.sender_id, &pass->io->from, block->number);
     uint32_t quota = piggyback_limit(pass, key);
-    uint32_t limit = sl_pass_answer_bytes(pass);
+    uint32_t limit = sl_frame_ctx_answer_bytes(pass);
     if (limit <= length_bytes)
         return length_bytes;
     uint32_t room = limit - length_bytes;
@@ -115,7 +115,7 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumor_block *bl
 /* A member is modest up to a 32nd of the cap, so three liars leave half of the ACKs' share. */
 #define MODEST_PARTS 32
 
-static enum sl_ping_rank rank_ping(struct sl_pass *pass, uint32_t bytes, uint64_t cap)
+static enum sl_ping_rank rank_ping(struct sl_frame_ctx *pass, uint32_t bytes, uint64_t cap)
 {
     const struct sl_header *header = &pass->frame->header;
     if ((header->lane & SL_LANE_PAIR) == 0)
@@ -126,13 +126,13 @@ static enum sl_ping_rank rank_ping(struct sl_pass *pass, uint32_t bytes, uint64_
     return is_over ? SL_PING_PAIRED : SL_PING_MODEST;
 }
 
-static uint32_t zone_of_sender(struct sl_pass *pass)
+static uint32_t zone_of_sender(struct sl_frame_ctx *pass)
 {
-    return __atomic_load_n(&pass->fast->zone_of_slot[sl_pass_sender(pass)->slot], __ATOMIC_RELAXED);
+    return __atomic_load_n(&pass->fast->zone_of_slot[sl_frame_ctx_sender(pass)->slot], __ATOMIC_RELAXED);
 }
 
 /* Returns why the PING gets no ACK, or SL_DROP_COUNT if it gets one. */
-static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
+static __attribute__((noinline)) enum sl_drop take_ack(struct sl_frame_ctx *pass)
 {
     const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
     const struct sl_probe_body *body = &pass->body.probe;
@@ -159,11 +159,11 @@ static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
     return SL_DROP_COUNT;
 }
 
-bool sl_pass_may_ack_under_load(struct sl_pass *pass)
+bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *pass)
 {
     const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
-    if (!sl_pass_sender_is_validated(pass))
-        return sl_pass_may_serve(pass, bytes, SL_CLASS_PROBE);
+    if (!sl_frame_ctx_sender_is_validated(pass))
+        return sl_frame_ctx_may_serve(pass, bytes, SL_CLASS_PROBE);
     const enum sl_drop refused = take_ack(pass);
     if (refused == SL_DROP_COUNT)
         return true;
@@ -174,21 +174,21 @@ bool sl_pass_may_ack_under_load(struct sl_pass *pass)
 _Static_assert(SL_LANE_ACKED == 1 << (64 - 56), "the top byte is the place");
 
 /* Without news there is no answer. */
-enum sl_verdict sl_pass_answer_pull(struct sl_pass *pass)
+enum sl_verdict sl_frame_ctx_answer_pull(struct sl_frame_ctx *pass)
 {
     const struct sl_rumor_block *block = __atomic_load_n(&pass->fast->block, __ATOMIC_ACQUIRE);
     if (block == NULL)
         return SL_VERDICT_DONE;
-    uint32_t length_bytes = sl_pass_piggyback(pass, block, SL_HEADER_BYTES);
+    uint32_t length_bytes = sl_frame_ctx_piggyback(pass, block, SL_HEADER_BYTES);
     if (length_bytes == SL_HEADER_BYTES)
         return SL_VERDICT_DONE;
-    return sl_pass_answer(pass, SL_FRAME_GOSSIP, length_bytes, SL_CLASS_MEMBERSHIP);
+    return sl_frame_ctx_answer(pass, SL_FRAME_GOSSIP, length_bytes, SL_CLASS_MEMBERSHIP);
 }
 
 /* ---- relaying the probes of other nodes ---- */
 
 /* A PING stays in the plane of its request if it can, because that plane has just worked. */
-static struct sl_endpoint address_of(const struct sl_pass *pass, uint8_t type, uint32_t slot,
+static struct sl_endpoint address_of(const struct sl_frame_ctx *pass, uint8_t type, uint32_t slot,
                                      const struct sl_cold *cold)
 {
     if (pass->fast->paths != NULL && type == SL_FRAME_PING)
@@ -197,24 +197,24 @@ static struct sl_endpoint address_of(const struct sl_pass *pass, uint8_t type, u
 }
 
 /* Relays no records: this node has filtered them, and a relay must not cost more than a probe. */
-enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id)
+enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *pass, uint8_t type, uint64_t to_id)
 {
     uint64_t word;
     const struct sl_fast *fast = pass->fast;
     uint32_t slot = sl_view_find(fast->view, to_id, &word);
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(fast->view, slot);
     if (cold == NULL || sl_word_status(word) == SL_LEFT)
-        return sl_pass_drop(pass, SL_DROP_TARGET_UNKNOWN);
+        return sl_frame_ctx_drop(pass, SL_DROP_TARGET_UNKNOWN);
     pass->io->to = address_of(pass, type, slot, cold);
     if (!sl_endpoint_is_set(&pass->io->to))
-        return sl_pass_drop(pass, SL_DROP_RELAY_UNREACHABLE);
+        return sl_frame_ctx_drop(pass, SL_DROP_RELAY_UNREACHABLE);
     /* An address that has not answered is left to the engine: lib/gossip/detect/deferred_relays.h. */
     if (type == SL_FRAME_PING && !sl_view_is_validated_in(fast->view, slot, pass->io->to.plane))
         return SL_VERDICT_DONE;
     pass->frame->relay_id = to_id;
-    sl_pass_write_header(pass, type);
+    sl_frame_ctx_write_header(pass, type);
     sl_count(&pass->lane->counters->relays, 1);
-    sl_pass_sent(pass, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_CLASS_PROBE);
+    sl_frame_ctx_sent(pass, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_CLASS_PROBE);
     return SL_VERDICT_RELAY;
 }
 
@@ -225,26 +225,26 @@ enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id
 #define RELAY_SIXTEENTHS 10
 
 /* An asker that is not validated gets a NACK and the target's ACK, no more bytes than it sent. */
-static bool may_help(struct sl_pass *pass)
+static bool may_help(struct sl_frame_ctx *pass)
 {
-    if (sl_pass_sender_is_validated(pass))
+    if (sl_frame_ctx_sender_is_validated(pass))
         return true;
     return pass->received_bytes >= SL_PING_REQ_PADDED_BYTES &&
-           sl_pass_sender(pass)->standing == SL_STANDING_KNOWN;
+           sl_frame_ctx_sender(pass)->standing == SL_STANDING_KNOWN;
 }
 
 /* The target's address comes from this node's table, so no packet can make it send to an address of
  * its choice. */
-enum sl_verdict sl_pass_help(struct sl_pass *pass)
+enum sl_verdict sl_frame_ctx_help(struct sl_frame_ctx *pass)
 {
     const struct sl_probe_body *body = &pass->body.probe;
     if (!may_help(pass))
-        return sl_pass_drop(pass, SL_DROP_SENDER_UNVALIDATED);
-    if (!sl_pass_has_room(pass, RELAY_BYTES, RELAY_SIXTEENTHS))
-        return sl_pass_drop(pass, SL_DROP_BANDWIDTH_LIMIT);
-    if (!sl_pass_sender_is_validated(pass) && !sl_pass_may_serve(pass, RELAY_BYTES, SL_CLASS_PROBE))
+        return sl_frame_ctx_drop(pass, SL_DROP_SENDER_UNVALIDATED);
+    if (!sl_frame_ctx_has_room(pass, RELAY_BYTES, RELAY_SIXTEENTHS))
+        return sl_frame_ctx_drop(pass, SL_DROP_BANDWIDTH_LIMIT);
+    if (!sl_frame_ctx_sender_is_validated(pass) && !sl_frame_ctx_may_serve(pass, RELAY_BYTES, SL_CLASS_PROBE))
         return SL_VERDICT_DROP;
-    enum sl_verdict verdict = sl_pass_relay(pass, SL_FRAME_PING, body->target_id);
+    enum sl_verdict verdict = sl_frame_ctx_relay(pass, SL_FRAME_PING, body->target_id);
     if (verdict != SL_VERDICT_DROP)
         pass->to_engine = true;
     return verdict;

@@ -7,11 +7,11 @@
 
 /* PINGs under a pair's key count by themselves, so no other member can use up their answers. So
  * does each plane, because the way back may be cut in one of them. */
-bool sl_backlog_may_ack(struct sl_pass *pass)
+bool sl_backlog_may_ack(struct sl_frame_ctx *pass)
 {
     struct sl_lane *lane = pass->lane;
     const struct sl_header *header = &pass->frame->header;
-    if (header->sender_id != pass->body.probe.prober_id || !sl_pass_sender_is_validated(pass))
+    if (header->sender_id != pass->body.probe.prober_id || !sl_frame_ctx_sender_is_validated(pass))
         return true;
     const uint64_t sender = header->sender_id + ((header->lane & SL_LANE_PAIR) != 0);
     const uint64_t key = sl_mix(sender, lane->backlog_end_ns + pass->io->from.plane) & ~255ull;

@@ -6,7 +6,7 @@
  * byte cap. So each prober gets only a few. Private to lib/fastpath/.
  */
 #include "lib/api/macros.h"
-#include "lib/fastpath/pass_private.h"
+#include "lib/fastpath/frame_ctx_private.h"
 
 /* A lane that has had no frame for this long may have stood still. */
 #define SL_BACKLOG_SILENCE_NS SL_SECOND_NS
@@ -28,4 +28,4 @@ static inline bool sl_backlog_is_read(const struct sl_lane *lane, uint64_t now_n
 }
 
 /* Counts a PING of the backlog. false: its sender has had its answers. */
-bool sl_backlog_may_ack(struct sl_pass *pass);
+bool sl_backlog_may_ack(struct sl_frame_ctx *pass);

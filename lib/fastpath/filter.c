@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/fastpath/pass_private.h"
+#include "lib/fastpath/frame_ctx_private.h"
 #include "lib/modules/aggregate/sample_record.h"
 #include "lib/store/diff/lacking.h"
 #include "lib/wire/record_body.h"
@@ -11,7 +11,7 @@
  * one. */
 #define SUMMARY_INTERVAL_NS 100000000ull
 
-static void take_summary(struct sl_pass *pass, struct sl_record_cursor cursor)
+static void take_summary(struct sl_frame_ctx *pass, struct sl_record_cursor cursor)
 {
     struct sl_lane *lane = pass->lane;
     struct sl_summary summary;
@@ -21,7 +21,7 @@ static void take_summary(struct sl_pass *pass, struct sl_record_cursor cursor)
     if (*reported_ns != 0 && pass->now_ns - *reported_ns < SUMMARY_INTERVAL_NS)
         return;
     *reported_ns = pass->now_ns;
-    pass->to_engine |= sl_pass_keep(pass, cursor.at, SL_SUMMARY_BYTES);
+    pass->to_engine |= sl_frame_ctx_keep(pass, cursor.at, SL_SUMMARY_BYTES);
 }
 
 /* This interval keeps the merging of samples at less than a hundredth of the engine's time. Losing
@@ -29,7 +29,7 @@ static void take_summary(struct sl_pass *pass, struct sl_record_cursor cursor)
 #define SAMPLES_INTERVAL_NS 2000000ull
 
 /* Samples follow the summary. */
-static void take_samples(struct sl_pass *pass, struct sl_record_cursor cursor)
+static void take_samples(struct sl_frame_ctx *pass, struct sl_record_cursor cursor)
 {
     struct sl_lane *lane = pass->lane;
     const uint8_t *at =
@@ -37,19 +37,19 @@ static void take_samples(struct sl_pass *pass, struct sl_record_cursor cursor)
     uint32_t length = sl_samples_bytes(at, cursor.end);
     if (length == 0 || pass->fast->stores[SL_STORE_SOFT] == NULL ||
         pass->now_ns - lane->samples_reported_ns < SAMPLES_INTERVAL_NS ||
-        sl_pass_sender(pass)->standing < SL_STANDING_KNOWN)
+        sl_frame_ctx_sender(pass)->standing < SL_STANDING_KNOWN)
         return;
     lane->samples_reported_ns = pass->now_ns;
-    pass->to_engine |= sl_pass_keep(pass, at, length);
+    pass->to_engine |= sl_frame_ctx_keep(pass, at, length);
 }
 
-static void take_haves(struct sl_pass *pass, struct sl_record_cursor cursor)
+static void take_haves(struct sl_frame_ctx *pass, struct sl_record_cursor cursor)
 {
     struct sl_haves haves;
     while (sl_haves_next(&cursor, &haves)) {
         const struct sl_store *store =
             haves.kind < SL_STORE_KINDS ? pass->fast->stores[haves.kind] : NULL;
-        if (store == NULL || sl_pass_sender(pass)->standing < SL_STANDING_KNOWN)
+        if (store == NULL || sl_frame_ctx_sender(pass)->standing < SL_STANDING_KNOWN)
             continue;
         if (haves.type == SL_RECORD_HAVE)
             sl_lacking_filter(store, &haves);
@@ -62,7 +62,7 @@ static void take_haves(struct sl_pass *pass, struct sl_record_cursor cursor)
 
 /* Handles the records before state records: hands the summary to the engine, now and then, and
  * HAVEs of items that this node lacks or is asked for. */
-static void pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor cursor)
+static void pass_take_state_head(struct sl_frame_ctx *pass, struct sl_record_cursor cursor)
 {
     take_summary(pass, cursor);
     take_samples(pass, cursor);
@@ -71,14 +71,14 @@ static void pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor c
 
 /* Takes an item that is news, but only from members at their addresses, so that no unvalidated
  * sender's frame becomes many. */
-static __attribute__((noinline)) void take_state(struct sl_pass *pass, const uint8_t *at,
+static __attribute__((noinline)) void take_state(struct sl_frame_ctx *pass, const uint8_t *at,
                                                  uint32_t length)
 {
-    if (sl_pass_sender(pass)->standing < SL_STANDING_KNOWN) {
+    if (sl_frame_ctx_sender(pass)->standing < SL_STANDING_KNOWN) {
         sl_count(&pass->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
     }
-    if (pass->novel_count == SL_STEP_RECORDS_MAX || !sl_pass_keep(pass, at, length)) {
+    if (pass->novel_count == SL_STEP_RECORDS_MAX || !sl_frame_ctx_keep(pass, at, length)) {
         pass->over_count++;
         return;
     }
@@ -88,7 +88,7 @@ static __attribute__((noinline)) void take_state(struct sl_pass *pass, const uin
 
 /* Anti-entropy frames are checked for conflicting contents. Most records in other frames are
  * duplicates, which must cost no more than a lookup. */
-static bool is_anti_entropy(const struct sl_pass *pass)
+static bool is_anti_entropy(const struct sl_frame_ctx *pass)
 {
     const uint8_t type = pass->frame->header.type;
     return type >= SL_FRAME_SYNC_REQUEST && type != SL_FRAME_PULL;
@@ -109,7 +109,7 @@ static __attribute__((noinline)) bool is_conflicting_item(const struct sl_store 
 }
 
 /* Takes records of this type up to the first other one. Returns where that begins. */
-static const uint8_t *filter_state(struct sl_pass *pass, const uint8_t *at, const uint8_t *end,
+static const uint8_t *filter_state(struct sl_frame_ctx *pass, const uint8_t *at, const uint8_t *end,
                                    enum sl_store_kind kind)
 {
     const struct sl_store *store = pass->fast->stores[kind];
@@ -137,7 +137,7 @@ static const uint8_t *filter_state(struct sl_pass *pass, const uint8_t *at, cons
 
 /* Sorts records of members' state in the same way, from `at` up to the first other
  * record. Returns where that begins. */
-static const uint8_t *pass_filter_state(struct sl_pass *pass, const uint8_t *at, const uint8_t *end)
+static const uint8_t *pass_filter_state(struct sl_frame_ctx *pass, const uint8_t *at, const uint8_t *end)
 {
     switch (*at) {
 #define FILTER(number, name, kind) \
@@ -168,7 +168,7 @@ static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_
 }
 
 /* Checks whether a record is a claim that differs from the stored one. The words must be equal. */
-static bool is_conflicting_claim(const struct sl_pass *pass, const struct sl_record_prefix *record)
+static bool is_conflicting_claim(const struct sl_frame_ctx *pass, const struct sl_record_prefix *record)
 {
     const struct sl_store *store = sl_view_store(pass->fast->view);
     if (record->type != SL_RECORD_ALIVE || !is_anti_entropy(pass))
@@ -178,7 +178,7 @@ static bool is_conflicting_claim(const struct sl_pass *pass, const struct sl_rec
     return cold != NULL && !sl_cold_equal(cold, &identity);
 }
 
-static bool is_news_of_self(struct sl_pass *pass, const struct sl_record_prefix *record)
+static bool is_news_of_self(struct sl_frame_ctx *pass, const struct sl_record_prefix *record)
 {
     /* The answer to a joiner may show the last life of its name: its death, or a claim with this
        life's word, if both began in one second. */
@@ -192,7 +192,7 @@ static bool is_news_of_self(struct sl_pass *pass, const struct sl_record_prefix 
 }
 
 /* Is the key new to this lane? Remembers it as handed to the engine. */
-static bool is_first(struct sl_pass *pass, uint64_t key)
+static bool is_first(struct sl_frame_ctx *pass, uint64_t key)
 {
     if (pass->lane->confirmed[key >> 56] == key)
         return false;
@@ -202,7 +202,7 @@ static bool is_first(struct sl_pass *pass, uint64_t key)
 }
 
 /* The word is held already. A further accuser shortens the suspicion, but each counts once. */
-static bool is_new_confirmation(struct sl_pass *pass, const struct sl_record_prefix *record)
+static bool is_new_confirmation(struct sl_frame_ctx *pass, const struct sl_record_prefix *record)
 {
     uint64_t key = sl_mix(sl_mix(sl_record_accuser_id(record), record->id), record->word);
     /* A forged signature must not hide the real one. */
@@ -228,7 +228,7 @@ static bool adds_signature(const struct sl_fast *fast, const struct sl_record_pr
     return cold != NULL && cold->tail_bytes == 0;
 }
 
-static bool is_news(struct sl_pass *pass, const struct sl_record_prefix *record, uint64_t held)
+static bool is_news(struct sl_frame_ctx *pass, const struct sl_record_prefix *record, uint64_t held)
 {
     if (record->id == pass->fast->self_id)
         return is_news_of_self(pass, record);
@@ -269,7 +269,7 @@ void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t
 
 /* Sorts a record that is not plainly stale. false: malformed. */
 static __attribute__((noinline)) bool
-filter_record(struct sl_pass *pass, const struct sl_record_prefix *record, uint64_t held)
+filter_record(struct sl_frame_ctx *pass, const struct sl_record_prefix *record, uint64_t held)
 {
     if (!sl_record_body_is_good(record))
         return false;
@@ -280,7 +280,7 @@ filter_record(struct sl_pass *pass, const struct sl_record_prefix *record, uint6
     } else if (!room) {
         pass->over_count++;
     } else if (is_news(pass, record, held)) {
-        (void)sl_pass_keep(pass, record->at, record->length_bytes);
+        (void)sl_frame_ctx_keep(pass, record->at, record->length_bytes);
         pass->novel_count++;
     } else if (held == 0 && record->id != pass->fast->self_id) {
         pass->unknown_count++;
@@ -301,7 +301,7 @@ static bool is_decided(const struct sl_fast *fast, uint64_t zone_id)
 }
 
 /* A zone report is news until this node itself has found the zone unreachable. */
-static __attribute__((noinline)) void take_zone_reports(struct sl_pass *pass,
+static __attribute__((noinline)) void take_zone_reports(struct sl_frame_ctx *pass,
                                                         struct sl_record_cursor cursor)
 {
     uint64_t zone_id;
@@ -318,20 +318,20 @@ static __attribute__((noinline)) void take_zone_reports(struct sl_pass *pass,
 
 /* Parcels are passed on only for validated members, so an unvalidated sender's one frame never
  * becomes many. */
-static void take_transitive(struct sl_pass *pass, const uint8_t *at, uint32_t length)
+static void take_transitive(struct sl_frame_ctx *pass, const uint8_t *at, uint32_t length)
 {
     if (length > SL_TRANSITIVE_BYTES_MAX || pass->novel_bytes + length > pass->fast->frame_bytes ||
-        !sl_pass_sender_is_validated(pass)) {
+        !sl_frame_ctx_sender_is_validated(pass)) {
         sl_count(&pass->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
     }
     uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID), word = sl_be64_load(at + SL_RECORD_AT_WORD);
     if (is_first(pass, sl_mix(sl_mix(*at, id), word)))
-        pass->has_transitives = pass->to_engine = sl_pass_keep(pass, at, length);
+        pass->has_transitives = pass->to_engine = sl_frame_ctx_keep(pass, at, length);
 }
 
 /* Takes a record that is not about a member. Returns its length; 0: there is none. */
-static uint32_t take_other(struct sl_pass *pass, const uint8_t *at, size_t left)
+static uint32_t take_other(struct sl_frame_ctx *pass, const uint8_t *at, size_t left)
 {
     uint32_t length = sl_record_skippable_bytes(at, left);
     if (length >= SL_RECORD_PREFIX_BYTES && *at >= SL_RECORD_TRANSITIVE && !sl_record_is_state(*at))
@@ -351,13 +351,13 @@ static inline bool is_stale_but(uint32_t news_if_equal, uint8_t type, uint64_t w
 }
 
 /* Returns a bit for each record type that can be an update even if its word is already known. */
-static inline uint32_t types_new_if_equal(const struct sl_pass *pass)
+static inline uint32_t types_new_if_equal(const struct sl_frame_ctx *pass)
 {
     return SL_RECORDS_NEWS_IF_EQUAL | (is_anti_entropy(pass) ? 1u << SL_RECORD_ALIVE : 0);
 }
 
 /* late: records whose look-ups have waited for memory. */
-static bool filter_late(struct sl_pass *pass, const struct sl_record_prefix *late, uint32_t count)
+static bool filter_late(struct sl_frame_ctx *pass, const struct sl_record_prefix *late, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint64_t held = sl_view_word(pass->fast->view, late[i].id);
@@ -373,7 +373,7 @@ static bool filter_late(struct sl_pass *pass, const struct sl_record_prefix *lat
 /* Takes records about members up to the first other one. Compiled twice, because deferring look-ups
  * pays only if the table exceeds the caches. */
 static inline __attribute__((always_inline)) bool
-filter(struct sl_pass *pass, struct sl_record_cursor *cursor, bool is_far)
+filter(struct sl_frame_ctx *pass, struct sl_record_cursor *cursor, bool is_far)
 {
     const struct sl_view *view = pass->fast->view;
     const uint32_t news_if_equal = types_new_if_equal(pass);
@@ -415,7 +415,7 @@ filter(struct sl_pass *pass, struct sl_record_cursor *cursor, bool is_far)
 /* Takes signed records up to the first other record, and moves the cursor there. They are compared
  * like other records; signatures are checked only if there is news. A refuted death counts as news
  * once, for the reason in lib/gossip/detect/accusation.c. false: malformed. */
-static __attribute__((noinline)) bool filter_signed(struct sl_pass *pass,
+static __attribute__((noinline)) bool filter_signed(struct sl_frame_ctx *pass,
                                                     struct sl_record_cursor *cursor)
 {
     const uint32_t news_if_equal = pass->fast->signed_news_if_equal | types_new_if_equal(pass);
@@ -434,7 +434,7 @@ static __attribute__((noinline)) bool filter_signed(struct sl_pass *pass,
     return true;
 }
 
-bool sl_pass_filter(struct sl_pass *pass)
+bool sl_frame_ctx_filter(struct sl_frame_ctx *pass)
 {
     const struct sl_frame_io *io = pass->io;
     struct sl_record_cursor cursor = {io->bytes + pass->records_at, io->bytes + io->length_bytes};

@@ -2,7 +2,7 @@
 #include "lib/fastpath/predicted_ping.h"
 
 #include "lib/fastpath/backlog.h"
-#include "lib/fastpath/pass_private.h"
+#include "lib/fastpath/frame_ctx_private.h"
 
 _Static_assert(SL_PREDICTED_BYTES % sizeof(sl_predicted_chunk) == 0, "templates are whole chunks");
 

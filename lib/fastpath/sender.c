@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/fastpath/pass_private.h"
+#include "lib/fastpath/frame_ctx_private.h"
 #include "lib/store/view/paths.h"
 
 struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Answers to SYNC_REQUESTs, from the view: the records of a range, or a turn of a comparison; and
  * to STATE_REQUESTs, from the other stores: a turn of a comparison. */
-#include "lib/fastpath/pass_private.h"
+#include "lib/fastpath/frame_ctx_private.h"
 #include "lib/store/diff/compare.h"
 #include "lib/wire/buckets.h"
 
@@ -29,9 +29,9 @@ void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
     sl_table_prefetch_range(&store->table, body.first_id, body.last_id);
 }
 
-static uint32_t length_limit(struct sl_pass *pass)
+static uint32_t length_limit(struct sl_frame_ctx *pass)
 {
-    const uint32_t limit = sl_pass_answer_bytes(pass);
+    const uint32_t limit = sl_frame_ctx_answer_bytes(pass);
     const uint32_t asked = pass->body.sync.most_bytes & ~SL_SYNC_FLAGS;
     const uint32_t wanted = asked > SL_FRAME_BYTES_MIN ? asked : SL_FRAME_BYTES_MIN;
     return asked != 0 && wanted < limit ? wanted : limit;
@@ -48,7 +48,7 @@ static uint32_t next_comparison(struct sl_record_cursor *cursor, bool is_state)
     return sl_digest_next(cursor, &digest) ? sl_digest_bytes(&digest) : 0;
 }
 
-uint32_t sl_pass_keep_digests(struct sl_pass *pass)
+uint32_t sl_frame_ctx_keep_digests(struct sl_frame_ctx *pass)
 {
     uint8_t *out = pass->input->records + pass->novel_bytes;
     uint32_t room = pass->fast->frame_bytes - pass->novel_bytes, kept = 0;
@@ -76,7 +76,7 @@ static uint32_t compare_work(const struct sl_sync_body *body, bool validated)
 #define COST_COMPARE_ITEM_NS 25ull
 #define COST_SEARCH_NS       1ull
 
-static struct sl_cpu_account comparison_account(struct sl_pass *pass, bool validated)
+static struct sl_cpu_account comparison_account(struct sl_frame_ctx *pass, bool validated)
 {
     if (validated)
         return (struct sl_cpu_account){&pass->lane->comparisons, SL_CPU_PERCENT_MEMBERS,
@@ -86,10 +86,10 @@ static struct sl_cpu_account comparison_account(struct sl_pass *pass, bool valid
 }
 
 /* Copies the request's records first, because the answer overwrites them. */
-static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *store,
+static uint32_t write_comparison(struct sl_frame_ctx *pass, const struct sl_store *store,
                                  uint32_t room_bytes, bool validated, struct sl_sync_body *body)
 {
-    uint32_t kept = sl_pass_keep_digests(pass);
+    uint32_t kept = sl_frame_ctx_keep_digests(pass);
     struct sl_compare compare = {
         .store = store,
         .self_id = pass->fast->self_id,
@@ -122,7 +122,7 @@ static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *st
 
 /* Traffic with unvalidated senders that the lane's meter does not count. Limited, so that a flood
  * always leaves members a part of what repairs may use. */
-static uint32_t served_bytes(struct sl_pass *pass)
+static uint32_t served_bytes(struct sl_frame_ctx *pass)
 {
     struct sl_lane *lane = pass->lane;
     uint64_t most = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED) /
@@ -134,7 +134,7 @@ static uint32_t served_bytes(struct sl_pass *pass)
 
 /* A numbered request for one other member comes from a node that does not know it. Requests about
  * known dead members are frequent and have no number, so their replies stay short. */
-static uint32_t write_range(const struct sl_pass *pass, uint8_t *out, uint32_t room_bytes,
+static uint32_t write_range(const struct sl_frame_ctx *pass, uint8_t *out, uint32_t room_bytes,
                             struct sl_sync_body *body)
 {
     const struct sl_view *view = pass->fast->view;
@@ -149,7 +149,7 @@ static uint32_t write_range(const struct sl_pass *pass, uint8_t *out, uint32_t r
 }
 
 /* Writes the answer over the request. */
-static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store, uint32_t room,
+static enum sl_verdict answer(struct sl_frame_ctx *pass, const struct sl_store *store, uint32_t room,
                               bool validated)
 {
     const uint32_t records_at = SL_HEADER_BYTES + SL_SYNC_BODY_BYTES;
@@ -157,7 +157,7 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
     uint32_t bytes;
 
     if (body.salt != 0 && !sl_cpu_has_credit(comparison_account(pass, validated), pass->now_ns))
-        return sl_pass_drop(pass, SL_DROP_CPU_BUDGET);
+        return sl_frame_ctx_drop(pass, SL_DROP_CPU_BUDGET);
     body.live_count = __atomic_load_n(&store->totals.live_count, __ATOMIC_RELAXED);
     if (body.salt != 0)
         bytes = write_comparison(pass, store, room, validated, &body);
@@ -167,47 +167,47 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
     /* A comparison may also end early because it has gone through many gone members. */
     bool stuck = body.salt == 0 && bytes == 0 && body.last_id != pass->body.sync.last_id;
     if (stuck || body.last_id < body.first_id)
-        return sl_pass_drop(pass, SL_DROP_AMPLIFICATION_LIMIT);
+        return sl_frame_ctx_drop(pass, SL_DROP_AMPLIFICATION_LIMIT);
     sl_sync_body_write(pass->io->bytes, &body);
     sl_count(&pass->lane->counters->syncs_answered, 1);
-    return sl_pass_answer(pass, is_of_members ? SL_FRAME_SYNC : SL_FRAME_STATE, records_at + bytes,
+    return sl_frame_ctx_answer(pass, is_of_members ? SL_FRAME_SYNC : SL_FRAME_STATE, records_at + bytes,
                           SL_CLASS_BULK);
 }
 
-enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass)
+enum sl_verdict sl_frame_ctx_answer_sync(struct sl_frame_ctx *pass)
 {
     if ((pass->body.sync.most_bytes & SL_SYNC_SKIP_STANDALONE) != 0 &&
         !__atomic_load_n(&pass->fast->has_cluster, __ATOMIC_RELAXED))
         return SL_VERDICT_DONE;
 
-    bool validated = sl_pass_sender_is_validated(pass);
+    bool validated = sl_frame_ctx_sender_is_validated(pass);
     uint32_t limit = length_limit(pass);
     uint32_t sixteenths = validated ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_UNVALIDATED;
     uint32_t served = validated ? served_bytes(pass) : 0;
     sixteenths += __atomic_load_n(&pass->fast->soft_sixteenths, __ATOMIC_RELAXED);
-    if (!sl_pass_has_room(pass, limit + served, sixteenths))
-        return sl_pass_drop(pass, SL_DROP_BANDWIDTH_LIMIT);
-    if (!validated && !sl_pass_may_serve(pass, limit, SL_CLASS_BULK))
+    if (!sl_frame_ctx_has_room(pass, limit + served, sixteenths))
+        return sl_frame_ctx_drop(pass, SL_DROP_BANDWIDTH_LIMIT);
+    if (!validated && !sl_frame_ctx_may_serve(pass, limit, SL_CLASS_BULK))
         return SL_VERDICT_DROP;
     return answer(pass, sl_view_store(pass->fast->view),
                   limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, validated);
 }
 
-enum sl_verdict sl_pass_answer_state(struct sl_pass *pass)
+enum sl_verdict sl_frame_ctx_answer_state(struct sl_frame_ctx *pass)
 {
     const uint8_t kind = pass->body.sync.kind;
     const struct sl_store *store = kind < SL_STORE_KINDS ? pass->fast->stores[kind] : NULL;
-    const enum sl_standing standing = sl_pass_sender(pass)->standing;
+    const enum sl_standing standing = sl_frame_ctx_sender(pass)->standing;
     if (store != NULL && standing == SL_STANDING_KNOWN) {
         pass->to_engine =
             true; /* the engine probes the member to validate it; the member asks again */
         return SL_VERDICT_DONE;
     }
     if (store == NULL || standing != SL_STANDING_VALIDATED)
-        return sl_pass_drop(pass, SL_DROP_STATE_REQUEST_REJECTED);
+        return sl_frame_ctx_drop(pass, SL_DROP_STATE_REQUEST_REJECTED);
     uint32_t limit = length_limit(pass);
     uint32_t sixteenths = kind == SL_STORE_POLICIES ? SL_POLICIES_SIXTEENTHS : SL_STATE_SIXTEENTHS;
-    if (!sl_pass_has_room(pass, limit + served_bytes(pass), sixteenths))
-        return sl_pass_drop(pass, SL_DROP_STATE_REQUEST_REJECTED);
+    if (!sl_frame_ctx_has_room(pass, limit + served_bytes(pass), sixteenths))
+        return sl_frame_ctx_drop(pass, SL_DROP_STATE_REQUEST_REJECTED);
     return answer(pass, store, limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, true);
 }

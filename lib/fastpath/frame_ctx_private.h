@@ -16,7 +16,7 @@
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
 
-struct sl_pass {
+struct sl_frame_ctx {
     const struct sl_fast *fast;
     struct sl_lane *lane;
     struct sl_frame *frame;
@@ -54,7 +54,7 @@ struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,
                                 const struct sl_endpoint *from);
 
 /* Looks the frame's sender up in the view, unless that was done before on the frame's way. */
-static inline const struct sl_sender *sl_pass_sender(struct sl_pass *pass)
+static inline const struct sl_sender *sl_frame_ctx_sender(struct sl_frame_ctx *pass)
 {
     if (pass->frame->sender.standing == SL_STANDING_OPEN)
         pass->frame->sender =
@@ -62,51 +62,51 @@ static inline const struct sl_sender *sl_pass_sender(struct sl_pass *pass)
     return &pass->frame->sender;
 }
 
-static inline bool sl_pass_sender_is_validated(struct sl_pass *pass)
+static inline bool sl_frame_ctx_sender_is_validated(struct sl_frame_ctx *pass)
 {
-    return sl_pass_sender(pass)->standing == SL_STANDING_VALIDATED;
+    return sl_frame_ctx_sender(pass)->standing == SL_STANDING_VALIDATED;
 }
 
 /* filter.c: sorts the frame's records into novel (copied out) and stale. false: one of them is
    malformed, and nothing outside the pass was changed. */
-bool sl_pass_filter(struct sl_pass *pass);
+bool sl_frame_ctx_filter(struct sl_frame_ctx *pass);
 
 /* modules/lease/lane.c: takes a GOSSIP whose first record is one of leases. DONE: the engine is to
  * get it. */
-enum sl_verdict sl_pass_take_lease(struct sl_pass *pass);
+enum sl_verdict sl_frame_ctx_take_lease(struct sl_frame_ctx *pass);
 
 /* Relays another node's probe to the member to_id, with this node's header. */
-enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id);
+enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *pass, uint8_t type, uint64_t to_id);
 /* Handles a PING_REQ whose target is another member. */
-enum sl_verdict sl_pass_help(struct sl_pass *pass);
+enum sl_verdict sl_frame_ctx_help(struct sl_frame_ctx *pass);
 
 /* answer.c */
-enum sl_verdict sl_pass_answer_pull(struct sl_pass *pass);
+enum sl_verdict sl_frame_ctx_answer_pull(struct sl_frame_ctx *pass);
 /* Appends rumors to an answer of length_bytes. Returns its new length. */
-uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumor_block *block,
+uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *pass, const struct sl_rumor_block *block,
                            uint32_t length_bytes);
 /* May a PING be answered although the load is not low? */
-bool sl_pass_may_ack_under_load(struct sl_pass *pass);
+bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *pass);
 /* The longest frame that may answer this one. Anybody can forge a source address, so an unvalidated
  * one gets no more bytes than came from it. */
-uint32_t sl_pass_answer_bytes(struct sl_pass *pass);
+uint32_t sl_frame_ctx_answer_bytes(struct sl_frame_ctx *pass);
 /* May an unvalidated sender be sent `bytes` bytes? Once a quarter of the byte cap is used up,
  * traffic with such senders no longer counts towards it, and a share of its own limits their ACKs.
  * Another share always limits their SYNCs. */
-bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traffic);
+bool sl_frame_ctx_may_serve(struct sl_frame_ctx *pass, uint32_t bytes, enum sl_class traffic);
 
 /* sync.c */
-enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass);
+enum sl_verdict sl_frame_ctx_answer_sync(struct sl_frame_ctx *pass);
 /* Answers a STATE_REQUEST, but only from a validated member. */
-enum sl_verdict sl_pass_answer_state(struct sl_pass *pass);
+enum sl_verdict sl_frame_ctx_answer_state(struct sl_frame_ctx *pass);
 /* Prefetches what the answer to this SYNC_REQUEST, which may be malformed, begins with. */
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);
 /* Copies the frame's comparison records behind the novel ones in the input. Returns their bytes. */
-uint32_t sl_pass_keep_digests(struct sl_pass *pass);
+uint32_t sl_frame_ctx_keep_digests(struct sl_frame_ctx *pass);
 
 /* Copies a record behind those that the engine gets. false: no room. That can happen with a frame
  * that is longer than this node's own frames. */
-static inline bool sl_pass_keep(struct sl_pass *pass, const uint8_t *record, uint32_t length_bytes)
+static inline bool sl_frame_ctx_keep(struct sl_frame_ctx *pass, const uint8_t *record, uint32_t length_bytes)
 {
     if (pass->novel_bytes + length_bytes > pass->fast->frame_bytes)
         return false;
@@ -115,7 +115,7 @@ static inline bool sl_pass_keep(struct sl_pass *pass, const uint8_t *record, uin
     return true;
 }
 
-static inline enum sl_verdict sl_pass_drop(struct sl_pass *pass, enum sl_drop reason)
+static inline enum sl_verdict sl_frame_ctx_drop(struct sl_frame_ctx *pass, enum sl_drop reason)
 {
     sl_count(&pass->lane->counters->drops[reason], 1);
     return SL_VERDICT_DROP;
@@ -123,7 +123,7 @@ static inline enum sl_verdict sl_pass_drop(struct sl_pass *pass, enum sl_drop re
 
 /* Makes the header in the buffer this node's, with this type; the probe number stays. Sealing adds
  * lane and counter. */
-static inline void sl_pass_write_header(struct sl_pass *pass, uint8_t type)
+static inline void sl_frame_ctx_write_header(struct sl_frame_ctx *pass, uint8_t type)
 {
     const struct sl_view_summary *own = pass->own;
     struct sl_header out;
@@ -138,7 +138,7 @@ static inline void sl_pass_write_header(struct sl_pass *pass, uint8_t type)
 }
 
 /* Sets the length of the frame that leaves in the buffer, and counts it. */
-static inline void sl_pass_sent(struct sl_pass *pass, uint32_t length_bytes, enum sl_class traffic)
+static inline void sl_frame_ctx_sent(struct sl_frame_ctx *pass, uint32_t length_bytes, enum sl_class traffic)
 {
     struct sl_counters *counters = pass->lane->counters;
     pass->io->length_bytes = length_bytes;
@@ -148,18 +148,18 @@ static inline void sl_pass_sent(struct sl_pass *pass, uint32_t length_bytes, enu
 }
 
 /* Makes the frame in the buffer the answer, which act.c then charges to the byte cap. */
-static inline enum sl_verdict sl_pass_answer(struct sl_pass *pass, uint8_t type,
+static inline enum sl_verdict sl_frame_ctx_answer(struct sl_frame_ctx *pass, uint8_t type,
                                              uint32_t length_bytes, enum sl_class traffic)
 {
-    SL_ASSERT(length_bytes <= pass->received_bytes || sl_pass_sender_is_validated(pass));
-    sl_pass_write_header(pass, type);
-    sl_pass_sent(pass, length_bytes, traffic);
+    SL_ASSERT(length_bytes <= pass->received_bytes || sl_frame_ctx_sender_is_validated(pass));
+    sl_frame_ctx_write_header(pass, type);
+    sl_frame_ctx_sent(pass, length_bytes, traffic);
     return SL_VERDICT_ANSWER;
 }
 
 /* Does an answer of this many bytes stay within this share of the byte cap? Each lane has an equal
  * part of the share. Multiplied out, because a division per packet is expensive. */
-static inline bool sl_pass_has_room(struct sl_pass *pass, uint32_t bytes, uint32_t sixteenths)
+static inline bool sl_frame_ctx_has_room(struct sl_frame_ctx *pass, uint32_t bytes, uint32_t sixteenths)
 {
     struct sl_lane *lane = pass->lane;
     uint64_t cap = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED);
