@@ -84,7 +84,7 @@ static int dpdk_port_read(struct sl_port *port, const struct sl_dpdk_options *o,
     snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
     read_offloads(port, o->transmit == NULL, o->first_queue);
     if (o->workers > 1)
-        sl_spread_read(&port->spread, o->port_id, o->workers, udp_port);
+        sl_rss_read(&port->spread, o->port_id, o->workers, udp_port);
     return 0;
 }
 

@@ -28,361 +28,361 @@ static bool is_own_address(const struct sl_fast *fast, const struct sl_endpoint 
            is_of(&fast->self_second, from) || is_of(&fast->bound_second, from);
 }
 
-static enum sl_verdict hand_to_engine(struct sl_frame_ctx *pass, bool urgent)
+static enum sl_verdict hand_to_engine(struct sl_frame_ctx *ctx, bool urgent)
 {
-    pass->to_engine = true;
-    pass->urgent |= urgent;
+    ctx->to_engine = true;
+    ctx->urgent |= urgent;
     return SL_VERDICT_DONE;
 }
 
-static inline bool may_ack(struct sl_frame_ctx *pass)
+static inline bool may_ack(struct sl_frame_ctx *ctx)
 {
-    if (sl_backlog_is_read(pass->lane, pass->now_ns) && !sl_backlog_may_ack(pass))
+    if (sl_backlog_is_read(ctx->lane, ctx->now_ns) && !sl_backlog_may_ack(ctx))
         return false;
-    return pass->is_load_low || sl_frame_ctx_may_ack_under_load(pass);
+    return ctx->is_load_low || sl_frame_ctx_may_ack_under_load(ctx);
 }
 
-static inline enum sl_verdict answer_ping(struct sl_frame_ctx *pass)
+static inline enum sl_verdict answer_ping(struct sl_frame_ctx *ctx)
 {
-    const struct sl_probe_body *body = &pass->body.probe;
+    const struct sl_probe_body *body = &ctx->body.probe;
     /* Even without an ACK, the frame's records count, and so does its word for this node. */
-    if (!may_ack(pass)) {
-        pass->to_engine = pass->urgent = body->target_word > pass->self_word;
+    if (!may_ack(ctx)) {
+        ctx->to_engine = ctx->urgent = body->target_word > ctx->self_word;
         return SL_VERDICT_DONE;
     }
-    bool is_accused = body->target_word > pass->self_word;
+    bool is_accused = body->target_word > ctx->self_word;
     if (is_accused)
-        pass->to_engine = pass->urgent = true;
+        ctx->to_engine = ctx->urgent = true;
     /* A long answer may be lost on the path, so only a direct question without an accusation gets
      * rumors. Besides, if others hold this node dead, it may have declared them dead by mistake,
      * and such rumors must not spread. */
-    bool may_piggyback = !is_accused && pass->frame->header.sender_id == body->prober_id;
+    bool may_piggyback = !is_accused && ctx->frame->header.sender_id == body->prober_id;
     /* If another node of the same name asks, answer with this life's first word: the node that
      * started first keeps the name. */
     bool name_is_disputed = body->prober_id == body->target_id;
-    uint64_t word = name_is_disputed ? __atomic_load_n(&pass->fast->birth_word, __ATOMIC_RELAXED)
-                                     : pass->self_word;
-    sl_be64_store(pass->io->bytes + SL_PROBE_WORD_AT, word);
+    uint64_t word = name_is_disputed ? __atomic_load_n(&ctx->fast->birth_word, __ATOMIC_RELAXED)
+                                     : ctx->self_word;
+    sl_be64_store(ctx->io->bytes + SL_PROBE_WORD_AT, word);
 
     uint32_t length_bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
-    const struct sl_rumor_block *block = __atomic_load_n(&pass->fast->block, __ATOMIC_ACQUIRE);
+    const struct sl_rumor_block *block = __atomic_load_n(&ctx->fast->block, __ATOMIC_ACQUIRE);
     if (block != NULL && may_piggyback)
-        length_bytes = sl_frame_ctx_piggyback(pass, block, length_bytes);
-    sl_count(&pass->lane->counters->pings_answered, 1);
-    return sl_frame_ctx_answer(pass, SL_FRAME_ACK, length_bytes, SL_CLASS_PROBE);
+        length_bytes = sl_frame_ctx_piggyback(ctx, block, length_bytes);
+    sl_count(&ctx->lane->counters->pings_answered, 1);
+    return sl_frame_ctx_answer(ctx, SL_FRAME_ACK, length_bytes, SL_CLASS_PROBE);
 }
 
-static enum sl_verdict on_ack(struct sl_frame_ctx *pass)
+static enum sl_verdict on_ack(struct sl_frame_ctx *ctx)
 {
-    const struct sl_probe_body *body = &pass->body.probe;
-    if (body->prober_id == pass->fast->self_id)
-        return hand_to_engine(pass, true);
+    const struct sl_probe_body *body = &ctx->body.probe;
+    if (body->prober_id == ctx->fast->self_id)
+        return hand_to_engine(ctx, true);
     /* Relays only the target's own ACK, so only once. Otherwise two members with crossed views
      * could relay it for ever. */
-    if (body->target_id != pass->frame->header.sender_id)
-        return sl_frame_ctx_drop(pass, SL_DROP_TARGET_MISMATCH);
-    if (sl_frame_ctx_sender(pass)->slot == SL_SLOT_NONE)
-        return sl_frame_ctx_drop(pass, SL_DROP_SENDER_UNVALIDATED);
-    return sl_frame_ctx_relay(pass, SL_FRAME_ACK, body->prober_id);
+    if (body->target_id != ctx->frame->header.sender_id)
+        return sl_frame_ctx_drop(ctx, SL_DROP_TARGET_MISMATCH);
+    if (sl_frame_ctx_sender(ctx)->slot == SL_SLOT_NONE)
+        return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_UNVALIDATED);
+    return sl_frame_ctx_relay(ctx, SL_FRAME_ACK, body->prober_id);
 }
 
-static enum sl_verdict on_probe(struct sl_frame_ctx *pass)
+static enum sl_verdict on_probe(struct sl_frame_ctx *ctx)
 {
-    const struct sl_probe_body *body = &pass->body.probe;
-    switch (__builtin_expect(pass->frame->header.type, SL_FRAME_PING)) {
+    const struct sl_probe_body *body = &ctx->body.probe;
+    switch (__builtin_expect(ctx->frame->header.type, SL_FRAME_PING)) {
     case SL_FRAME_PING:
-        if (body->target_id != pass->fast->self_id)
-            return sl_frame_ctx_drop(pass, SL_DROP_TARGET_MISMATCH);
-        return answer_ping(pass);
+        if (body->target_id != ctx->fast->self_id)
+            return sl_frame_ctx_drop(ctx, SL_DROP_TARGET_MISMATCH);
+        return answer_ping(ctx);
     case SL_FRAME_PING_REQ:
-        if (body->prober_id != pass->frame->header.sender_id)
-            return sl_frame_ctx_drop(pass, SL_DROP_WIRE_FIELD);
-        return body->target_id == pass->fast->self_id ? answer_ping(pass) : sl_frame_ctx_help(pass);
+        if (body->prober_id != ctx->frame->header.sender_id)
+            return sl_frame_ctx_drop(ctx, SL_DROP_WIRE_FIELD);
+        return body->target_id == ctx->fast->self_id ? answer_ping(ctx) : sl_frame_ctx_help(ctx);
     case SL_FRAME_ACK:
-        return on_ack(pass);
+        return on_ack(ctx);
     default: /* NACK */
-        if (body->prober_id != pass->fast->self_id)
-            return sl_frame_ctx_drop(pass, SL_DROP_TARGET_MISMATCH);
-        return hand_to_engine(pass, true);
+        if (body->prober_id != ctx->fast->self_id)
+            return sl_frame_ctx_drop(ctx, SL_DROP_TARGET_MISMATCH);
+        return hand_to_engine(ctx, true);
     }
 }
 
 /* Another node uses this node's id. Its PING to that id is answered, so that both learn of the
  * conflict. Its SYNC_REQUEST is answered as well, because this node may be its only seed. */
-static enum sl_verdict on_conflict(struct sl_frame_ctx *pass)
+static enum sl_verdict on_conflict(struct sl_frame_ctx *ctx)
 {
-    hand_to_engine(pass, true);
-    if (pass->frame->header.type == SL_FRAME_PING &&
-        pass->body.probe.target_id == pass->fast->self_id)
-        return answer_ping(pass);
-    if (pass->frame->header.type == SL_FRAME_SYNC_REQUEST)
-        return sl_frame_ctx_answer_sync(pass);
+    hand_to_engine(ctx, true);
+    if (ctx->frame->header.type == SL_FRAME_PING &&
+        ctx->body.probe.target_id == ctx->fast->self_id)
+        return answer_ping(ctx);
+    if (ctx->frame->header.type == SL_FRAME_SYNC_REQUEST)
+        return sl_frame_ctx_answer_sync(ctx);
     return SL_VERDICT_DONE;
 }
 
-static enum sl_verdict dispatch(struct sl_frame_ctx *pass)
+static enum sl_verdict dispatch(struct sl_frame_ctx *ctx)
 {
-    const uint8_t type = pass->frame->header.type;
-    if (pass->frame->header.sender_id == pass->fast->self_id)
-        return on_conflict(pass);
+    const uint8_t type = ctx->frame->header.type;
+    if (ctx->frame->header.sender_id == ctx->fast->self_id)
+        return on_conflict(ctx);
     if (type <= SL_FRAME_PING_REQ)
-        return on_probe(pass);
+        return on_probe(ctx);
     if (type == SL_FRAME_GOSSIP)
         return SL_VERDICT_DONE;
     if (type == SL_FRAME_SYNC_REQUEST)
-        return sl_frame_ctx_answer_sync(pass);
+        return sl_frame_ctx_answer_sync(ctx);
     if (type == SL_FRAME_STATE_REQUEST)
-        return sl_frame_ctx_answer_state(pass);
+        return sl_frame_ctx_answer_state(ctx);
     if (type == SL_FRAME_SYNC || type == SL_FRAME_STATE) {
-        pass->digest_bytes = (uint16_t)sl_frame_ctx_keep_digests(pass);
-        return hand_to_engine(pass, false);
+        ctx->digest_bytes = (uint16_t)sl_frame_ctx_keep_digests(ctx);
+        return hand_to_engine(ctx, false);
     }
-    return sl_frame_ctx_answer_pull(pass);
+    return sl_frame_ctx_answer_pull(ctx);
 }
 
 /* Two members without recent changes must agree; if they do not, records were lost. */
-static void compare_views(struct sl_frame_ctx *pass)
+static void compare_views(struct sl_frame_ctx *ctx)
 {
-    const struct sl_view_summary *own = pass->own;
-    struct sl_lane *lane = pass->lane;
-    if (pass->frame->header.unsettled != 0 ||
+    const struct sl_view_summary *own = ctx->own;
+    struct sl_lane *lane = ctx->lane;
+    if (ctx->frame->header.unsettled != 0 ||
         __atomic_load_n(&own->unsettled, __ATOMIC_RELAXED) != 0)
         return;
     sl_count(&lane->counters->view_comparisons, 1);
-    if (pass->frame->header.view_hash == __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED))
+    if (ctx->frame->header.view_hash == __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED))
         return;
     sl_count(&lane->counters->view_mismatches, 1);
     if (lane->mismatch_reported_ns != 0 &&
-        pass->now_ns - lane->mismatch_reported_ns < MISMATCH_INTERVAL_NS)
+        ctx->now_ns - lane->mismatch_reported_ns < MISMATCH_INTERVAL_NS)
         return;
-    lane->mismatch_reported_ns = pass->now_ns;
-    pass->to_engine = true;
+    lane->mismatch_reported_ns = ctx->now_ns;
+    ctx->to_engine = true;
 }
 
-static inline bool is_charged(struct sl_frame_ctx *pass)
+static inline bool is_charged(struct sl_frame_ctx *ctx)
 {
-    return __builtin_expect(pass->is_load_low, 1) || sl_frame_ctx_sender_is_validated(pass);
+    return __builtin_expect(ctx->is_load_low, 1) || sl_frame_ctx_sender_is_validated(ctx);
 }
 
-static void hand_over(struct sl_frame_ctx *pass)
+static void hand_over(struct sl_frame_ctx *ctx)
 {
-    struct sl_input *input = pass->input;
-    input->received_ns = pass->now_ns;
-    input->header = pass->frame->header;
-    if (pass->frame->header.type <= SL_FRAME_PING_REQ)
-        input->body.probe = pass->body.probe;
+    struct sl_input *input = ctx->input;
+    input->received_ns = ctx->now_ns;
+    input->header = ctx->frame->header;
+    if (ctx->frame->header.type <= SL_FRAME_PING_REQ)
+        input->body.probe = ctx->body.probe;
     else
-        input->body.sync = pass->body.sync;
-    input->from = pass->io->from;
-    input->urgent = pass->urgent;
-    input->has_transitives = pass->has_transitives;
+        input->body.sync = ctx->body.sync;
+    input->from = ctx->io->from;
+    input->urgent = ctx->urgent;
+    input->has_transitives = ctx->has_transitives;
     input->is_checked = input->is_by_group = false;
-    if (pass->lane->seal != NULL)
-        sl_sealed_note_key(pass->lane->seal, input);
-    input->uncharged_bytes = is_charged(pass) ? 0 : pass->received_bytes;
+    if (ctx->lane->seal != NULL)
+        sl_sealed_note_key(ctx->lane->seal, input);
+    input->uncharged_bytes = is_charged(ctx) ? 0 : ctx->received_bytes;
     input->unanswered_bytes =
-        pass->received_bytes > pass->sent_bytes ? pass->received_bytes - pass->sent_bytes : 0;
-    input->record_count = pass->novel_count;
-    input->records_bytes = (uint16_t)(pass->novel_bytes + pass->digest_bytes);
-    for (uint32_t i = 0; i < pass->confirmed_count; i++)
-        pass->lane->confirmed[pass->confirmed[i] >> 56] = pass->confirmed[i];
-    sl_count(&pass->lane->counters->records_new, pass->novel_count);
-    pass->io->to_engine = true;
+        ctx->received_bytes > ctx->sent_bytes ? ctx->received_bytes - ctx->sent_bytes : 0;
+    input->record_count = ctx->novel_count;
+    input->records_bytes = (uint16_t)(ctx->novel_bytes + ctx->digest_bytes);
+    for (uint32_t i = 0; i < ctx->confirmed_count; i++)
+        ctx->lane->confirmed[ctx->confirmed[i] >> 56] = ctx->confirmed[i];
+    sl_count(&ctx->lane->counters->records_new, ctx->novel_count);
+    ctx->io->to_engine = true;
 }
 
 _Static_assert(SL_LANE_CONFIRMED == 1 << (64 - 56), "the top byte is the place");
 
 /* false: a field has a forbidden value. */
-static inline bool read_body(struct sl_frame_ctx *pass, uint8_t type)
+static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)
 {
-    struct sl_sync_body *sync = &pass->body.sync;
-    pass->records_at = sl_frame_records_at(type);
+    struct sl_sync_body *sync = &ctx->body.sync;
+    ctx->records_at = sl_frame_records_at(type);
     if (type <= SL_FRAME_PING_REQ) {
-        sl_probe_body_take(pass->io->bytes, &pass->body.probe);
-        return sl_probe_body_is_good(&pass->body.probe, type);
+        sl_probe_body_take(ctx->io->bytes, &ctx->body.probe);
+        return sl_probe_body_is_good(&ctx->body.probe, type);
     }
-    memset(&pass->body, 0, sizeof(pass->body));
+    memset(&ctx->body, 0, sizeof(ctx->body));
     if (sl_frame_is_gossip(type))
         return true;
     if (type == SL_FRAME_OLD_COUNTER) /* in the clear: a sealed one ends when it is opened */
         return false;
-    sl_sync_body_read(pass->io->bytes, sync);
+    sl_sync_body_read(ctx->io->bytes, sync);
     return sl_sync_body_is_good(sync, type);
 }
 
 /* Is this a PING that looks for another node of this name at this address, or the answer to one? */
-static bool is_of_conflict(const struct sl_frame_ctx *pass, uint8_t type)
+static bool is_of_conflict(const struct sl_frame_ctx *ctx, uint8_t type)
 {
-    const struct sl_probe_body *body = &pass->body.probe;
+    const struct sl_probe_body *body = &ctx->body.probe;
     return (type == SL_FRAME_PING || type == SL_FRAME_ACK) &&
-           body->prober_id == pass->fast->self_id && body->target_id == pass->fast->self_id;
+           body->prober_id == ctx->fast->self_id && body->target_id == ctx->fast->self_id;
 }
 
-static inline bool is_of_lease(const struct sl_frame_ctx *pass)
+static inline bool is_of_lease(const struct sl_frame_ctx *ctx)
 {
-    return pass->frame->header.type == SL_FRAME_GOSSIP &&
-           sl_lease_record_is(pass->io->bytes + SL_HEADER_BYTES,
-                              pass->received_bytes - SL_HEADER_BYTES);
+    return ctx->frame->header.type == SL_FRAME_GOSSIP &&
+           sl_lease_record_is(ctx->io->bytes + SL_HEADER_BYTES,
+                              ctx->received_bytes - SL_HEADER_BYTES);
 }
 
 /* The last checks that may refuse a frame, once its body and records can be read and before it has
  * any effect. */
-static inline enum sl_drop accept(struct sl_frame_ctx *pass)
+static inline enum sl_drop accept(struct sl_frame_ctx *ctx)
 {
-    const struct sl_header *header = &pass->frame->header;
+    const struct sl_header *header = &ctx->frame->header;
     const uint8_t type = header->type;
-    sl_header_take_summary(pass->io->bytes, &pass->frame->header);
-    if (!read_body(pass, type))
+    sl_header_take_summary(ctx->io->bytes, &ctx->frame->header);
+    if (!read_body(ctx, type))
         return SL_DROP_WIRE_FIELD;
-    if (__builtin_expect(__atomic_load_n(&pass->fast->stays_out, __ATOMIC_RELAXED), 0)) {
-        if (!sl_frame_is_seed_query(type, &pass->body.sync))
+    if (__builtin_expect(__atomic_load_n(&ctx->fast->stays_out, __ATOMIC_RELAXED), 0)) {
+        if (!sl_frame_is_seed_query(type, &ctx->body.sync))
             return SL_DROP_LEFT_CLUSTER;
-        pass->to_engine = true; /* for sl_join_admit() */
+        ctx->to_engine = true; /* for sl_join_admit() */
     }
 
-    struct sl_counters *counters = pass->lane->counters;
+    struct sl_counters *counters = ctx->lane->counters;
     sl_count(&counters->rx_frames[class_of_type[type]], 1);
-    sl_count(&counters->rx_bytes[class_of_type[type]], pass->received_bytes);
-    if (__builtin_expect(header->sender_id == pass->fast->self_id, 0)) {
+    sl_count(&counters->rx_bytes[class_of_type[type]], ctx->received_bytes);
+    if (__builtin_expect(header->sender_id == ctx->fast->self_id, 0)) {
         /* An attacker can replay this node's own frames from any address. */
-        if (header->boot_salt == sl_lane_boot_salt(pass->lane, pass->fast))
+        if (header->boot_salt == sl_lane_boot_salt(ctx->lane, ctx->fast))
             return SL_DROP_FROM_SELF;
-        if (is_own_address(pass->fast, &pass->io->from) && !is_of_conflict(pass, type))
+        if (is_own_address(ctx->fast, &ctx->io->from) && !is_of_conflict(ctx, type))
             return SL_DROP_DUPLICATE_NODE;
     }
-    return pass->received_bytes == pass->records_at || is_of_lease(pass) || sl_frame_ctx_filter(pass)
+    return ctx->received_bytes == ctx->records_at || is_of_lease(ctx) || sl_frame_ctx_filter(ctx)
                ? SL_DROP_COUNT
                : SL_DROP_RECORD_MALFORMED;
 }
 
 /* Many joiners send their gossip to the few members that have answered them. Such a member must
  * save these bytes elsewhere, although it has not validated the senders yet. */
-static inline bool is_member_gossip(struct sl_frame_ctx *pass)
+static inline bool is_member_gossip(struct sl_frame_ctx *ctx)
 {
-    return sl_frame_is_gossip(pass->frame->header.type) &&
-           sl_frame_ctx_sender(pass)->standing == SL_STANDING_KNOWN;
+    return sl_frame_is_gossip(ctx->frame->header.type) &&
+           sl_frame_ctx_sender(ctx)->standing == SL_STANDING_KNOWN;
 }
 
-static inline void charge(struct sl_frame_ctx *pass)
+static inline void charge(struct sl_frame_ctx *ctx)
 {
-    struct sl_lane *lane = pass->lane;
-    uint32_t bytes = pass->received_bytes + pass->sent_bytes;
-    if (!is_charged(pass)) {
+    struct sl_lane *lane = ctx->lane;
+    uint32_t bytes = ctx->received_bytes + ctx->sent_bytes;
+    if (!is_charged(ctx)) {
         sl_count(&lane->counters->unvalidated_bytes, bytes);
-        sl_count(&lane->counters->served_bytes, is_member_gossip(pass) ? bytes : pass->sent_bytes);
+        sl_count(&lane->counters->served_bytes, is_member_gossip(ctx) ? bytes : ctx->sent_bytes);
         return;
     }
-    sl_meter_add(&lane->meter, pass->now_ns, bytes);
+    sl_meter_add(&lane->meter, ctx->now_ns, bytes);
     sl_count(&lane->counters->charged_bytes, bytes);
 }
 
-static inline void count_records(struct sl_frame_ctx *pass)
+static inline void count_records(struct sl_frame_ctx *ctx)
 {
-    struct sl_counters *counters = pass->lane->counters;
-    sl_count(&counters->records_stale, pass->stale_count);
-    if (__builtin_expect((pass->over_count | pass->unknown_count | pass->ahead_count) != 0, 0)) {
-        sl_count(&counters->drops[SL_DROP_TOO_MANY_RECORDS], pass->over_count);
-        sl_count(&counters->drops[SL_DROP_MEMBER_UNKNOWN], pass->unknown_count);
-        sl_count(&counters->drops[SL_DROP_FUTURE_GENERATION], pass->ahead_count);
+    struct sl_counters *counters = ctx->lane->counters;
+    sl_count(&counters->records_stale, ctx->stale_count);
+    if (__builtin_expect((ctx->over_count | ctx->unknown_count | ctx->ahead_count) != 0, 0)) {
+        sl_count(&counters->drops[SL_DROP_TOO_MANY_RECORDS], ctx->over_count);
+        sl_count(&counters->drops[SL_DROP_MEMBER_UNKNOWN], ctx->unknown_count);
+        sl_count(&counters->drops[SL_DROP_FUTURE_GENERATION], ctx->ahead_count);
     }
 }
 
 /* Unvalidated senders' frames have shares of their own (sl_frame_ctx_may_serve()). */
-static __attribute__((noinline)) bool is_beyond_share(struct sl_frame_ctx *pass)
+static __attribute__((noinline)) bool is_beyond_share(struct sl_frame_ctx *ctx)
 {
-    const struct sl_header *header = &pass->frame->header;
-    uint64_t cap = __atomic_load_n(&pass->fast->bandwidth_limit, __ATOMIC_RELAXED);
-    return header->type > SL_FRAME_PING_REQ && sl_frame_ctx_sender_is_validated(pass) &&
-           sl_share_take(&pass->lane->shares, header->sender_id, pass->now_ns, pass->received_bytes,
+    const struct sl_header *header = &ctx->frame->header;
+    uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
+    return header->type > SL_FRAME_PING_REQ && sl_frame_ctx_sender_is_validated(ctx) &&
+           sl_share_take(&ctx->lane->shares, header->sender_id, ctx->now_ns, ctx->received_bytes,
                          cap);
 }
 
-static __attribute__((noinline)) enum sl_verdict act_on_lease(struct sl_frame_ctx *pass)
+static __attribute__((noinline)) enum sl_verdict act_on_lease(struct sl_frame_ctx *ctx)
 {
-    const enum sl_verdict verdict = sl_frame_ctx_take_lease(pass);
+    const enum sl_verdict verdict = sl_frame_ctx_take_lease(ctx);
     if (verdict == SL_VERDICT_DONE)
-        hand_over(pass);
+        hand_over(ctx);
     return verdict;
 }
 
-static inline bool is_message(const struct sl_frame_ctx *pass)
+static inline bool is_message(const struct sl_frame_ctx *ctx)
 {
-    return pass->frame->header.type == SL_FRAME_GOSSIP && pass->received_bytes > SL_HEADER_BYTES &&
-           pass->io->bytes[SL_HEADER_BYTES] == SL_RECORD_MESSAGE;
+    return ctx->frame->header.type == SL_FRAME_GOSSIP && ctx->received_bytes > SL_HEADER_BYTES &&
+           ctx->io->bytes[SL_HEADER_BYTES] == SL_RECORD_MESSAGE;
 }
 
 /* A worker accepts this percentage of the message bandwidth limit from each sender. The margin
  * keeps a sender at its limit from losing messages that were delayed on the way. */
 #define MESSAGE_SENDER_PERCENT 125
 
-static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_frame_ctx *pass)
+static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_frame_ctx *ctx)
 {
-    const struct sl_cpu_account account = {&pass->lane->messages,
+    const struct sl_cpu_account account = {&ctx->lane->messages,
                                            MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
-                                           sl_share_id(&pass->frame->header)};
-    if (sl_frame_ctx_sender(pass)->standing < SL_STANDING_KNOWN || pass->novel_bytes != 0 ||
-        !sl_frame_ctx_keep(pass, pass->io->bytes + SL_HEADER_BYTES,
-                      sl_be16_load(pass->io->bytes + SL_HEADER_BYTES + 2)))
-        return sl_frame_ctx_drop(pass, SL_DROP_MESSAGE_REJECTED);
-    if (!sl_cpu_has_credit(account, pass->now_ns)) {
-        sl_frame_refuse(pass->lane, pass->frame, SL_DROP_MESSAGE_RATE);
+                                           sl_share_id(&ctx->frame->header)};
+    if (sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN || ctx->novel_bytes != 0 ||
+        !sl_frame_ctx_keep(ctx, ctx->io->bytes + SL_HEADER_BYTES,
+                      sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
+        return sl_frame_ctx_drop(ctx, SL_DROP_MESSAGE_REJECTED);
+    if (!sl_cpu_has_credit(account, ctx->now_ns)) {
+        sl_frame_refuse(ctx->lane, ctx->frame, SL_DROP_MESSAGE_RATE);
         return SL_VERDICT_DROP;
     }
-    sl_cpu_charge(account, pass->now_ns, sl_message_cost_ns(pass->fast, pass->received_bytes));
-    pass->is_load_low = true; /* the engine has no bytes to charge to the byte cap */
-    hand_over(pass);
+    sl_cpu_charge(account, ctx->now_ns, sl_message_cost_ns(ctx->fast, ctx->received_bytes));
+    ctx->is_load_low = true; /* the engine has no bytes to charge to the byte cap */
+    hand_over(ctx);
     return SL_VERDICT_DONE;
 }
 
-static inline enum sl_verdict act(struct sl_frame_ctx *pass)
+static inline enum sl_verdict act(struct sl_frame_ctx *ctx)
 {
-    enum sl_drop refused = accept(pass);
+    enum sl_drop refused = accept(ctx);
     if (refused != SL_DROP_COUNT)
-        return sl_frame_ctx_drop(pass, refused);
-    if (__builtin_expect(is_of_lease(pass), 0))
-        return act_on_lease(pass);
-    if (__builtin_expect(is_message(pass), 0))
-        return act_on_message(pass);
-    sl_backlog_note_frame(pass->lane, pass->now_ns);
-    pass->is_load_low =
-        sl_frame_ctx_has_room(pass, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
-    if (!pass->is_load_low && is_beyond_share(pass))
-        return sl_frame_ctx_drop(pass, SL_DROP_SENDER_RATE_LIMIT);
-    enum sl_verdict verdict = dispatch(pass);
+        return sl_frame_ctx_drop(ctx, refused);
+    if (__builtin_expect(is_of_lease(ctx), 0))
+        return act_on_lease(ctx);
+    if (__builtin_expect(is_message(ctx), 0))
+        return act_on_message(ctx);
+    sl_backlog_note_frame(ctx->lane, ctx->now_ns);
+    ctx->is_load_low =
+        sl_frame_ctx_has_room(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
+    if (!ctx->is_load_low && is_beyond_share(ctx))
+        return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_RATE_LIMIT);
+    enum sl_verdict verdict = dispatch(ctx);
     if (verdict == SL_VERDICT_DROP)
         return verdict;
-    charge(pass);
-    compare_views(pass);
-    if (pass->received_bytes != pass->records_at)
-        count_records(pass);
-    if (pass->to_engine || pass->novel_count != 0)
-        hand_over(pass);
-    else if (pass->frame->header.type == SL_FRAME_GOSSIP)
-        sl_count(&pass->lane->counters->gossip_stale, 1);
+    charge(ctx);
+    compare_views(ctx);
+    if (ctx->received_bytes != ctx->records_at)
+        count_records(ctx);
+    if (ctx->to_engine || ctx->novel_count != 0)
+        hand_over(ctx);
+    else if (ctx->frame->header.type == SL_FRAME_GOSSIP)
+        sl_count(&ctx->lane->counters->gossip_stale, 1);
     return verdict;
 }
 
 void sl_fast_act(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                  struct sl_frame *frame, struct sl_input *input)
 {
-    struct sl_frame_ctx pass; /* not zeroed as a whole: most of it is only used by rare frames */
+    struct sl_frame_ctx ctx; /* not zeroed as a whole: most of it is only used by rare frames */
     frame->io->to_engine = false;
     if (frame->verdict != SL_VERDICT_DONE)
         return;
-    pass.fast = fast;
-    pass.lane = lane;
-    pass.frame = frame;
-    pass.io = frame->io;
-    pass.input = input;
-    pass.now_ns = now_ns;
-    pass.own = fast->own;
-    pass.self_word = __atomic_load_n(&pass.own->self_word, __ATOMIC_RELAXED);
-    pass.is_load_low = pass.to_engine = pass.urgent = false;
-    pass.has_transitives = pass.has_prefetched = false;
-    pass.novel_count = pass.novel_bytes = pass.digest_bytes = 0;
-    pass.stale_count = pass.over_count = pass.unknown_count = pass.ahead_count =
-        pass.confirmed_count = 0;
-    pass.received_bytes = frame->io->length_bytes;
-    pass.sent_bytes = 0;
-    frame->verdict = act(&pass);
+    ctx.fast = fast;
+    ctx.lane = lane;
+    ctx.frame = frame;
+    ctx.io = frame->io;
+    ctx.input = input;
+    ctx.now_ns = now_ns;
+    ctx.own = fast->own;
+    ctx.self_word = __atomic_load_n(&ctx.own->self_word, __ATOMIC_RELAXED);
+    ctx.is_load_low = ctx.to_engine = ctx.urgent = false;
+    ctx.has_transitives = ctx.has_prefetched = false;
+    ctx.novel_count = ctx.novel_bytes = ctx.digest_bytes = 0;
+    ctx.stale_count = ctx.over_count = ctx.unknown_count = ctx.ahead_count =
+        ctx.confirmed_count = 0;
+    ctx.received_bytes = frame->io->length_bytes;
+    ctx.sent_bytes = 0;
+    frame->verdict = act(&ctx);
 }

@@ -7,14 +7,14 @@
 
 /* PINGs under a pair's key count by themselves, so no other member can use up their answers. So
  * does each plane, because the way back may be cut in one of them. */
-bool sl_backlog_may_ack(struct sl_frame_ctx *pass)
+bool sl_backlog_may_ack(struct sl_frame_ctx *ctx)
 {
-    struct sl_lane *lane = pass->lane;
-    const struct sl_header *header = &pass->frame->header;
-    if (header->sender_id != pass->body.probe.prober_id || !sl_frame_ctx_sender_is_validated(pass))
+    struct sl_lane *lane = ctx->lane;
+    const struct sl_header *header = &ctx->frame->header;
+    if (header->sender_id != ctx->body.probe.prober_id || !sl_frame_ctx_sender_is_validated(ctx))
         return true;
     const uint64_t sender = header->sender_id + ((header->lane & SL_LANE_PAIR) != 0);
-    const uint64_t key = sl_mix(sender, lane->backlog_end_ns + pass->io->from.plane) & ~255ull;
+    const uint64_t key = sl_mix(sender, lane->backlog_end_ns + ctx->io->from.plane) & ~255ull;
     uint64_t *place = &lane->acked[key >> 56];
     const uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
     if (acks == ACKS_MAX) {

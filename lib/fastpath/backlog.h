@@ -28,4 +28,4 @@ static inline bool sl_backlog_is_read(const struct sl_lane *lane, uint64_t now_n
 }
 
 /* Counts a PING of the backlog. false: its sender has had its answers. */
-bool sl_backlog_may_ack(struct sl_frame_ctx *pass);
+bool sl_backlog_may_ack(struct sl_frame_ctx *ctx);

@@ -45,19 +45,19 @@ static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane,
     if (!has_room || newest == 0 || sender_id == fast->self_id ||
         now_ns - lane->old_life_told_ns < TELL_INTERVAL_NS)
         return;
-    struct sl_frame_ctx pass = {.fast = fast,
+    struct sl_frame_ctx ctx = {.fast = fast,
                            .lane = lane,
                            .frame = frame,
                            .io = frame->io,
                            .own = fast->own,
                            .now_ns = now_ns,
                            .received_bytes = frame->io->length_bytes};
-    if (!sl_frame_ctx_may_serve(&pass, bytes, SL_CLASS_PROBE))
+    if (!sl_frame_ctx_may_serve(&ctx, bytes, SL_CLASS_PROBE))
         return;
     lane->old_life_told_ns = now_ns;
     const struct sl_old_counter_body body = {sender_id, (uint64_t)lane_id << 56 | newest};
     sl_old_counter_body_write(frame->io->bytes, &body);
-    frame->verdict = sl_frame_ctx_answer(&pass, SL_FRAME_OLD_COUNTER, bytes, SL_CLASS_PROBE);
+    frame->verdict = sl_frame_ctx_answer(&ctx, SL_FRAME_OLD_COUNTER, bytes, SL_CLASS_PROBE);
 }
 
 /* Members' clocks usually differ by less than this. */

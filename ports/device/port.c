@@ -279,7 +279,7 @@ static int start(struct sl_port *port, const struct sl_port_config *config, int 
     if (port->queues == 1)
         port->doorbell_fd = port->udp[0] != NULL ? sl_udp_socket_bell(port->udp[0])
                                                  : sl_doorbell_find(&config->spec, other_doorbell);
-    sl_spread_read(&port->spread, port->ethdev_id, port->queues, config->udp_port);
+    sl_rss_read(&port->spread, port->ethdev_id, port->queues, config->udp_port);
     /* A software device's rules would run on our CPU, or in the kernel; and a rule has its own
      * table of queues, which cannot be read. */
     if (has_hardware(config) && !port->spread.known)

@@ -65,7 +65,7 @@ struct sl_port {
     bool rx_checksum;        /* the device marks bad IPv4 and UDP checksums */
     bool tx_checksum_ipv4;   /* the device fills in the IPv4 header checksum */
     bool tx_checksum_udp;    /* the device fills in the UDP checksum */
-    struct sl_spread spread; /* which queue an answer will come to */
+    struct sl_rss spread; /* which queue an answer will come to */
     bool keeps_mbufs; /* the driver does not give its buffers back on close (af_xdp's fill ring), so
                          the pool is then not whole */
     int doorbell_fd;  /* readable when a frame has come; 0: unknown, or more queues than one */

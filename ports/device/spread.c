@@ -18,7 +18,7 @@
 #define V4_WORDS      3 /* source, destination, ports */
 #define V6_WORDS      9
 
-static bool read_key(struct sl_spread *s, uint16_t ethdev_id, const struct rte_eth_dev_info *info)
+static bool read_key(struct sl_rss *s, uint16_t ethdev_id, const struct rte_eth_dev_info *info)
 {
     uint8_t key[KEY_BYTES_MAX];
     struct rte_eth_rss_conf conf = {.rss_key = key, .rss_key_len = sizeof(key)};
@@ -31,10 +31,10 @@ static bool read_key(struct sl_spread *s, uint16_t ethdev_id, const struct rte_e
     return s->key[0] != 0;
 }
 
-static bool read_table(struct sl_spread *s, uint16_t ethdev_id, uint16_t size)
+static bool read_table(struct sl_rss *s, uint16_t ethdev_id, uint16_t size)
 {
-    struct rte_eth_rss_reta_entry64 groups[SL_SPREAD_TABLE_MAX / RTE_ETH_RETA_GROUP_SIZE];
-    if (size < RTE_ETH_RETA_GROUP_SIZE || size > SL_SPREAD_TABLE_MAX || !rte_is_power_of_2(size))
+    struct rte_eth_rss_reta_entry64 groups[SL_RSS_TABLE_MAX / RTE_ETH_RETA_GROUP_SIZE];
+    if (size < RTE_ETH_RETA_GROUP_SIZE || size > SL_RSS_TABLE_MAX || !rte_is_power_of_2(size))
         return false;
     for (unsigned g = 0; g < RTE_DIM(groups); g++)
         groups[g].mask = UINT64_MAX;
@@ -47,7 +47,7 @@ static bool read_table(struct sl_spread *s, uint16_t ethdev_id, uint16_t size)
     return true;
 }
 
-static void compute_changes(struct sl_spread *s)
+static void compute_changes(struct sl_rss *s)
 {
     for (uint16_t i = 0; i < s->ports; i++) {
         uint32_t tuple[V6_WORDS] = {0};
@@ -60,7 +60,7 @@ static void compute_changes(struct sl_spread *s)
     }
 }
 
-void sl_spread_read(struct sl_spread *s, uint16_t ethdev_id, uint16_t queues, uint16_t first_port)
+void sl_rss_read(struct sl_rss *s, uint16_t ethdev_id, uint16_t queues, uint16_t first_port)
 {
     struct rte_eth_dev_info info;
     memset(s, 0, sizeof(*s));
@@ -68,14 +68,14 @@ void sl_spread_read(struct sl_spread *s, uint16_t ethdev_id, uint16_t queues, ui
         !read_key(s, ethdev_id, &info) || !read_table(s, ethdev_id, info.reta_size))
         return;
     s->first_port = first_port;
-    s->ports = (uint16_t)RTE_MIN(SL_SPREAD_PORTS_PER_QUEUE * (uint32_t)queues,
+    s->ports = (uint16_t)RTE_MIN(SL_RSS_PORTS_PER_QUEUE * (uint32_t)queues,
                                  UINT16_MAX + 1u - first_port);
     compute_changes(s);
     s->known = true;
 }
 
 /* The hash of the answer, which goes from `to` to `local` and the first port. */
-static uint32_t hash_of_answer(const struct sl_spread *s, const uint8_t *local,
+static uint32_t hash_of_answer(const struct sl_rss *s, const uint8_t *local,
                                const struct sl_endpoint *to, bool is_v4)
 {
     uint32_t tuple[V6_WORDS], words = 0;
@@ -89,7 +89,7 @@ static uint32_t hash_of_answer(const struct sl_spread *s, const uint8_t *local,
     return rte_softrss_be(tuple, words, (const uint8_t *)s->key);
 }
 
-uint16_t sl_spread_port(const struct sl_spread *s, const uint8_t *local,
+uint16_t sl_rss_port(const struct sl_rss *s, const uint8_t *local,
                         const struct sl_endpoint *to, uint16_t queue)
 {
     bool is_v4 = sl_endpoint_is_v4(to);

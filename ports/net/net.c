@@ -394,7 +394,7 @@ static uint16_t source_port(const struct sl_net *net, const struct sl_endpoint *
 {
     if (likely(net->spread == NULL))
         return (uint16_t)(net->udp_port + lane);
-    return sl_spread_port(net->spread, is_v4 ? net->v4.address : net->v6.address, to, lane);
+    return sl_rss_port(net->spread, is_v4 ? net->v4.address : net->v6.address, to, lane);
 }
 
 void sl_net_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,

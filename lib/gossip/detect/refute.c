@@ -71,7 +71,7 @@ static void rise_above(struct sl_engine *e, uint64_t word)
         note_accused(e);
     sl_member_notify(e, SL_EVENT_SELF_SUSPECTED, SL_SLOT_NONE, raised, word, 0);
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
-        sl_self_spread(e);
+        sl_self_disseminate(e);
     if (is_at_fault && !sl_word_is_live(word))
         sl_stall_held_dead(e);
 }

@@ -19,7 +19,7 @@
 /* An engine in memory. Its head's pointers lead to the other parts. */
 struct sl_whole_engine {
     struct sl_engine head; /* first, so that a pointer to it is one to this struct */
-    struct sl_spread_state spread;
+    struct sl_gossip_state spread;
     struct sl_member_state member;
     struct sl_detect_state detect;
     struct sl_sync_state sync;

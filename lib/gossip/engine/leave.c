@@ -63,7 +63,7 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     sl_settle_note(e);
     sl_engine_note_member(e, e->self_slot);
     if (sl_word_is_acceptable(e->self_word)) /* else receivers refuse it */
-        sl_gossip_spread(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
+        sl_gossip_disseminate(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
     ask_whether_heard(e);
     sl_timer_set(&e->timers, &e->leave->timer, now_ns);
     return 0;

@@ -12,4 +12,4 @@
 #include "lib/gossip/items/owned.h"
 #include "lib/gossip/items/owners.h"
 #include "lib/gossip/items/rounds.h"
-#include "lib/gossip/rumor/spread_state.h"
+#include "lib/gossip/rumor/gossip_state.h"

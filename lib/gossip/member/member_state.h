@@ -10,7 +10,7 @@
 #include "lib/gossip/member/retention.h"
 #include "lib/gossip/member/self.h"
 #include "lib/gossip/member/signing.h"
-#include "lib/gossip/rumor/spread_state.h"
+#include "lib/gossip/rumor/gossip_state.h"
 #include "lib/store/table/ages.h"
 
 struct sl_member_state {

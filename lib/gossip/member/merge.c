@@ -68,7 +68,7 @@ static void spread(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum
     bool are_few = e->phase == SL_PHASE_MEMBER && e->member->settle.sum <= FEW_CHANGES;
     if (rumor == SL_RUMOR ||
         (rumor == SL_RUMOR_IF_FEW && (are_few || traffic == SL_CLASS_REFUTATION)))
-        sl_gossip_spread(e, slot, record_type, traffic, accuser_id);
+        sl_gossip_disseminate(e, slot, record_type, traffic, accuser_id);
     else
         sl_rumors_remove(&e->spread->rumors, slot); /* that rumor is about an earlier word */
 }
@@ -342,7 +342,7 @@ int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uin
     e->now_ns = now_ns;
     SL_STAT(e, removals_issued);
     if (sl_word_status(held) == SL_LEFT && sl_view_is_removed(e->view, slot))
-        sl_gossip_spread(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED),
+        sl_gossip_disseminate(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED),
                          e->self_id);
     else
         sl_merge_word(e, slot, sl_word_with_status(held, SL_LEFT), e->self_id, SL_RUMOR);

@@ -145,9 +145,9 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
     publish_addresses(e);
 }
 
-void sl_self_spread(struct sl_engine *e)
+void sl_self_disseminate(struct sl_engine *e)
 {
-    sl_gossip_spread(e, e->self_slot, SL_RECORD_ALIVE, SL_CLASS_REFUTATION, 0);
+    sl_gossip_disseminate(e, e->self_slot, SL_RECORD_ALIVE, SL_CLASS_REFUTATION, 0);
 }
 
 /* The last node with this name was dead in all views when this life began, but it may come back
@@ -173,7 +173,7 @@ static void spread_update(struct sl_engine *e)
     enum sl_class traffic = SL_CLASS_MEMBERSHIP;
     if (sl_rumors_class(&e->spread->rumors, e->self_slot) == SL_CLASS_REFUTATION)
         traffic = SL_CLASS_REFUTATION;
-    sl_gossip_spread(e, e->self_slot, SL_RECORD_ALIVE, traffic, 0);
+    sl_gossip_disseminate(e, e->self_slot, SL_RECORD_ALIVE, traffic, 0);
 }
 
 int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)

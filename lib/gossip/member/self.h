@@ -39,7 +39,7 @@ bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable);
 bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note);
 /* Claims another tag note, like sl_self_claim_keys(). */
 bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *note);
-void sl_self_spread(struct sl_engine *e);
+void sl_self_disseminate(struct sl_engine *e);
 bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint);
 
 /* ---- records of what the view holds of a member, and requests for such records ---- */

@@ -49,7 +49,7 @@ struct sl_engine {
     struct sl_random random;
     uint64_t now_ns;
     uint64_t started_ns;
-    struct sl_spread_state *spread;
+    struct sl_gossip_state *spread;
     struct sl_member_state *member;
     struct sl_detect_state *detect;
     struct sl_sync_state *sync;

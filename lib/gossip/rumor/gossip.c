@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Dissemination: gossip rounds to random peers while there are rumors (Demers et al. 1987; SWIM,
  * section 4.1). */
-#include "lib/gossip/rumor/spread_state.h"
+#include "lib/gossip/rumor/gossip_state.h"
 
 /* ---- packing rumors into frames, the most urgent first ---- */
 
@@ -207,7 +207,7 @@ static uint32_t limit_of(const struct sl_engine *e, uint32_t entry)
     return once ? e->config.gossip_fanout : sends_limit(e);
 }
 
-void sl_gossip_spread(struct sl_engine *e, uint32_t item, uint8_t record_type,
+void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_type,
                       enum sl_class traffic, uint64_t accuser_id)
 {
     struct sl_rumors *rumors = &e->spread->rumors;
@@ -226,7 +226,7 @@ void sl_gossip_spread(struct sl_engine *e, uint32_t item, uint8_t record_type,
 
 void sl_gossip_hasten(struct sl_engine *e)
 {
-    struct sl_spread_state *s = e->spread;
+    struct sl_gossip_state *s = e->spread;
     uint64_t next_ns = s->last_round_ns + e->config.gossip_interval_ns;
     if (next_ns < e->now_ns)
         next_ns = e->now_ns;
@@ -276,7 +276,7 @@ uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_byt
 
 void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends)
 {
-    struct sl_spread_state *s = e->spread;
+    struct sl_gossip_state *s = e->spread;
     /* Answers carry the rumor until repair takes over. */
     uint64_t pull_only_until_ns = e->now_ns + e->config.repair_delay_ns;
     for (uint32_t i = 0; i < payload->count; i++) {

@@ -34,7 +34,7 @@ static inline uint32_t sl_item_number(uint32_t item)
 }
 
 /* Writes a record of this type from the item's current state in its store. accuser_id: the one
- * given to sl_gossip_spread(). Returns the bytes written; 0: no room, or the store has no such
+ * given to sl_gossip_disseminate(). Returns the bytes written; 0: no room, or the store has no such
  * item. */
 typedef uint32_t sl_item_write_fn(struct sl_engine *e, uint8_t *out, uint32_t room_bytes,
                                   uint32_t number, uint8_t record_type, uint64_t accuser_id);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "lib/gossip/rumor/spread_state.h"
+#include "lib/gossip/rumor/gossip_state.h"
 #include "lib/wire/record_prefix.h"
 
 /* A word is sent for SENT_PATIENCES times repair_delay, and remembered for KNOWN_PATIENCES
@@ -67,7 +67,7 @@ void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t len
     memcpy(transitive->record, record, length_bytes);
     if (readers[record[0]] != NULL)
         readers[record[0]](e, record, length_bytes);
-    sl_gossip_spread(e, sl_item(SL_ITEM_TRANSITIVE, place), record[0], sl_record_class(record[0]), 0);
+    sl_gossip_disseminate(e, sl_item(SL_ITEM_TRANSITIVE, place), record[0], sl_record_class(record[0]), 0);
 }
 
 /* Has its word been sent for long enough? */

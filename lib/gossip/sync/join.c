@@ -120,7 +120,7 @@ static void join_done(struct sl_engine *e)
     sl_engine_set_phase(e, SL_PHASE_MEMBER);
     sl_name_conflict_joined(e);
     sl_budget_publish(e);
-    sl_self_spread(e);
+    sl_self_disseminate(e);
     const struct sl_sync *members = sl_sync_row(e, SL_STORE_MEMBERS);
     e->up.joined_by = is_bootstrap ? (struct sl_endpoint){0} : members->peer;
     e->up.is_join_unreported = true;

@@ -56,7 +56,7 @@ class Spread : public testing::Test
                 group.reta[i] = (uint16_t)(i % queues);
         }
         ASSERT_EQ(rte_eth_dev_rss_reta_update(ethdev, groups, TABLE), 0);
-        sl_spread_read(&spread, ethdev, QUEUES, FIRST_PORT);
+        sl_rss_read(&spread, ethdev, QUEUES, FIRST_PORT);
         ASSERT_TRUE(spread.known);
     }
 
@@ -74,7 +74,7 @@ class Spread : public testing::Test
     }
 
     uint16_t ethdev = 0;
-    sl_spread spread = {};
+    sl_rss spread = {};
 };
 
 TEST_F(Spread, HashesAsTheSpecificationsExample)
@@ -82,7 +82,7 @@ TEST_F(Spread, HashesAsTheSpecificationsExample)
     read(QUEUES);
     const uint8_t from[4] = {66, 9, 149, 187};
     sl_endpoint to = sl_endpoint_v4(from, 2794);
-    EXPECT_EQ(sl_spread_port(&spread, LOCAL_V4, &to, 0x51ccc178 % QUEUES), FIRST_PORT);
+    EXPECT_EQ(sl_rss_port(&spread, LOCAL_V4, &to, 0x51ccc178 % QUEUES), FIRST_PORT);
 }
 
 TEST_F(Spread, AnAnswerComesToTheQueueThatAsked)
@@ -95,9 +95,9 @@ TEST_F(Spread, AnAnswerComesToTheQueueThatAsked)
         for (uint16_t queue = 0; queue < QUEUES; queue++) {
             for (const auto &peer : peers) {
                 const uint8_t *local = sl_endpoint_is_v4(&peer) ? LOCAL_V4 : LOCAL_V6;
-                uint16_t port = sl_spread_port(&spread, local, &peer, queue);
+                uint16_t port = sl_rss_port(&spread, local, &peer, queue);
                 EXPECT_EQ(queue_of(peer, local, port), queue);
-                EXPECT_LT(port - FIRST_PORT, SL_SPREAD_PORTS_PER_QUEUE * QUEUES);
+                EXPECT_LT(port - FIRST_PORT, SL_RSS_PORTS_PER_QUEUE * QUEUES);
             }
         }
     }
@@ -126,19 +126,19 @@ TEST_F(Spread, AQueueThatNoHashLeadsToHasThePortOfItsLane)
 {
     read(1);
     sl_endpoint to = sl_endpoint_v4(LOCAL_V4, 7947);
-    EXPECT_EQ(sl_spread_port(&spread, LOCAL_V4, &to, 3), FIRST_PORT + 3);
+    EXPECT_EQ(sl_rss_port(&spread, LOCAL_V4, &to, 3), FIRST_PORT + 3);
 }
 
 TEST_F(Spread, PortsEndWhereTheirNumbersDo)
 {
-    sl_spread_read(&spread, ethdev, QUEUES, 65530);
+    sl_rss_read(&spread, ethdev, QUEUES, 65530);
     ASSERT_TRUE(spread.known);
     EXPECT_EQ(spread.ports, 6);
 }
 
 TEST_F(Spread, OneQueueLeavesNothingToChoose)
 {
-    sl_spread_read(&spread, ethdev, 1, FIRST_PORT);
+    sl_rss_read(&spread, ethdev, 1, FIRST_PORT);
     EXPECT_FALSE(spread.known);
 }
 

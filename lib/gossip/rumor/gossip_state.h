@@ -10,7 +10,7 @@
 #include "lib/gossip/rumor/piggyback.h"
 #include "lib/gossip/rumor/rumors.h"
 
-struct sl_spread_state {
+struct sl_gossip_state {
     struct sl_rumors rumors;
     struct sl_transitives transitives;
     uint32_t own_item; /* this node itself, whose rumor goes first */
