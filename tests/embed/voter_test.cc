@@ -256,7 +256,7 @@ TEST_F(Owner, AVoterProbesAnUnvalidatedAskerAtOnce)
 }
 
 /* A member with the cluster's key lies. SECURITY.md says what it can do. */
-class OwnerLiar : public Owner, public testing::WithParamInterface<bool>
+class OwnerAdversary : public Owner, public testing::WithParamInterface<bool>
 {
   protected:
     void SetUp() override
@@ -293,26 +293,26 @@ class OwnerLiar : public Owner, public testing::WithParamInterface<bool>
     }
 
     /* Whether both candidates serve at once within 2 s, while `lie` runs every millisecond. */
-    bool MakesTwoOwners(const std::function<void()> &lie)
+    bool MakesTwoOwners(const std::function<void()> &forgery)
     {
-        return network.Until([&] { return lie(), d.Serves() && e.Serves(); }, 2000);
+        return network.Until([&] { return forgery(), d.Serves() && e.Serves(); }, 2000);
     }
 };
-INSTANTIATE_TEST_SUITE_P(Signs, OwnerLiar, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(Signs, OwnerAdversary, testing::Bool());
 
-TEST_P(OwnerLiar, VotesInTheVotersNamesCountOnlyWhereMembersDoNotSign)
+TEST_P(OwnerAdversary, VotesInTheVotersNamesCountOnlyWhereMembersDoNotSign)
 {
     network.cut = {{&a, &e}, {&b, &e}, {&c, &e}};
     EXPECT_EQ(MakesTwoOwners([&] { Vote(a, true), Vote(b, true); }), !Signs());
 }
 
-TEST_P(OwnerLiar, ARequestInACandidatesNameCountsOnlyWhereMembersDoNotSign)
+TEST_P(OwnerAdversary, ARequestInACandidatesNameCountsOnlyWhereMembersDoNotSign)
 {
     Note(d, e, SL_HANDOVER_REQUEST, true);
     EXPECT_EQ(d.Serves(), Signs());
 }
 
-TEST_P(OwnerLiar, OnlyVotersVoteAndOnlyCandidatesRequest)
+TEST_P(OwnerAdversary, OnlyVotersVoteAndOnlyCandidatesRequest)
 {
     network.cut = {{&a, &e}, {&b, &e}};
     EXPECT_FALSE(MakesTwoOwners([&] { Vote(d, false); }));
@@ -320,13 +320,13 @@ TEST_P(OwnerLiar, OnlyVotersVoteAndOnlyCandidatesRequest)
     EXPECT_TRUE(d.Serves());
 }
 
-TEST_P(OwnerLiar, OneVoterMakesTwoOwnersOnlyWhileTheOthersDiffer)
+TEST_P(OwnerAdversary, OneVoterMakesTwoOwnersOnlyWhileTheOthersDiffer)
 {
-    const auto lie = [&] { Note(e, d, SL_HANDOVER_YOURS, false), Vote(c, false); };
+    const auto forgery = [&] { Note(e, d, SL_HANDOVER_YOURS, false), Vote(c, false); };
     network.cut = {{&c, &e}, {&e, &c}};
-    EXPECT_FALSE(MakesTwoOwners(lie));
+    EXPECT_FALSE(MakesTwoOwners(forgery));
     network.cut.insert({&d, &b});
-    EXPECT_TRUE(MakesTwoOwners(lie));
+    EXPECT_TRUE(MakesTwoOwners(forgery));
 }
 
 TEST(OwnerRecords, AnAskHasTheBytesThatTheFormatSays)

@@ -44,7 +44,7 @@ enum mode {
     SEALED = 1 << 0,
     SIGNED = 1 << 1,
     PLANES = 1 << 2,
-    LIAR = 1 << 3,
+    ADVERSARY = 1 << 3,
     EDGE = 1 << 4,
     NEIGHBORS = 1 << 5,
     AUTHORITY = 1 << 6,
@@ -284,7 +284,7 @@ static void on_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
     (void)context;
     (void)until_ns;
-    SL_ASSERT((run.mode & LIAR) || groups[group].quorum == SL_QUORUM_OPTIONAL ||
+    SL_ASSERT((run.mode & ADVERSARY) || groups[group].quorum == SL_QUORUM_OPTIONAL ||
               owners_of(group) <= 1);
 }
 
@@ -452,7 +452,7 @@ static void edit(struct frame *f)
         f->bytes[SL_HEADER_TYPE_AT] = (uint8_t)(1 + value % (SL_FRAME_TYPE_END - 1));
 }
 
-static void lie(uint32_t to, uint64_t which)
+static void forgery(uint32_t to, uint64_t which)
 {
     struct frame f = run.plain[which % KEPT_FRAMES];
     const uint64_t how = take(1);
@@ -460,11 +460,11 @@ static void lie(uint32_t to, uint64_t which)
         return;
     for (uint64_t edits = how % 8; edits > 0; edits--)
         edit(&f);
-    struct sl_node *liar = run.hosts[f.from].node;
+    struct sl_node *adversary = run.hosts[f.from].node;
     f.to = to;
     f.plane = run.mode & PLANES && how & 8;
     if (run.mode & SEALED)
-        sl_seal_close_for(&liar->sealing->seal, f.bytes, f.length_bytes, how & 48 ? id_of(to) : 0);
+        sl_seal_close_for(&adversary->sealing->seal, f.bytes, f.length_bytes, how & 48 ? id_of(to) : 0);
     deliver(f);
 }
 
@@ -548,7 +548,7 @@ static void announce(struct host *h, uint64_t how)
     struct sl_member to = {.size_bytes = sizeof(to)};
     if (sl_node_members(h->node, how << 56, &to, 1) == 1)
         sl_node_send(h->node, run.now_ns, to.id, value, how * 3, 0);
-    if (run.mode & LIAR) {
+    if (run.mode & ADVERSARY) {
         sl_node_run(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)how);
         sl_node_run(h->node, run.now_ns, write_unchecked, keys[how % SL_COUNT_OF(keys)],
                     (uint32_t)how);
@@ -676,7 +676,7 @@ static void put_policy(struct host *h, uint64_t how)
     struct sl_authority_status status;
     uint8_t record[SL_STATE_BYTES_MAX];
     uint64_t after = 0;
-    policy.operation = run.mode & LIAR ? (uint8_t)(how % SL_POLICY_OPERATIONS) : SL_POLICY_SET;
+    policy.operation = run.mode & ADVERSARY ? (uint8_t)(how % SL_POLICY_OPERATIONS) : SL_POLICY_SET;
     policy.value_bytes = (uint16_t)how;
     policy.until_s = how & 64 ? (uint32_t)(UNIX_S + run.now_ns / 1000 / MS + 2) : 0;
     if (policy.operation != SL_POLICY_SET)
@@ -694,7 +694,7 @@ static void put_policy(struct host *h, uint64_t how)
 static void make_mistake(struct host *h, uint64_t how)
 {
     const struct sl_owner_voters next = {2, 4, {"a", "b", "c", "d"}};
-    if ((run.mode & LIAR) == 0)
+    if ((run.mode & ADVERSARY) == 0)
         return;
     if (how % 4 == 0)
         sl_node_set_keys(h->node, key_files[how / 4 % SL_COUNT_OF(key_files)], NULL);
@@ -730,16 +730,16 @@ static void act(void)
     } else if (action == 4) {
         h->stalled_until_ns = run.now_ns + how * (what & 128 ? 64 : 4) * MS;
     } else if (action == 5) {
-        start(h, run.mode & LIAR ? how : 0);
+        start(h, run.mode & ADVERSARY ? how : 0);
     } else if (action == 6) { /* a host without the key repeats a frame, to any node */
         struct frame f = run.on_wire[how % KEPT_FRAMES];
         f.to = number;
         if (f.length_bytes != 0 && f.from != number)
             deliver(f);
-    } else if (action <= 11 || (run.mode & LIAR) == 0) {
+    } else if (action <= 11 || (run.mode & ADVERSARY) == 0) {
         calls[take(1) % SL_COUNT_OF(calls)](h, how);
     } else {
-        lie(number, how);
+        forgery(number, how);
     }
 }
 
@@ -753,7 +753,7 @@ static void heal(void)
             sl_node_set_link(h->node, run.now_ns, plane, true);
     }
     run_for(500 * MS);
-    for (int waits = 0; (run.mode & LIAR) == 0 && owners_of(0) * owners_of(1) * owners_of(2) != 1;
+    for (int waits = 0; (run.mode & ADVERSARY) == 0 && owners_of(0) * owners_of(1) * owners_of(2) != 1;
          waits++) {
         SL_ASSERT(waits < 600);
         run_for(100 * MS);

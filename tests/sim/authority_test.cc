@@ -95,7 +95,7 @@ TEST(Authority, MembersOutOfItsReachSaySoAndGetAllAfterwards)
 
 // A node that took one would break an invariant. The lies keep all nodes repairing, and a node that
 // misses the revocation's rumor must get it all the same.
-TEST(Authority, WhatLiarsInventIsNoPolicy)
+TEST(Authority, WhatAdversariesInventIsNoPolicy)
 {
     Played played(std::string(kThree) + "run 20s\nat 3s lie n1-n5 about state every 10ms for 10s\n"
                                         "at 4900ms cut n28\nat 5s revoke n30\nat 6s heal\n"

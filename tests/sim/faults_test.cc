@@ -68,7 +68,7 @@ TEST(SimFaults, AStarvedNodeStillPollsWhileItsEngineIsIdle)
     EXPECT_EQ(run.metric(SIM_METRIC_overflows), 0u) << "it polls every 2 ms";
 }
 
-TEST(SimFaults, ALiarIsRefutedAndNobodyStaysDead)
+TEST(SimFaults, AAdversaryIsRefutedAndNobodyStaysDead)
 {
     Played run(std::string(kTwenty) + "run 60s\nat 2s lie n7 for 5s\n"
                                       "expect views equal at 100% within 40s\n"

@@ -314,7 +314,7 @@ TEST(SimRun, WhatAnEarlierLifeRefusedIsNotTakenFromTheNextOnesBytes)
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
 }
 
-TEST(SimRun, ALieThatReturnsToItsSenderIsNotThatEnginesAccusation)
+TEST(SimRun, AForgeryThatReturnsToItsSenderIsNotThatEnginesAccusation)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         Played run(

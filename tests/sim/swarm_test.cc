@@ -146,30 +146,30 @@ TEST(SimSwarm, FastClockOrLongDelayViolatesTheTtlInvariants)
                  sim_rule_text(SIM_RULE_EXPIRED_RETURNS));
 }
 
-class SimSwarmLiar : public testing::TestWithParam<std::tuple<sim_draft_liar, uint64_t>>
+class SimSwarmAdversary : public testing::TestWithParam<std::tuple<sim_draft_adversary, uint64_t>>
 {
 };
 
-TEST_P(SimSwarmLiar, BreaksNoVote)
+TEST_P(SimSwarmAdversary, BreaksNoVote)
 {
     sim_draft draft;
-    sim_draft_draw_liar(&draft, std::get<1>(GetParam()), std::get<0>(GetParam()));
-    sim_verdict verdict = play(text_of(draft) + "expect lies_sent >= 10\n");
+    sim_draft_draw_adversary(&draft, std::get<1>(GetParam()), std::get<0>(GetParam()));
+    sim_verdict verdict = play(text_of(draft) + "expect forgeries_sent >= 10\n");
     EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text_of(draft);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmLiar,
-                         testing::Combine(testing::Values(SIM_LIAR_SIGNED, SIM_LIAR_KEY),
+INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmAdversary,
+                         testing::Combine(testing::Values(SIM_ADVERSARY_SIGNED, SIM_ADVERSARY_KEY),
                                           testing::Range<uint64_t>(1, 4)));
-INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmLiar,
-                         testing::Combine(testing::Values(SIM_LIAR_SIGNED, SIM_LIAR_KEY),
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmAdversary,
+                         testing::Combine(testing::Values(SIM_ADVERSARY_SIGNED, SIM_ADVERSARY_KEY),
                                           testing::Range<uint64_t>(4, SL_SEEDS > 1 ? 13 : 5)));
 
 // These liars hide a crash unless deaths go before refutations (23), witnesses outlast a forged
 // answer and a removal (103), a DEAD counts although its claim was missed (189), and nobody can
 // make a member look new (1527).
-INSTANTIATE_TEST_SUITE_P(MoreSeedsThatFailed, SimSwarmLiar,
-                         testing::Combine(testing::Values(SIM_LIAR_SIGNED),
+INSTANTIATE_TEST_SUITE_P(MoreSeedsThatFailed, SimSwarmAdversary,
+                         testing::Combine(testing::Values(SIM_ADVERSARY_SIGNED),
                                           testing::Values<uint64_t>(23, 103, 189, 1527)));
 
 TEST(SimSwarm, WhatTheVotesAllowHolds)

@@ -22,7 +22,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(false_declared, COUNT, "false deaths that the viewer declared itself")                   \
     X(cut_dead, COUNT, "times that a viewer saw a running member dead, by or through a cut")   \
     X(lied_dead, COUNT, "times that a viewer saw a running member dead by a liar's word")      \
-    X(lies_sent, COUNT, "frames of liars that send any frame")                                 \
+    X(forgeries_sent, COUNT, "frames of liars that send any frame")                                 \
     X(removed_seen, COUNT, "times that a viewer saw a member removed")                         \
     X(removed_living, COUNT, "removals seen of running members that were held alive")          \
     X(forged_held, COUNT, "times that a viewer took over a forged claim")                      \
@@ -147,7 +147,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(false_declared)        \
     X(cut_dead)              \
     X(lied_dead)             \
-    X(lies_sent)             \
+    X(forgeries_sent)             \
     X(removed_seen)          \
     X(removed_living)        \
     X(forged_held)           \

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "bench/sim/base/grow.h"
-#include "bench/sim/faults/lies.h"
+#include "bench/sim/faults/forgeries.h"
 #include "bench/sim/network/machine.h"
 #include "bench/sim/truth/joins.h"
 #include "bench/sim/truth/picking.h"
@@ -244,13 +244,13 @@ static void starve(struct sim_node *node, const struct sim_action *a, struct sim
     sim_node_starve(node, a->millionths, until_ns);
 }
 
-static void lie(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void forgery(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
-    if (a->lying >= SIM_ABOUT_MEMBERS)
-        sim_liars_begin(node->world, node->number, a);
+    if (a->forgery_mode >= SIM_ABOUT_MEMBERS)
+        sim_adversaries_begin(node->world, node->number, a);
     else
-        sim_lies_begin(node->world, node->number, node->world->now_ns + a->duration_ns, a->lying);
+        sim_forgeries_begin(node->world, node->number, node->world->now_ns + a->duration_ns, a->forgery_mode);
 }
 
 static void change_clock(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
@@ -380,7 +380,7 @@ static void act_on_node(struct sim_node *node, const struct sim_action *a, struc
         [SIM_STARVE] = starve,
         [SIM_RING] = change_ring,
         [SIM_KEY] = change_key,
-        [SIM_LIE] = lie,
+        [SIM_FORGERY] = forgery,
         [SIM_SET] = change_state,
         [SIM_DELETE] = change_state,
         [SIM_EVENT] = send_event,
@@ -615,7 +615,7 @@ static void act(struct sim_world *w, const struct sim_action *a)
         w->named[a->number] = sim_world_pick_set(w, &a->who, a->verb);
         return;
     }
-    if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_LIE || a->verb == SIM_OUTAGE)
+    if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_FORGERY || a->verb == SIM_OUTAGE)
         sim_watch_act(&w->watch, sim_world_ns(w) + a->duration_ns);
     report_dying_zones(w, a);
     uint32_t *chosen = sim_allocated(malloc(w->scenario->node_count * sizeof(*chosen)));

@@ -55,7 +55,7 @@ enum sim_verb {
     SIM_RING,
     SIM_KEY,
     SIM_REWIND,
-    SIM_LIE,
+    SIM_FORGERY,
     SIM_SET,
     SIM_DELETE,
     SIM_EVENT,
@@ -100,12 +100,12 @@ enum sim_verb {
 enum sim_values { SIM_VALUES_BYTES, SIM_VALUES_UNIFORM, SIM_VALUES_SKEWED };
 
 /* A liar's behavior besides accusing running members. */
-enum sim_lying {
+enum sim_forgery_mode {
     SIM_ACCUSING,
     SIM_FORGING,   /* claims in others' names, too */
     SIM_INVENTING, /* accuses in the names of members that it invents */
     SIM_NAMING,    /* accuses in the names of running members */
-    /* The topics of a liar that sends any frame (liar.h). */
+    /* The topics of a liar that sends any frame (adversary.h). */
     SIM_ABOUT_MEMBERS,
     SIM_ABOUT_NOTES,
     SIM_ABOUT_STATE,
@@ -131,7 +131,7 @@ struct sim_action {
     enum sim_values values;     /* set */
     uint32_t from;              /* forge, remove, hand: the sending node, or SIM_FROM_STRANGER */
     enum sl_status status;      /* forge */
-    enum sim_lying lying;       /* lie */
+    enum sim_forgery_mode forgery_mode;       /* lie */
     bool back;                  /* clock: into the past; drift: slower */
     uint64_t interval_ns;       /* lie about: between two frames */
     uint32_t millionths;
@@ -257,7 +257,7 @@ struct sim_scenario {
     bool signs_claims;       /* [security] signing = on */
     bool has_authority;      /* an authority certified the members' keys */
     bool decides_policies;      /* an authority decides hard facts */
-    bool has_liar;           /* a line `lie ... about`: nodes may hold what nobody wrote */
+    bool has_adversary;           /* a line `lie ... about`: nodes may hold what nobody wrote */
     struct sim_pick seeds;   /* RANGES */
 
     bool has_saved_state;      /* members and maintenance survive a restart */

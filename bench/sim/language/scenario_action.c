@@ -133,9 +133,9 @@ static bool take_topic(struct sim_words *w, struct sim_scenario *s, struct sim_a
     static const char *const topics[] = {"members", "notes", "state", "counters", "answers"};
     const char *expected = "'members', 'notes', 'state', 'counters' or 'answers'";
     const char *word = sim_take(w, expected);
-    s->has_liar = s->has_private_records = s->changes_identities = true;
+    s->has_adversary = s->has_private_records = s->changes_identities = true;
     for (uint32_t i = 0; word != NULL && i < SL_COUNT_OF(topics); i++) {
-        a->lying = (enum sim_lying)(SIM_ABOUT_MEMBERS + i);
+        a->forgery_mode = (enum sim_forgery_mode)(SIM_ABOUT_MEMBERS + i);
         if (strcmp(word, topics[i]) == 0)
             return sim_take_keyword(w, "every") && sim_take_duration(w, &a->interval_ns) &&
                    (a->interval_ns != 0 || sim_refuse(w, "every 0, expected a longer duration"));
@@ -143,16 +143,16 @@ static bool take_topic(struct sim_words *w, struct sim_scenario *s, struct sim_a
     return word != NULL && sim_refuse(w, "'%s', expected %s", word, expected);
 }
 
-static bool parse_lie(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_forgery(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     if (!sim_take_who(w, s, &a->who))
         return false;
     if (sim_accept(w, "forging"))
-        a->lying = SIM_FORGING;
+        a->forgery_mode = SIM_FORGING;
     else if (sim_accept(w, "inventing"))
-        a->lying = SIM_INVENTING;
+        a->forgery_mode = SIM_INVENTING;
     else if (sim_accept(w, "naming"))
-        a->lying = SIM_NAMING;
+        a->forgery_mode = SIM_NAMING;
     else if (sim_accept(w, "about") && !take_topic(w, s, a))
         return false;
     return sim_take_keyword(w, "for") && sim_take_duration(w, &a->duration_ns);
@@ -528,7 +528,7 @@ static const struct {
     {"ring", SIM_RING, ring},
     {"key", SIM_KEY, key},
     {"rewind", SIM_REWIND, rewind_counter},
-    {"lie", SIM_LIE, parse_lie},
+    {"lie", SIM_FORGERY, parse_forgery},
     {"set", SIM_SET, parse_state},
     {"delete", SIM_DELETE, parse_state},
     {"event", SIM_EVENT, parse_event},

@@ -144,7 +144,7 @@ void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_refused)
     if (sum > *most)
         *most = sum;
     sum -= sim_second_add(&node->refused, w->now_ns, is_refused ? bytes : 0);
-    if (node->is_liar)
+    if (node->is_adversary)
         return;
     sim_check_bytes(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
     if (!is_refused)

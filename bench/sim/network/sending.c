@@ -77,7 +77,7 @@ void sim_world_send(struct sim_world *w, uint32_t from, const struct sl_endpoint
 {
     sim_node_meter(&w->nodes[from], length_bytes, false);
     sim_copies_sent(&w->nodes[from], bytes, length_bytes);
-    sim_tap_put(&w->liars.tap, from, sim_world_at(w, endpoint), bytes, length_bytes);
+    sim_tap_put(&w->adversaries.tap, from, sim_world_at(w, endpoint), bytes, length_bytes);
     sim_world_send_false(w, from, endpoint, bytes, length_bytes);
 }
 

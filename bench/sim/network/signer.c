@@ -162,7 +162,7 @@ uint32_t sim_signer_accuse(const struct sim_world *w, uint32_t signer, uint64_t 
     return length;
 }
 
-uint32_t sim_signer_invent(struct sim_world *w, uint32_t liar, uint32_t invented, uint8_t *out,
+uint32_t sim_signer_invent(struct sim_world *w, uint32_t adversary, uint32_t invented, uint8_t *out,
                            uint32_t room_bytes)
 {
     const struct sim_entry *entry = &w->directory.entries[invented];
@@ -172,24 +172,24 @@ uint32_t sim_signer_invent(struct sim_world *w, uint32_t liar, uint32_t invented
     if (w->signer.credentials == NULL)
         return sl_record_write_alive(out, room_bytes, entry->id, word, &identity);
     struct sl_credentials shown = w->signer.credentials[invented];
-    shown.certificate = w->signer.credentials[liar].certificate;
+    shown.certificate = w->signer.credentials[adversary].certificate;
     return write_claim(w, invented, word, &shown, invented, out, room_bytes);
 }
 
 enum forgery { UNSIGNED, OWN_KEY, THEIR_KEY, FORGERIES };
 
-uint32_t sim_signer_forge(struct sim_world *w, uint32_t liar, uint32_t victim, uint64_t word,
+uint32_t sim_signer_forge(struct sim_world *w, uint32_t adversary, uint32_t victim, uint64_t word,
                           uint8_t *out, uint32_t room_bytes)
 {
     const struct sim_entry *entry = &w->directory.entries[victim];
     struct sl_identity identity = sl_cold_identity(entry->cold);
     enum forgery kind = w->signer.credentials == NULL
                             ? UNSIGNED
-                            : (enum forgery)sl_prng_below(&w->lies.prng, FORGERIES);
+                            : (enum forgery)sl_prng_below(&w->forgeries.prng, FORGERIES);
     if (kind == UNSIGNED)
         return sl_word_status(word) == SL_LEFT
                    ? sl_record_write_left(out, room_bytes, entry->id, word)
                    : sl_record_write_alive(out, room_bytes, entry->id, word, &identity);
-    const struct sl_credentials *shown = &w->signer.credentials[kind == OWN_KEY ? liar : victim];
-    return write_claim(w, victim, word, shown, liar, out, room_bytes);
+    const struct sl_credentials *shown = &w->signer.credentials[kind == OWN_KEY ? adversary : victim];
+    return write_claim(w, victim, word, shown, adversary, out, room_bytes);
 }

@@ -43,7 +43,7 @@ void sim_signer_claim(const struct sim_world *world, uint32_t node, uint64_t wor
 
 /* Writes an ALIVE or LEFT that `liar` sends in the victim's name: unsigned, or signed by the liar
  * and showing either node's key. Returns its bytes, like sl_record_write_alive(). */
-uint32_t sim_signer_forge(struct sim_world *world, uint32_t liar, uint32_t victim, uint64_t word,
+uint32_t sim_signer_forge(struct sim_world *world, uint32_t adversary, uint32_t victim, uint64_t word,
                           uint8_t *out, uint32_t room_bytes);
 
 /* Writes an accusation that names `accuser_id`, signed by `signer`. It is unsigned if members do
@@ -53,7 +53,7 @@ uint32_t sim_signer_accuse(const struct sim_world *world, uint32_t signer, uint6
 
 /* Writes an ALIVE of a member that never ran, signed with a key of its own. With an authority, its
  * certificate is the liar's. */
-uint32_t sim_signer_invent(struct sim_world *w, uint32_t liar, uint32_t invented, uint8_t *out,
+uint32_t sim_signer_invent(struct sim_world *w, uint32_t adversary, uint32_t invented, uint8_t *out,
                            uint32_t room_bytes);
 
 __END_DECLS

@@ -299,7 +299,7 @@ int sim_node_form(struct sim_node *node, const struct sim_node *like)
     config.join_grace_ns = 0; /* it has joined long ago */
     /* Its clock shows the time of its start. Signed items that expire, and the bounds that a liar
      * aims at, need clocks that agree. */
-    const bool has_right_clock = config.credentials != NULL || node->world->scenario->has_liar;
+    const bool has_right_clock = config.credentials != NULL || node->world->scenario->has_adversary;
     int error = create(node, &config, SIM_WALL_S - (has_right_clock ? 1 : 86400));
     if (error)
         return error;
@@ -448,7 +448,7 @@ static bool may_be_refused(const struct sim_node *node, const struct sl_input *i
     const struct sim_scenario *s = node->world->scenario;
     if (s->signs_claims && sl_word_incarnation(word) > sl_word_incarnation(node->word))
         return true;
-    return s->has_liar &&
+    return s->has_adversary &&
            (sl_word_generation(sl_word_refute(word)) > sl_word_generation(node->word) ||
             (s->signs_claims && sl_sign_holds_frame(input->header.type)));
 }
@@ -528,7 +528,7 @@ static void process_packet(struct sim_node *node, struct sim_packet *packet)
         bool is_of_lease = is_taken && sim_leases_count(node, packet->bytes, length_bytes, true);
         if (!packet->is_metered)
             sim_node_meter(node, length_bytes,
-                           !is_taken || is_of_lease || node->world->scenario->has_liar);
+                           !is_taken || is_of_lease || node->world->scenario->has_adversary);
     }
     sim_packet_give(&node->world->pool, packet);
 }
@@ -592,7 +592,7 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
          * refuses it. */
         packet->is_metered = node->state == SIM_NODE_PAUSED;
         if (packet->is_metered && packet->side == SIM_SIDE_NONE)
-            sim_node_meter(node, packet->length_bytes, w->scenario->has_liar);
+            sim_node_meter(node, packet->length_bytes, w->scenario->has_adversary);
         if (node->backlog.count == 0)
             skip_idle_polls(node);
         wait_in_ring(node, packet);

@@ -86,7 +86,7 @@ struct sim_node {
     uint32_t start;      /* number of its last start in the watch */
     uint64_t forged;     /* the highest word that a liar claimed in its name */
     bool has_lied;
-    bool is_liar;  /* it sends any frame (liar.h), so nothing is promised to it */
+    bool is_adversary;  /* it sends any frame (adversary.h), so nothing is promised to it */
     bool was_full; /* its table had no room for some member, in this life */
     /* The session begun last; sync_began_ns is 0 once it has ended. */
     uint64_t sync_number, sync_began_ns;

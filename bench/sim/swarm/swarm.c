@@ -463,7 +463,7 @@ struct request {
     uint32_t duration_ms, seeds;
     struct bench_u64 seed;
     const char *out_dir;
-    enum sim_draft_liar liar;
+    enum sim_draft_adversary adversary;
     bool json;
     bool only_operations;
 };
@@ -478,15 +478,15 @@ static void stop(int signal)
 
 static void parse(int argc, char **argv, struct request *r)
 {
-    /* Indexed by enum sim_draft_liar. */
-    static const char *const liars[] = {"none", "signed", "key", "silent", NULL};
-    uint32_t liar = SIM_LIAR_NONE;
+    /* Indexed by enum sim_draft_adversary. */
+    static const char *const adversaries[] = {"none", "signed", "key", "silent", NULL};
+    uint32_t adversary = SIM_ADVERSARY_NONE;
     const struct bench_option options[] = {
         {"duration", BENCH_OPTION_DURATION, &r->duration_ms, 1000, 1000 * 3600000u,
          .help = "real time in which to start seeds"},
         {"seeds", BENCH_OPTION_NUMBER, &r->seeds, 1, UINT32_MAX, .help = "seeds to run"},
         {"seed", BENCH_OPTION_U64, &r->seed, .help = "the first seed (default: 1)"},
-        {"liar", BENCH_OPTION_WORD, &liar, .words = liars, .help = "the kind of adversary"},
+        {"liar", BENCH_OPTION_WORD, &adversary, .words = adversaries, .help = "the kind of adversary"},
         {"operations", BENCH_OPTION_FLAG, &r->only_operations,
          .help = "runs only the scenarios of operations"},
         {"out", BENCH_OPTION_TEXT, &r->out_dir, .help = "directory for failed scenarios"},
@@ -495,8 +495,8 @@ static void parse(int argc, char **argv, struct request *r)
     };
     *r = (struct request){.seed.value = 1, .out_dir = "."};
     bench_options_read(argc, argv, options, usage, 0);
-    r->liar = (enum sim_draft_liar)liar;
-    if (r->only_operations && r->liar != SIM_LIAR_NONE)
+    r->adversary = (enum sim_draft_adversary)adversary;
+    if (r->only_operations && r->adversary != SIM_ADVERSARY_NONE)
         errx(2, "--operations and --liar cannot be combined");
     if ((r->duration_ms == 0) == (r->seeds == 0))
         errx(2, "expected either --duration TIME or --seeds N");
@@ -590,13 +590,13 @@ static void try_seed(struct sim_swarm *swarm, const struct request *r, uint64_t 
 {
     static struct sim_draft draft;
     struct sim_verdict verdict = {.settled_ns = SIM_NEVER};
-    if (r->liar != SIM_LIAR_NONE)
-        sim_draft_draw_liar(&draft, seed, r->liar);
+    if (r->adversary != SIM_ADVERSARY_NONE)
+        sim_draft_draw_adversary(&draft, seed, r->adversary);
     else
         sim_draft_draw(&draft, seed);
     if (!r->only_operations)
         verdict = play_draft(&draft);
-    if (r->liar == SIM_LIAR_NONE && verdict.what[0] == '\0') {
+    if (r->adversary == SIM_ADVERSARY_NONE && verdict.what[0] == '\0') {
         const struct sim_verdict first = verdict;
         sim_draft_draw_operations(&draft, seed);
         verdict = play_draft(&draft);

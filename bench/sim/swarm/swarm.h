@@ -27,21 +27,21 @@ struct sim_draft_event {
     char what[72];
 };
 
-/* In a liar's draft n4 is one of SIM_LIAR_MEMBERS members, and lies until it is switched off. */
-#define SIM_LIAR_MEMBERS 20
+/* In a liar's draft n4 is one of SIM_ADVERSARY_MEMBERS members, and lies until it is switched off. */
+#define SIM_ADVERSARY_MEMBERS 20
 
-enum sim_draft_liar {
-    SIM_LIAR_NONE,
-    SIM_LIAR_SIGNED, /* members sign, and an authority has certified their keys */
-    SIM_LIAR_KEY,    /* members have the cluster's key alone */
-    SIM_LIAR_SILENT, /* the draft of SIM_LIAR_SIGNED without its lies, to compare times */
+enum sim_draft_adversary {
+    SIM_ADVERSARY_NONE,
+    SIM_ADVERSARY_SIGNED, /* members sign, and an authority has certified their keys */
+    SIM_ADVERSARY_KEY,    /* members have the cluster's key alone */
+    SIM_ADVERSARY_SILENT, /* the draft of SIM_ADVERSARY_SIGNED without its lies, to compare times */
 };
 
 struct sim_draft {
     uint64_t seed;     /* the draft was drawn from it */
     uint64_t run_seed; /* the run uses it */
     const char *profile;
-    enum sim_draft_liar liar;
+    enum sim_draft_adversary adversary;
     bool is_sealed;
     const char *planes; /* the nodes that have two planes; NULL: none */
     bool decides_policies; /* an authority decides hard facts */
@@ -65,7 +65,7 @@ struct sim_draft {
 
 /* Each draws a draft; equal seeds give equal drafts. */
 void sim_draft_draw(struct sim_draft *draft, uint64_t seed);
-void sim_draft_draw_liar(struct sim_draft *draft, uint64_t seed, enum sim_draft_liar liar);
+void sim_draft_draw_adversary(struct sim_draft *draft, uint64_t seed, enum sim_draft_adversary adversary);
 void sim_draft_draw_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event);
 

@@ -280,7 +280,7 @@ static void draw_starving(struct sim_drawing *d)
               for_ms);
 }
 
-static void draw_lies(struct sim_drawing *d)
+static void draw_forgeries(struct sim_drawing *d)
 {
     uint64_t for_ms = draw_between(d, 100, 2000);
     draw_once(d, draw_moment(d, for_ms), "lie n4 for %" PRIu64 "ms", for_ms);
@@ -392,7 +392,7 @@ static const struct sim_draw_kind of_all[] = {
     {draw_duplicates, 25},    {draw_reorder, 25},  {draw_replay, 25},  {draw_corruption, 20},
     {draw_crashes, 60},       {draw_leaves, 30},   {draw_updates, 40}, {draw_lost_seeds, 15},
     {draw_clock, 20},         {draw_churn, 15},    {draw_bursts, 20},  {draw_mtu, 10},
-    {draw_clog, 15},          {draw_starving, 15}, {draw_lies, 10},    {draw_flows, 25},
+    {draw_clog, 15},          {draw_starving, 15}, {draw_forgeries, 10},    {draw_flows, 25},
     {draw_repeated_cuts, 15},
 };
 
@@ -750,7 +750,7 @@ static void draw_cluster(struct sim_drawing *d)
 {
     struct sim_draft *draft = d->draft;
     draft->zone_count = (uint32_t)draw_between(d, 1, 3);
-    uint32_t left = SIM_LIAR_MEMBERS;
+    uint32_t left = SIM_ADVERSARY_MEMBERS;
     for (uint32_t i = 0; i + 1 < draft->zone_count; i++) {
         draft->zone_nodes[i] = (uint32_t)draw_between(d, 4, 20 / draft->zone_count);
         left -= draft->zone_nodes[i];
@@ -820,21 +820,21 @@ static void draw_plots(struct sim_drawing *d, bool is_silent)
     }
 }
 
-void sim_draft_draw_liar(struct sim_draft *draft, uint64_t seed, enum sim_draft_liar liar)
+void sim_draft_draw_adversary(struct sim_draft *draft, uint64_t seed, enum sim_draft_adversary adversary)
 {
     struct sim_drawing d = {.prng = {seed}, .draft = draft, .terrain = &lan};
     memset(draft, 0, sizeof(*draft));
     draft->seed = draft->run_seed = seed;
-    draft->liar = liar;
+    draft->adversary = adversary;
     draft->profile = lan.profile;
     draft->settles = draft->is_sealed = true;
-    draft->decides_policies = liar != SIM_LIAR_KEY;
+    draft->decides_policies = adversary != SIM_ADVERSARY_KEY;
     draft->faults_ms = 1000 * draw_between(&d, lan.faults_s, lan.faults_s + 10);
     draw_cluster(&d);
     draw_fates(&d);
     draw_users(&d);
     draw_rotation(&d);
-    draw_plots(&d, liar == SIM_LIAR_SILENT);
+    draw_plots(&d, adversary == SIM_ADVERSARY_SILENT);
     if (draft->decides_policies)
         draw_once(&d, draw_moment(&d, 0), "revoke n%u", sim_draft_nodes(draft));
     draw_planes(&d, seed % 5 < 2 ? 100 : 0);

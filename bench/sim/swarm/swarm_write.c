@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bench/sim/faults/liar.h"
+#include "bench/sim/faults/adversary.h"
 #include "bench/sim/language/settings.h"
 #include "bench/sim/swarm/swarm.h"
 #include "lib/api/macros.h"
@@ -74,7 +74,7 @@ static void write_topology(struct page *p, const struct sim_draft *draft)
         line(p, "merge within %ums\n", draft->merge_timeout_ms);
     if (draft->is_sealed)
         line(p, "sealed\n");
-    if (draft->liar == SIM_LIAR_SIGNED || draft->liar == SIM_LIAR_SILENT)
+    if (draft->adversary == SIM_ADVERSARY_SIGNED || draft->adversary == SIM_ADVERSARY_SILENT)
         line(p, "claims signed certified\n");
     if (draft->planes != NULL)
         line(p, "planes %s\n", draft->planes);
@@ -165,10 +165,10 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
 }
 
 /* Twice the longest time that the same drafts without lies take to find a crash. */
-#define LIAR_DETECTS_MS 5600
+#define ADVERSARY_DETECTS_MS 5600
 
 /* Without signatures nothing is promised while the liar sends, but no damage may outlast it. */
-static void write_liars_votes(struct page *p, const struct sim_draft *draft, uint64_t wait_ms)
+static void write_adversaries_votes(struct page *p, const struct sim_draft *draft, uint64_t wait_ms)
 {
     if (draft->settles) {
         line(p, "at %" PRIu64 "ms crash n4\n", draft->faults_ms);
@@ -176,7 +176,7 @@ static void write_liars_votes(struct page *p, const struct sim_draft *draft, uin
         line(p, "expect states equal at 99%% within %" PRIu64 "ms\n", wait_ms);
         line(p, "expect state_lost == 0\n");
     }
-    if (draft->liar == SIM_LIAR_KEY)
+    if (draft->adversary == SIM_ADVERSARY_KEY)
         return;
     line(p, "expect false_dead == 0\nexpect lied_dead == 0\n");
     if (!draft->settles)
@@ -184,7 +184,7 @@ static void write_liars_votes(struct page *p, const struct sim_draft *draft, uin
     line(p, "expect facts equal at 100%% within %" PRIu64 "ms\n", wait_ms);
     line(p, "expect events_missed == 0\n");
     if (has(draft, "crash n5"))
-        line(p, "expect dead n5 at 100%% max within %ums\n", LIAR_DETECTS_MS);
+        line(p, "expect dead n5 at 100%% max within %ums\n", ADVERSARY_DETECTS_MS);
 }
 
 /* Witnesses and some candidates of each group are among the seeds, which run in the end. A change
@@ -219,8 +219,8 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
     if (page.full || !settle_ms(text, &wait_ms))
         return false;
     /* Signatures do not protect the counters of gossip. */
-    if (draft->liar == SIM_LIAR_KEY || has(draft, "lie n4 about counters"))
-        wait_ms += SIM_LIES_ECHO_NS / MS;
+    if (draft->adversary == SIM_ADVERSARY_KEY || has(draft, "lie n4 about counters"))
+        wait_ms += SIM_FORGERIES_ECHO_NS / MS;
     line(&page, "seed %" PRIu64 "\n", draft->run_seed);
     line(&page, "run %" PRIu64 "ms\n",
          draft->settles ? quiet_ms(draft) + wait_ms + 1000 : draft->faults_ms);
@@ -229,8 +229,8 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
         write_healing(&page, draft);
         line(&page, "expect views equal at 100%% within %" PRIu64 "ms\n", wait_ms);
     }
-    if (draft->liar != SIM_LIAR_NONE)
-        write_liars_votes(&page, draft, wait_ms);
+    if (draft->adversary != SIM_ADVERSARY_NONE)
+        write_adversaries_votes(&page, draft, wait_ms);
     write_owners_votes(&page, draft);
     if (draft->promises)
         line(&page, "expect false_dead == 0\n");

@@ -149,7 +149,7 @@ bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
     uint64_t sent_ns = w->start_ns + sent->at_ns;
     uint64_t heard_ns =
         sim_lives_heard_ns(&w->lives, w->directory.entries[item->owner].zone, sent_ns, w->now_ns);
-    return sent->held > 0 && !w->nodes[item->owner].is_liar &&
+    return sent->held > 0 && !w->nodes[item->owner].is_adversary &&
            (item->reported[node->number / 64] >> node->number % 64 & 1) == 0 &&
            had_time(w, node, item->owner, sent->at_ns) && node->joined_ns <= sent_ns &&
            w->now_ns - sent_ns - heard_ns < SL_USER_EVENT_KEPT_NS;

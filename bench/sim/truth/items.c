@@ -329,7 +329,7 @@ static void check(const struct sim_node *node, const struct sim_item *item, uint
     };
     if (is_live(word) && !is_live(before) && !item->is_event)
         holding.gone_ns = gone_ns(w, item);
-    if (w->scenario->has_private_records && !w->scenario->has_liar)
+    if (w->scenario->has_private_records && !w->scenario->has_adversary)
         check_ttl(node, item, before, word);
     sim_check_holding(&w->invariants, &holding);
 }
@@ -389,7 +389,7 @@ static void held(void *host, uint64_t id, uint64_t before, uint64_t word)
     struct sim_node *node = host;
     struct sim_world *w = node->world;
     struct sim_item *item = item_find(&w->items, id);
-    if (item == NULL && w->scenario->has_liar && sim_policy_find(w, id, word) == NULL) {
+    if (item == NULL && w->scenario->has_adversary && sim_policy_find(w, id, word) == NULL) {
         check_invented(node, id, word);
         return;
     }

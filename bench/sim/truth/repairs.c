@@ -31,8 +31,8 @@ uint64_t sim_repair_bound_ns(const struct sim_world *w)
 static bool is_quiet(const struct sim_world *w)
 {
     uint64_t spread_ns = w->scenario->options.config.spread_ns;
-    if (w->scenario->has_liar && !w->scenario->signs_claims)
-        spread_ns += SIM_LIES_ECHO_NS;
+    if (w->scenario->has_adversary && !w->scenario->signs_claims)
+        spread_ns += SIM_FORGERIES_ECHO_NS;
     return sim_world_ns(w) > w->watch.last_action_ns + spread_ns;
 }
 

@@ -251,7 +251,7 @@ static void saw_removed(struct sim_world *w, const struct sim_node *viewer,
     bool lives =
         member->state != SIM_NODE_DOWN && find_end(w, member->number, event->word) == SIM_ENDLESS;
     /* A liar's removal can take the place of a death. */
-    if (w->scenario->has_liar && member->state == SIM_NODE_DOWN && member->crash != SIM_NEWS_NONE)
+    if (w->scenario->has_adversary && member->state == SIM_NODE_DOWN && member->crash != SIM_NEWS_NONE)
         sim_watch_sight(&w->watch.news[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
                         viewer->number);
     sim_world_count(w, SIM_METRIC_removed_seen, 1);
@@ -322,9 +322,9 @@ static void saw_change(struct sim_world *w, const struct sim_node *viewer, struc
                        change.word);
     else
         sim_check_change(&w->invariants, &change);
-    if (viewer->is_liar || member->is_liar)
+    if (viewer->is_adversary || member->is_adversary)
         return;
-    if (w->scenario->has_liar && sl_word_status(event->word) == SL_LEFT &&
+    if (w->scenario->has_adversary && sl_word_status(event->word) == SL_LEFT &&
         sl_word_is_live(member->word) && event->word > member->word)
         count_death(w, viewer, member, SIM_METRIC_lied_dead);
     check_away(w, viewer, member, event);

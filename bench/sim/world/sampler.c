@@ -136,7 +136,7 @@ static void check_up_events(struct sim_world *w, const struct sim_node *viewer)
 /* Checks what holds while the cluster runs; some of it only once a second. */
 static void moments_check(struct sim_world *w, bool is_second)
 {
-    if (w->scenario->has_liar || (!is_second && w->scenario->tag_count == 0))
+    if (w->scenario->has_adversary || (!is_second && w->scenario->tag_count == 0))
         return;
     if (w->disturbed_ns < w->now_ns && !sim_connectivity_is_full(w))
         w->disturbed_ns = w->now_ns;

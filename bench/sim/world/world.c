@@ -138,8 +138,8 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     int error = create_nodes(w);
     if (error)
         return error;
-    sim_lies_create(w);
-    w->liars.next_ns = SIM_NEVER;
+    sim_forgeries_create(w);
+    w->adversaries.next_ns = SIM_NEVER;
     sim_timeline_start(w);
     sim_sampler_create(w);
     sim_tallies_create(w);
@@ -215,10 +215,10 @@ void sim_world_run(struct sim_world *w, uint64_t until_ns)
         struct sim_link *link;
         if (sim_world_ns(w) >= w->next_action_ns)
             sim_timeline_run(w);
-        if (w->now_ns >= w->lies.next_ns)
-            sim_lies_run(w);
-        if (w->now_ns >= w->liars.next_ns || w->liars.tap.count > 0)
-            sim_liars_run(w);
+        if (w->now_ns >= w->forgeries.next_ns)
+            sim_forgeries_run(w);
+        if (w->now_ns >= w->adversaries.next_ns || w->adversaries.tap.count > 0)
+            sim_adversaries_run(w);
         if (w->now_ns >= w->authority.next_ns)
             sim_authority_run(w, sim_node_step);
         sim_world_replay(w);

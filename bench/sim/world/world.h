@@ -9,8 +9,8 @@
 #include "bench/sim/base/lives.h"
 #include "bench/sim/base/metrics.h"
 #include "bench/sim/base/watch.h"
-#include "bench/sim/faults/liar.h"
-#include "bench/sim/faults/lies.h"
+#include "bench/sim/faults/adversary.h"
+#include "bench/sim/faults/forgeries.h"
 #include "bench/sim/modules/aggregate/readings.h"
 #include "bench/sim/modules/authority/authority.h"
 #include "bench/sim/modules/bfd/bfd.h"
@@ -56,7 +56,7 @@ struct sim_world {
     struct sim_replay replay;
     struct sim_capture *capture; /* NULL: none */
     uint64_t replayed_ns;        /* when the last old packet came */
-    struct sim_lies lies;
+    struct sim_forgeries forgeries;
     struct sim_lives lives;
     struct sim_signer signer;
     struct sim_authority authority;
@@ -105,7 +105,7 @@ struct sim_world {
     struct sl_input *input; /* the one input */
     struct sim_memory memory;
     uint64_t strange_frames; /* sent by a stranger */
-    struct sim_liars liars;
+    struct sim_adversaries adversaries;
 };
 
 /* Builds the cluster as it is at time 0. 0 or -ENOMEM. */
@@ -126,8 +126,8 @@ static inline bool sim_world_may_be_forged(const struct sim_world *world, uint32
 {
     const struct sim_scenario *s = world->scenario;
     const struct sim_node *node = &world->nodes[member];
-    return s->has_liar &&
-           (node->is_liar || !s->signs_claims || (node->life == 0 && !s->has_authority));
+    return s->has_adversary &&
+           (node->is_adversary || !s->signs_claims || (node->life == 0 && !s->has_authority));
 }
 
 static inline void sim_world_count(struct sim_world *world, enum sim_metric metric, uint64_t by)

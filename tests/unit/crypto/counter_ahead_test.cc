@@ -25,9 +25,9 @@ struct CounterAhead : ::testing::Test {
     /* Sends a frame of the life with this salt, under this counter. */
     sl_drop claim(uint32_t salt, uint64_t counter)
     {
-        Node liar(10, sl_key_number(counter), salt);
-        liar.seal.counter = counter - 1;
-        return b.receive(liar.send());
+        Node adversary(10, sl_key_number(counter), salt);
+        adversary.seal.counter = counter - 1;
+        return b.receive(adversary.send());
     }
 
     /* The member sends a frame, and obeys the answer as in lib/fastpath/sealed.c. */

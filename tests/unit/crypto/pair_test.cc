@@ -34,17 +34,17 @@ struct PairTest : ::testing::Test {
     /* A frame forged in A's name by somebody who has the group key and knows A's header. */
     static Bytes forged(uint8_t lane, uint64_t counter)
     {
-        Node liar(A);
-        Bytes frame = liar.send();
+        Node adversary(A);
+        Bytes frame = adversary.send();
         sl_aead_text text;
         Memory memory(SL_AEAD_PREPARED_BYTES_MAX);
         auto *key = (sl_aead_key *)memory.bytes.get();
         memset(&frame[SL_HEADER_BYTES], 0, frame.size() - SL_HEADER_BYTES);
-        sl_envelope_stamp(frame.data(), &liar.ring.keys[0], 1, lane, counter);
-        sl_envelope_key(suites(), &liar.ring.keys[0], nullptr, frame.data(), sl_key_number(counter),
+        sl_envelope_stamp(frame.data(), &adversary.ring.keys[0], 1, lane, counter);
+        sl_envelope_key(suites(), &adversary.ring.keys[0], nullptr, frame.data(), sl_key_number(counter),
                         key);
         sl_envelope_text(&text, key, frame.data(), (uint32_t)frame.size());
-        sl_aead_seal_n(&suites()[liar.ring.keys[0].suite], &text, 1);
+        sl_aead_seal_n(&suites()[adversary.ring.keys[0].suite], &text, 1);
         return frame;
     }
 };

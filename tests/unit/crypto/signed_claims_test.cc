@@ -51,10 +51,10 @@ TEST_F(SignedClaims, ARestartedMemberIsTakenForItself)
 TEST_F(SignedClaims, AnUnsignedClaimChangesNothing)
 {
     form(cluster, 3);
-    Puppet liar(cluster, 9, "n9");
+    Puppet adversary(cluster, 9, "n9");
     uint64_t held = cluster.node(1).word_of("n2"), raised = sl_word_refute(held);
-    liar.gossip(cluster.node(1), {liar.alive("n2", raised, 9)});
-    liar.gossip(cluster.node(1), {liar.left("n2", sl_word_with_status(held, SL_LEFT))});
+    adversary.gossip(cluster.node(1), {adversary.alive("n2", raised, 9)});
+    adversary.gossip(cluster.node(1), {adversary.left("n2", sl_word_with_status(held, SL_LEFT))});
     EXPECT_EQ(cluster.node(1).word_of("n2"), held);
     EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 2u);
 }
@@ -62,10 +62,10 @@ TEST_F(SignedClaims, AnUnsignedClaimChangesNothing)
 TEST_F(SignedClaims, AClaimWithAnotherKeyIsRefusedAndReportedOnce)
 {
     form(cluster, 3);
-    Puppet liar(cluster, 9, "n9");
+    Puppet adversary(cluster, 9, "n9");
     uint64_t held = cluster.node(1).word_of("n2");
     for (int i = 0; i < 3; i++)
-        liar.gossip(cluster.node(1), {claim("n2", sl_word_refute(held), 9, 9)});
+        adversary.gossip(cluster.node(1), {claim("n2", sl_word_refute(held), 9, 9)});
     EXPECT_EQ(cluster.node(1).word_of("n2"), held);
     EXPECT_EQ(drops(1, SL_DROP_SIGNING_KEY_MISMATCH), 3u);
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_KEY_REJECTED, "n2"), 1u);
@@ -74,28 +74,28 @@ TEST_F(SignedClaims, AClaimWithAnotherKeyIsRefusedAndReportedOnce)
 TEST_F(SignedClaims, AClaimThatWasChangedOnTheWayIsRefused)
 {
     form(cluster, 3);
-    Puppet liar(cluster, 9, "n9");
+    Puppet adversary(cluster, 9, "n9");
     uint64_t held = cluster.node(1).word_of("n2");
     const Bytes good = claim("n2", sl_word_refute(held), 2, 2);
     for (size_t at :
          {(size_t)SL_RECORD_PREFIX_BYTES + 1, good.size() - SL_TAIL_BYTES, good.size() - 1}) {
         Bytes changed = good;
         changed[at] ^= 1;
-        liar.gossip(cluster.node(1), {changed});
+        adversary.gossip(cluster.node(1), {changed});
         EXPECT_EQ(cluster.node(1).word_of("n2"), held) << at;
     }
-    liar.gossip(cluster.node(1), {good});
+    adversary.gossip(cluster.node(1), {good});
     EXPECT_EQ(cluster.node(1).word_of("n2"), sl_word_refute(held));
 }
 
 TEST_F(SignedClaims, AnAccusationOfAnIncarnationThatNobodyClaimedIsIgnored)
 {
     form(cluster, 3);
-    Puppet liar(cluster, 9, "n9");
+    Puppet adversary(cluster, 9, "n9");
     uint64_t held = cluster.node(1).word_of("n2"), raised = sl_word_refute(held);
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT})
-        liar.gossip(cluster.node(1),
-                    {liar.accusation("n2", sl_word_with_status(raised, status), "n9")});
+        adversary.gossip(cluster.node(1),
+                    {adversary.accusation("n2", sl_word_with_status(raised, status), "n9")});
     EXPECT_EQ(cluster.node(1).word_of("n2"), held);
 }
 
@@ -117,14 +117,14 @@ TEST_F(SignedClaims, ADeathOfALaterLifeThanIsKnownIsCheckedAtOnce)
 TEST_F(SignedClaims, AClaimOfAnotherClusterIsRefused)
 {
     form(cluster, 2);
-    Puppet liar(cluster, 9, "n9");
+    Puppet adversary(cluster, 9, "n9");
     Bytes record = claim("n2", sl_word_refute(cluster.node(1).word_of("n2")), 2, 2);
     const sl_cluster other = sl_cluster_from_name("other");
     sl_message message;
     sl_message_of_record(&message, &other, record.data(), (uint32_t)record.size());
     sl_ed25519_sign(&keys_of(2).key, message.text, message.bytes,
                     record.data() + record.size() - SL_SIGNATURE_BYTES);
-    liar.gossip(cluster.node(1), {record});
+    adversary.gossip(cluster.node(1), {record});
     EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 1u);
 }
 
@@ -180,8 +180,8 @@ TEST_F(SignedClaims, NobodyElseWritesOrDeletesAMembersState)
     form(cluster, 3);
     set(2, "load", "17");
     ASSERT_TRUE(cluster.run_until([&] { return all_read(2, "load", "17"); }, 5 * kS));
-    Puppet liar(cluster, 9, "n9");
-    liar.gossip(cluster.node(1), {claim("n9", sl_word(1000, 0, SL_ALIVE), 9, 9)});
+    Puppet adversary(cluster, 9, "n9");
+    adversary.gossip(cluster.node(1), {claim("n9", sl_word(1000, 0, SL_ALIVE), 9, 9)});
     const uint8_t tail[SL_STATE_TAIL_BYTES] = {};
     for (uint64_t status : {0u, SL_ITEM_DELETED}) {
         bool is_live = status == 0;
@@ -197,14 +197,14 @@ TEST_F(SignedClaims, NobodyElseWritesOrDeletesAMembersState)
             r.tail = with;
             record.resize(
                 sl_state_record_write(record.data(), (uint32_t)record.size(), SL_RECORD_STATE, &r));
-            liar.gossip(cluster.node(1), {with != nullptr ? sign(record, 9) : record});
+            adversary.gossip(cluster.node(1), {with != nullptr ? sign(record, 9) : record});
             EXPECT_EQ(get(1, 2, "load"), "17");
         }
     }
     EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 4u);
 }
 
-TEST(StateRecordBound, ALiarAtMostHalvesOrDoublesTheTimeThatIsLeft)
+TEST(StateRecordBound, AAdversaryAtMostHalvesOrDoublesTheTimeThatIsLeft)
 {
     constexpr uint64_t written_us = 1000000000;
     uint8_t tail[SL_STATE_TAIL_BYTES] = {}, record[SL_STATE_BYTES_MAX];

@@ -194,7 +194,7 @@ static uint64_t hash_policy(const struct sim_world *w, const struct sim_policy *
     const struct sl_cluster *cluster = &w->directory.cluster;
     const struct sl_state_record record = sl_owned_record(f->cold, f->word, 0);
     return sl_item_hash(cluster, f->id, sl_item_version(f->word)) +
-           (w->scenario->has_liar ? sl_state_content_hash(cluster, &record) : 0);
+           (w->scenario->has_adversary ? sl_state_content_hash(cluster, &record) : 0);
 }
 
 void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)

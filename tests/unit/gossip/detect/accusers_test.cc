@@ -81,18 +81,18 @@ class Accusers : public Speaker
     const sl_credentials credentials_ = {};
 };
 
-TEST_F(Accusers, ThreeLiarsDoNotKillAMemberThatAnswers)
+TEST_F(Accusers, ThreeAdversariesDoNotKillAMemberThatAnswers)
 {
     for (int round = 0; round < 100; round++) {
-        for (uint32_t liar = 0; liar < 3; liar++)
-            hear_checked(dead_by(5, liar));
+        for (uint32_t adversary = 0; adversary < 3; adversary++)
+            hear_checked(dead_by(5, adversary));
         run(500 * kMs);
         ASSERT_NE(status_of(5), SL_DEAD) << round;
     }
 }
 
 // The liar knows that the member is pausing, because it probes it all the time.
-TEST_F(Accusers, ALiarDoesNotKillAMemberThatPausesForNoLongerThanAllowed)
+TEST_F(Accusers, AAdversaryDoesNotKillAMemberThatPausesForNoLongerThanAllowed)
 {
     answers = false;
     hear_checked(dead_by_id(5, id_of(0)));

@@ -121,14 +121,14 @@ TEST_F(Answers, AMemberThatStartedAnewHasAnotherMinute)
 TEST_F(Answers, APingUnderTheGroupKeyRaisesNoDoubt)
 {
     form(cluster, 3);
-    Puppet liar(cluster, 9, "n9");
+    Puppet adversary(cluster, 9, "n9");
     const uint64_t word = cluster.node(1).word();
     const sl_probe_body body = {id_of("n1"), id_of("n2"), sl_word_with_status(word, SL_DEAD)};
     cluster.node(1).hears_by_group = true;
-    liar.probe_frame(cluster.node(1), SL_FRAME_PING, 7, body);
+    adversary.probe_frame(cluster.node(1), SL_FRAME_PING, 7, body);
     EXPECT_EQ(cluster.node(1).word(), word);
     cluster.node(1).hears_by_group = false;
-    liar.probe_frame(cluster.node(1), SL_FRAME_PING, 7, body);
+    adversary.probe_frame(cluster.node(1), SL_FRAME_PING, 7, body);
     EXPECT_GT(cluster.node(1).word(), word);
 }
 

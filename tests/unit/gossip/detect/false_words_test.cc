@@ -21,7 +21,7 @@ class FalseWords : public SignedCluster
         sl_record_write_signed_accusation(record.data(), (uint32_t)record.size(), id_of("n2"),
                                           sl_word(generation, refutations, SL_SUSPECT), id_of("n5"),
                                           none);
-        liar.gossip(cluster.node(2), {sign(record, 5)});
+        adversary.gossip(cluster.node(2), {sign(record, 5)});
         cluster.run(kS);
     }
 
@@ -35,7 +35,7 @@ class FalseWords : public SignedCluster
         return sl_engine_member_is_up(cluster.node(1).engine, id_of(name));
     }
 
-    Puppet liar{cluster, 19, "n19"};
+    Puppet adversary{cluster, 19, "n19"};
 };
 
 TEST_F(FalseWords, OfADeathHideNoCrashHoweverOftenTheyCome)
@@ -44,7 +44,7 @@ TEST_F(FalseWords, OfADeathHideNoCrashHoweverOftenTheyCome)
     for (int i = 0; i < 20 && cluster.node(1).status_of("n5") != SL_DEAD; i++) {
         for (int n = 1; n <= 4; n++) {
             const uint64_t dead = sl_word_with_status(cluster.node(n).word(), SL_DEAD);
-            liar.gossip(cluster.node(n), {liar.accusation("n" + std::to_string(n), dead, "n19")});
+            adversary.gossip(cluster.node(n), {adversary.accusation("n" + std::to_string(n), dead, "n19")});
         }
         cluster.run(250 * kMs);
     }
@@ -55,7 +55,7 @@ TEST_F(FalseWords, OfASuspicionSlowNoProbesDown)
 {
     for (int i = 0; i < 100; i++) {
         const uint64_t suspected = sl_word_with_status(cluster.node(2).word(), SL_SUSPECT);
-        liar.gossip(cluster.node(2), {liar.accusation("n2", suspected, "n19")});
+        adversary.gossip(cluster.node(2), {adversary.accusation("n2", suspected, "n19")});
         ASSERT_LE(cluster.node(2).stats().health, 1u);
         cluster.run(100 * kMs);
     }
@@ -102,7 +102,7 @@ TEST_F(FalseWords, OfItsEarlierAddressTakeNoMembersName)
     Puppet impostor(cluster, 9, "n2");
     impostor.word = sl_word(1, 0, SL_ALIVE);
     impostor.answers = true;
-    liar.gossip(cluster.node(2), {claim("n2", sl_word(generation() - 1, 0, SL_ALIVE), 9, 2)});
+    adversary.gossip(cluster.node(2), {claim("n2", sl_word(generation() - 1, 0, SL_ALIVE), 9, 2)});
     cluster.run(10 * kS);
     ASSERT_FALSE(impostor.received.empty());
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);

@@ -21,13 +21,13 @@ class LateWord : public SignedCluster, public ::testing::WithParamInterface<bool
     void accuse(const std::vector<int> &hearers, sl_status status,
                 const std::function<void()> &look)
     {
-        Puppet liar(cluster, 9, "liar");
+        Puppet adversary(cluster, 9, "liar");
         const uint64_t start_ns = cluster.now();
         for (int i = 0; i < 100; i++) {
             uint64_t passed_s = (cluster.now() - start_ns) / kS;
             uint64_t word = sl_word_with_status(sl_word_most(cluster.wall_s + passed_s), status);
             for (int hearer : hearers)
-                liar.gossip(cluster.node(hearer), {liar.accusation("n2", word - 4, "n5")});
+                adversary.gossip(cluster.node(hearer), {adversary.accusation("n2", word - 4, "n5")});
             cluster.run(100 * kMs);
             look();
         }
@@ -53,29 +53,29 @@ TEST_P(LateWord, KeepsNobodyFromRefutingAccusationsOfItsOwnLife)
 {
     if (GetParam())
         return; // nobody else can claim it there
-    Puppet liar(cluster, 9, "liar");
+    Puppet adversary(cluster, 9, "liar");
     const uint64_t claimed = sl_word_most(cluster.wall_s - 10) & ~3ull;
-    liar.gossip(cluster.node(2), {liar.alive("n2", claimed, 2)});
+    adversary.gossip(cluster.node(2), {adversary.alive("n2", claimed, 2)});
     const uint64_t risen = cluster.node(2).word();
     ASSERT_GT(risen, claimed);
-    liar.gossip(cluster.node(2),
-                {liar.accusation("n2", sl_word_with_status(risen, SL_DEAD), "n5")});
+    adversary.gossip(cluster.node(2),
+                {adversary.accusation("n2", sl_word_with_status(risen, SL_DEAD), "n5")});
     EXPECT_GT(cluster.node(2).word(), risen);
 }
 
 // Where nobody signs, anybody can claim such a word in the member's name.
 TEST_P(LateWord, IsBelievedInAPingOnlyWhereNobodySigns)
 {
-    Puppet liar(cluster, 9, "liar");
+    Puppet adversary(cluster, 9, "liar");
     const uint64_t before = cluster.node(2).word();
-    liar.probe_frame(
+    adversary.probe_frame(
         cluster.node(2), SL_FRAME_PING, 1,
-        {cluster.node(2).id_of("n2"), liar.id_of("liar"), sl_word_most(cluster.wall_s) & ~3ull});
+        {cluster.node(2).id_of("n2"), adversary.id_of("liar"), sl_word_most(cluster.wall_s) & ~3ull});
     EXPECT_EQ(cluster.node(2).word() > before, !GetParam());
     if (!GetParam())
         return;
-    liar.probe_frame(cluster.node(2), SL_FRAME_PING, 2,
-                     {cluster.node(2).id_of("n2"), liar.id_of("liar"), sl_word_refute(before)});
+    adversary.probe_frame(cluster.node(2), SL_FRAME_PING, 2,
+                     {cluster.node(2).id_of("n2"), adversary.id_of("liar"), sl_word_refute(before)});
     EXPECT_GT(cluster.node(2).word(), before) << "an earlier life may have claimed it";
 }
 
@@ -85,10 +85,10 @@ TEST_P(LateWord, KeepsTheNextLifeOutForLessThanFiveSeconds)
     if (GetParam())
         return; // nobody else can claim it there
     for (bool leaves : {true, false}) {
-        Puppet liar(cluster, 9, "liar");
+        Puppet adversary(cluster, 9, "liar");
         for (int hearer : {1, 2, 3, 4})
-            liar.gossip(cluster.node(hearer),
-                        {liar.alive("n2", sl_word_most(cluster.wall_s - 2) & ~3ull, 2)});
+            adversary.gossip(cluster.node(hearer),
+                        {adversary.alive("n2", sl_word_most(cluster.wall_s - 2) & ~3ull, 2)});
         const uint64_t start_ns = cluster.now();
         cluster.run(1 * kS);
         if (leaves)
@@ -109,14 +109,14 @@ TEST_P(LateWord, ThatNobodySignedBeginsFewNewLivesWhereMembersSign)
 {
     if (!GetParam())
         return; // whoever has the cluster's key can claim new lives anyway
-    Puppet liar(cluster, 9, "liar");
+    Puppet adversary(cluster, 9, "liar");
     const uint64_t born = sl_word_generation(cluster.node(2).word());
     for (uint32_t i = 0; i < 10; i++) {
         const uint64_t life = sl_word_generation(cluster.node(2).word());
         const uint64_t dead = sl_word(life, SL_REFUTATION_MAX, SL_DEAD);
-        liar.probe_frame(cluster.node(2), SL_FRAME_PING, i + 1, {id_of("n2"), id_of("liar"), dead});
+        adversary.probe_frame(cluster.node(2), SL_FRAME_PING, i + 1, {id_of("n2"), id_of("liar"), dead});
         cluster.run(100 * kMs);
-        liar.gossip(cluster.node(2), {liar.accusation("n2", dead, "n5")});
+        adversary.gossip(cluster.node(2), {adversary.accusation("n2", dead, "n5")});
         cluster.run(kS);
     }
     EXPECT_LE(sl_word_generation(cluster.node(2).word()), born + 1);

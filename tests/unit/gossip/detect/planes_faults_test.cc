@@ -52,17 +52,17 @@ TEST_F(Planes, ABusyNodeFindsAPathThatHasNeverWorked)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PLANE_DOWN), 1u);
 }
 
-class PlanesLiar : public Planes
+class PlanesAdversary : public Planes
 {
   protected:
-    PlanesLiar()
+    PlanesAdversary()
     {
-        liar = 3;
+        adversary = 3;
     }
 
     void Claim(const sl_endpoint &second)
     {
-        ClusterNode &n = cluster.node(liar);
+        ClusterNode &n = cluster.node(adversary);
         sl_engine_place place = {};
         place.v4 = n.config.v4;
         place.second = second;
@@ -71,17 +71,17 @@ class PlanesLiar : public Planes
     }
 };
 
-TEST_F(PlanesLiar, CannotValidateANewAddressByItsNackAsAHelper)
+TEST_F(PlanesAdversary, CannotValidateANewAddressByItsNackAsAHelper)
 {
-    claimed = second_of(liar);
+    claimed = second_of(adversary);
     Form(5);
     ClusterPacket nack = {};
     cluster.tap = [&](const ClusterPacket &p) {
-        if (p.from.ip[15] == liar && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_NACK && p.to.plane == 1)
+        if (p.from.ip[15] == adversary && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_NACK && p.to.plane == 1)
             nack = p;
     };
     cluster.passes = [&](int from, int to, int plane) {
-        return plane == 1 || (from != liar && to != liar) || !nack.bytes.empty();
+        return plane == 1 || (from != adversary && to != adversary) || !nack.bytes.empty();
     };
     cluster.run(5 * kS);
     cluster.kill(5);
@@ -89,15 +89,15 @@ TEST_F(PlanesLiar, CannotValidateANewAddressByItsNackAsAHelper)
     const ClusterPacket forged = nack;
     const int asker = forged.to.ip[15];
     Claim(second_of(kVictim));
-    ASSERT_TRUE(cluster.run_until([&] { return Path(asker, liar, 1) != SL_PATH_UP; }, kS));
+    ASSERT_TRUE(cluster.run_until([&] { return Path(asker, adversary, 1) != SL_PATH_UP; }, kS));
     cluster.send(second_of(kVictim), forged.to, forged.bytes.data(), (uint32_t)forged.bytes.size());
     cluster.run(2 * kMs);
-    EXPECT_NE(Path(asker, liar, 1), SL_PATH_UP);
+    EXPECT_NE(Path(asker, adversary, 1), SL_PATH_UP);
 }
 
-TEST_F(PlanesLiar, ThatKeepsChangingItsSecondAddressGetsOneBarePingASecondSentThere)
+TEST_F(PlanesAdversary, ThatKeepsChangingItsSecondAddressGetsOneBarePingASecondSentThere)
 {
-    claimed = second_of(liar);
+    claimed = second_of(adversary);
     Form(5);
     std::map<int, uint64_t> last_ns;
     cluster.tap = [&](const ClusterPacket &p) {
@@ -108,16 +108,16 @@ TEST_F(PlanesLiar, ThatKeepsChangingItsSecondAddressGetsOneBarePingASecondSentTh
         last_ns[p.from.ip[15]] = cluster.now();
     };
     for (uint64_t i = 0; i < 100; i++) {
-        Claim(second_of(i % 2 == 0 ? kVictim : liar));
+        Claim(second_of(i % 2 == 0 ? kVictim : adversary));
         cluster.run((50 + i % 7 * 100) * kMs);
     }
     EXPECT_EQ(last_ns.size(), 4u);
     EXPECT_EQ(Events(SL_EVENT_PLANE_DOWN) + Events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(PlanesLiar, ThatClaimsAnAddressOfAnotherMemberHarmsNoPathOfThatMember)
+TEST_F(PlanesAdversary, ThatClaimsAnAddressOfAnotherMemberHarmsNoPathOfThatMember)
 {
-    claimed = second_of(liar);
+    claimed = second_of(adversary);
     Form(5);
     sl_endpoint first = Cluster::address_of(2);
     first.plane = 1;
@@ -125,7 +125,7 @@ TEST_F(PlanesLiar, ThatClaimsAnAddressOfAnotherMemberHarmsNoPathOfThatMember)
         Claim(taken);
         cluster.run(20 * kS);
         for (int viewer : {1, 2, 4})
-            EXPECT_EQ(Path(viewer, liar, 1), SL_PATH_DOWN);
+            EXPECT_EQ(Path(viewer, adversary, 1), SL_PATH_DOWN);
         EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
         EXPECT_EQ(Path(1, 2, 1), SL_PATH_UP);
     }

@@ -27,7 +27,7 @@ class Planes : public testing::Test
         cluster.configure = [this](sl_config &c) {
             const int number = c.v4.ip[15];
             if (has_two_planes(number))
-                c.second = number == liar ? claimed : second_of(number);
+                c.second = number == adversary ? claimed : second_of(number);
         };
     }
     void Form(int count)
@@ -60,7 +60,7 @@ class Planes : public testing::Test
     }
 
     Cluster cluster;
-    int liar = 0;
+    int adversary = 0;
     sl_endpoint claimed = second_of(kVictim); // by the liar
     std::function<bool(int)> has_two_planes = [](int) { return true; };
 };

@@ -233,12 +233,12 @@ TEST_F(Planes, ANewAddressInOnePlaneLeavesTheProofInTheOther)
 // The liar answers each PING of plane a in the name of its second address, too, and sooner.
 TEST_F(Planes, UnvalidatedSecondAddressGetsOnlyRateLimitedPings)
 {
-    liar = 3;
+    adversary = 3;
     std::map<int, uint64_t> full_ns; // when each sender's token bucket is full again
     cluster.tap = [&](const ClusterPacket &p) {
         const int from = p.from.ip[15];
         const uint8_t type = p.bytes[SL_HEADER_TYPE_AT];
-        if (from == liar && (type == SL_FRAME_ACK || type == SL_FRAME_NACK))
+        if (from == adversary && (type == SL_FRAME_ACK || type == SL_FRAME_NACK))
             cluster.send(second_of(kVictim), second_of(p.to.ip[15]), p.bytes.data(),
                          (uint32_t)p.bytes.size());
         if (p.to.ip[15] != kVictim)
@@ -251,14 +251,14 @@ TEST_F(Planes, UnvalidatedSecondAddressGetsOnlyRateLimitedPings)
     // Only what the liar forges leaves from the victim's address; others would answer the rest.
     cluster.passes = [](int, int, int plane) { return plane == 0; };
     Form(5);
-    sl_engine_note_link(cluster.node(liar).engine, cluster.now(), 1, false);
+    sl_engine_note_link(cluster.node(adversary).engine, cluster.now(), 1, false);
     cluster.passes = [](int, int, int) { return true; };
     cluster.run(30 * kS);
     cluster.kill(5); // so that the liar is asked as a helper
     cluster.run(30 * kS);
     EXPECT_EQ(full_ns.size(), 4u);
     for (int viewer : {1, 2, 4})
-        EXPECT_EQ(Path(viewer, liar, 1), SL_PATH_DOWN);
+        EXPECT_EQ(Path(viewer, adversary, 1), SL_PATH_DOWN);
 }
 
 TEST_F(Planes, ASecondNodeOfOneNameIsFoundByThePlaneThatWorks)

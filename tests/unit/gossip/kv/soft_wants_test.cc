@@ -143,18 +143,18 @@ TEST_F(SoftRate, AMemberThatKeepsNamingInventedItemsDelaysOthersByTwoRoundsAtMos
     sl_engine *e = cluster.node(2).engine;
     e->config.join_bandwidth_limit = e->config.bandwidth_limit;
     uint32_t first = 1;
-    const auto lie_for = [&](int ms) {
+    const auto forgery_for = [&](int ms) {
         for (int i = 0; i < ms; i += 20, first += SL_HAVES_MAX) {
             name_invented(3, 2, first);
             cluster.run(20 * kMs);
         }
     };
-    lie_for(2000);
+    forgery_for(2000);
     for (int i = 0; i < 5; i++) {
         const std::string key = "load" + std::to_string(i);
         set_silently(1, key, "17");
         name(1, 2, note_of(1, key));
-        lie_for(220);
+        forgery_for(220);
         EXPECT_EQ(get(2, 1, key), "17");
     }
 }

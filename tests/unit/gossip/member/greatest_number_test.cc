@@ -12,15 +12,15 @@ namespace
 // A node whose clock shows now_s, and a member that it knows.
 struct Receiver {
     Cluster cluster;
-    Puppet liar{cluster, 9, "liar"};
+    Puppet adversary{cluster, 9, "liar"};
     const sl_cluster hash = sl_cluster_from_name("test");
 
     explicit Receiver(uint64_t now_s)
     {
         cluster.wall_s = now_s;
-        liar.word = sl_word(now_s + 1, 0, SL_ALIVE);
+        adversary.word = sl_word(now_s + 1, 0, SL_ALIVE);
         cluster.start(1, {});
-        liar.introduce(cluster.node(1));
+        adversary.introduce(cluster.node(1));
     }
 
     struct sl_owned *take(sl_store_kind kind, uint64_t version, const std::string &key,
@@ -28,7 +28,7 @@ struct Receiver {
     {
         const std::string text = key + value;
         sl_state_record r = {};
-        r.owner_id = liar.id_of("liar");
+        r.owner_id = adversary.id_of("liar");
         r.id = sl_item_id(&hash, r.owner_id, key.data(), key.size());
         r.word = version << SL_ITEM_STATUS_BITS;
         r.has_ttl = true;
@@ -39,7 +39,7 @@ struct Receiver {
         std::vector<uint8_t> record(100);
         record.resize(sl_state_record_write(
             record.data(), 100, kind == SL_STORE_SOFT ? SL_RECORD_STATE : SL_RECORD_EVENT, &r));
-        liar.gossip(cluster.node(1), {record});
+        adversary.gossip(cluster.node(1), {record});
         return sl_owned_of(cluster.node(1).engine, kind);
     }
 };
@@ -48,8 +48,8 @@ bool takes_start(uint64_t at_s, uint64_t now_s)
 {
     Receiver r(now_s);
     const uint64_t word = sl_word(at_s, 0, SL_ALIVE);
-    r.liar.gossip(r.cluster.node(1), {r.liar.alive("liar", word, 9)});
-    return sl_view_word(sl_engine_view(r.cluster.node(1).engine), r.liar.id_of("liar")) == word;
+    r.adversary.gossip(r.cluster.node(1), {r.adversary.alive("liar", word, 9)});
+    return sl_view_word(sl_engine_view(r.cluster.node(1).engine), r.adversary.id_of("liar")) == word;
 }
 
 bool takes_version(uint64_t at_s, uint64_t now_s)

@@ -350,7 +350,7 @@ TEST(Merge, NewAccusationOfALeftMemberWithNoRoomForSuspicionsIsHarmless)
               sl_word_incarnation(sl_word(1009, 1, SL_DEAD)));
 }
 
-TEST(Merge, LyingLengthsFromAnotherCoreAreRefused)
+TEST(Merge, ForgeryModeLengthsFromAnotherCoreAreRefused)
 {
     Cluster cluster;
     ClusterNode &node = cluster.start(1, {});

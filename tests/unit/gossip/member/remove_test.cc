@@ -312,24 +312,24 @@ TEST_F(RemoveHeard, BySyncOfAMemberThatAnswersIsNoSuspicion)
 }
 
 // A node accepts a LEFT from any sender, so a live member must be able to refute a liar's.
-TEST(LyingLeft, IsRefutedByItsMemberWhateverItsIncarnation)
+TEST(ForgeryModeLeft, IsRefutedByItsMemberWhateverItsIncarnation)
 {
     for (bool greatest : {false, true}) {
         Cluster cluster;
         form(cluster, 4);
-        Puppet liar(cluster, 60, "liar");
+        Puppet adversary(cluster, 60, "liar");
         uint64_t most = sl_word_most(cluster.wall_s) - sl_word(120, 0, SL_ALIVE);
         uint64_t word = greatest ? most : cluster.node(4).word();
         word = sl_word_with_status(word, SL_LEFT);
         for (int number : {1, 2, 3})
-            liar.gossip(cluster.node(number), {liar.left("n4", word)});
+            adversary.gossip(cluster.node(number), {adversary.left("n4", word)});
         EXPECT_EQ(cluster.node(1).status_of("n4"), SL_LEFT);
         EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 5 * kS));
         EXPECT_GT(cluster.node(4).word(), word);
     }
 }
 
-TEST(LyingLeft, WithoutRoomForARefutationIsRefused)
+TEST(ForgeryModeLeft, WithoutRoomForARefutationIsRefused)
 {
     EXPECT_FALSE(sl_word_is_acceptable(sl_word(SL_GENERATION_MAX, SL_REFUTATION_MAX, SL_LEFT)));
 }

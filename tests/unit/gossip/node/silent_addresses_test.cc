@@ -103,12 +103,12 @@ TEST(SilentAddresses, GetLittleThoughManyMadeUpMembersClaimThem)
 {
     Cluster cluster;
     form(cluster, 3);
-    Puppet liar(cluster, 9, "liar");
+    Puppet adversary(cluster, 9, "liar");
     int count = 0;
     expect_bare_pings(cluster, &count);
     for (int i = 0; i < 40; i++)
-        liar.gossip(cluster.node(1 + i % 3),
-                    {liar.alive("m" + std::to_string(i), liar.word, kVictim)});
+        adversary.gossip(cluster.node(1 + i % 3),
+                    {adversary.alive("m" + std::to_string(i), adversary.word, kVictim)});
     cluster.run(15 * kS);
     EXPECT_GT(count, 0);
     EXPECT_LT(count, 3 * (3 + 12));
@@ -140,15 +140,15 @@ TEST(SilentAddresses, ShareOneRateLimitForAllKindsOfPing)
         c.bandwidth_limit = c.join_bandwidth_limit = 1000000;
     };
     form(cluster, 5);
-    Puppet liar(cluster, 9, "liar");
-    liar.answers = liar.nacks = true;
-    liar.introduce(cluster.node(1));
+    Puppet adversary(cluster, 9, "liar");
+    adversary.answers = adversary.nacks = true;
+    adversary.introduce(cluster.node(1));
     int count = 0;
     expect_bare_pings(cluster, &count);
     for (uint32_t i = 0; i < 100; i++) {
         ClusterNode &node = cluster.node(1 + (int)i % 5);
-        liar.gossip(node, {liar.alive("m", sl_word(1000, i / 20, SL_ALIVE), kVictim)});
-        liar.probe_frame(node, SL_FRAME_PING_REQ, i, {liar.id_of("m"), liar.id_of("liar"), 0});
+        adversary.gossip(node, {adversary.alive("m", sl_word(1000, i / 20, SL_ALIVE), kVictim)});
+        adversary.probe_frame(node, SL_FRAME_PING_REQ, i, {adversary.id_of("m"), adversary.id_of("liar"), 0});
         cluster.run(100 * kMs);
     }
     EXPECT_GT(count, 5 * 5);

@@ -170,14 +170,14 @@ TEST(Sync, SuspectsArePassedOnIfTheyAreTooManyForOneNodeToProbe)
     for (int count : {256, 257}) {
         Pair pair;
         ClusterNode &holder = pair.cluster.node(1);
-        Puppet liar(pair.cluster, 50, "m");
-        liar.introduce(holder);
-        const uint64_t suspect = sl_word_with_status(liar.word, SL_SUSPECT);
+        Puppet adversary(pair.cluster, 50, "m");
+        adversary.introduce(holder);
+        const uint64_t suspect = sl_word_with_status(adversary.word, SL_SUSPECT);
         for (int i = 1; i < count; i++) {
-            pair.know(1, i, liar.word);
-            liar.gossip(holder, {liar.accusation("member-" + std::to_string(i), suspect, "x")});
+            pair.know(1, i, adversary.word);
+            adversary.gossip(holder, {adversary.accusation("member-" + std::to_string(i), suspect, "x")});
         }
-        liar.gossip(holder, {liar.accusation("m", suspect, "x")});
+        adversary.gossip(holder, {adversary.accusation("m", suspect, "x")});
         ASSERT_EQ(sl_view_summary(holder.engine->view)->count_by_status[SL_SUSPECT],
                   (uint32_t)count);
         sl_sync_start(holder.engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE, false);

@@ -76,13 +76,13 @@ TEST_F(Samples, TheOldestGivesWayToAYoungerOne)
 
 TEST_F(Samples, WhatAMemberSaysOfItselfCountsMoreThanWhatAnotherSaysOfIt)
 {
-    sl_sample lie = sample(7, 1000000, 3000);
-    lie.by_slot = 8;
+    sl_sample forgery = sample(7, 1000000, 3000);
+    forgery.by_slot = 8;
     put(sample(7, 10, 2000));
-    put(lie);
+    put(forgery);
     EXPECT_EQ(samples->all[0].value, 10);
-    lie.born_ms = 9000; // the member itself has been silent since
-    put(lie);
+    forgery.born_ms = 9000; // the member itself has been silent since
+    put(forgery);
     EXPECT_EQ(samples->all[0].value, 1000000);
     put(sample(7, 20, 9001));
     EXPECT_EQ(samples->all[0].value, 20);
@@ -92,9 +92,9 @@ TEST_F(Samples, OneMemberBringsFewSamplesOfOthers)
 {
     samples->zone_members[0] = 100;
     for (uint32_t i = 0; i < 100; i++) {
-        sl_sample lie = sample(i, 1000000, 1000 + i);
-        lie.by_slot = 500;
-        put(lie);
+        sl_sample forgery = sample(i, 1000000, 1000 + i);
+        forgery.by_slot = 500;
+        put(forgery);
     }
     EXPECT_EQ(samples->count, 6u);
     EXPECT_EQ(samples->all[0].slot, 96u) << "of these, the latest are kept";

@@ -70,15 +70,15 @@ TEST(Sketch, NodesThatHearEachOtherKnowMoreThanTheirOwnSamplesSay)
     EXPECT_LT(spread(median_after), spread(median_before) / 3);
 }
 
-TEST(Sketch, ALiarMovesItNoFurtherThanTheOwnSamplesAllow)
+TEST(Sketch, AAdversaryMovesItNoFurtherThanTheOwnSamplesAllow)
 {
     sl_prng prng = {7};
     const sl_aggregate own = own_estimate(&prng, 300);
-    sl_sketch sketch = {}, lie = {};
+    sl_sketch sketch = {}, forgery = {};
     sl_sketch_correct(&sketch, &own);
-    std::fill(std::begin(lie.parts), std::end(lie.parts), 1e18);
+    std::fill(std::begin(forgery.parts), std::end(forgery.parts), 1e18);
     for (int i = 0; i < 20; i++)
-        sl_sketch_add(&sketch, &lie);
+        sl_sketch_add(&sketch, &forgery);
     sl_sketch_correct(&sketch, &own);
     sl_aggregate out = own;
     sl_sketch_apply(&sketch, &out);

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A liar's frames: when it sends one, in whose name, with which header and body. */
-#include "bench/sim/faults/liar_frame.h"
+#include "bench/sim/faults/adversary_frame.h"
 #include "lib/wire/record_prefix.h"
 
 #define RECORDS_MAX 8
 
 /* ---- records ---- */
 
-static struct sim_recorded *recorded_of(struct sim_lie *l, uint32_t topic)
+static struct sim_recorded *recorded_of(struct sim_forgery *l, uint32_t topic)
 {
-    return &l->world->liars.recorded[topic][sim_lie_below(l, SIM_RECORDED_EACH)];
+    return &l->world->adversaries.recorded[topic][sim_forgery_below(l, SIM_RECORDED_EACH)];
 }
 
 /* Keeps genuine records in random places, so that some stay for long. */
-static void record(struct sim_lie *l, const struct sim_tapped *t)
+static void record(struct sim_forgery *l, const struct sim_tapped *t)
 {
     uint32_t at = sl_frame_records_at(t->bytes[SL_HEADER_TYPE_AT]), length;
     for (; at + SL_RECORD_HEAD_BYTES <= t->length_bytes; at += length) {
@@ -23,7 +23,7 @@ static void record(struct sim_lie *l, const struct sim_tapped *t)
             return;
         struct sim_recorded *r =
             recorded_of(l, (uint32_t)(type >= SL_RECORD_SKIPPABLE) + (type >= SL_RECORD_TRANSITIVE));
-        if (length > SIM_RECORDED_BYTES || (r->length_bytes != 0 && sim_lie_chance(l, 90)))
+        if (length > SIM_RECORDED_BYTES || (r->length_bytes != 0 && sim_forgery_chance(l, 90)))
             continue;
         r->length_bytes = length;
         memcpy(r->bytes, t->bytes + at, length);
@@ -31,37 +31,37 @@ static void record(struct sim_lie *l, const struct sim_tapped *t)
 }
 
 /* Repeats a genuine record, perhaps with another byte, type or signature. */
-static void repeat(struct sim_lie *l, uint32_t topic)
+static void repeat(struct sim_forgery *l, uint32_t topic)
 {
     const struct sim_recorded *r = recorded_of(l, topic);
-    uint8_t *out = sim_lie_end(l);
-    if (r->length_bytes <= SL_RECORD_HEAD_BYTES || r->length_bytes > sim_lie_room(l))
+    uint8_t *out = sim_forgery_end(l);
+    if (r->length_bytes <= SL_RECORD_HEAD_BYTES || r->length_bytes > sim_forgery_room(l))
         return;
     memcpy(out, r->bytes, r->length_bytes);
     l->length_bytes += r->length_bytes;
-    if (*out == SL_RECORD_SUSPECT && sim_lie_chance(l, 50)) { /* one signature is good for both */
+    if (*out == SL_RECORD_SUSPECT && sim_forgery_chance(l, 50)) { /* one signature is good for both */
         *out = SL_RECORD_DEAD;
         sl_be64_store(out + SL_RECORD_AT_WORD, sl_be64_load(out + SL_RECORD_AT_WORD) + 1);
     }
-    if (!sim_lie_is_wild(l))
+    if (!sim_forgery_is_wild(l))
         return;
     uint8_t *changed =
-        out + SL_RECORD_HEAD_BYTES + sim_lie_below(l, r->length_bytes - SL_RECORD_HEAD_BYTES);
-    *changed = (uint8_t)sim_lie_number(l, *changed + 1u, UINT8_MAX);
+        out + SL_RECORD_HEAD_BYTES + sim_forgery_below(l, r->length_bytes - SL_RECORD_HEAD_BYTES);
+    *changed = (uint8_t)sim_forgery_number(l, *changed + 1u, UINT8_MAX);
     if (topic != 1 && sl_record_is_signed(out) && r->length_bytes > SL_SIGNATURE_BYTES + 20 &&
-        sim_lie_chance(l, 50))
+        sim_forgery_chance(l, 50))
         sim_signer_sign(l->world, l->plot->node, out, r->length_bytes);
 }
 
-static void add_records(struct sim_lie *l)
+static void add_records(struct sim_forgery *l)
 {
-    static void (*const invent[])(struct sim_lie * l) = {sim_lie_of_member, sim_lie_of_notes,
-                                                         sim_lie_of_state};
+    static void (*const invent[])(struct sim_forgery * l) = {sim_forgery_of_member, sim_forgery_of_notes,
+                                                         sim_forgery_of_state};
     uint32_t topic = (uint32_t)l->plot->topic - SIM_ABOUT_MEMBERS;
     if (l->plot->topic > SIM_ABOUT_STATE)
-        topic = sim_lie_below(l, 3);
-    for (uint32_t left = sim_lie_below(l, RECORDS_MAX); left > 0; left--) {
-        if (sim_lie_chance(l, 25))
+        topic = sim_forgery_below(l, 3);
+    for (uint32_t left = sim_forgery_below(l, RECORDS_MAX); left > 0; left--) {
+        if (sim_forgery_chance(l, 25))
             repeat(l, topic);
         else
             invent[topic](l);
@@ -70,7 +70,7 @@ static void add_records(struct sim_lie *l)
 
 /* ---- header and body ---- */
 
-static void begin(struct sim_lie *l, uint8_t type, uint32_t probe)
+static void begin(struct sim_forgery *l, uint8_t type, uint32_t probe)
 {
     struct sim_world *w = l->world;
     const struct sl_view *view = sl_engine_view(w->nodes[l->to].engine);
@@ -80,55 +80,55 @@ static void begin(struct sim_lie *l, uint8_t type, uint32_t probe)
         .sender_id = w->directory.entries[l->sender].id,
         .boot_salt = sl_engine_fast(w->nodes[l->plot->node].engine)->boot_salt,
         .probe = probe,
-        .unsettled = (uint32_t)sim_lie_number(l, 0, SL_UNSETTLED_MASK),
-        .view_hash = sim_lie_number(l, sl_view_summary(view)->view_hash, UINT64_MAX),
-        .authority_revision = sim_lie_number(l, 0, 1ull << 34),
+        .unsettled = (uint32_t)sim_forgery_number(l, 0, SL_UNSETTLED_MASK),
+        .view_hash = sim_forgery_number(l, sl_view_summary(view)->view_hash, UINT64_MAX),
+        .authority_revision = sim_forgery_number(l, 0, 1ull << 34),
     };
     l->frame = w->lent;
     sl_header_write(l->frame, &header);
     l->length_bytes = sl_frame_records_at(type);
 }
 
-static void write_probe(struct sim_lie *l, uint32_t target, uint32_t prober)
+static void write_probe(struct sim_forgery *l, uint32_t target, uint32_t prober)
 {
     const bool is_ack = l->frame[SL_HEADER_TYPE_AT] == SL_FRAME_ACK;
-    const uint32_t status = is_ack && !sim_lie_is_wild(l) ? SL_ALIVE : sim_lie_below(l, 4);
+    const uint32_t status = is_ack && !sim_forgery_is_wild(l) ? SL_ALIVE : sim_forgery_below(l, 4);
     const struct sl_probe_body body = {
-        .target_id = sim_lie_id(l, target),
-        .prober_id = sim_lie_id(l, prober),
-        .target_word = sim_lie_word(l, target, (enum sl_status)status),
+        .target_id = sim_forgery_id(l, target),
+        .prober_id = sim_forgery_id(l, prober),
+        .target_word = sim_forgery_word(l, target, (enum sl_status)status),
     };
     sl_probe_body_write(l->frame, &body);
 }
 
 /* Writes a body like this one, with some other numbers. */
-static void write_sync(struct sim_lie *l, struct sl_sync_body body)
+static void write_sync(struct sim_forgery *l, struct sl_sync_body body)
 {
     const bool is_of_state = sl_frame_is_state(l->frame[SL_HEADER_TYPE_AT]);
     body.first_id =
-        sim_lie_chance(l, 30) ? sim_lie_number(l, body.first_id, UINT64_MAX) : body.first_id;
+        sim_forgery_chance(l, 30) ? sim_forgery_number(l, body.first_id, UINT64_MAX) : body.first_id;
     body.last_id =
-        sim_lie_number(l, body.last_id, sim_lie_chance(l, 50) ? body.first_id : UINT64_MAX);
-    body.live_count = (uint32_t)sim_lie_number(l, body.live_count, UINT32_MAX);
-    body.most_bytes = (uint16_t)sim_lie_number(l, body.most_bytes, UINT16_MAX);
+        sim_forgery_number(l, body.last_id, sim_forgery_chance(l, 50) ? body.first_id : UINT64_MAX);
+    body.live_count = (uint32_t)sim_forgery_number(l, body.live_count, UINT32_MAX);
+    body.most_bytes = (uint16_t)sim_forgery_number(l, body.most_bytes, UINT16_MAX);
     body.kind = is_of_state ? body.kind : 0;
     sl_sync_body_write(l->frame, &body);
 }
 
-static void write_body(struct sim_lie *l)
+static void write_body(struct sim_forgery *l)
 {
     const uint8_t type = l->frame[SL_HEADER_TYPE_AT];
     const bool is_answer = type == SL_FRAME_ACK || type == SL_FRAME_NACK;
     if (type <= SL_FRAME_PING_REQ) {
-        const uint32_t target = type == SL_FRAME_PING ? l->to : sim_lie_member(l);
+        const uint32_t target = type == SL_FRAME_PING ? l->to : sim_forgery_member(l);
         const uint32_t prober = is_answer ? l->to : l->sender;
-        write_probe(l, target, sim_lie_chance(l, 30) ? sim_lie_member(l) : prober);
+        write_probe(l, target, sim_forgery_chance(l, 30) ? sim_forgery_member(l) : prober);
     } else if (!sl_frame_is_gossip(type)) {
         write_sync(l, (struct sl_sync_body){
                           .last_id = UINT64_MAX,
-                          .salt = sl_frame_is_state(type) || sim_lie_chance(l, 50),
+                          .salt = sl_frame_is_state(type) || sim_forgery_chance(l, 50),
                           .live_count = l->world->up_count,
-                          .kind = (uint8_t)(1 + sim_lie_below(l, SL_STORE_KINDS - 1)),
+                          .kind = (uint8_t)(1 + sim_forgery_below(l, SL_STORE_KINDS - 1)),
                       });
     }
 }
@@ -136,17 +136,17 @@ static void write_body(struct sim_lie *l)
 /* ---- sealing ---- */
 
 /* Counters change their meaning at the bounds for a known life, for the far future, and for all. */
-static uint64_t draw_counter(struct sim_lie *l, uint64_t usual)
+static uint64_t draw_counter(struct sim_forgery *l, uint64_t usual)
 {
     static const uint64_t ahead_s[] = {0, 16, 4096, SL_KEY_EPOCH_AHEAD_S, SL_GENERATION_AHEAD_S};
-    if (sim_lie_chance(l, 50))
-        return sim_lie_number(l, usual + sim_lie_below(l, 3000), SL_COUNTER_MAX);
-    const uint64_t start_s = sim_lie_wall_s(l) + ahead_s[sim_lie_below(l, 5)];
-    return (start_s + 2 - sim_lie_below(l, 5)) << SL_KEY_FRAMES_BITS | 1;
+    if (sim_forgery_chance(l, 50))
+        return sim_forgery_number(l, usual + sim_forgery_below(l, 3000), SL_COUNTER_MAX);
+    const uint64_t start_s = sim_forgery_wall_s(l) + ahead_s[sim_forgery_below(l, 5)];
+    return (start_s + 2 - sim_forgery_below(l, 5)) << SL_KEY_FRAMES_BITS | 1;
 }
 
 /* Turns the frame into one that makes its receiver count on from somewhere else. */
-static void write_recount(struct sim_lie *l)
+static void write_recount(struct sim_forgery *l)
 {
     const uint64_t id = l->world->directory.entries[l->to].id;
     const uint64_t counter = draw_counter(l, l->world->nodes[l->to].sealing.seal.counter);
@@ -157,39 +157,39 @@ static void write_recount(struct sim_lie *l)
 }
 
 /* Other topics use a lane that the member does not, so that its own frames still count. */
-static struct sim_envelope draw_envelope(struct sim_lie *l)
+static struct sim_envelope draw_envelope(struct sim_forgery *l)
 {
     const struct sl_seal *true_one = &l->world->nodes[l->sender].sealing.seal;
     struct sim_envelope e = {
         .boot_salt = 1,
         .lane = 1,
-        .counter = (SIM_WALL_S << SL_KEY_FRAMES_BITS) + ++l->world->liars.counter,
+        .counter = (SIM_WALL_S << SL_KEY_FRAMES_BITS) + ++l->world->adversaries.counter,
     };
     if (l->plot->topic != SIM_ABOUT_COUNTERS)
         return e;
-    e.boot_salt = sim_lie_number(l, true_one->boot_salt, UINT64_MAX);
-    e.lane = sim_lie_is_wild(l) ? (uint8_t)sim_lie_below(l, 256) : 0;
+    e.boot_salt = sim_forgery_number(l, true_one->boot_salt, UINT64_MAX);
+    e.lane = sim_forgery_is_wild(l) ? (uint8_t)sim_forgery_below(l, 256) : 0;
     e.counter = draw_counter(l, true_one->counter) & SL_COUNTER_MAX;
     return e;
 }
 
-static void send(struct sim_lie *l)
+static void send(struct sim_forgery *l)
 {
     struct sim_world *w = l->world;
-    struct sim_node *liar = &w->nodes[l->plot->node];
-    const struct sl_endpoint to = sim_lie_has_planes(l, l->to) && sim_lie_chance(l, 50)
+    struct sim_node *adversary = &w->nodes[l->plot->node];
+    const struct sl_endpoint to = sim_forgery_has_planes(l, l->to) && sim_forgery_chance(l, 50)
                                       ? sim_second_endpoint_of(l->to, w->nodes[l->to].moves)
                                       : sim_world_endpoint(w, l->to);
     const uint64_t to_id = w->directory.entries[l->to].id;
-    if (l->sender == liar->number && l->plot->topic != SIM_ABOUT_COUNTERS) {
-        sl_lane_seal(liar->lane, l->frame, l->length_bytes, sim_lie_chance(l, 70) ? to_id : 0);
+    if (l->sender == adversary->number && l->plot->topic != SIM_ABOUT_COUNTERS) {
+        sl_lane_seal(adversary->lane, l->frame, l->length_bytes, sim_forgery_chance(l, 70) ? to_id : 0);
     } else {
         const struct sim_envelope envelope = draw_envelope(l);
-        sim_sealing_forge(liar, &envelope, l->frame, l->length_bytes, to_id);
+        sim_sealing_forge(adversary, &envelope, l->frame, l->length_bytes, to_id);
     }
-    sim_world_count(w, SIM_METRIC_lies_sent, 1);
+    sim_world_count(w, SIM_METRIC_forgeries_sent, 1);
     sim_world_send_false(
-        w, sim_lie_is_wild(l) && sim_lie_chance(l, 20) ? sim_lie_member(l) : l->sender, &to,
+        w, sim_forgery_is_wild(l) && sim_forgery_chance(l, 20) ? sim_forgery_member(l) : l->sender, &to,
         l->frame, l->length_bytes);
 }
 
@@ -203,13 +203,13 @@ static bool is_reached(const struct sim_world *w, const struct sim_plot *p, uint
 
 static void send_unasked(struct sim_world *w, const struct sim_plot *p)
 {
-    struct sim_lie l = {.world = w, .plot = p};
-    l.to = sim_lie_chance(&l, 20) ? p->victim : sim_lie_below(&l, w->scenario->node_count);
+    struct sim_forgery l = {.world = w, .plot = p};
+    l.to = sim_forgery_chance(&l, 20) ? p->victim : sim_forgery_below(&l, w->scenario->node_count);
     if (!is_reached(w, p, l.to))
         return;
-    l.sender = sim_lie_chance(&l, p->disguised_percent) ? sim_lie_member(&l) : p->node;
-    const uint32_t type = 1 + sim_lie_among(&l, p->frame_types, SL_FRAME_STATE);
-    begin(&l, (uint8_t)type, (uint32_t)sim_lie_number(&l, sim_lie_below(&l, 1u << 30), UINT32_MAX));
+    l.sender = sim_forgery_chance(&l, p->disguised_percent) ? sim_forgery_member(&l) : p->node;
+    const uint32_t type = 1 + sim_forgery_among(&l, p->frame_types, SL_FRAME_STATE);
+    begin(&l, (uint8_t)type, (uint32_t)sim_forgery_number(&l, sim_forgery_below(&l, 1u << 30), UINT32_MAX));
     write_body(&l);
     if (p->topic == SIM_ABOUT_COUNTERS && type == SL_FRAME_NACK)
         write_recount(&l);
@@ -223,7 +223,7 @@ static void send_unasked(struct sim_world *w, const struct sim_plot *p)
 static void answer(struct sim_world *w, const struct sim_plot *p, const struct sim_tapped *t,
                    bool is_open)
 {
-    struct sim_lie l = {.world = w, .plot = p, .sender = t->to, .to = t->from};
+    struct sim_forgery l = {.world = w, .plot = p, .sender = t->to, .to = t->from};
     const uint8_t asked = t->bytes[SL_HEADER_TYPE_AT];
     const uint32_t probe = sl_be32_load(t->bytes + SL_HEADER_PROBE_AT);
     if (asked == SL_FRAME_PING || asked == SL_FRAME_PING_REQ) {
@@ -231,7 +231,7 @@ static void answer(struct sim_world *w, const struct sim_plot *p, const struct s
         sl_probe_body_read(t->bytes, &body);
         const uint32_t target = sim_directory_find(&w->directory, body.target_id);
         const uint32_t prober = sim_directory_find(&w->directory, body.prober_id);
-        begin(&l, sim_lie_chance(&l, 90) ? SL_FRAME_ACK : SL_FRAME_NACK, probe);
+        begin(&l, sim_forgery_chance(&l, 90) ? SL_FRAME_ACK : SL_FRAME_NACK, probe);
         write_probe(&l, target != SIM_NODE_NONE ? target : t->to,
                     prober != SIM_NODE_NONE ? prober : t->from);
     } else {
@@ -241,7 +241,7 @@ static void answer(struct sim_world *w, const struct sim_plot *p, const struct s
         begin(&l, (uint8_t)(asked + 1), probe);
         write_sync(&l, body);
     }
-    if (sim_lie_chance(&l, 50))
+    if (sim_forgery_chance(&l, 50))
         add_records(&l);
     send(&l);
 }
@@ -266,10 +266,10 @@ static bool wants_to_answer(const struct sim_world *w, struct sim_plot *p,
 
 static void read_tap(struct sim_world *w, struct sim_plot *first)
 {
-    struct sim_liars *all = &w->liars;
+    struct sim_adversaries *all = &w->adversaries;
     for (uint32_t i = 0; i < all->tap.count; i++) {
         struct sim_tapped *t = &all->tap.frames[i];
-        struct sim_lie l = {.world = w, .plot = first};
+        struct sim_forgery l = {.world = w, .plot = first};
         const bool is_open = sim_sealing_read(&w->nodes[first->node], t->bytes, t->length_bytes);
         if (is_open)
             record(&l, t);
@@ -280,15 +280,15 @@ static void read_tap(struct sim_world *w, struct sim_plot *first)
     }
 }
 
-void sim_liars_begin(struct sim_world *w, uint32_t node, const struct sim_action *a)
+void sim_adversaries_begin(struct sim_world *w, uint32_t node, const struct sim_action *a)
 {
     static const uint32_t wild[] = {0, 5, 20, 50}, disguised[] = {0, 50, 50, 100};
-    struct sim_liars *all = &w->liars;
-    struct sl_prng *prng = &w->lies.prng;
+    struct sim_adversaries *all = &w->adversaries;
+    struct sl_prng *prng = &w->forgeries.prng;
     if (all->count == SIM_PLOTS_MAX)
         return;
     struct sim_plot *p = &all->plots[all->count++];
-    *p = (struct sim_plot){.node = node, .topic = a->lying, .every_ns = a->interval_ns};
+    *p = (struct sim_plot){.node = node, .topic = a->forgery_mode, .every_ns = a->interval_ns};
     p->next_ns = all->next_ns = w->now_ns;
     p->until_ns = w->now_ns + a->duration_ns;
     p->victim = sl_prng_below(prng, w->scenario->node_count);
@@ -296,13 +296,13 @@ void sim_liars_begin(struct sim_world *w, uint32_t node, const struct sim_action
     p->record_kinds = (uint32_t)sl_prng_next(prng);
     p->wild_percent = wild[sl_prng_below(prng, 4)];
     p->disguised_percent = disguised[sl_prng_below(prng, 4)];
-    w->nodes[node].has_lied = w->nodes[node].is_liar = true;
+    w->nodes[node].has_lied = w->nodes[node].is_adversary = true;
     all->tap.is_on = true;
 }
 
-void sim_liars_run(struct sim_world *w)
+void sim_adversaries_run(struct sim_world *w)
 {
-    struct sim_liars *all = &w->liars;
+    struct sim_adversaries *all = &w->adversaries;
     for (uint32_t i = all->count; i-- > 0;) {
         const struct sim_plot *p = &all->plots[i];
         if (w->now_ns >= p->until_ns || w->nodes[p->node].state == SIM_NODE_DOWN)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "bench/sim/faults/lies.h"
+#include "bench/sim/faults/forgeries.h"
 
 #include <stdlib.h>
 
@@ -89,34 +89,34 @@ void sim_forge(struct sim_world *w, const struct sim_action *a)
 
 /* ---- nodes that keep sending false records ---- */
 
-#define LIES_PER_FRAME 8
+#define FORGERIES_PER_FRAME 8
 
-void sim_lies_create(struct sim_world *w)
+void sim_forgeries_create(struct sim_world *w)
 {
-    w->lies.prng.state = sl_prng_next(&w->prng);
-    w->lies.next_ns = SIM_NEVER;
+    w->forgeries.prng.state = sl_prng_next(&w->prng);
+    w->forgeries.next_ns = SIM_NEVER;
 }
 
-void sim_lies_begin(struct sim_world *w, uint32_t node, uint64_t until_ns, enum sim_lying lying)
+void sim_forgeries_begin(struct sim_world *w, uint32_t node, uint64_t until_ns, enum sim_forgery_mode forgery_mode)
 {
-    struct sim_lies *l = &w->lies;
-    if (l->count == SIM_LIARS_MAX)
+    struct sim_forgeries *l = &w->forgeries;
+    if (l->count == SIM_ADVERSARIES_MAX)
         return;
-    l->liars[l->count++] = (struct sim_liar){node, lying, until_ns};
+    l->adversaries[l->count++] = (struct sim_adversary){node, forgery_mode, until_ns};
     w->nodes[node].has_lied = true;
     l->next_ns = w->now_ns;
 }
 
 /* In whose name it accuses: a random member that never ran, or one that runs. SIM_NODE_NONE: there
  * is none. */
-static uint32_t draw_accuser(struct sim_world *w, const struct sim_liar *liar)
+static uint32_t draw_accuser(struct sim_world *w, const struct sim_adversary *adversary)
 {
-    if (liar->lying != SIM_INVENTING && liar->lying != SIM_NAMING)
-        return liar->node;
-    uint32_t count = w->scenario->node_count, first = sl_prng_below(&w->lies.prng, count);
+    if (adversary->forgery_mode != SIM_INVENTING && adversary->forgery_mode != SIM_NAMING)
+        return adversary->node;
+    uint32_t count = w->scenario->node_count, first = sl_prng_below(&w->forgeries.prng, count);
     for (uint32_t i = 0; i < count; i++) {
         struct sim_node *node = &w->nodes[(first + i) % count];
-        if (liar->lying == SIM_INVENTING ? node->issued != 0 : node->state != SIM_NODE_UP)
+        if (adversary->forgery_mode == SIM_INVENTING ? node->issued != 0 : node->state != SIM_NODE_UP)
             continue;
         node->has_lied = true; /* because others see it as the accuser */
         return node->number;
@@ -126,67 +126,67 @@ static uint32_t draw_accuser(struct sim_world *w, const struct sim_liar *liar)
 
 /* Writes a lie about a running member: that it is suspect or dead, or, if forged, a higher claim in
  * its name. */
-static uint32_t write_lie(struct sim_world *w, const struct sim_liar *liar, uint32_t number,
+static uint32_t write_forgery(struct sim_world *w, const struct sim_adversary *adversary, uint32_t number,
                           uint8_t *out, uint32_t room_bytes)
 {
     struct sim_node *victim = &w->nodes[number];
     const struct sim_entry *entry = &w->directory.entries[number];
-    uint64_t kind = sl_prng_next(&w->lies.prng);
-    if (victim->state == SIM_NODE_DOWN || number == liar->node || !sl_word_is_live(victim->word))
+    uint64_t kind = sl_prng_next(&w->forgeries.prng);
+    if (victim->state == SIM_NODE_DOWN || number == adversary->node || !sl_word_is_live(victim->word))
         return 0;
-    uint32_t accuser = draw_accuser(w, liar);
+    uint32_t accuser = draw_accuser(w, adversary);
     if (accuser == SIM_NODE_NONE || accuser == number)
         return 0;
-    if (liar->lying == SIM_INVENTING && kind % 8 == 0)
-        return sim_signer_invent(w, liar->node, accuser, out, room_bytes);
-    if (liar->lying == SIM_FORGING && kind % 2 == 0) {
+    if (adversary->forgery_mode == SIM_INVENTING && kind % 8 == 0)
+        return sim_signer_invent(w, adversary->node, accuser, out, room_bytes);
+    if (adversary->forgery_mode == SIM_FORGING && kind % 2 == 0) {
         uint64_t word = sl_word_refute(victim->word);
         victim->forged = sl_word_merge(victim->forged, word);
         if (w->signer.credentials != NULL && (kind & 2) != 0)
             word = sl_word_with_status(word, SL_LEFT);
-        return sim_signer_forge(w, liar->node, number, word, out, room_bytes);
+        return sim_signer_forge(w, adversary->node, number, word, out, room_bytes);
     }
     uint64_t word = sl_word_with_status(victim->word, kind & 2 ? SL_DEAD : SL_SUSPECT);
     /* The liar has the keys of the members that it invented, but no others. */
-    uint32_t signer = liar->lying == SIM_INVENTING ? accuser : liar->node;
-    if (liar->lying == SIM_NAMING && (kind & 4) != 0)
+    uint32_t signer = adversary->forgery_mode == SIM_INVENTING ? accuser : adversary->node;
+    if (adversary->forgery_mode == SIM_NAMING && (kind & 4) != 0)
         signer = SIM_NODE_NONE;
     return sim_signer_accuse(w, signer, entry->id, word, w->directory.entries[accuser].id, out,
                              room_bytes);
 }
 
-static void lie(struct sim_world *w, const struct sim_liar *liar)
+static void forgery(struct sim_world *w, const struct sim_adversary *adversary)
 {
-    struct sim_node *node = &w->nodes[liar->node];
+    struct sim_node *node = &w->nodes[adversary->node];
     const struct sl_config *c = &w->scenario->options.config;
-    uint32_t length = gossip_begin(w, w->directory.entries[liar->node].id,
+    uint32_t length = gossip_begin(w, w->directory.entries[adversary->node].id,
                                    sl_engine_fast(node->engine)->boot_salt);
     uint32_t victim = 0;
-    for (uint32_t i = 0; i < LIES_PER_FRAME; i++) {
+    for (uint32_t i = 0; i < FORGERIES_PER_FRAME; i++) {
         /* Its accusers agree with each other. */
-        if (i == 0 || liar->lying < SIM_INVENTING)
-            victim = sl_prng_below(&w->lies.prng, w->scenario->node_count);
-        length += write_lie(w, liar, victim, w->lent + length, c->frame_bytes - length);
+        if (i == 0 || adversary->forgery_mode < SIM_INVENTING)
+            victim = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
+        length += write_forgery(w, adversary, victim, w->lent + length, c->frame_bytes - length);
     }
     sl_lane_seal(node->lane, w->lent, length, 0);
     for (uint32_t i = 0; i < c->gossip_fanout; i++) {
-        uint32_t who = sl_prng_below(&w->lies.prng, w->scenario->node_count);
+        uint32_t who = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
         struct sl_endpoint to = sim_node_endpoint(&w->nodes[who]);
-        sim_world_send_false(w, liar->node, &to, w->lent, length);
+        sim_world_send_false(w, adversary->node, &to, w->lent, length);
     }
 }
 
-void sim_lies_run(struct sim_world *w)
+void sim_forgeries_run(struct sim_world *w)
 {
-    struct sim_lies *l = &w->lies;
+    struct sim_forgeries *l = &w->forgeries;
     l->next_ns = w->now_ns + w->scenario->options.config.gossip_interval_ns;
     for (uint32_t i = 0; i < l->count;) {
-        if (w->now_ns >= l->liars[i].until_ns) {
-            l->liars[i] = l->liars[--l->count];
+        if (w->now_ns >= l->adversaries[i].until_ns) {
+            l->adversaries[i] = l->adversaries[--l->count];
             continue;
         }
-        if (w->nodes[l->liars[i].node].state == SIM_NODE_UP)
-            lie(w, &l->liars[i]);
+        if (w->nodes[l->adversaries[i].node].state == SIM_NODE_UP)
+            forgery(w, &l->adversaries[i]);
         i++;
     }
     if (l->count == 0)

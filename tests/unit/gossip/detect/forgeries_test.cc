@@ -10,7 +10,7 @@ namespace
 {
 
 // n3 is the liar.
-class Lies : public SignedCluster
+class Forgeries : public SignedCluster
 {
   protected:
     void SetUp() override
@@ -69,7 +69,7 @@ class Lies : public SignedCluster
     }
 };
 
-TEST_F(Lies, ADeletionCannotTakeTheIdOfAnotherMembersKey)
+TEST_F(Forgeries, ADeletionCannotTakeTheIdOfAnotherMembersKey)
 {
     deliver(item(item_id("n1", "load"), SL_ITEM_DELETED));
     deliver(item(item_id("n1", "load"), SL_ITEM_DELETED, "load"));
@@ -77,7 +77,7 @@ TEST_F(Lies, ADeletionCannotTakeTheIdOfAnotherMembersKey)
     EXPECT_TRUE(cluster.run_until([&] { return get(2, 1, "load") == "7"; }, 5 * kS));
 }
 
-TEST_F(Lies, ADeletionCannotTakeTheIdOfAnotherMembersManifest)
+TEST_F(Forgeries, ADeletionCannotTakeTheIdOfAnotherMembersManifest)
 {
     deliver(item(id_of("n1"), SL_ITEM_DELETED));
     ASSERT_EQ(set(1, "load", "7"), 0);
@@ -85,7 +85,7 @@ TEST_F(Lies, ADeletionCannotTakeTheIdOfAnotherMembersManifest)
 }
 
 // Honest members cause this, too, if a floor overtakes a value.
-TEST_F(Lies, ADeletedKeyDoesNotReturnBetweenAManifestAndItsSweep)
+TEST_F(Forgeries, ADeletedKeyDoesNotReturnBetweenAManifestAndItsSweep)
 {
     const sl_state_record deletion = item(item_id("n3", "load"), SL_ITEM_DELETED, "load");
     sl_state_record value = item(deletion.id, 0, "load"), floor = item(id_of("n3"), 0);
@@ -99,14 +99,14 @@ TEST_F(Lies, ADeletedKeyDoesNotReturnBetweenAManifestAndItsSweep)
     EXPECT_EQ(sl_table_word(&owned(1)->store.table, deletion.id), deletion.word);
 }
 
-TEST_F(Lies, ADeletionWithItsKeyCountsBeforeTheItemHasCome)
+TEST_F(Forgeries, ADeletionWithItsKeyCountsBeforeTheItemHasCome)
 {
     deliver(item(item_id("n3", "load"), SL_ITEM_DELETED, "load"));
     EXPECT_EQ(owned(1)->store.totals.item_count, 1u);
     EXPECT_EQ(owned(1)->store.totals.live_count, 0u);
 }
 
-TEST_F(Lies, NothingStaysAmongEventsForLongerThanAnEvent)
+TEST_F(Forgeries, NothingStaysAmongEventsForLongerThanAnEvent)
 {
     sl_state_record event = item(item_id("n3", "twelve bytes"), 0, "twelve bytes");
     event.text = "twelve bytes\1e";
@@ -123,7 +123,7 @@ TEST_F(Lies, NothingStaysAmongEventsForLongerThanAnEvent)
     EXPECT_EQ(events.totals.item_count, 1u);
 }
 
-TEST_F(Lies, AnItemExpiresInTimeThoughItsSlotWasDueLater)
+TEST_F(Forgeries, AnItemExpiresInTimeThoughItsSlotWasDueLater)
 {
     ASSERT_EQ(set(1, "other", "x", 3600 * kS), 0);
     ASSERT_EQ(set(1, "lease", "x", 3600 * kS), 0);
@@ -134,7 +134,7 @@ TEST_F(Lies, AnItemExpiresInTimeThoughItsSlotWasDueLater)
     EXPECT_EQ(owned(1)->expiring_count, 2u);
 }
 
-TEST_F(Lies, AccusationsNeitherSlowANodeDownNorMakeItStartOver)
+TEST_F(Forgeries, AccusationsNeitherSlowANodeDownNorMakeItStartOver)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t stalls = cluster.node(1).stats().stalls, word = cluster.node(1).word();
@@ -146,7 +146,7 @@ TEST_F(Lies, AccusationsNeitherSlowANodeDownNorMakeItStartOver)
     EXPECT_EQ(cluster.node(1).stats().stalls, stalls);
 }
 
-TEST_F(Lies, SignedAccusationsDoNotMakeANodeBeginOneLifeAfterAnother)
+TEST_F(Forgeries, SignedAccusationsDoNotMakeANodeBeginOneLifeAfterAnother)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t first = sl_word_generation(cluster.node(1).word());
@@ -157,7 +157,7 @@ TEST_F(Lies, SignedAccusationsDoNotMakeANodeBeginOneLifeAfterAnother)
     EXPECT_EQ(sl_word_generation(cluster.node(1).word()), first + 11);
 }
 
-TEST_F(Lies, ANodeThatHasRunForLongRisesAboveNoWordThatItHasNotClaimed)
+TEST_F(Forgeries, ANodeThatHasRunForLongRisesAboveNoWordThatItHasNotClaimed)
 {
     Puppet carrier(cluster, 9, "n9");
     engine(1)->config.join_grace_ns = 0;
@@ -170,7 +170,7 @@ TEST_F(Lies, ANodeThatHasRunForLongRisesAboveNoWordThatItHasNotClaimed)
     EXPECT_EQ(cluster.node(1).word(), sl_word_refute(word));
 }
 
-TEST_F(Lies, ARemovalDoesNotTakeThePlaceOfADeathThatIsBeingSpread)
+TEST_F(Forgeries, ARemovalDoesNotTakeThePlaceOfADeathThatIsBeingSpread)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t removed = sl_word_with_status(cluster.node(2).word(), SL_LEFT);
@@ -189,7 +189,7 @@ TEST_F(Lies, ARemovalDoesNotTakeThePlaceOfADeathThatIsBeingSpread)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_LEFT);
 }
 
-TEST_F(Lies, ADeathThatOnlyThisNodeSawRefutedMakesItProbeOnce)
+TEST_F(Forgeries, ADeathThatOnlyThisNodeSawRefutedMakesItProbeOnce)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t dead = sl_word_with_status(cluster.node(2).word(), SL_DEAD);
@@ -204,7 +204,7 @@ TEST_F(Lies, ADeathThatOnlyThisNodeSawRefutedMakesItProbeOnce)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
 }
 
-TEST_F(Lies, ADeathTooFarAheadToCountMakesANodeProbe)
+TEST_F(Forgeries, ADeathTooFarAheadToCountMakesANodeProbe)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t ahead = sl_word_with_status(sl_self_word_answered(engine(1)), SL_DEAD);
@@ -215,7 +215,7 @@ TEST_F(Lies, ADeathTooFarAheadToCountMakesANodeProbe)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
 }
 
-TEST_F(Lies, AnAnswerByThePairsKeyCountsThoughAForgedOneCameFirst)
+TEST_F(Forgeries, AnAnswerByThePairsKeyCountsThoughAForgedOneCameFirst)
 {
     const uint32_t slot = sl_view_find(sl_engine_view(engine(1)), id_of("n2"), nullptr);
     sl_input late = {};

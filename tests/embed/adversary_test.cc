@@ -9,25 +9,25 @@
 namespace
 {
 
-TEST(EmbeddedLiar, AnEventWithTooLongAPayloadIsCountedAndNeitherStoredNorReported)
+TEST(EmbeddedAdversary, AnEventWithTooLongAPayloadIsCountedAndNeitherStoredNorReported)
 {
     for (size_t bytes : {512u, 513u, 560u, 1022u}) {
         Network network;
         auto hosts = Cluster(network, 2);
-        sl_engine *liar = hosts[0]->node->engine, *other = hosts[1]->node->engine;
-        sl_owned *events = sl_owned_of(liar, SL_STORE_EVENTS);
+        sl_engine *adversary = hosts[0]->node->engine, *other = hosts[1]->node->engine;
+        sl_owned *events = sl_owned_of(adversary, SL_STORE_EVENTS);
         events->config.changed = [](sl_engine *, sl_owned *, const sl_owned_change *) {};
         const std::string text = std::string(12, '\0') + "\1e" + std::string(bytes, 'p');
         sl_state_record r = {};
-        r.owner_id = liar->self_id;
-        r.word = sl_own_version(liar, events) << SL_ITEM_STATUS_BITS;
+        r.owner_id = adversary->self_id;
+        r.word = sl_own_version(adversary, events) << SL_ITEM_STATUS_BITS;
         r.has_ttl = true;
         r.left_ms = SL_USER_EVENT_KEPT_NS / 1000000;
         r.text = text.data();
         r.key_bytes = 12;
         r.value_bytes = (uint16_t)(text.size() - r.key_bytes);
-        r.id = sl_item_id(&liar->cluster, r.owner_id, r.text, r.key_bytes);
-        ASSERT_EQ(sl_own_set(liar, events, &r), 0);
+        r.id = sl_item_id(&adversary->cluster, r.owner_id, r.text, r.key_bytes);
+        ASSERT_EQ(sl_own_set(adversary, events, &r), 0);
         network.Run(3000);
 
         const unsigned taken = bytes <= SL_USER_EVENT_BYTES_MAX;

@@ -11,16 +11,16 @@
 
 namespace
 {
-constexpr int kLiar = 3, kVictim = 99;
+constexpr int kAdversary = 3, kVictim = 99;
 
-class MovedLiar : public testing::Test
+class MovedAdversary : public testing::Test
 {
   protected:
     // Keeps the liar's next frame of this type from its receiver, which must be n1 for an ACK.
     void HoldBack(uint8_t type)
     {
         cluster.tap = [this, type](const ClusterPacket &p) {
-            if (held.bytes.empty() && p.from.ip[15] == kLiar &&
+            if (held.bytes.empty() && p.from.ip[15] == kAdversary &&
                 p.bytes[SL_HEADER_TYPE_AT] == type && (type != SL_FRAME_ACK || p.to.ip[15] == 1)) {
                 held = p;
                 is_held_now = true;
@@ -41,9 +41,9 @@ class MovedLiar : public testing::Test
     {
         sl_engine_place place = {};
         place.v4 = Cluster::address_of(kVictim);
-        ClusterNode &liar = cluster.node(kLiar);
-        ASSERT_EQ(sl_engine_move(liar.engine, cluster.now(), &place, sizeof(place)), 0);
-        liar.step(nullptr);
+        ClusterNode &adversary = cluster.node(kAdversary);
+        ASSERT_EQ(sl_engine_move(adversary.engine, cluster.now(), &place, sizeof(place)), 0);
+        adversary.step(nullptr);
         ASSERT_TRUE(cluster.run_until([&] { return !IsValidated(); }, kS));
         cluster.run(15 * kMs);
         cluster.send(place.v4, held.to, held.bytes.data(), (uint32_t)held.bytes.size());
@@ -55,7 +55,7 @@ class MovedLiar : public testing::Test
     bool is_held_now = false;
 };
 
-TEST_F(MovedLiar, ValidatesNoNewAddressByItsNackAsAHelper)
+TEST_F(MovedAdversary, ValidatesNoNewAddressByItsNackAsAHelper)
 {
     form(cluster, 5);
     cluster.run(10 * kS);
@@ -65,7 +65,7 @@ TEST_F(MovedLiar, ValidatesNoNewAddressByItsNackAsAHelper)
     EXPECT_FALSE(IsValidated());
 }
 
-TEST_F(MovedLiar, ValidatesNoNewAddressByAnEarlierPingToAFastNeighbor)
+TEST_F(MovedAdversary, ValidatesNoNewAddressByAnEarlierPingToAFastNeighbor)
 {
     sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 10 * kMs;

@@ -12,28 +12,28 @@ __BEGIN_DECLS
 
 struct sim_world;
 
-#define SIM_LIARS_MAX 64
+#define SIM_ADVERSARIES_MAX 64
 
-struct sim_liar {
+struct sim_adversary {
     uint32_t node;
-    enum sim_lying lying;
+    enum sim_forgery_mode forgery_mode;
     uint64_t until_ns;
 };
 
-struct sim_lies {
+struct sim_forgeries {
     struct sl_prng prng;
-    struct sim_liar liars[SIM_LIARS_MAX];
+    struct sim_adversary adversaries[SIM_ADVERSARIES_MAX];
     uint32_t count;
     uint64_t next_ns; /* in the engines' time; SIM_NEVER: no member lies */
 };
 
-void sim_lies_create(struct sim_world *world);
-/* Lies from now on, once per gossip interval. With SIM_LIARS_MAX liars, further ones are
+void sim_forgeries_create(struct sim_world *world);
+/* Lies from now on, once per gossip interval. With SIM_ADVERSARIES_MAX liars, further ones are
  * ignored. */
-void sim_lies_begin(struct sim_world *world, uint32_t node, uint64_t until_ns,
-                    enum sim_lying lying);
+void sim_forgeries_begin(struct sim_world *world, uint32_t node, uint64_t until_ns,
+                    enum sim_forgery_mode forgery_mode);
 /* Sends what is due. */
-void sim_lies_run(struct sim_world *world);
+void sim_forgeries_run(struct sim_world *world);
 
 /* ---- one false record, in a member's name or from an unknown address ---- */
 

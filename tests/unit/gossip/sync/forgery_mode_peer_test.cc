@@ -6,13 +6,13 @@
 namespace
 {
 
-class LyingPeer : public SoftCluster
+class ForgeryModePeer : public SoftCluster
 {
   protected:
     // Node 1 begins a session with an address that edits each request's body into its answer.
-    void sync_with_liar(std::function<void(sl_sync_body &)> edit)
+    void sync_with_adversary(std::function<void(sl_sync_body &)> edit)
     {
-        const sl_endpoint liar = Cluster::address_of(9);
+        const sl_endpoint adversary = Cluster::address_of(9);
         form(cluster, 3);
         cluster.run(5 * kS);
         cluster.puppets[9] = [=](const ClusterPacket &request) {
@@ -26,9 +26,9 @@ class LyingPeer : public SoftCluster
             edit(body);
             sl_header_write(frame.data(), &header);
             sl_sync_body_write(frame.data(), &body);
-            cluster.send(liar, request.from, frame.data(), sl_frame_records_at(SL_FRAME_SYNC));
+            cluster.send(adversary, request.from, frame.data(), sl_frame_records_at(SL_FRAME_SYNC));
         };
-        sl_sync_start(cluster.node(1).engine, &liar, SL_SLOT_NONE, false);
+        sl_sync_start(cluster.node(1).engine, &adversary, SL_SLOT_NONE, false);
         cluster.node(1).step(nullptr);
     }
     bool ends_within(uint64_t limit_ns)
@@ -39,28 +39,28 @@ class LyingPeer : public SoftCluster
     }
 };
 
-TEST_F(LyingPeer, AFalseLiveCountCostsNoMoreThanAFullStore)
+TEST_F(ForgeryModePeer, AFalseLiveCountCostsNoMoreThanAFullStore)
 {
-    sync_with_liar([](sl_sync_body &body) { body.live_count = UINT32_MAX; });
+    sync_with_adversary([](sl_sync_body &body) { body.live_count = UINT32_MAX; });
     EXPECT_TRUE(ends_within(5 * kS));
 }
 
-TEST_F(LyingPeer, ASessionEndsThoughEachAnswerCoversOneId)
+TEST_F(ForgeryModePeer, ASessionEndsThoughEachAnswerCoversOneId)
 {
-    sync_with_liar([](sl_sync_body &body) { body.last_id = body.first_id; });
+    sync_with_adversary([](sl_sync_body &body) { body.last_id = body.first_id; });
     EXPECT_FALSE(ends_within(10 * kS));
     EXPECT_TRUE(ends_within(15 * kS));
 }
 
-TEST_F(LyingPeer, KeysWithIdsAroundAnotherMembersKeyKeepNothingOut)
+TEST_F(ForgeryModePeer, KeysWithIdsAroundAnotherMembersKeyKeepNothingOut)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = 4096; };
     form(cluster, 3);
     const sl_cluster *hash = &cluster.node(1).engine->cluster;
-    const uint64_t target = sl_item_id(hash, id_of(2), "role", 4), liar = id_of(3);
+    const uint64_t target = sl_item_id(hash, id_of(2), "role", 4), adversary = id_of(3);
     for (uint64_t number = 0, written = 0; written < 2000; number++) {
         const std::string key = std::to_string(number);
-        if ((sl_item_id(hash, liar, key.data(), key.size()) ^ target) >> 55 != 0)
+        if ((sl_item_id(hash, adversary, key.data(), key.size()) ^ target) >> 55 != 0)
             continue;
         ASSERT_EQ(set(3, key, ""), 0);
         written++;

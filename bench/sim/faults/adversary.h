@@ -15,7 +15,7 @@ struct sim_world;
 
 /* How long forged words and counters may outlast their liar. A member waits a minute before it
  * rises above one at the bound, or above a third later life of its name. */
-#define SIM_LIES_ECHO_NS 60000000000ull
+#define SIM_FORGERIES_ECHO_NS 60000000000ull
 
 #define SIM_PLOTS_MAX      32
 #define SIM_RECORDED_EACH  64 /* records that are kept for each topic */
@@ -25,7 +25,7 @@ struct sim_world;
  * all of them gets few lies past the first checks (swarm testing). */
 struct sim_plot {
     uint32_t node, victim;
-    enum sim_lying topic;
+    enum sim_forgery_mode topic;
     uint64_t every_ns, next_ns, until_ns;
     uint32_t frame_types, record_kinds; /* a bit for each that it uses */
     uint32_t wild_percent;              /* share of its numbers that are extreme or random */
@@ -37,7 +37,7 @@ struct sim_recorded {
     uint8_t bytes[SIM_RECORDED_BYTES];
 };
 
-struct sim_liars {
+struct sim_adversaries {
     struct sim_plot plots[SIM_PLOTS_MAX];
     uint32_t count;
     uint64_t next_ns; /* in the engines' time; SIM_NEVER: there is no plot */
@@ -47,8 +47,8 @@ struct sim_liars {
 };
 
 /* Begins the plot of an action. With SIM_PLOTS_MAX plots, further ones are ignored. */
-void sim_liars_begin(struct sim_world *world, uint32_t node, const struct sim_action *action);
+void sim_adversaries_begin(struct sim_world *world, uint32_t node, const struct sim_action *action);
 /* Reads the tapped frames, and sends what is due. */
-void sim_liars_run(struct sim_world *world);
+void sim_adversaries_run(struct sim_world *world);
 
 __END_DECLS
