@@ -115,7 +115,7 @@ static int run(int argc, char **argv)
 {
     static struct sim_scenario scenario;
     struct request r;
-    char why[SIM_WHY_BYTES];
+    char why[SIM_ERRBUF_SIZE];
     parse(argc, argv, &r);
     if (sim_scenario_read(&scenario, r.path, why, sizeof(why)) != 0) {
         fprintf(stderr, "%s\n", why);

@@ -7,7 +7,7 @@
 #include "ports/os/log.h"
 
 /* Messages quote a whole seed. */
-#define WHY_BYTES 512
+#define ERRBUF_SIZE 512
 
 static int join(struct sl_engine *engine, uint64_t now_ns, const void *seeds, uint32_t bytes)
 {
@@ -129,7 +129,7 @@ int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_no
 
 static int joiner_resolve(struct sl_joiner *j, const char *const *seeds, uint32_t count)
 {
-    char why[WHY_BYTES];
+    char why[ERRBUF_SIZE];
     int rc = sl_resolver_set(j->resolver, seeds, count, why, sizeof(why));
     if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "join: %s", why);

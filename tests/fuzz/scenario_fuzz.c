@@ -9,7 +9,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char why[SIM_WHY_BYTES] = "";
+    char why[SIM_ERRBUF_SIZE] = "";
     struct sim_scenario *scenario = malloc(sizeof(*scenario));
     char *text = malloc(size + 1);
     SL_ASSERT(text != NULL && scenario != NULL);

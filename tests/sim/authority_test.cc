@@ -11,7 +11,7 @@ const char *const kThree =
 std::string refusal(const std::string &lines)
 {
     auto s = std::make_unique<sim_scenario>();
-    char why[SIM_WHY_BYTES] = "";
+    char why[SIM_ERRBUF_SIZE] = "";
     EXPECT_NE(sim_scenario_parse(s.get(), "f", lines.c_str(), why, sizeof(why)), 0) << lines;
     return why;
 }

@@ -16,7 +16,7 @@ class Curve : public ::testing::Test
   protected:
     void play(const std::string &text)
     {
-        char why[SIM_WHY_BYTES] = "";
+        char why[SIM_ERRBUF_SIZE] = "";
         ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), why, sizeof(why)), 0)
             << why;
         ASSERT_EQ(sim_world_create(&world, scenario.get(), 1), 0);

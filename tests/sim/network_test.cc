@@ -16,7 +16,7 @@ class Network : public ::testing::Test
   protected:
     void SetUp() override
     {
-        char why[SIM_WHY_BYTES];
+        char why[SIM_ERRBUF_SIZE];
         auto scenario = std::make_unique<sim_scenario>();
         ASSERT_EQ(sim_scenario_parse(
                       scenario.get(), "s",

@@ -13,7 +13,7 @@ class Played
   public:
     Played(const std::string &text, uint64_t seed) : scenario(std::make_unique<sim_scenario>())
     {
-        char why[SIM_WHY_BYTES] = "";
+        char why[SIM_ERRBUF_SIZE] = "";
         EXPECT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), why, sizeof(why)), 0)
             << why;
         EXPECT_EQ(sim_world_create(&world, scenario.get(), seed), 0);

@@ -29,7 +29,7 @@ class Scenario : public ::testing::Test
         return why;
     }
     std::unique_ptr<sim_scenario> s = std::make_unique<sim_scenario>();
-    char why[SIM_WHY_BYTES] = "";
+    char why[SIM_ERRBUF_SIZE] = "";
 };
 
 TEST_F(Scenario, TopologyAndKnobs)

@@ -99,7 +99,7 @@ TEST(SimSessions, TwoNodesHaveOneSessionByTheFirstLineThatNamesBoth)
 TEST(SimSessions, WrongLinesAreRefusedWithAReason)
 {
     auto refusal = [](const std::string &line) {
-        char why[SIM_WHY_BYTES] = "";
+        char why[SIM_ERRBUF_SIZE] = "";
         auto s = std::make_unique<sim_scenario>();
         EXPECT_NE(sim_scenario_parse(s.get(), "f", ("nodes 3\nstart formed\n" + line).c_str(), why,
                                      sizeof(why)),

@@ -23,7 +23,7 @@ class StateLanguage : public ::testing::Test
         return why;
     }
     std::unique_ptr<sim_scenario> s = std::make_unique<sim_scenario>();
-    char why[SIM_WHY_BYTES] = "";
+    char why[SIM_ERRBUF_SIZE] = "";
 };
 
 TEST_F(StateLanguage, KeysTakeTurnsAndExpire)

@@ -88,7 +88,7 @@ TEST(SimSwarm, TheSameSeedIsTheSameScenario)
 TEST(SimSwarm, EverySeedIsAScenarioAndSomeSeedHasEachVerb)
 {
     auto scenario = std::make_unique<sim_scenario>();
-    char why[SIM_WHY_BYTES] = "";
+    char why[SIM_ERRBUF_SIZE] = "";
     uint64_t seen = 0;
     for (uint64_t seed = 1; seed <= 300; seed++) {
         for (const std::string &text : {text_of(seed), operations_text_of(seed)}) {

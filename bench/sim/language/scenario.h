@@ -26,7 +26,7 @@ __BEGIN_DECLS
 #define SIM_TEXT_MAX      160   /* bytes of one line */
 #define SIM_RING_MAX      1024  /* packets that wait for a node at most */
 #define SIM_MILLION       1000000u
-#define SIM_WHY_BYTES     512
+#define SIM_ERRBUF_SIZE     512
 #define SIM_TEXT_BYTES    64 /* bytes of an action's text, with the terminator */
 
 struct sim_zone {

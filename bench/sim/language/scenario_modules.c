@@ -124,7 +124,7 @@ struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *s, 
 
 static bool is_allowed(struct sim_words *w, const struct sim_scenario *s)
 {
-    char why[SIM_WHY_BYTES];
+    char why[SIM_ERRBUF_SIZE];
     const struct sl_ownership_config c = sim_scenario_ownership(s, s->owners.list_count - 1);
     return sl_ownership_check(&c, SL_FRAME_BYTES, why, sizeof(why)) == 0 ||
            sim_refuse(w, "%s", why);

@@ -249,7 +249,7 @@ void sim_settings_of_node(const struct sim_scenario *s, uint32_t node, struct sl
 /* The last line without which the configuration would be valid. */
 static uint32_t find_culprit(const struct sim_scenario *s, uint32_t node)
 {
-    char why[SIM_WHY_BYTES];
+    char why[SIM_ERRBUF_SIZE];
     struct sl_options options = s->options;
     for (uint32_t i = s->setting_count; i-- > 0;) {
         make_config(s, node, i, &options);
@@ -262,7 +262,7 @@ static uint32_t find_culprit(const struct sim_scenario *s, uint32_t node)
 static bool check(struct sim_words *w, const struct sim_scenario *s, uint32_t node,
                   const struct sl_config *config)
 {
-    char why[SIM_WHY_BYTES];
+    char why[SIM_ERRBUF_SIZE];
     if (sl_config_check(config, why, sizeof(why)) == 0)
         return true;
     if (s->setting_count == 0)
@@ -274,7 +274,7 @@ static bool check(struct sim_words *w, const struct sim_scenario *s, uint32_t no
 
 static bool check_fastprobe(struct sim_words *w, const struct sim_scenario *s)
 {
-    char why[SIM_WHY_BYTES];
+    char why[SIM_ERRBUF_SIZE];
     struct sl_config config = s->options.config;
     for (uint32_t i = 0; i < s->fastprobe_count; i++) {
         config.fastprobe = &s->fastprobe[i].config;

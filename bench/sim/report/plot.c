@@ -339,7 +339,7 @@ static bool plot(const struct request *r, const char *path)
 {
     static struct sim_scenario scenario;
     static struct sim_world w;
-    char why[SIM_WHY_BYTES];
+    char why[SIM_ERRBUF_SIZE];
     if (sim_scenario_read(&scenario, path, why, sizeof(why)) != 0)
         errx(2, "%s", why);
     sim_footprint_require(&scenario);

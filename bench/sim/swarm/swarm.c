@@ -74,7 +74,7 @@ static void play(const char *text, struct sim_verdict *v)
 {
     static struct sim_scenario scenario;
     static struct sim_world world;
-    char why[SIM_WHY_BYTES];
+    char why[SIM_ERRBUF_SIZE];
     if (sim_scenario_parse(&scenario, "drawn", text, why, sizeof(why)) != 0)
         errx(1, "%s", why);
     for (uint32_t i = 0; i < scenario.action_count; i++)
