@@ -21,7 +21,7 @@ packet_sources = files(
   'crypto/seal/envelope.c',
   'crypto/seal/key_ring.c',
   'crypto/seal/key_store.c',
-  'crypto/seal/life.c',
+  'crypto/seal/key_epoch.c',
   'crypto/seal/pair_keys.c',
   'crypto/seal/pairs.c',
   'crypto/seal/reader.c',

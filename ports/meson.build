@@ -59,7 +59,7 @@ ports_sources = files(
   'device/port_udp.c',
   'device/rx_filter.c',
   'device/share.c',
-  'device/spread.c',
+  'device/rss.c',
   'device/udp_socket.c',
   'device/workarounds/doorbell.c',
   'device/workarounds/driver_filter.c',

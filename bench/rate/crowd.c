@@ -409,10 +409,10 @@ static int run(char **argv)
 {
     static struct crowd c = {.random = {1}, .node_slot = SL_SLOT_NONE};
     struct sl_key_ring ring;
-    char why[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_WHY];
     (void)argv;
-    if (sl_key_file_load(key_file, NULL, &ring, why) != 0)
-        errx(1, "%s", why);
+    if (sl_key_file_load(key_file, NULL, &ring, errbuf) != 0)
+        errx(1, "%s", errbuf);
     if (bench_members_create(&c.members, "bench", member_count + 1, false) != 0 ||
         bench_sealing_create(&c.sealing, &ring.keys[0]) != 0 ||
         bench_senders_create(&c.senders, &c.sealing, c.members.count,

@@ -115,10 +115,10 @@ static int run(int argc, char **argv)
 {
     static struct sim_scenario scenario;
     struct request r;
-    char why[SIM_ERRBUF_SIZE];
+    char errbuf[SIM_ERRBUF_SIZE];
     parse(argc, argv, &r);
-    if (sim_scenario_read(&scenario, r.path, why, sizeof(why)) != 0) {
-        fprintf(stderr, "%s\n", why);
+    if (sim_scenario_read(&scenario, r.path, errbuf, sizeof(errbuf)) != 0) {
+        fprintf(stderr, "%s\n", errbuf);
         return 2;
     }
     return play_and_report(&scenario, &r) ? 0 : 1;

@@ -47,7 +47,7 @@ sim_sources = files(
   'truth/joins.c',
   'truth/picking.c',
   'truth/repairs.c',
-  'truth/sights.c',
+  'truth/oracle.c',
   'truth/tally.c',
   'world/sampler.c',
   'world/world.c',

@@ -18,13 +18,13 @@ struct sl_config_entry {
     unsigned line; /* from 1 */
 };
 
-/* Takes an entry; anything but 0 stops the reading. Writes its own `why`. */
-typedef int (*sl_config_entry_fn)(void *argument, const struct sl_config_entry *entry, char *why,
+/* Takes an entry; anything but 0 stops the reading. Writes its own `errbuf`. */
+typedef int (*sl_config_entry_fn)(void *argument, const struct sl_config_entry *entry, char *errbuf,
                                   size_t why_bytes);
 
 /* Hands every assignment of the file to `take`, in order. Returns 0, what `take` returned, or
-   -errno and one sentence in `why` that begins with the file and, for bad syntax, the line. */
-int sl_config_file_read(const char *path, sl_config_entry_fn take, void *argument, char *why,
+   -errno and one sentence in `errbuf` that begins with the file and, for bad syntax, the line. */
+int sl_config_file_read(const char *path, sl_config_entry_fn take, void *argument, char *errbuf,
                         size_t why_bytes);
 
 __END_DECLS

@@ -25,8 +25,8 @@ struct sl_config_module {
 
     /* Sections that a file may have many of, such as [vip NAME]. Their keys have no flags. */
     bool (*has_section)(const char *section);
-    /* 0, or -EINVAL and a message in `why`, to which the caller adds the location. */
-    int (*take_entry)(struct sl_options *options, const struct sl_config_entry *entry, char *why,
+    /* 0, or -EINVAL and a message in `errbuf`, to which the caller adds the location. */
+    int (*take_entry)(struct sl_options *options, const struct sl_config_entry *entry, char *errbuf,
                       size_t why_bytes);
     void (*print_section)(FILE *out); /* for the example file */
 };

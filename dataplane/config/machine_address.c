@@ -140,7 +140,7 @@ static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
 #define HEADERS_V4_BYTES 28 /* IP and UDP */
 #define HEADERS_V6_BYTES 48
 
-bool sl_machine_address_fits_frames(const struct sl_options *o, char *why, size_t bytes)
+bool sl_machine_address_fits_frames(const struct sl_options *o, char *errbuf, size_t bytes)
 {
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
         const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
@@ -149,7 +149,7 @@ bool sl_machine_address_fits_frames(const struct sl_options *o, char *why, size_
         if (!f->set || !read_mtu(is_v6, f->address, &interface) ||
             (uint32_t)interface.ifr_mtu >= needed)
             continue;
-        snprintf(why, bytes,
+        snprintf(errbuf, bytes,
                  "interface %s has MTU %d, but max_udp_payload = %u requires %u, so large packets "
                  "are dropped; lower protocol.max_udp_payload on all nodes",
                  interface.ifr_name, interface.ifr_mtu, o->config.frame_bytes, needed);

@@ -36,8 +36,8 @@ enum sl_option_type {
 
 /* A kind of list that a module defines. */
 struct sl_option_list {
-    /* 0, or -EINVAL and in `why` what is wrong. */
-    int (*parse)(const char *text, void *field, char *why, size_t why_bytes);
+    /* 0, or -EINVAL and in `errbuf` what is wrong. */
+    int (*parse)(const char *text, void *field, char *errbuf, size_t why_bytes);
     bool (*is_equal)(const void *one, const void *other);
 };
 

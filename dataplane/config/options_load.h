@@ -11,9 +11,9 @@ enum sl_options_answer {
     SL_OPTIONS_CHECK = 2,    /* --check: the options are loaded, but no node is to run */
 };
 
-/* Reads flags and file. Returns an sl_options_answer, or -errno and one line in `why`
+/* Reads flags and file. Returns an sl_options_answer, or -errno and one line in `errbuf`
    (SL_OPTIONS_WHY bytes are enough) that says where, what and what to do. */
-int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out, char *why,
+int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out, char *errbuf,
                     size_t why_bytes);
 
 /* The example file: every key with its meaning, unit and default. */

@@ -41,10 +41,10 @@ void sl_both_ports_unlock_addresses(struct sl_daemon *d)
 
 int sl_both_ports_open(struct sl_daemon *d)
 {
-    char why[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_WHY];
     int rc = 0;
-    if (d->plane_count > 1 && sl_shared_subnet_breaks("", &d->options->config, why, sizeof(why)))
-        SL_LOG(SL_LOG_WARNING, "%s", why);
+    if (d->plane_count > 1 && sl_shared_subnet_breaks("", &d->options->config, errbuf, sizeof(errbuf)))
+        SL_LOG(SL_LOG_WARNING, "%s", errbuf);
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++) {
         struct sl_options *o = d->planes[i];
         rc = sl_share_prepare(&o->port, o->v4.set ? o->v4.address : NULL,

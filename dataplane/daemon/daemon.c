@@ -35,7 +35,7 @@ static int daemon_credentials(struct sl_daemon *d)
 {
     struct sl_options *o = d->options;
     const struct sl_credential_names paths = {o->node_key, o->authority, o->certificate};
-    char why[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_WHY];
     if (sl_secret_memory_take(&d->credentials_memory, sizeof(*d->credentials)) != 0) {
         SL_LOG(SL_LOG_ERROR, "cannot allocate memory for the node key; raise the memory limit");
         return -ENOMEM;
@@ -44,9 +44,9 @@ static int daemon_credentials(struct sl_daemon *d)
     if (o->signing_mode == SL_SIGNING_MODE_OFF)
         return 0;
     int error = sl_node_credentials_load(&paths, &o->config, sl_daemon_realtime_ns() / SL_SECOND_NS,
-                                         d->credentials, why, sizeof(why));
+                                         d->credentials, errbuf, sizeof(errbuf));
     if (error != 0)
-        SL_LOG(SL_LOG_ERROR, "%s", why);
+        SL_LOG(SL_LOG_ERROR, "%s", errbuf);
     else
         o->config.credentials = &d->credentials->known;
     if (o->signing_mode == SL_SIGNING_MODE_PERMISSIVE)

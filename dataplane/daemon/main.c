@@ -55,10 +55,10 @@ static bool lacks_addresses(const struct sl_options *first)
 
 /* Loads the configuration, again and again until the machine has a name and an address. Returns the
  * result of sl_options_load(), or SL_OPTIONS_ANSWERED if a signal ends the node meanwhile. */
-static int load(struct sl_options *options, int signals, int argc, char *argv[], char *why)
+static int load(struct sl_options *options, int signals, int argc, char *argv[], char *errbuf)
 {
     for (;;) {
-        int answer = sl_options_load(options, argc, argv, stdout, why, SL_OPTIONS_WHY);
+        int answer = sl_options_load(options, argc, argv, stdout, errbuf, SL_OPTIONS_WHY);
         if (answer != SL_OPTIONS_RUN)
             return answer;
         sl_log_set_level((enum sl_log_level)options->log_level);
@@ -91,7 +91,7 @@ static enum sl_exit check(struct sl_options *options)
 int main(int argc, char *argv[])
 {
     static struct sl_options options;
-    char why[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_WHY];
     prctl(PR_SET_NAME, "starlingd"); /* the kernel says "exe" after a start by /proc/self/exe */
     sl_standard_files_fill();
     sl_log_find_journal();
@@ -100,10 +100,10 @@ int main(int argc, char *argv[])
         SL_LOG(SL_LOG_ERROR, "signals: %s", strerror(-signals));
         return SL_EXIT_FAILED;
     }
-    int answer = load(&options, signals, argc, argv, why);
+    int answer = load(&options, signals, argc, argv, errbuf);
     if (answer < 0) {
-        sl_character_clean(why, sizeof(why), why);
-        fprintf(stderr, "%s\n", why);
+        sl_character_clean(errbuf, sizeof(errbuf), errbuf);
+        fprintf(stderr, "%s\n", errbuf);
         return SL_EXIT_OPTIONS;
     }
     if (answer == SL_OPTIONS_ANSWERED && (fflush(stdout) != 0 || ferror(stdout))) {

@@ -194,20 +194,20 @@ static void reload_certificate(struct sl_reload *r)
         finish_certificate(r, 0, rc);
 }
 
-/* Returns an sl_options_answer or -errno, with the reason in `why`. */
-static int read_again(struct sl_reload *r, char why[SL_OPTIONS_WHY])
+/* Returns an sl_options_answer or -errno, with the reason in `errbuf`. */
+static int read_again(struct sl_reload *r, char errbuf[SL_OPTIONS_WHY])
 {
     if (r->options->file[0] == '\0' && !has_certificate(r->options)) {
-        snprintf(why, SL_OPTIONS_WHY,
+        snprintf(errbuf, SL_OPTIONS_WHY,
                  "there is no configuration file to read; start the node with --config FILE");
         return -ENOENT;
     }
     r->fresh = calloc(1, sizeof(*r->fresh));
     if (r->fresh == NULL) {
-        snprintf(why, SL_OPTIONS_WHY, "no memory is left");
+        snprintf(errbuf, SL_OPTIONS_WHY, "no memory is left");
         return -ENOMEM;
     }
-    return sl_options_load(r->fresh, r->argc, r->argv, stderr, why, SL_OPTIONS_WHY);
+    return sl_options_load(r->fresh, r->argc, r->argv, stderr, errbuf, SL_OPTIONS_WHY);
 }
 
 void sl_reload(struct sl_reload *r)

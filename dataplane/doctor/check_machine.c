@@ -395,15 +395,15 @@ void sl_check_key_file(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_key_user user = sl_key_user_of_process();
     struct sl_key_ring ring = {0};
-    char why[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_WHY];
     const bool is_credential = strchr(d->options.key_file, '/') == NULL; /* only systemd has it */
     if (d->options.security == SL_SECURITY_OFF)
         sl_finding_add(
             f, SL_LOG_NOTICE,
             "security.encryption is off, so anybody on the network can speak as a member; "
             "make a key (`starling keygen`), and enable encryption on all nodes");
-    else if (!is_credential && sl_key_file_load(d->options.key_file, &user, &ring, why) != 0)
-        sl_finding_add(f, SL_LOG_ERROR, "%s", why);
+    else if (!is_credential && sl_key_file_load(d->options.key_file, &user, &ring, errbuf) != 0)
+        sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
     explicit_bzero(&ring, sizeof(ring));
 }
 
@@ -412,11 +412,11 @@ void sl_check_credentials(const struct sl_doctor *d, struct sl_findings *f)
     const struct sl_options *o = &d->options;
     const struct sl_credential_names paths = {o->node_key, o->authority, o->certificate};
     struct sl_node_credentials credentials;
-    char why[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_WHY];
     if (o->signing_mode != SL_SIGNING_MODE_OFF &&
-        sl_node_credentials_load(&paths, &o->config, (uint64_t)time(NULL), &credentials, why,
-                                 sizeof(why)) != 0)
-        sl_finding_add(f, SL_LOG_ERROR, "%s", why);
+        sl_node_credentials_load(&paths, &o->config, (uint64_t)time(NULL), &credentials, errbuf,
+                                 sizeof(errbuf)) != 0)
+        sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
     explicit_bzero(&credentials, sizeof(credentials));
 }
 

@@ -18,8 +18,8 @@ void sl_check_seeds(const struct sl_doctor *d, struct sl_findings *f)
     for (uint32_t i = 0; i < d->options.seed_count; i++) {
         struct sl_endpoint found;
         struct sl_seed seed;
-        char why[256];
-        if (sl_seed_parse(d->options.seeds[i], SL_UDP_PORT, &seed, why, sizeof(why)) == 0 &&
+        char errbuf[256];
+        if (sl_seed_parse(d->options.seeds[i], SL_UDP_PORT, &seed, errbuf, sizeof(errbuf)) == 0 &&
             !seed.numeric && sl_lookup(seed.host, seed.port, &found, 1) <= 0)
             sl_finding_add(f, SL_LOG_WARNING,
                            "seed %s has no address; correct the name, or see /etc/resolv.conf",

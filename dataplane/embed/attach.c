@@ -16,7 +16,7 @@
 #include "dataplane/embed/state.h"
 #include "lib/api/macros.h"
 #include "lib/base/metrics.h"
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 #include "lib/embed/embedded.h"
 #include "lib/embed/node_options.h"
 #include "lib/embed/spare.h"

@@ -12,7 +12,7 @@
 #include "dataplane/embed/state.h"
 #include "dataplane/monitor/traffic_event.h"
 #include "lib/api/planes.h"
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 #include "ports/control/server.h"
 #include "ports/device/control_thread.h"
 #include "ports/device/port_fault.h"

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "dataplane/platform/machine.h"
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 #include "ports/os/log.h"
 
 void sl_key_epoch_mgr_open(struct sl_key_epoch_mgr *k, const char *vm_clock)

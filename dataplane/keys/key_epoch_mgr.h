@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Looks for signs that this machine was put back to a snapshot, moved or cloned, and says in the
- * log when the node seals under new keys for that reason (lib/crypto/seal/life.h). Control thread.
+ * log when the node seals under new keys for that reason (lib/crypto/seal/key_epoch.h). Control thread.
  */
 #include "lib/crypto/seal/seal.h"
 

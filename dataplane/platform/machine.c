@@ -155,7 +155,7 @@ static long setting(const char *root, const struct place *place, const char *nam
     return most;
 }
 
-bool sl_shared_subnet_breaks(const char *root, const struct sl_config *c, char *why,
+bool sl_shared_subnet_breaks(const char *root, const struct sl_config *c, char *errbuf,
                              size_t why_bytes)
 {
     const struct place a = find(&c->v4, &c->bound_v4), b = find(&c->second, &c->bound_second);
@@ -165,7 +165,7 @@ bool sl_shared_subnet_breaks(const char *root, const struct sl_config *c, char *
     const bool filters = setting(root, &a, "rp_filter") == 1 || setting(root, &b, "rp_filter") == 1;
     const bool answers =
         setting(root, &a, "arp_ignore") == 0 || setting(root, &b, "arp_ignore") == 0;
-    snprintf(why, why_bytes,
+    snprintf(errbuf, why_bytes,
              "%s and %s are in one subnet, so the kernel may lose the frames of one plane; give "
              "each plane a subnet of its own, or run `sysctl%s%s`",
              a.interface, b.interface, filters ? " net.ipv4.conf.all.rp_filter=2" : "",

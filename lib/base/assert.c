@@ -8,9 +8,9 @@
 
 void sl_assert_failed(const char *condition, const char *file, int line)
 {
-    char why[512];
-    snprintf(why, sizeof(why), "assertion failed: %s (%s:%d)", condition, file, line);
-    sl_guard_escape(why);
-    fprintf(stderr, "starling: %s\n", why);
+    char errbuf[512];
+    snprintf(errbuf, sizeof(errbuf), "assertion failed: %s (%s:%d)", condition, file, line);
+    sl_guard_escape(errbuf);
+    fprintf(stderr, "starling: %s\n", errbuf);
     abort();
 }

@@ -4,12 +4,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-int sl_refuse(int error, char *why, size_t why_bytes, const char *format, ...)
+int sl_refuse(int error, char *errbuf, size_t why_bytes, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    if (why != NULL) /* optional in the public API */
-        vsnprintf(why, why_bytes, format, arguments);
+    if (errbuf != NULL) /* optional in the public API */
+        vsnprintf(errbuf, why_bytes, format, arguments);
     va_end(arguments);
     return -error;
 }

@@ -11,7 +11,7 @@
 #include "lib/api/planes.h"
 #include "lib/base/assert.h"
 #include "lib/base/metrics.h"
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 #include "lib/embed/spare.h"
 #include "lib/starling/node.h"
 

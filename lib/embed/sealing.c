@@ -10,7 +10,7 @@
 
 /* `name` identifies the text in error messages. */
 static int load_keys(struct sl_key_store *s, const char *name, const char *keys, uint64_t now_ns,
-                     char *why)
+                     char *errbuf)
 {
     char reason[SL_ERRBUF_SIZE];
     struct sl_key_ring *ring = sl_key_store_clear_spare(s);
@@ -22,21 +22,21 @@ static int load_keys(struct sl_key_store *s, const char *name, const char *keys,
         }
         snprintf(reason, sizeof(reason), "no library can do %s on this machine", suite);
     }
-    if (why != NULL)
-        snprintf(why, SL_ERRBUF_SIZE, "%s: %.*s", name, SL_ERRBUF_SIZE - 20, reason);
+    if (errbuf != NULL)
+        snprintf(errbuf, SL_ERRBUF_SIZE, "%s: %.*s", name, SL_ERRBUF_SIZE - 20, reason);
     return -EINVAL;
 }
 
-int sl_node_sealing_set(struct sl_key_store *s, const char *keys, uint64_t now_ns, char *why)
+int sl_node_sealing_set(struct sl_key_store *s, const char *keys, uint64_t now_ns, char *errbuf)
 {
-    return load_keys(s, "keys", keys, now_ns, why);
+    return load_keys(s, "keys", keys, now_ns, errbuf);
 }
 
 int sl_node_sealing_create(const struct sl_node_options *o, struct sl_config *config,
-                           struct sl_key_store **out, char why[SL_ERRBUF_SIZE])
+                           struct sl_key_store **out, char errbuf[SL_ERRBUF_SIZE])
 {
     if (o->keys == NULL && !o->is_insecure)
-        return sl_node_refuse(why,
+        return sl_node_refuse(errbuf,
                               "options.keys is NULL: pass the text of a key file from `starling "
                               "keygen`, or set options.is_insecure to run without encryption");
     if (o->keys == NULL)
@@ -44,7 +44,7 @@ int sl_node_sealing_create(const struct sl_node_options *o, struct sl_config *co
     *out = sl_key_store_create(sl_node_draw_secret(o), o->unix_time_ns / SL_SECOND_NS);
     if (*out == NULL)
         return -ENOMEM;
-    const int rc = load_keys(*out, "options.keys", o->keys, 0, why);
+    const int rc = load_keys(*out, "options.keys", o->keys, 0, errbuf);
     if (rc == 0)
         config->keys = sl_key_ring_note((*out)->node.ring);
     return rc;

@@ -11,52 +11,52 @@
 #include "lib/wire/input.h"
 
 static int read_one(const char *text, const char *option, enum sl_credential_kind kind,
-                    struct sl_credential *out, char *why)
+                    struct sl_credential *out, char *errbuf)
 {
     char wrong[SL_ERRBUF_SIZE / 2];
     int rc = sl_credential_parse(text, strlen(text), out, wrong, sizeof(wrong));
     if (rc == 0 && out->kind == kind)
         return 0;
-    if (why != NULL && rc == 0)
-        snprintf(why, SL_ERRBUF_SIZE, "%s: this text is of kind '%s', not '%s'", option,
+    if (errbuf != NULL && rc == 0)
+        snprintf(errbuf, SL_ERRBUF_SIZE, "%s: this text is of kind '%s', not '%s'", option,
                  sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
-    else if (why != NULL)
-        snprintf(why, SL_ERRBUF_SIZE, "%s: %s", option, wrong);
+    else if (errbuf != NULL)
+        snprintf(errbuf, SL_ERRBUF_SIZE, "%s: %s", option, wrong);
     return -EINVAL;
 }
 
-static int read_all(const struct sl_node_options *o, struct sl_credential_set *set, char *why)
+static int read_all(const struct sl_node_options *o, struct sl_credential_set *set, char *errbuf)
 {
     int rc = 0;
     set->names = (struct sl_credential_names){"options.node_key", "options.authority_key",
                                               "options.certificate"};
     set->has_authority = o->certificate != NULL;
     if (o->certificate != NULL && (o->authority_key == NULL || o->node_key == NULL))
-        return sl_node_refuse(why, "options.certificate also needs options.node_key and "
+        return sl_node_refuse(errbuf, "options.certificate also needs options.node_key and "
                                    "options.authority_key");
     if (o->node_key != NULL)
         rc =
-            read_one(o->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY, &set->node_key, why);
+            read_one(o->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY, &set->node_key, errbuf);
     if (rc == 0 && o->authority_key != NULL)
         rc = read_one(o->authority_key, set->names.authority, SL_CREDENTIAL_AUTHORITY,
-                      &set->authority, why);
+                      &set->authority, errbuf);
     if (rc == 0 && o->certificate != NULL)
         rc = read_one(o->certificate, set->names.certificate, SL_CREDENTIAL_CERTIFICATE,
-                      &set->certificate, why);
+                      &set->certificate, errbuf);
     return rc;
 }
 
 static int take(struct sl_node_trust *t, const struct sl_node_options *o, struct sl_config *config,
-                char *why)
+                char *errbuf)
 {
     struct sl_credential_set set = {.has_authority = false};
     char wrong[2 * SL_ERRBUF_SIZE];
-    int rc = read_all(o, &set, why);
+    int rc = read_all(o, &set, errbuf);
     if (rc == 0 && o->node_key != NULL) {
         rc = sl_node_credentials_take(&set, config, o->unix_time_ns / SL_SECOND_NS, &t->credentials,
                                       wrong, sizeof(wrong));
-        if (rc != 0 && why != NULL)
-            snprintf(why, SL_ERRBUF_SIZE, "%.*s", SL_ERRBUF_SIZE - 1, wrong);
+        if (rc != 0 && errbuf != NULL)
+            snprintf(errbuf, SL_ERRBUF_SIZE, "%.*s", SL_ERRBUF_SIZE - 1, wrong);
         config->credentials = &t->credentials.known;
     }
     if (rc == 0 && o->authority_key != NULL) {
@@ -69,18 +69,18 @@ static int take(struct sl_node_trust *t, const struct sl_node_options *o, struct
 }
 
 int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *config,
-                         struct sl_node_trust **out, char *why)
+                         struct sl_node_trust **out, char *errbuf)
 {
     if (o->node_key == NULL && o->authority_key == NULL && o->certificate == NULL)
         return 0;
     if (!sl_ed25519_start())
-        return sl_node_refuse(why, "libsodium does not start; is getrandom() filtered?");
+        return sl_node_refuse(errbuf, "libsodium does not start; is getrandom() filtered?");
     struct sl_secret_memory memory;
     if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
         return -ENOMEM;
     *out = memory.at;
     (*out)->memory = memory;
-    return take(*out, o, config, why);
+    return take(*out, o, config, errbuf);
 }
 
 void sl_node_trust_destroy(const struct sl_node_options *o, struct sl_node_trust *t)
@@ -151,12 +151,12 @@ const struct sl_input *sl_node_trust_next(struct sl_node_trust *t, uint64_t unix
 }
 
 int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text,
-                                struct sl_certificate *out, char why[SL_ERRBUF_SIZE])
+                                struct sl_certificate *out, char errbuf[SL_ERRBUF_SIZE])
 {
     struct sl_credential parsed;
-    int rc = read_one(text, "certificate", SL_CREDENTIAL_CERTIFICATE, &parsed, why);
+    int rc = read_one(text, "certificate", SL_CREDENTIAL_CERTIFICATE, &parsed, errbuf);
     if (rc == 0)
-        rc = sl_certificate_check_renewal("certificate", &parsed, config, why, SL_ERRBUF_SIZE);
+        rc = sl_certificate_check_renewal("certificate", &parsed, config, errbuf, SL_ERRBUF_SIZE);
     if (rc == 0)
         *out = parsed.certificate;
     explicit_bzero(&parsed, sizeof(parsed)); /* the caller may have passed a private key */

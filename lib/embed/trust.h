@@ -21,20 +21,20 @@ struct sl_node_trust {
 };
 
 /* Reads the credentials of the options and names them in the configuration. *out: NULL if there are
- * none. 0; -EINVAL, and a sentence in `why`, which may be NULL; -ENOMEM. After an error *out is to
+ * none. 0; -EINVAL, and a sentence in `errbuf`, which may be NULL; -ENOMEM. After an error *out is to
  * be released as well, unless it is NULL. */
 int sl_node_trust_create(const struct sl_node_options *options, struct sl_config *config,
-                         struct sl_node_trust **out, char *why);
+                         struct sl_node_trust **out, char *errbuf);
 void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node_trust *trust);
 
 /* Prepares the checks of signatures in the node's own thread. 0 or -ENOMEM. */
 int sl_node_trust_open(const struct sl_node_options *options, struct sl_node_trust *trust,
                        const struct sl_config *config);
 
-/** Parse a certificate that is to replace the one in `config`. Return 0, or -errno and set `why`.
+/** Parse a certificate that is to replace the one in `config`. Return 0, or -errno and set `errbuf`.
  */
 int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text,
-                                struct sl_certificate *out, char why[SL_ERRBUF_SIZE]);
+                                struct sl_certificate *out, char errbuf[SL_ERRBUF_SIZE]);
 
 /* Call it once the engine exists. pairs: NULL: there are none. */
 void sl_node_trust_begin(struct sl_node_trust *trust, const struct sl_view *view,

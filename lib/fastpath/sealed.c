@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 #include "lib/crypto/seal/seal.h"
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/fastpath/sealed_private.h"

@@ -77,7 +77,7 @@ struct sl_header {
     uint32_t cluster_id;
     uint64_t sender_id;
     uint64_t boot_salt; /* random per life of the sender, so that replay windows can distinguish its
-                           lives; sealing combines it with the salt of lib/crypto/seal/life.h */
+                           lives; sealing combines it with the salt of lib/crypto/seal/key_epoch.h */
     uint16_t key_id;    /* 0 = not sealed */
     uint8_t lane;       /* the sender's TX queue, and SL_LANE_PAIR */
     uint64_t counter;   /* 56 bits, per lane, from 1 */

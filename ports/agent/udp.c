@@ -56,15 +56,15 @@ static int open_socket(struct sl_endpoint *at)
 }
 
 int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
-                      struct sl_node_options *node, char *why)
+                      struct sl_node_options *node, char *errbuf)
 {
     struct sl_endpoint claimed;
-    int rc = sl_agent_parse_addresses(a, o, &node->bound, &claimed, why);
+    int rc = sl_agent_parse_addresses(a, o, &node->bound, &claimed, errbuf);
     if (rc != 0)
         return rc;
     rc = open_socket(&node->bound);
     if (rc < 0)
-        return sl_refuse(-rc, why, SL_ERRBUF_SIZE,
+        return sl_refuse(-rc, errbuf, SL_ERRBUF_SIZE,
                          "cannot listen at '%.80s': %s; choose another address or port",
                          o->listen != NULL ? o->listen : ":7947", strerror(-rc));
     a->socket.fd = rc;

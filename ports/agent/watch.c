@@ -23,7 +23,7 @@ static int look_at_file(void *agent)
 }
 
 int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
-                        char *why)
+                        char *errbuf)
 {
     /* The program may change its working folder. Links stay, because they may be replaced. */
     char folder[PATH_MAX];
@@ -37,7 +37,7 @@ int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_F
                                            .user = sl_key_user_of_process()};
     int rc = sl_key_follower_read(&a->key_file, &a->file_keys, a->file_why);
     if (rc != 0)
-        return sl_refuse(-rc, why, SL_ERRBUF_SIZE, "%s", a->file_why);
+        return sl_refuse(-rc, errbuf, SL_ERRBUF_SIZE, "%s", a->file_why);
     sl_key_file_print(&a->file_keys, keys);
     a->disk = (struct sl_disk_thread){.job = look_at_file, .context = a};
     rc = sl_disk_thread_open(&a->disk);

@@ -273,11 +273,11 @@ static int capture(struct capture *c)
 static int capture_open(struct capture *c)
 {
     struct sl_packet_broker broker;
-    char why[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_WHY];
     if (c->key_file == NULL)
         return capture(c);
-    if (sl_packet_broker_begin(&broker, c->key_file, why) != 0)
-        return sl_cli_fail(c->cli, SL_CLI_REFUSED, "%s", why);
+    if (sl_packet_broker_begin(&broker, c->key_file, errbuf) != 0)
+        return sl_cli_fail(c->cli, SL_CLI_REFUSED, "%s", errbuf);
     c->broker = &broker;
     int code = capture(c);
     sl_packet_broker_end(&broker);

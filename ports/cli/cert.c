@@ -40,9 +40,9 @@ static int save(const struct sl_cli *cli, const char *path, const struct sl_cred
 static int load(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
                 struct sl_credential *out)
 {
-    char why[SL_CREDENTIAL_WHY];
-    int error = sl_credential_load(path, kind, out, why, sizeof(why));
-    return error == 0 ? SL_CLI_OK : sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
+    char errbuf[SL_CREDENTIAL_WHY];
+    int error = sl_credential_load(path, kind, out, errbuf, sizeof(errbuf));
+    return error == 0 ? SL_CLI_OK : sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
 }
 
 /* Prints the file's name and kind, and its public key. */
@@ -183,10 +183,10 @@ static int run_show(const struct sl_cli *cli, const char *path, const struct req
 {
     struct sl_credential c;
     struct sl_private_key key;
-    char why[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_WHY];
     (void)r;
     for (int kind = 0; kind < SL_CREDENTIAL_KINDS; kind++) {
-        if (sl_credential_load(path, (enum sl_credential_kind)kind, &c, why, sizeof(why)) != 0)
+        if (sl_credential_load(path, (enum sl_credential_kind)kind, &c, errbuf, sizeof(errbuf)) != 0)
             continue;
         if (c.kind == SL_CREDENTIAL_CERTIFICATE)
             return show_certificate(cli, &c);
@@ -200,7 +200,7 @@ static int run_show(const struct sl_cli *cli, const char *path, const struct req
             (void)report(cli, path, c.kind, c.earlier_key);
         return report(cli, path, c.kind, c.key);
     }
-    return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
+    return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
 }
 
 /* ---- the command ---- */

@@ -169,9 +169,9 @@ static int install(const struct sl_cli *cli, struct sl_key_ring *ring, const cha
 {
     const struct sl_key_user user = sl_key_user_of_process();
     struct sl_key_ring added;
-    char why[SL_KEY_FILE_WHY];
-    if (sl_key_file_load(path, &user, &added, why) != 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
+    char errbuf[SL_KEY_FILE_WHY];
+    if (sl_key_file_load(path, &user, &added, errbuf) != 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
     int error = 0;
     for (uint32_t i = 0; i < added.count && (error == 0 || error == -EALREADY); i++)
         error = sl_key_ring_install(ring, &added.keys[i]);
@@ -255,9 +255,9 @@ static int edit(const struct sl_cli *cli, const char *path, const struct action 
                 const char *argument)
 {
     struct sl_key_ring ring;
-    char why[SL_KEY_FILE_WHY];
-    if (sl_key_file_load(path, NULL, &ring, why) != 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
+    char errbuf[SL_KEY_FILE_WHY];
+    if (sl_key_file_load(path, NULL, &ring, errbuf) != 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
     int code = action->change(cli, &ring, argument);
     if (code == SL_CLI_OK)
         code = save(cli, path, &ring);

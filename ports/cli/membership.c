@@ -25,9 +25,9 @@ static void check_seeds(const struct sl_cli *cli, int count, char **seeds)
         sl_cli_usage(cli, "too many seeds: the limit is %d", SL_SEEDS_MAX);
     for (int i = 0; i < count; i++) {
         struct sl_seed seed;
-        char why[256];
-        if (sl_seed_parse(seeds[i], SL_UDP_PORT, &seed, why, sizeof(why)) != 0)
-            sl_cli_usage(cli, "%s", why);
+        char errbuf[256];
+        if (sl_seed_parse(seeds[i], SL_UDP_PORT, &seed, errbuf, sizeof(errbuf)) != 0)
+            sl_cli_usage(cli, "%s", errbuf);
     }
 }
 

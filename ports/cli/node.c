@@ -183,15 +183,15 @@ static int show(struct sl_cli *cli)
 static void join_words(const struct sl_cli *cli, int count, char **words,
                        char tags[SL_TAGS_BYTES_MAX + 1])
 {
-    char why[2 * SL_TEXT_BYTES];
+    char errbuf[2 * SL_TEXT_BYTES];
     tags[0] = '\0';
     if (count == 0)
         sl_cli_usage(cli, "missing tags: expected KEY=VALUE, or '' to remove all tags");
     if (count == 1 && words[0][0] == '\0')
         return;
     for (int i = 0; i < count; i++) {
-        if (sl_tags_add(tags, words[i], why, sizeof(why)) != 0)
-            sl_cli_usage(cli, "%s", why);
+        if (sl_tags_add(tags, words[i], errbuf, sizeof(errbuf)) != 0)
+            sl_cli_usage(cli, "%s", errbuf);
     }
     if (tags[0] == '\0')
         sl_cli_usage(cli, "no tags found: expected KEY=VALUE, or '' to remove all tags");

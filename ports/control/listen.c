@@ -241,12 +241,12 @@ int sl_control_listen(struct sl_control_listener *l, const struct sl_control_pla
     int lock = error == 0 ? lock_socket(l, name) : error;
     if (lock < 0 && lock != -EPERM)
         return lock;
-    char why[SL_SOCKET_FILE_WHY];
-    error = sl_socket_file_clear(path, why);
+    char errbuf[SL_SOCKET_FILE_WHY];
+    error = sl_socket_file_clear(path, errbuf);
     if (error != 0) {
         SL_LOG(SL_LOG_ERROR,
                "control socket %s: %s; clear the path, or choose another with [control] socket",
-               path, why);
+               path, errbuf);
     } else {
         l->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
         error = l->fd < 0 ? log_failure(path, "make a socket", errno) : bind_and_listen(l, place);

@@ -14,7 +14,7 @@
 #include "ports/device/port_ring.h"
 #include "ports/device/port_udp.h"
 #include "ports/device/rx_filter.h"
-#include "ports/device/spread.h"
+#include "ports/device/rss.h"
 #include "ports/device/workarounds/doorbell.h"
 #include "ports/device/workarounds/memif_guard.h"
 #include "ports/device/xdp_program.h"

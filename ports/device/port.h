@@ -10,7 +10,7 @@
 #include "lib/api/limits.h"
 #include "ports/device/interface_changes.h"
 #include "ports/device/spec.h"
-#include "ports/device/spread.h"
+#include "ports/device/rss.h"
 #include "ports/device/udp_socket.h"
 #include "ports/device/workarounds/kernel_missed.h"
 

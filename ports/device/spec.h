@@ -30,17 +30,17 @@ struct sl_port_spec {
     unsigned packet_bytes; /* longest IP packet to send and receive; 0 as parsed: 1,500 */
 };
 
-/* Returns 0, or -EINVAL and a sentence in `why` that names what is wrong and the forms that are
+/* Returns 0, or -EINVAL and a sentence in `errbuf` that names what is wrong and the forms that are
  * right. */
-int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, size_t why_bytes);
+int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf, size_t why_bytes);
 
 /** Replace the value of each `secret=` option in @p text with an asterisk, in place. */
 void sl_port_spec_redact(char *text);
 
 /* Before EAL starts, because EAL's own messages do not help an operator: does the device exist, may
    this process open it, does this kind of port carry packets that long? Returns 0, or -errno and a
-   sentence in `why` that says what to do. Opens and closes sockets; changes nothing. */
-int sl_port_spec_check(const struct sl_port_spec *spec, char *why, size_t why_bytes);
+   sentence in `errbuf` that says what to do. Opens and closes sockets; changes nothing. */
+int sl_port_spec_check(const struct sl_port_spec *spec, char *errbuf, size_t why_bytes);
 
 /* The driver of a virtual device that EAL makes, such as "net_memif"; NULL for udp, pci and ring.
  */

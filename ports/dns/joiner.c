@@ -129,10 +129,10 @@ int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_no
 
 static int joiner_resolve(struct sl_joiner *j, const char *const *seeds, uint32_t count)
 {
-    char why[ERRBUF_SIZE];
-    int rc = sl_resolver_set(j->resolver, seeds, count, why, sizeof(why));
+    char errbuf[ERRBUF_SIZE];
+    int rc = sl_resolver_set(j->resolver, seeds, count, errbuf, sizeof(errbuf));
     if (rc != 0) {
-        SL_LOG(SL_LOG_ERROR, "join: %s", why);
+        SL_LOG(SL_LOG_ERROR, "join: %s", errbuf);
         return rc;
     }
     j->passed_count = 0;

@@ -199,16 +199,16 @@ int sl_resolver_fd(const struct sl_resolver *r)
     return r->event_fd;
 }
 
-int sl_resolver_set(struct sl_resolver *r, const char *const *seeds, uint32_t count, char *why,
+int sl_resolver_set(struct sl_resolver *r, const char *const *seeds, uint32_t count, char *errbuf,
                     size_t why_bytes)
 {
     struct sl_seed parsed[SL_SEEDS_MAX];
     if (count > SL_SEEDS_MAX) {
-        snprintf(why, why_bytes, "%u seeds are more than %d", count, SL_SEEDS_MAX);
+        snprintf(errbuf, why_bytes, "%u seeds are more than %d", count, SL_SEEDS_MAX);
         return -EINVAL;
     }
     for (uint32_t i = 0; i < count; i++) {
-        int error = sl_seed_parse(seeds[i], r->default_port, &parsed[i], why, why_bytes);
+        int error = sl_seed_parse(seeds[i], r->default_port, &parsed[i], errbuf, why_bytes);
         if (error)
             return error;
     }

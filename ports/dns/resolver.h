@@ -34,10 +34,10 @@ void sl_resolver_destroy(struct sl_resolver *resolver);
 /* Readable when sl_resolver_take() has something new. */
 int sl_resolver_fd(const struct sl_resolver *resolver);
 
-/* Replaces the seeds and starts to resolve them. Returns 0, or -EINVAL with a sentence in `why` and
+/* Replaces the seeds and starts to resolve them. Returns 0, or -EINVAL with a sentence in `errbuf` and
    nothing changed. */
 int sl_resolver_set(struct sl_resolver *resolver, const char *const *seeds, uint32_t count,
-                    char *why, size_t why_bytes);
+                    char *errbuf, size_t why_bytes);
 
 /* Looks all names up again. */
 void sl_resolver_refresh(struct sl_resolver *resolver);

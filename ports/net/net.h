@@ -13,7 +13,7 @@
 
 #include "lib/api/counters.h"
 #include "lib/api/ip_address.h"
-#include "ports/device/spread.h"
+#include "ports/device/rss.h"
 
 __BEGIN_DECLS
 

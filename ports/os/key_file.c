@@ -34,16 +34,16 @@ mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_u
     return file->st_uid == 0 && is_own_group ? 037 : 077;
 }
 
-static int refuse_unread(const char *path, int error, char *why)
+static int refuse_unread(const char *path, int error, char *errbuf)
 {
     if (error == ENOENT)
         return sl_refuse(
-            ENOENT, why, SL_KEY_FILE_WHY,
+            ENOENT, errbuf, SL_KEY_FILE_WHY,
             "key file %s: there is none; copy it from another member, or make the first "
             "with `starling keygen %s`",
             path, path);
     if (error == EACCES)
-        return sl_refuse(EACCES, why, SL_KEY_FILE_WHY,
+        return sl_refuse(EACCES, errbuf, SL_KEY_FILE_WHY,
                          "key file %s: user %u may not read it; run as root, or, if this user is "
                          "to start the node, give it the file and its folder (`chown %u`)",
                          path, geteuid(), geteuid());
@@ -53,76 +53,76 @@ static int refuse_unread(const char *path, int error, char *why)
         : error == ELOOP     ? "a link to it loops, or the node's user could change it; use no link"
         : error == ETIMEDOUT ? "its file system or the process starling-opener does not answer"
                              : strerror(error);
-    return sl_refuse(error, why, SL_KEY_FILE_WHY, "key file %s: %s", path, reason);
+    return sl_refuse(error, errbuf, SL_KEY_FILE_WHY, "key file %s: %s", path, reason);
 }
 
 static int check_file(const char *path, const struct stat *file, const struct sl_key_user *user,
-                      char *why)
+                      char *errbuf)
 {
     if (!S_ISREG(file->st_mode) || file->st_size > SL_KEY_FILE_BYTES)
-        return refuse_unread(path, S_ISDIR(file->st_mode) ? EISDIR : EINVAL, why);
+        return refuse_unread(path, S_ISDIR(file->st_mode) ? EISDIR : EINVAL, errbuf);
     if (user != NULL && file->st_uid != user->uid && file->st_uid != 0)
         return sl_refuse(
-            EPERM, why, SL_KEY_FILE_WHY,
+            EPERM, errbuf, SL_KEY_FILE_WHY,
             "key file %s: it belongs to another user (%u); run `chown %u %s`, and change "
             "the key if that user should not have it",
             path, file->st_uid, user->uid, path);
     if ((file->st_mode & sl_key_file_forbidden_mode(file, user)) != 0)
         return sl_refuse(
-            EPERM, why, SL_KEY_FILE_WHY,
+            EPERM, errbuf, SL_KEY_FILE_WHY,
             "key file %s: others may read or write it (mode %04o); run `chmod 600 %s`, "
             "and change the key if somebody may have read it",
             path, file->st_mode & 07777, path);
     return 0;
 }
 
-static int read_keys(const char *path, int fd, struct sl_key_ring *ring, char *why)
+static int read_keys(const char *path, int fd, struct sl_key_ring *ring, char *errbuf)
 {
     char text[SL_KEY_FILE_BYTES], wrong[SL_KEY_FILE_WHY / 2];
     const ssize_t bytes = read(fd, text, sizeof(text));
     if (bytes < 0)
-        return refuse_unread(path, errno, why);
+        return refuse_unread(path, errno, errbuf);
     const int error = sl_key_text_read(text, (size_t)bytes, ring, wrong, sizeof(wrong));
     explicit_bzero(text, sizeof(text));
     if (error == 0)
         return 0;
     explicit_bzero(ring, sizeof(*ring));
-    return sl_refuse(-error, why, SL_KEY_FILE_WHY, "key file %s: %s", path, wrong);
+    return sl_refuse(-error, errbuf, SL_KEY_FILE_WHY, "key file %s: %s", path, wrong);
 }
 
 /* Reads and closes a file. fd: or -errno. Sets *file to its state after the reading, which shows a
  * write that came in between. */
 static int take_file(const char *path, int fd, const struct sl_key_user *user, struct stat *file,
-                     struct sl_key_ring *ring, char *why)
+                     struct sl_key_ring *ring, char *errbuf)
 {
     memset(file, 0, sizeof(*file));
     memset(ring, 0, sizeof(*ring));
     if (fd < 0)
-        return refuse_unread(path, -fd, why);
+        return refuse_unread(path, -fd, errbuf);
     int error =
-        fstat(fd, file) == 0 ? check_file(path, file, user, why) : refuse_unread(path, errno, why);
+        fstat(fd, file) == 0 ? check_file(path, file, user, errbuf) : refuse_unread(path, errno, errbuf);
     if (error == 0)
-        error = read_keys(path, fd, ring, why);
+        error = read_keys(path, fd, ring, errbuf);
     (void)fstat(fd, file);
     close(fd);
     return error;
 }
 
 int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl_key_ring *ring,
-                     char why[SL_KEY_FILE_WHY])
+                     char errbuf[SL_KEY_FILE_WHY])
 {
     struct stat file;
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    return take_file(path, fd < 0 ? -errno : fd, user, &file, ring, why);
+    return take_file(path, fd < 0 ? -errno : fd, user, &file, ring, errbuf);
 }
 
 /* ---- following ---- */
 
 int sl_key_follower_read(const struct sl_key_follower *f, struct sl_key_ring *ring,
-                         char why[SL_KEY_FILE_WHY])
+                         char errbuf[SL_KEY_FILE_WHY])
 {
     struct stat file;
-    return take_file(f->path, f->open(f->context), &f->user, &file, ring, why);
+    return take_file(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
 }
 
 /* The time of the last change of status also moves with the mode, the owner and every write. */
@@ -133,10 +133,10 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
 }
 
 int sl_key_follower_look(struct sl_key_follower *f, uint64_t now_ns, struct sl_key_ring *ring,
-                         char why[SL_KEY_FILE_WHY])
+                         char errbuf[SL_KEY_FILE_WHY])
 {
     struct stat file;
-    const int error = take_file(f->path, f->open(f->context), &f->user, &file, ring, why);
+    const int error = take_file(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
     /* The keys are compared, too, because some file systems have coarse times. */
     const struct sl_key_note keys = sl_key_ring_note(ring);
     if (error != f->error || !is_unchanged(&file, &f->file) ||

@@ -37,9 +37,9 @@ struct sl_key_user sl_key_user_of_process(void);
 mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_user *user);
 
 /* Reads a file once. user: NULL: the file may be any user's, as for a tool that root runs. 0, or
- * -errno and one line in `why` that says what is wrong and what to do. */
+ * -errno and one line in `errbuf` that says what is wrong and what to do. */
 int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl_key_ring *ring,
-                     char why[SL_KEY_FILE_WHY]);
+                     char errbuf[SL_KEY_FILE_WHY]);
 
 /* Follows a key file, however that is replaced. It gets at the file through `open` alone, so
  * another process may open it. The host sets the first four fields, and zeroes the others. */
@@ -60,13 +60,13 @@ struct sl_key_follower {
 
 /* Reads the file now, even if somebody is changing it. Returns like sl_key_file_load(). */
 int sl_key_follower_read(const struct sl_key_follower *follower, struct sl_key_ring *ring,
-                         char why[SL_KEY_FILE_WHY]);
+                         char errbuf[SL_KEY_FILE_WHY]);
 
 /* Reads the file, and returns like sl_key_file_load() if it has been unchanged for
  * SL_KEY_FILE_SETTLE_NS; else -EINPROGRESS, because a part of a file can be a valid file, too.
  * now_ns: by a clock that never goes back. */
 int sl_key_follower_look(struct sl_key_follower *follower, uint64_t now_ns,
-                         struct sl_key_ring *ring, char why[SL_KEY_FILE_WHY]);
+                         struct sl_key_ring *ring, char errbuf[SL_KEY_FILE_WHY]);
 
 /* Writes the text of a file with these keys, and returns its length. */
 size_t sl_key_file_print(const struct sl_key_ring *ring, char text[SL_KEY_FILE_BYTES]);

@@ -69,9 +69,9 @@ static void set_checksum(const struct datagram *d)
 static void read_again(struct sl_packet_broker *broker, uint64_t now_ns)
 {
     struct sl_key_ring ring;
-    char why[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_WHY];
     broker->read_ns = now_ns;
-    if (sl_key_file_load(broker->key_file, NULL, &ring, why) == 0)
+    if (sl_key_file_load(broker->key_file, NULL, &ring, errbuf) == 0)
         broker->reader.ring = ring;
     explicit_bzero(&ring, sizeof(ring));
 }
@@ -97,17 +97,17 @@ bool sl_packet_open(struct sl_packet_broker *broker, uint8_t *packet, uint32_t b
 }
 
 int sl_packet_broker_begin(struct sl_packet_broker *broker, const char *key_file,
-                           char why[SL_KEY_FILE_WHY])
+                           char errbuf[SL_KEY_FILE_WHY])
 {
     const uint32_t bytes = (sl_seal_reader_bytes() + 63) / 64 * 64;
     void *memory = aligned_alloc(64, bytes);
     if (memory == NULL) {
-        snprintf(why, SL_KEY_FILE_WHY, "no memory for the keys");
+        snprintf(errbuf, SL_KEY_FILE_WHY, "no memory for the keys");
         return -ENOMEM;
     }
     *broker = (struct sl_packet_broker){.key_file = key_file};
     sl_seal_reader_init(&broker->reader, memory);
-    int error = sl_key_file_load(key_file, NULL, &broker->reader.ring, why);
+    int error = sl_key_file_load(key_file, NULL, &broker->reader.ring, errbuf);
     if (error != 0)
         sl_packet_broker_end(broker);
     return error;

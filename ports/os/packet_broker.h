@@ -14,10 +14,10 @@ struct sl_packet_broker {
     struct sl_seal_reader reader;
 };
 
-/* 0, or -errno and one line in `why` that says what is wrong and what to do. key_file must outlive
+/* 0, or -errno and one line in `errbuf` that says what is wrong and what to do. key_file must outlive
  * the opener. */
 int sl_packet_broker_begin(struct sl_packet_broker *broker, const char *key_file,
-                           char why[SL_KEY_FILE_WHY]);
+                           char errbuf[SL_KEY_FILE_WHY]);
 void sl_packet_broker_end(struct sl_packet_broker *broker);
 
 /* Opens the frame in a packet, which begins with its Ethernet header, and sets its UDP checksum.

@@ -132,37 +132,37 @@ static bool has_key(const char *tags, const char *key, size_t key_bytes)
     return false;
 }
 
-static int check_word(const char *tags, const char *word, size_t bytes, char *why, size_t why_bytes)
+static int check_word(const char *tags, const char *word, size_t bytes, char *errbuf, size_t why_bytes)
 {
     const char *equals = memchr(word, '=', bytes);
     if (equals == NULL || equals == word)
-        return sl_refuse(EINVAL, why, why_bytes,
+        return sl_refuse(EINVAL, errbuf, why_bytes,
                          "'%.*s' is not a tag; write key=value pairs, separated by commas",
                          (int)bytes, word);
     for (size_t i = 0; i < bytes; i++) {
         if (iscntrl((unsigned char)word[i]))
-            return sl_refuse(EINVAL, why, why_bytes,
+            return sl_refuse(EINVAL, errbuf, why_bytes,
                              "the tag '%.*s' has a control character; leave it out",
                              (int)(equals - word), word);
     }
     if (equals - word > SL_TAG_KEY_BYTES_MAX || !sl_name_is_valid(word, (size_t)(equals - word)))
-        return sl_refuse(EINVAL, why, why_bytes,
+        return sl_refuse(EINVAL, errbuf, why_bytes,
                          "the key of the tag '%.*s' must be UTF-8 of at most %d bytes", (int)bytes,
                          word, SL_TAG_KEY_BYTES_MAX);
     if (has_key(tags, word, (size_t)(equals - word) + 1))
-        return sl_refuse(EINVAL, why, why_bytes, "the tag '%.*s' is there twice; keep one",
+        return sl_refuse(EINVAL, errbuf, why_bytes, "the tag '%.*s' is there twice; keep one",
                          (int)(equals - word), word);
     return 0;
 }
 
-int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *why, size_t why_bytes)
+int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf, size_t why_bytes)
 {
     size_t before = strlen(tags), at = before, bytes;
     for (const char *word = text + strspn(text, SEPARATORS); *word != '\0'; word += bytes) {
         bytes = strcspn(word, SEPARATORS);
-        int error = check_word(tags, word, bytes, why, why_bytes);
+        int error = check_word(tags, word, bytes, errbuf, why_bytes);
         if (error == 0 && at + (at > 0) + bytes > SL_TAGS_BYTES_MAX)
-            error = sl_refuse(EINVAL, why, why_bytes,
+            error = sl_refuse(EINVAL, errbuf, why_bytes,
                               "the tags have more than %d bytes; shorten or drop some",
                               SL_TAGS_BYTES_MAX);
         if (error) {

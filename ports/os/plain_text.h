@@ -41,8 +41,8 @@ struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *endpoint);
 /* ---- tags, in the configuration and on the command line ---- */
 
 /* Adds the key=value words of `text`, separated by commas or blanks, to `tags` as lines
- * (lib/api/tags.h). Returns 0, or -EINVAL with a sentence in `why` and `tags` unchanged. */
-int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *why, size_t why_bytes);
+ * (lib/api/tags.h). Returns 0, or -EINVAL with a sentence in `errbuf` and `tags` unchanged. */
+int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf, size_t why_bytes);
 
 /* ---- suggestions for mistyped words ---- */
 

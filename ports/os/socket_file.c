@@ -38,7 +38,7 @@ static int find_server(const char *path, struct sl_process_name *server)
     return fd >= 0 || fd == -EAGAIN || fd == -EPROTOTYPE ? 0 : fd;
 }
 
-int sl_socket_file_clear(const char *path, char why[SL_SOCKET_FILE_WHY])
+int sl_socket_file_clear(const char *path, char errbuf[SL_SOCKET_FILE_WHY])
 {
     struct stat file;
     struct sl_process_name server;
@@ -46,18 +46,18 @@ int sl_socket_file_clear(const char *path, char why[SL_SOCKET_FILE_WHY])
     if (error == -ENOENT)
         return 0;
     if (error == 0 && !S_ISSOCK(file.st_mode)) { /* connect() refuses it like a dead socket */
-        snprintf(why, SL_SOCKET_FILE_WHY, "a file that is not a socket is there");
+        snprintf(errbuf, SL_SOCKET_FILE_WHY, "a file that is not a socket is there");
         return -EADDRINUSE;
     }
     if (error == 0)
         error = find_server(path, &server);
     if (error == 0) {
-        snprintf(why, SL_SOCKET_FILE_WHY, "%s listens there", server.text);
+        snprintf(errbuf, SL_SOCKET_FILE_WHY, "%s listens there", server.text);
         return -EADDRINUSE;
     }
     if (error == -ECONNREFUSED)
         error = unlink(path) == 0 ? 0 : -errno;
-    snprintf(why, SL_SOCKET_FILE_WHY, "%s", strerror(-error));
+    snprintf(errbuf, SL_SOCKET_FILE_WHY, "%s", strerror(-error));
     return error;
 }
 

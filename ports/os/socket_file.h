@@ -8,8 +8,8 @@ __BEGIN_DECLS
 #define SL_SOCKET_FILE_WHY 96
 
 /* Frees `path` for a new socket: removes a socket that no process serves, and nothing else. Returns
- * 0; or -errno, with what is there in `why`: "process 12 (starlingd) listens there". */
-int sl_socket_file_clear(const char *path, char why[SL_SOCKET_FILE_WHY]);
+ * 0; or -errno, with what is there in `errbuf`: "process 12 (starlingd) listens there". */
+int sl_socket_file_clear(const char *path, char errbuf[SL_SOCKET_FILE_WHY]);
 
 /* Connects without waiting. type: such as SOCK_STREAM. Returns the descriptor or -errno. */
 int sl_socket_file_dial(const char *path, int type);

@@ -87,14 +87,14 @@ static int bind_and_listen(const union address *address, socklen_t bytes)
     return error;
 }
 
-int sl_http_listen(const char *place, bool *is_local, char why[SL_SOCKET_FILE_WHY])
+int sl_http_listen(const char *place, bool *is_local, char errbuf[SL_SOCKET_FILE_WHY])
 {
     union address address;
     socklen_t bytes = parse(place, &address);
     if (bytes == 0)
         return -EINVAL;
     *is_local = address.any.sa_family == AF_UNIX;
-    int error = *is_local ? sl_socket_file_clear(place, why) : 0;
+    int error = *is_local ? sl_socket_file_clear(place, errbuf) : 0;
     if (error != 0)
         return error;
     int fd = bind_and_listen(&address, bytes);
@@ -104,7 +104,7 @@ int sl_http_listen(const char *place, bool *is_local, char why[SL_SOCKET_FILE_WH
         fd = bind_and_listen(&all, sizeof(all.v4));
     }
     if (fd < 0)
-        snprintf(why, SL_SOCKET_FILE_WHY, "%s", strerror(-fd));
+        snprintf(errbuf, SL_SOCKET_FILE_WHY, "%s", strerror(-fd));
     return fd;
 }
 

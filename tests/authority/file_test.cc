@@ -86,13 +86,13 @@ TEST(PolicyJson, KeepsTextAsTextAndAnythingElseToo)
     Authority owner("");
     for (const std::string &value : {std::string("grün"), std::string("\xff\x00\x01", 3),
                                      std::string("a\0b", 3), std::string()}) {
-        char why[SL_POLICY_WHY];
+        char errbuf[SL_POLICY_WHY];
         struct sl_policy policy = owner.sign("set/a", SL_POLICY_SET, SL_REVISION_MAX), back;
         policy.until_s = UINT32_MAX;
         policy.value_bytes = (uint16_t)value.size();
         memcpy(policy.value, value.data(), value.size());
         json_t *json = sl_policy_to_json(&policy);
-        ASSERT_EQ(sl_policy_from_json(json, &back, why, sizeof(why)), 0) << why;
+        ASSERT_EQ(sl_policy_from_json(json, &back, errbuf, sizeof(errbuf)), 0) << errbuf;
         EXPECT_EQ(memcmp(&policy, &back, sizeof(policy)), 0);
         EXPECT_EQ(json_object_get(json, "value") != nullptr,
                   value != "\xff\x00\x01" && value.find('\0') == std::string::npos);
@@ -107,10 +107,10 @@ TEST(PolicyJson, RefusesWhatIsNoPolicy)
         R"({"key":"set/a","operation":"set","revision":1,"signer":"00ff","signature":")" +
         signature + "\"";
     struct sl_policy policy;
-    char why[SL_POLICY_WHY];
+    char errbuf[SL_POLICY_WHY];
     auto read = [&](const std::string &text) {
         json_t *json = json_loads(text.c_str(), JSON_DECODE_ANY, nullptr);
-        int error = sl_policy_from_json(json, &policy, why, sizeof(why));
+        int error = sl_policy_from_json(json, &policy, errbuf, sizeof(errbuf));
         json_decref(json);
         return error;
     };

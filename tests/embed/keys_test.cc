@@ -35,15 +35,15 @@ TEST(EmbeddedKeys, StayIfTheNewOnesAreWrong)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), clear(network, "c", 3);
-    char why[SL_ERRBUF_SIZE] = "";
+    char errbuf[SL_ERRBUF_SIZE] = "";
     a.options.keys = b.options.keys = OLD_KEY;
     a.Start();
     b.Start({&a});
     clear.Start();
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
-    EXPECT_EQ(-EINVAL, sl_node_set_keys(a.node, NEW_KEY "secret", why));
-    EXPECT_EQ(0, strncmp("keys: line 2", why, 12)) << why;
-    EXPECT_EQ(-EINVAL, sl_node_set_keys(clear.node, OLD_KEY, why)) << "others could not read it";
+    EXPECT_EQ(-EINVAL, sl_node_set_keys(a.node, NEW_KEY "secret", errbuf));
+    EXPECT_EQ(0, strncmp("keys: line 2", errbuf, 12)) << errbuf;
+    EXPECT_EQ(-EINVAL, sl_node_set_keys(clear.node, OLD_KEY, errbuf)) << "others could not read it";
     network.Run(2000);
     EXPECT_TRUE(a.Sees(b) && b.Sees(a));
 }

@@ -48,11 +48,11 @@ Host::~Host()
 
 void Host::Start(const std::vector<Host *> &seeds)
 {
-    char why[SL_ERRBUF_SIZE] = "";
+    char errbuf[SL_ERRBUF_SIZE] = "";
     std::vector<struct sl_endpoint> endpoints;
     for (const Host *seed : seeds)
         endpoints.push_back(seed->endpoint);
-    ASSERT_EQ(0, sl_node_create(&options, network_.now_ns, &node, why)) << why;
+    ASSERT_EQ(0, sl_node_create(&options, network_.now_ns, &node, errbuf)) << errbuf;
     ASSERT_EQ(0, sl_node_join(node, network_.now_ns, endpoints.data(), (unsigned)endpoints.size()));
 }
 

@@ -146,12 +146,12 @@ TEST(EmbeddedNode, LeavesNothingBehindWhenMemoryEnds)
     host.Own();
     host.options.keys = KEYS;
     for (host.allowed = 0; host.allowed < 10; host.allowed++) {
-        char why[SL_ERRBUF_SIZE] = "";
-        int rc = sl_node_create(&host.options, 1, &host.node, why);
+        char errbuf[SL_ERRBUF_SIZE] = "";
+        int rc = sl_node_create(&host.options, 1, &host.node, errbuf);
         if (rc == 0)
             break;
         EXPECT_EQ(-ENOMEM, rc);
-        EXPECT_NE(nullptr, strstr(why, "no memory")) << why;
+        EXPECT_NE(nullptr, strstr(errbuf, "no memory")) << errbuf;
         EXPECT_TRUE(host.blocks.empty());
     }
     EXPECT_GT(host.allowed, 0u);

@@ -334,11 +334,11 @@ TEST_F(Owner, AWrongConfigurationIsRefusedWithASentence)
          "'y' has an address of group 'x'"},
     };
     for (const auto &[spoil, sentence] : cases) {
-        char why[SL_ERRBUF_SIZE] = "";
+        char errbuf[SL_ERRBUF_SIZE] = "";
         const auto good = std::make_pair(a.config, a.group);
         spoil();
-        EXPECT_EQ(sl_node_create(&a.options, network.now_ns, &a.node, why), -EINVAL);
-        EXPECT_NE(std::string(why).find(sentence), std::string::npos) << why;
+        EXPECT_EQ(sl_node_create(&a.options, network.now_ns, &a.node, errbuf), -EINVAL);
+        EXPECT_NE(std::string(errbuf).find(sentence), std::string::npos) << errbuf;
         std::tie(a.config, a.group) = good;
     }
 }

@@ -66,8 +66,8 @@ void StartWithout(unsigned plane, Host &host, const Host &seed, uint64_t now_ns)
     } else {
         host.options.second = StandIn(seed, host);
     }
-    char why[SL_ERRBUF_SIZE] = "";
-    ASSERT_EQ(sl_node_create(&host.options, now_ns, &host.node, why), 0) << why;
+    char errbuf[SL_ERRBUF_SIZE] = "";
+    ASSERT_EQ(sl_node_create(&host.options, now_ns, &host.node, errbuf), 0) << errbuf;
     ASSERT_EQ(sl_node_set_link(host.node, now_ns, plane, false), 0);
     ASSERT_EQ(sl_node_join(host.node, now_ns, plane ? &seed.endpoint : &seed.options.second, 1), 0);
 }

@@ -14,7 +14,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct sl_options options;
-    static char why[SL_OPTIONS_WHY];
+    static char errbuf[SL_OPTIONS_WHY];
     char path[64];
     char *argv[] = {"starlingd", "--config", path, NULL};
     int fd = memfd_create("config", 0);
@@ -23,11 +23,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     FILE *out = fopen("/dev/null", "w");
     SL_ASSERT(out != NULL);
-    why[0] = '\0';
-    int error = sl_options_load(&options, 3, argv, out, why, sizeof(why));
+    errbuf[0] = '\0';
+    int error = sl_options_load(&options, 3, argv, out, errbuf, sizeof(errbuf));
     /* The error must be one line, and not empty. */
-    SL_ASSERT(error >= 0 || why[0] != '\0');
-    SL_ASSERT(strchr(why, '\n') == NULL);
+    SL_ASSERT(error >= 0 || errbuf[0] != '\0');
+    SL_ASSERT(strchr(errbuf, '\n') == NULL);
     fclose(out);
     close(fd);
     return 0;

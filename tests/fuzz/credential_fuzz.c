@@ -9,15 +9,15 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sl_credential read, again;
-    char why[SL_CREDENTIAL_WHY] = "", text[SL_CREDENTIAL_BYTES];
-    int error = sl_credential_parse((const char *)data, size, &read, why, sizeof(why));
-    SL_ASSERT(error == 0 ? why[0] == '\0' : why[0] != '\0' && strchr(why, '\n') == NULL);
+    char errbuf[SL_CREDENTIAL_WHY] = "", text[SL_CREDENTIAL_BYTES];
+    int error = sl_credential_parse((const char *)data, size, &read, errbuf, sizeof(errbuf));
+    SL_ASSERT(error == 0 ? errbuf[0] == '\0' : errbuf[0] != '\0' && strchr(errbuf, '\n') == NULL);
     if (error != 0)
         return 0;
     (void)sl_credential_is_signed(&read);
     size_t bytes = sl_credential_print(&read, text, sizeof(text));
     SL_ASSERT(bytes != 0);
-    SL_ASSERT(sl_credential_parse(text, bytes, &again, why, sizeof(why)) == 0);
+    SL_ASSERT(sl_credential_parse(text, bytes, &again, errbuf, sizeof(errbuf)) == 0);
     memset(read.earlier_key, 0, sizeof(read.earlier_key)); /* it is not printed */
     SL_ASSERT(memcmp(&read, &again, sizeof(read)) == 0);
     return 0;

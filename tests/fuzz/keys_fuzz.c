@@ -9,11 +9,11 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sl_key_ring ring = {0};
-    char why[512] = "";
-    int error = sl_key_text_read((const char *)data, size, &ring, why, sizeof(why));
+    char errbuf[512] = "";
+    int error = sl_key_text_read((const char *)data, size, &ring, errbuf, sizeof(errbuf));
     SL_ASSERT(ring.count <= SL_RING_KEYS_MAX);
     /* The error must be one line, and not empty. */
-    SL_ASSERT(error == 0 ? ring.count > 0 : why[0] != '\0' && strchr(why, '\n') == NULL);
+    SL_ASSERT(error == 0 ? ring.count > 0 : errbuf[0] != '\0' && strchr(errbuf, '\n') == NULL);
     for (uint32_t i = 0; i < ring.count; i++)
         SL_ASSERT(sl_key_ring_find(&ring, ring.keys[i].id) == &ring.keys[i]);
     return 0;

@@ -10,16 +10,16 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sl_policy policy, again;
-    char why[SL_POLICY_WHY];
+    char errbuf[SL_POLICY_WHY];
     json_t *json = json_loadb((const char *)data, size, 0, NULL);
-    int error = sl_policy_from_json(json, &policy, why, sizeof(why));
+    int error = sl_policy_from_json(json, &policy, errbuf, sizeof(errbuf));
     json_decref(json);
     if (error != 0)
         return 0;
     SL_ASSERT(policy.key[policy.key_bytes] == '\0' && policy.value_bytes <= sizeof(policy.value));
     json = sl_policy_to_json(&policy);
     SL_ASSERT(json != NULL);
-    SL_ASSERT(sl_policy_from_json(json, &again, why, sizeof(why)) == 0);
+    SL_ASSERT(sl_policy_from_json(json, &again, errbuf, sizeof(errbuf)) == 0);
     SL_ASSERT(memcmp(&policy, &again, sizeof(policy)) == 0);
     json_decref(json);
     return 0;

@@ -9,15 +9,15 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char why[SIM_ERRBUF_SIZE] = "";
+    char errbuf[SIM_ERRBUF_SIZE] = "";
     struct sim_scenario *scenario = malloc(sizeof(*scenario));
     char *text = malloc(size + 1);
     SL_ASSERT(text != NULL && scenario != NULL);
     if (size != 0)
         memcpy(text, data, size);
     text[size] = '\0';
-    int error = sim_scenario_parse(scenario, "fuzz.scenario", text, why, sizeof(why));
-    SL_ASSERT(error == 0 || why[0] != '\0');
+    int error = sim_scenario_parse(scenario, "fuzz.scenario", text, errbuf, sizeof(errbuf));
+    SL_ASSERT(error == 0 || errbuf[0] != '\0');
     free(text);
     free(scenario);
     return 0;

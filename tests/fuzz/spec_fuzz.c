@@ -10,14 +10,14 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sl_port_spec spec;
-    char why[256] = "", argument[512], device[128];
+    char errbuf[256] = "", argument[512], device[128];
     char *text = malloc(size + 1);
     SL_ASSERT(text != NULL);
     if (size != 0)
         memcpy(text, data, size);
     text[size] = '\0';
-    int error = sl_port_spec_parse(text, &spec, why, sizeof(why));
-    SL_ASSERT(error == 0 ? why[0] == '\0' : why[0] != '\0');
+    int error = sl_port_spec_parse(text, &spec, errbuf, sizeof(errbuf));
+    SL_ASSERT(error == 0 ? errbuf[0] == '\0' : errbuf[0] != '\0');
     if (error == 0) {
         sl_port_spec_redact(text);
         SL_ASSERT(strcmp(spec.text, text) == 0);

@@ -39,10 +39,10 @@ struct Key {
     /* Keys with different numbers have different ids. */
     explicit Key(uint8_t number)
     {
-        char text[8], why[100];
+        char text[8], errbuf[100];
         snprintf(text, sizeof(text), "%02x", number);
         line = "AES-128-GCM " + std::string(62, '7') + text + "\n";
-        EXPECT_EQ(sl_key_text_read(line.data(), line.size(), &ring, why, sizeof(why)), 0) << why;
+        EXPECT_EQ(sl_key_text_read(line.data(), line.size(), &ring, errbuf, sizeof(errbuf)), 0) << errbuf;
         snprintf(text, sizeof(text), "%04x", ring.keys[0].id);
         id = text;
     }
@@ -141,7 +141,7 @@ class Embedded
         : name("e" + std::to_string(number)), socket(lab, number)
     {
         sl_node_options options = {};
-        char why[SL_ERRBUF_SIZE] = "";
+        char errbuf[SL_ERRBUF_SIZE] = "";
         const sl_endpoint seed = endpoint_of(1);
         options.size_bytes = sizeof(options);
         options.cluster = "demo";
@@ -152,7 +152,7 @@ class Embedded
         options.send = [](void *socket_, const void *frame, size_t bytes, const sl_endpoint *to) {
             static_cast<Socket *>(socket_)->send(frame, bytes, *to);
         };
-        EXPECT_EQ(sl_node_create(&options, now_ns(), &node, why), 0) << why;
+        EXPECT_EQ(sl_node_create(&options, now_ns(), &node, errbuf), 0) << errbuf;
         sl_node_join(node, now_ns(), &seed, 1);
         thread = std::thread([this] { loop(); });
     }

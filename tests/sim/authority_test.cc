@@ -11,9 +11,9 @@ const char *const kThree =
 std::string refusal(const std::string &lines)
 {
     auto s = std::make_unique<sim_scenario>();
-    char why[SIM_ERRBUF_SIZE] = "";
-    EXPECT_NE(sim_scenario_parse(s.get(), "f", lines.c_str(), why, sizeof(why)), 0) << lines;
-    return why;
+    char errbuf[SIM_ERRBUF_SIZE] = "";
+    EXPECT_NE(sim_scenario_parse(s.get(), "f", lines.c_str(), errbuf, sizeof(errbuf)), 0) << lines;
+    return errbuf;
 }
 
 TEST(Authority, DecidesOnlyWhereThereIsOne)

@@ -16,9 +16,9 @@ class Curve : public ::testing::Test
   protected:
     void play(const std::string &text)
     {
-        char why[SIM_ERRBUF_SIZE] = "";
-        ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), why, sizeof(why)), 0)
-            << why;
+        char errbuf[SIM_ERRBUF_SIZE] = "";
+        ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)), 0)
+            << errbuf;
         ASSERT_EQ(sim_world_create(&world, scenario.get(), 1), 0);
         world.samples_equality = true;
         sim_world_run(&world, scenario->run_ns);

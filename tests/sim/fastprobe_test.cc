@@ -61,13 +61,13 @@ TEST(SimFastprobe, ANeighborThatHundredsProbeIsNotDrownedInTheirDoubts)
 TEST(SimFastprobe, WrongLinesAreRefusedWithAReason)
 {
     auto refusal = [](const std::string &line) {
-        char why[SIM_ERRBUF_SIZE] = "";
+        char errbuf[SIM_ERRBUF_SIZE] = "";
         auto s = std::make_unique<sim_scenario>();
-        EXPECT_NE(sim_scenario_parse(s.get(), "f", ("nodes 3\nstart formed\n" + line).c_str(), why,
-                                     sizeof(why)),
+        EXPECT_NE(sim_scenario_parse(s.get(), "f", ("nodes 3\nstart formed\n" + line).c_str(), errbuf,
+                                     sizeof(errbuf)),
                   0)
             << line;
-        return std::string(why);
+        return std::string(errbuf);
     };
     EXPECT_EQ(refusal("fastprobe n1 n2 every 10ms 3\n"),
               "f:3: '3', expected x and a number of intervals, such as x3");

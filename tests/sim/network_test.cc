@@ -16,14 +16,14 @@ class Network : public ::testing::Test
   protected:
     void SetUp() override
     {
-        char why[SIM_ERRBUF_SIZE];
+        char errbuf[SIM_ERRBUF_SIZE];
         auto scenario = std::make_unique<sim_scenario>();
         ASSERT_EQ(sim_scenario_parse(
                       scenario.get(), "s",
-                      "zone a 2\nzone b 2\nzone c 2\nrtt a b 40ms jitter 4ms\nstart formed\n", why,
-                      sizeof(why)),
+                      "zone a 2\nzone b 2\nzone c 2\nrtt a b 40ms jitter 4ms\nstart formed\n", errbuf,
+                      sizeof(errbuf)),
                   0)
-            << why;
+            << errbuf;
         ASSERT_EQ(sim_network_create(&network, scenario.get(), 1), 0);
     }
     void TearDown() override

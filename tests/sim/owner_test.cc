@@ -113,12 +113,12 @@ TEST(SimOwner, AThirdVoteFarAwayIsEnough)
 TEST(SimOwner, WrongLinesAreRefused)
 {
     const auto scenario = std::make_unique<sim_scenario>();
-    char why[SIM_ERRBUF_SIZE];
+    char errbuf[SIM_ERRBUF_SIZE];
     for (const char *line :
          {"group vip*91 n1", "group vip* n1", "group vip n1,n1", "hand n1",
           "voters n1-n4 lease_duration 5s", "group v*90 n1\nset max_udp_payload 722"}) {
         const std::string text = kNodes + line;
-        EXPECT_NE(sim_scenario_parse(scenario.get(), "s", text.c_str(), why, sizeof(why)), 0)
+        EXPECT_NE(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)), 0)
             << line;
     }
 }

@@ -13,9 +13,9 @@ class Played
   public:
     Played(const std::string &text, uint64_t seed) : scenario(std::make_unique<sim_scenario>())
     {
-        char why[SIM_ERRBUF_SIZE] = "";
-        EXPECT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), why, sizeof(why)), 0)
-            << why;
+        char errbuf[SIM_ERRBUF_SIZE] = "";
+        EXPECT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)), 0)
+            << errbuf;
         EXPECT_EQ(sim_world_create(&world, scenario.get(), seed), 0);
         sim_world_run(&world, scenario->run_ns);
         sim_world_finish(&world);

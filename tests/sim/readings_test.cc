@@ -13,9 +13,9 @@ const char *const kQuiet = "nodes 9\nprofile wan\nrtt 20ms\nstart formed\nrun 20
 std::string refusal(const std::string &line)
 {
     auto s = std::make_unique<sim_scenario>();
-    char why[SIM_ERRBUF_SIZE] = "";
-    EXPECT_NE(sim_scenario_parse(s.get(), "f", (kQuiet + line).c_str(), why, sizeof(why)), 0);
-    return why;
+    char errbuf[SIM_ERRBUF_SIZE] = "";
+    EXPECT_NE(sim_scenario_parse(s.get(), "f", (kQuiet + line).c_str(), errbuf, sizeof(errbuf)), 0);
+    return errbuf;
 }
 
 TEST(Readings, Refusals)

@@ -99,13 +99,13 @@ TEST(SimSessions, TwoNodesHaveOneSessionByTheFirstLineThatNamesBoth)
 TEST(SimSessions, WrongLinesAreRefusedWithAReason)
 {
     auto refusal = [](const std::string &line) {
-        char why[SIM_ERRBUF_SIZE] = "";
+        char errbuf[SIM_ERRBUF_SIZE] = "";
         auto s = std::make_unique<sim_scenario>();
-        EXPECT_NE(sim_scenario_parse(s.get(), "f", ("nodes 3\nstart formed\n" + line).c_str(), why,
-                                     sizeof(why)),
+        EXPECT_NE(sim_scenario_parse(s.get(), "f", ("nodes 3\nstart formed\n" + line).c_str(), errbuf,
+                                     sizeof(errbuf)),
                   0)
             << line;
-        return std::string(why);
+        return std::string(errbuf);
     };
     EXPECT_EQ(refusal("bfd n1 n1 by gossip\n"), "f:3: 0 pairs of nodes, expected 1 to 16384");
     EXPECT_EQ(refusal("bfd n1 n2 every 10us x3\n"),

@@ -35,8 +35,8 @@ ClusterNode &Cluster::start(int number, const std::vector<int> &seeds, const cha
     config.max_rumors = 256;
     config.max_suspicions = 256;
     configure(config);
-    char why[256] = "";
-    EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
+    char errbuf[256] = "";
+    EXPECT_EQ(sl_config_check(&config, errbuf, sizeof(errbuf)), 0) << errbuf;
     const ClusterKeys *own = keys(number);
     config.credentials = own != nullptr ? &own->credentials : nullptr;
     nodes[number] =

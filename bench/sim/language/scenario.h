@@ -279,11 +279,11 @@ const char *sim_verb_name(uint32_t verb);
 struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *scenario,
                                                   uint32_t list);
 
-/* 0, or -errno and in `why` one line: "file:line: what, expected ...". */
-int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *why, size_t why_bytes);
+/* 0, or -errno and in `errbuf` one line: "file:line: what, expected ...". */
+int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *errbuf, size_t why_bytes);
 
 /* Like sim_scenario_read(), but from `text`; `path` is used only as its name. */
-int sim_scenario_parse(struct sim_scenario *scenario, const char *path, const char *text, char *why,
+int sim_scenario_parse(struct sim_scenario *scenario, const char *path, const char *text, char *errbuf,
                        size_t why_bytes);
 
 __END_DECLS

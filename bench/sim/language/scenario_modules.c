@@ -124,10 +124,10 @@ struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *s, 
 
 static bool is_allowed(struct sim_words *w, const struct sim_scenario *s)
 {
-    char why[SIM_ERRBUF_SIZE];
+    char errbuf[SIM_ERRBUF_SIZE];
     const struct sl_ownership_config c = sim_scenario_ownership(s, s->owners.list_count - 1);
-    return sl_ownership_check(&c, SL_FRAME_BYTES, why, sizeof(why)) == 0 ||
-           sim_refuse(w, "%s", why);
+    return sl_ownership_check(&c, SL_FRAME_BYTES, errbuf, sizeof(errbuf)) == 0 ||
+           sim_refuse(w, "%s", errbuf);
 }
 
 bool sim_parse_voters(struct sim_words *w, struct sim_scenario *s)

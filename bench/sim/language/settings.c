@@ -118,7 +118,7 @@ static bool take_whose(struct sim_words *w, const struct sim_scenario *s, const 
 
 bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
 {
-    char why[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_WHY];
     struct sl_options tried = s->options;
     const char *key = sim_take(w, "a key of starlingd's [protocol], and its value");
     const char *value = sim_take(w, "the value behind its key");
@@ -126,14 +126,14 @@ bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
         return false;
     int row = find_option(key);
     if (row < 0) {
-        suggest(key, why, sizeof(why));
+        suggest(key, errbuf, sizeof(errbuf));
         return sim_refuse(w,
                           "no knob '%s', expected a key of starlingd's [protocol] or one from "
                           "bench/sim/language/settings.c%s",
-                          key, why);
+                          key, errbuf);
     }
-    if (sl_option_parse(option_at((uint32_t)row), value, &tried, why, sizeof(why)) != 0)
-        return sim_refuse(w, "%s is '%s', %s", key, value, why);
+    if (sl_option_parse(option_at((uint32_t)row), value, &tried, errbuf, sizeof(errbuf)) != 0)
+        return sim_refuse(w, "%s is '%s', %s", key, value, errbuf);
     struct sim_pick who;
     if (!take_whose(w, s, key, &who))
         return false;
@@ -162,12 +162,12 @@ static bool others_follow(const struct sim_setting *setting)
 static void apply(const struct sim_scenario *s, uint32_t node, uint32_t but, bool first_turn,
                   struct sl_options *options)
 {
-    char why[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_WHY];
     for (uint32_t i = 0; i < s->setting_count; i++) {
         const struct sim_setting *setting = &s->settings[i];
         bool meant = setting->who.kind == SIM_PICK_ALL || sim_pick_has(&setting->who, node);
         if (i != but && meant && others_follow(setting) == first_turn)
-            sl_option_parse(option_at(setting->option), setting->value, options, why, sizeof(why));
+            sl_option_parse(option_at(setting->option), setting->value, options, errbuf, sizeof(errbuf));
     }
 }
 
@@ -249,11 +249,11 @@ void sim_settings_of_node(const struct sim_scenario *s, uint32_t node, struct sl
 /* The last line without which the configuration would be valid. */
 static uint32_t find_culprit(const struct sim_scenario *s, uint32_t node)
 {
-    char why[SIM_ERRBUF_SIZE];
+    char errbuf[SIM_ERRBUF_SIZE];
     struct sl_options options = s->options;
     for (uint32_t i = s->setting_count; i-- > 0;) {
         make_config(s, node, i, &options);
-        if (sl_config_check(&options.config, why, sizeof(why)) == 0)
+        if (sl_config_check(&options.config, errbuf, sizeof(errbuf)) == 0)
             return i;
     }
     return s->setting_count - 1;
@@ -262,26 +262,26 @@ static uint32_t find_culprit(const struct sim_scenario *s, uint32_t node)
 static bool check(struct sim_words *w, const struct sim_scenario *s, uint32_t node,
                   const struct sl_config *config)
 {
-    char why[SIM_ERRBUF_SIZE];
-    if (sl_config_check(config, why, sizeof(why)) == 0)
+    char errbuf[SIM_ERRBUF_SIZE];
+    if (sl_config_check(config, errbuf, sizeof(errbuf)) == 0)
         return true;
     if (s->setting_count == 0)
-        return sim_refuse(w, "%s", why);
+        return sim_refuse(w, "%s", errbuf);
     const struct sim_setting *setting = &s->settings[find_culprit(s, node)];
     w->line = setting->line;
-    return sim_refuse(w, "set %s %s: %s", option_at(setting->option)->key, setting->value, why);
+    return sim_refuse(w, "set %s %s: %s", option_at(setting->option)->key, setting->value, errbuf);
 }
 
 static bool check_fastprobe(struct sim_words *w, const struct sim_scenario *s)
 {
-    char why[SIM_ERRBUF_SIZE];
+    char errbuf[SIM_ERRBUF_SIZE];
     struct sl_config config = s->options.config;
     for (uint32_t i = 0; i < s->fastprobe_count; i++) {
         config.fastprobe = &s->fastprobe[i].config;
-        if (sl_config_check(&config, why, sizeof(why)) == 0)
+        if (sl_config_check(&config, errbuf, sizeof(errbuf)) == 0)
             continue;
         w->line = s->fastprobe[i].line;
-        return sim_refuse(w, "%s", why);
+        return sim_refuse(w, "%s", errbuf);
     }
     return true;
 }

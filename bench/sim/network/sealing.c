@@ -9,7 +9,7 @@
 #include "lib/api/engine.h"
 #include "lib/base/bytes.h"
 #include "lib/base/hash.h"
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 
 /* ---- the stand-in ---- */
 

@@ -339,9 +339,9 @@ static bool plot(const struct request *r, const char *path)
 {
     static struct sim_scenario scenario;
     static struct sim_world w;
-    char why[SIM_ERRBUF_SIZE];
-    if (sim_scenario_read(&scenario, path, why, sizeof(why)) != 0)
-        errx(2, "%s", why);
+    char errbuf[SIM_ERRBUF_SIZE];
+    if (sim_scenario_read(&scenario, path, errbuf, sizeof(errbuf)) != 0)
+        errx(2, "%s", errbuf);
     sim_footprint_require(&scenario);
     if (sim_world_create(&w, &scenario, r->seed.is_set ? r->seed.value : scenario.seed) != 0)
         errx(2, "%s: not enough memory for %u nodes", path, scenario.node_count);

@@ -74,9 +74,9 @@ static void play(const char *text, struct sim_verdict *v)
 {
     static struct sim_scenario scenario;
     static struct sim_world world;
-    char why[SIM_ERRBUF_SIZE];
-    if (sim_scenario_parse(&scenario, "drawn", text, why, sizeof(why)) != 0)
-        errx(1, "%s", why);
+    char errbuf[SIM_ERRBUF_SIZE];
+    if (sim_scenario_parse(&scenario, "drawn", text, errbuf, sizeof(errbuf)) != 0)
+        errx(1, "%s", errbuf);
     for (uint32_t i = 0; i < scenario.action_count; i++)
         v->verbs |= 1ull << scenario.actions[i].verb;
     if (sim_world_create(&world, &scenario, scenario.seed) != 0)

@@ -201,9 +201,9 @@ static void write_owners_votes(struct page *p, const struct sim_draft *draft)
 /* The bound depends on the settings, which only the language's parser knows. */
 static bool settle_ms(const char *text, uint64_t *ms)
 {
-    char why[SIM_ERRBUF_SIZE];
+    char errbuf[SIM_ERRBUF_SIZE];
     struct sim_scenario *s = calloc(1, sizeof(*s));
-    bool good = s != NULL && sim_scenario_parse(s, "draft", text, why, sizeof(why)) == 0;
+    bool good = s != NULL && sim_scenario_parse(s, "draft", text, errbuf, sizeof(errbuf)) == 0;
     if (good)
         *ms = sim_settle_ns(s) / MS;
     free(s);

@@ -26,7 +26,7 @@
 #include "bench/sim/node/node.h"
 #include "bench/sim/truth/items.h"
 #include "bench/sim/truth/repairs.h"
-#include "bench/sim/truth/sights.h"
+#include "bench/sim/truth/oracle.h"
 #include "bench/sim/truth/tally.h"
 
 __BEGIN_DECLS

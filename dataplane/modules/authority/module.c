@@ -32,14 +32,14 @@ static int load_key(struct sl_daemon *d)
 {
     struct sl_options *o = d->options;
     struct sl_credential authority;
-    char why[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_WHY];
     if (o->authority[0] == '\0')
         return 0;
     int error = sl_ed25519_start() ? sl_credential_load(o->authority, SL_CREDENTIAL_AUTHORITY,
-                                                        &authority, why, sizeof(why))
+                                                        &authority, errbuf, sizeof(errbuf))
                                    : -EIO;
     if (error != 0) {
-        SL_LOG(SL_LOG_ERROR, "%s", error == -EIO ? "libsodium does not start" : why);
+        SL_LOG(SL_LOG_ERROR, "%s", error == -EIO ? "libsodium does not start" : errbuf);
         return error;
     }
     o->store.authority = sl_credential_authority(&authority);

@@ -9,7 +9,7 @@
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/bfd/bfd_providers.h"
-#include "lib/modules/bfd/judge.h"
+#include "lib/modules/bfd/provider.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
 #include "lib/modules/bfd/session.h"

@@ -6,9 +6,9 @@
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 
-static int parse_prefixes(const char *text, void *field, char *why, size_t why_bytes)
+static int parse_prefixes(const char *text, void *field, char *errbuf, size_t why_bytes)
 {
-    return sl_prefixes_parse(text, field, why, why_bytes);
+    return sl_prefixes_parse(text, field, errbuf, why_bytes);
 }
 
 static bool are_prefixes_equal(const void *one, const void *other)

@@ -15,9 +15,9 @@ struct sl_bfd_peers {
     void *memory;
 };
 
-/* Requests the sessions. 0; -EINVAL, and a sentence in `why`; -ENOMEM. Destroy it in any case. */
+/* Requests the sessions. 0; -EINVAL, and a sentence in `errbuf`; -ENOMEM. Destroy it in any case. */
 int sl_bfd_peers_create(struct sl_bfd_peers *peers, const struct sl_dpdk_options *options,
-                        const struct sl_cluster *cluster, struct sl_hash_key secret, char *why);
+                        const struct sl_cluster *cluster, struct sl_hash_key secret, char *errbuf);
 void sl_bfd_peers_destroy(struct sl_bfd_peers *peers);
 
 /* Worker 0: publishes the states of the sessions. true: a router has gone up or down. */

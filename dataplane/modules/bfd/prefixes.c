@@ -67,15 +67,15 @@ static bool parse_one(const char *word, size_t length, struct sl_prefix *out)
     return true;
 }
 
-int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *why, size_t why_bytes)
+int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, size_t why_bytes)
 {
     memset(out, 0, sizeof(*out));
     for (text += strspn(text, ", \t"); *text != '\0'; text += strspn(text, ", \t")) {
         size_t length = strcspn(text, ", \t");
         if (out->count == SL_PREFIXES_MAX)
-            return sl_option_refuse(why, why_bytes, "more than %d addresses", SL_PREFIXES_MAX);
+            return sl_option_refuse(errbuf, why_bytes, "more than %d addresses", SL_PREFIXES_MAX);
         if (!parse_one(text, length, &out->all[out->count++]))
-            return sl_option_refuse(why, why_bytes,
+            return sl_option_refuse(errbuf, why_bytes,
                                     "'%.*s' is neither an address nor a network, such as 192.0.2.9 "
                                     "or 2001:db8::/64",
                                     (int)(length < 60 ? length : 60), text);

@@ -20,8 +20,8 @@ struct sl_prefixes {
 };
 
 /* Reads addresses and ADDRESS/BITS, separated by commas or blanks. 0, or -EINVAL and one line in
- * `why`. */
-int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *why, size_t why_bytes);
+ * `errbuf`. */
+int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, size_t why_bytes);
 
 bool sl_prefix_has(const struct sl_prefix *prefix, const uint8_t ip[16]);
 bool sl_prefixes_have(const struct sl_prefixes *prefixes, const uint8_t ip[16]);

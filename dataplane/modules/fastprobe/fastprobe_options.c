@@ -7,11 +7,11 @@
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 
-static int parse_names(const char *text, void *field, char *why, size_t why_bytes)
+static int parse_names(const char *text, void *field, char *errbuf, size_t why_bytes)
 {
     struct sl_fastprobe_config *fastprobe = field;
     return sl_option_parse_names(text, fastprobe->names, &fastprobe->name_count, SL_FASTPROBE_MAX,
-                                 why, why_bytes);
+                                 errbuf, why_bytes);
 }
 
 static bool are_names_equal(const void *one, const void *other)

@@ -155,7 +155,7 @@ static __attribute__((noinline)) const char *take_line(const char *line, size_t 
     return error == -ENOSPC ? "a node has 4 keys at most; remove one" : NULL;
 }
 
-int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, char *why,
+int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
                      size_t why_bytes)
 {
     const char *end = text + bytes;
@@ -165,11 +165,11 @@ int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, c
         const char *wrong = take_line(text, (size_t)(line_end - text), ring);
         sl_secret_scrub();
         if (wrong != NULL)
-            return sl_refuse(EBADMSG, why, why_bytes, "line %u: %s", number, wrong);
+            return sl_refuse(EBADMSG, errbuf, why_bytes, "line %u: %s", number, wrong);
         text = line_end + 1;
     }
     if (ring->count == 0)
-        return sl_refuse(EBADMSG, why, why_bytes,
+        return sl_refuse(EBADMSG, errbuf, why_bytes,
                          "there is no key in it; write it again, or copy that of another member");
     return 0;
 }

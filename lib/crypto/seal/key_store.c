@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 
 struct sl_key_store *sl_key_store_create(struct sl_hash_key secret, uint64_t wall_s)
 {

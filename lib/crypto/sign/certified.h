@@ -26,9 +26,9 @@ struct sl_credential_set {
 };
 
 /* The certificate must be the node's: of this cluster, name and zone, and valid now. 0;
- * -EKEYREJECTED, and one line in `why`: what is wrong, and what to do. */
+ * -EKEYREJECTED, and one line in `errbuf`: what is wrong, and what to do. */
 int sl_node_credentials_take(const struct sl_credential_set *set, const struct sl_config *config,
-                             uint64_t wall_s, struct sl_node_credentials *out, char *why,
+                             uint64_t wall_s, struct sl_node_credentials *out, char *errbuf,
                              size_t why_bytes);
 
 /**
@@ -37,9 +37,9 @@ int sl_node_credentials_take(const struct sl_credential_set *set, const struct s
  * @param source
  *   Where the certificate came from, for the error message.
  * @return
- *   0 on success, or -EKEYREJECTED with a message in @p why.
+ *   0 on success, or -EKEYREJECTED with a message in @p errbuf.
  */
 int sl_certificate_check_renewal(const char *source, const struct sl_credential *certificate,
-                                 const struct sl_config *config, char *why, size_t why_bytes);
+                                 const struct sl_config *config, char *errbuf, size_t why_bytes);
 
 __END_DECLS

@@ -129,16 +129,16 @@ static uint32_t take_field(const char *line, size_t length, struct sl_credential
     return 0;
 }
 
-static int check_all(const struct sl_credential *c, uint32_t seen, char *why, size_t why_bytes)
+static int check_all(const struct sl_credential *c, uint32_t seen, char *errbuf, size_t why_bytes)
 {
     for (uint32_t i = 0; i < FIELDS; i++) {
         if (has(c->kind, &fields[i]) && (seen >> i & 1) == 0)
-            return sl_refuse(EBADMSG, why, why_bytes, "there is no line '%s ...' in it",
+            return sl_refuse(EBADMSG, errbuf, why_bytes, "there is no line '%s ...' in it",
                              fields[i].word);
     }
     if (sl_public_key_is_set(c->earlier_key) &&
         sl_signer_id(c->earlier_key) == sl_signer_id(c->key))
-        return sl_refuse(EBADMSG, why, why_bytes,
+        return sl_refuse(EBADMSG, errbuf, why_bytes,
                          "both keys begin with the same four digits; remove one, or make another");
     return 0;
 }
@@ -151,7 +151,7 @@ static bool begins_second(const char *line, size_t length, const struct sl_crede
            take_kind(line, length, &kind) && kind == SL_CREDENTIAL_AUTHORITY;
 }
 
-int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *why,
+int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *errbuf,
                         size_t why_bytes)
 {
     const char *end = text + bytes;
@@ -168,7 +168,7 @@ int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *ou
         if (!has_kind) {
             has_kind = take_kind(line, length, &out->kind);
             if (!has_kind)
-                return sl_refuse(EBADMSG, why, why_bytes,
+                return sl_refuse(EBADMSG, errbuf, why_bytes,
                                  "line %u names no kind of file that this version knows", number);
             continue;
         }
@@ -179,13 +179,13 @@ int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *ou
         }
         bit = take_field(line, length, out);
         if (bit == 0 || (seen & bit) != 0)
-            return sl_refuse(EBADMSG, why, why_bytes, "line %u is malformed, or there twice",
+            return sl_refuse(EBADMSG, errbuf, why_bytes, "line %u is malformed, or there twice",
                              number);
         seen |= bit;
     }
     out->certificate.signer_id = sl_signer_id(out->authority);
-    return has_kind ? check_all(out, seen, why, why_bytes)
-                    : sl_refuse(EBADMSG, why, why_bytes, "it is empty");
+    return has_kind ? check_all(out, seen, errbuf, why_bytes)
+                    : sl_refuse(EBADMSG, errbuf, why_bytes, "it is empty");
 }
 
 struct sl_authority_keys sl_credential_authority(const struct sl_credential *c)

@@ -46,8 +46,8 @@ struct sl_credential {
     struct sl_certificate certificate;
 };
 
-/* 0; -EBADMSG, and in `why` what is wrong, without a private key's text. */
-int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *why,
+/* 0; -EBADMSG, and in `errbuf` what is wrong, without a private key's text. */
+int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *errbuf,
                         size_t why_bytes);
 /* Writes the text of a file, without `earlier_key`. Returns its length; 0: no room. */
 size_t sl_credential_print(const struct sl_credential *credential, char *out, size_t out_bytes);

@@ -31,8 +31,8 @@ struct sl_service_command;
 
 /* Any function may be NULL. */
 struct sl_module {
-    /* Returns 0, or -EINVAL and a sentence in `why` if the module cannot work with this. */
-    int (*check)(const struct sl_config *config, char *why, size_t why_bytes);
+    /* Returns 0, or -EINVAL and a sentence in `errbuf` if the module cannot work with this. */
+    int (*check)(const struct sl_config *config, char *errbuf, size_t why_bytes);
     /* How many of its timers may be set at once. */
     uint32_t (*count_timers)(const struct sl_config *config);
     /* Takes the module's memory, also from a dry arena. false: the arena is dry or too small.

@@ -194,7 +194,7 @@ void sl_config_note_setup(struct sl_config *c)
  * keep no records at all. */
 #define KEY_ROOM_BYTES 64
 
-static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
+static int check_room(const struct sl_config *c, char *errbuf, size_t why_bytes)
 {
     const uint64_t kv_max_bytes = (uint64_t)c->kv_max_keys * KEY_ROOM_BYTES;
     const uint64_t kv_max_member_bytes =
@@ -231,14 +231,14 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"seed_bandwidth_limit", c->seed_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
     };
     if (c->table_load_percent > 0 && c->table_load_percent < SL_LOAD_PERCENT_MIN) {
-        snprintf(why, why_bytes, "table_load_percent is %" PRIu32 ", must be 0 or at least %d",
+        snprintf(errbuf, why_bytes, "table_load_percent is %" PRIu32 ", must be 0 or at least %d",
                  c->table_load_percent, SL_LOAD_PERCENT_MIN);
         return -EINVAL;
     }
-    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), why, why_bytes);
+    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, why_bytes);
 }
 
-static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
+static int check_times(const struct sl_config *c, char *errbuf, size_t why_bytes)
 {
     const uint64_t day = 86400 * S;
     const uint64_t longest_cut_ns = c->zone_timeout_ns + c->suspicion_max_ns;
@@ -270,27 +270,27 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
         {"reconnect_interval", c->reconnect_interval_ns, 10 * MS, day, TIME, NULL},
         {"repair_delay", c->repair_delay_ns, c->spread_ns, day, TIME, "at least spread"},
     };
-    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), why, why_bytes);
+    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, why_bytes);
 }
 
-int sl_config_check(const struct sl_config *c, char *why, size_t why_bytes)
+int sl_config_check(const struct sl_config *c, char *errbuf, size_t why_bytes)
 {
     if (c->cluster_name[0] == '\0') {
-        snprintf(why, why_bytes, "the cluster's name is missing");
+        snprintf(errbuf, why_bytes, "the cluster's name is missing");
         return -EINVAL;
     }
     if (c->name[0] == '\0') {
-        snprintf(why, why_bytes, "the node's name is missing");
+        snprintf(errbuf, why_bytes, "the node's name is missing");
         return -EINVAL;
     }
     if (!sl_endpoint_is_set(&c->v4) && !sl_endpoint_is_set(&c->v6)) {
-        snprintf(why, why_bytes, "the node has no address");
+        snprintf(errbuf, why_bytes, "the node has no address");
         return -EINVAL;
     }
-    int error = check_room(c, why, why_bytes);
+    int error = check_room(c, errbuf, why_bytes);
     if (error == 0)
-        error = check_times(c, why, why_bytes);
+        error = check_times(c, errbuf, why_bytes);
     SL_MODULES_WITH (sl_modules, check, m)
-        error = error != 0 ? error : m->check(c, why, why_bytes);
+        error = error != 0 ? error : m->check(c, errbuf, why_bytes);
     return error;
 }

@@ -486,7 +486,7 @@ static void explain_share(char *out, size_t out_bytes, const struct sl_fastprobe
         snprintf(out, out_bytes, "may all come to one of %" PRIu32 " workers", fastprobe->lanes);
 }
 
-static int check(const struct sl_config *c, char *why, size_t why_bytes)
+static int check(const struct sl_config *c, char *errbuf, size_t why_bytes)
 {
     const struct sl_fastprobe_config *fastprobe = c->fastprobe;
     if (fastprobe == NULL)
@@ -495,7 +495,7 @@ static int check(const struct sl_config *c, char *why, size_t why_bytes)
         {"interval", fastprobe->interval_ns, 3 * MS, 50 * MS, SL_BOUND_TIME, NULL},
         {"multiplier", fastprobe->multiplier, 2, 50, SL_BOUND_COUNT, NULL},
     };
-    int error = sl_bounds_check(bounds, SL_COUNT_OF(bounds), why, why_bytes);
+    int error = sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, why_bytes);
     if (error)
         return error;
     uint32_t count = fastprobe->name_count > 0 ? fastprobe->name_count : 1;
@@ -507,7 +507,7 @@ static int check(const struct sl_config *c, char *why, size_t why_bytes)
     char interval[32], share[64];
     sl_bound_write(interval, sizeof(interval), fastprobe->interval_ns, SL_BOUND_TIME);
     explain_share(share, sizeof(share), fastprobe);
-    snprintf(why, why_bytes,
+    snprintf(errbuf, why_bytes,
              "%s is %" PRIu32 ", must be at least %" PRIu64 ": PINGs of %" PRIu32
              " fast neighbors every %s and their answers take %" PRIu64 " bytes a second, and %s",
              is_joining ? "join_bandwidth_limit" : "bandwidth_limit", cap, least, count, interval,

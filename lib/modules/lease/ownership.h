@@ -18,8 +18,8 @@ struct sl_engine;
  * 1 s for lan, 4 s for wan. */
 uint64_t sl_ownership_usual_lease_duration_ns(uint64_t max_pause_ns);
 
-/* Checks all but the functions; sl_config_check() calls it. 0; -EINVAL, and a sentence in `why`. */
-int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *why,
+/* Checks all but the functions; sl_config_check() calls it. 0; -EINVAL, and a sentence in `errbuf`. */
+int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *errbuf,
                        size_t why_bytes);
 
 /** Return true if the host has set up the group, such as its address, for the current lease. */
@@ -39,7 +39,7 @@ void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confir
 
 struct sl_owner_blocker {
     uint32_t group;      /* or SL_OWNER_ALL_GROUPS */
-    uint32_t why;        /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
+    uint32_t errbuf;        /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
     uint32_t is_present; /* 0: the obstacle is gone */
 };
 

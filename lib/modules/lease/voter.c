@@ -457,11 +457,11 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
     struct sl_lease *l = e->lease;
     struct sl_ownership_config next = *l->config;
     const struct sl_owner_voters *list = &next.voters;
-    char why[1];
+    char errbuf[1];
     if (bytes != sizeof(*list))
         return -EINVAL;
     memcpy(&next.voters, arguments, bytes);
-    if (sl_ownership_check(&next, e->config.frame_bytes, why, sizeof(why)) != 0)
+    if (sl_ownership_check(&next, e->config.frame_bytes, errbuf, sizeof(errbuf)) != 0)
         return -EINVAL;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < list->count; i++)

@@ -16,19 +16,19 @@
 #include "ports/control/json.h"
 #include "ports/os/broker.h"
 
-json_t *sl_policy_file_read(const char *path, int *error, char *why, size_t why_bytes)
+json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t why_bytes)
 {
     json_error_t wrong;
     int fd = sl_broker_read(path);
     *error = fd < 0 ? fd : -EBADMSG;
     if (fd < 0) {
-        snprintf(why, why_bytes, "%s", strerror(-*error));
+        snprintf(errbuf, why_bytes, "%s", strerror(-*error));
         return NULL;
     }
     json_t *whole = json_loadfd(fd, 0, &wrong);
     close(fd);
     if (whole == NULL) {
-        snprintf(why, why_bytes, "it is not JSON: %.200s, line %d", wrong.text, wrong.line);
+        snprintf(errbuf, why_bytes, "it is not JSON: %.200s, line %d", wrong.text, wrong.line);
         return NULL;
     }
     if (json_is_array(json_object_get(whole, "facts")) &&
@@ -36,7 +36,7 @@ json_t *sl_policy_file_read(const char *path, int *error, char *why, size_t why_
         *error = 0;
         return whole;
     }
-    snprintf(why, why_bytes, "it has no \"revision\" or no list of \"facts\"");
+    snprintf(errbuf, why_bytes, "it has no \"revision\" or no list of \"facts\"");
     json_decref(whole);
     return NULL;
 }
@@ -157,33 +157,33 @@ static bool take_value(const json_t *json, struct sl_policy *out)
     return decoded >= 0;
 }
 
-int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *why, size_t why_bytes)
+int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *errbuf, size_t why_bytes)
 {
     uint64_t from_s, until_s;
     memset(out, 0, sizeof(*out));
     if (!json_is_object(json))
-        return sl_refuse(EBADMSG, why, why_bytes, "it is not a JSON object");
+        return sl_refuse(EBADMSG, errbuf, why_bytes, "it is not a JSON object");
     if (!take_key(json, out))
-        return sl_refuse(EBADMSG, why, why_bytes, "it has no \"key\" of at most %d bytes",
+        return sl_refuse(EBADMSG, errbuf, why_bytes, "it has no \"key\" of at most %d bytes",
                          SL_KEY_BYTES_MAX);
     if (!take_operation(json, out))
-        return sl_refuse(EBADMSG, why, why_bytes, "its \"operation\" is not set, revoke or allow");
+        return sl_refuse(EBADMSG, errbuf, why_bytes, "its \"operation\" is not set, revoke or allow");
     if (!take_number(json, "revision", SL_REVISION_MAX, &out->revision) || out->revision == 0)
-        return sl_refuse(EBADMSG, why, why_bytes, "its \"revision\" is not a number of at least 1");
+        return sl_refuse(EBADMSG, errbuf, why_bytes, "its \"revision\" is not a number of at least 1");
     if (!take_number(json, "from", UINT32_MAX, &from_s) ||
         !take_number(json, "until", UINT32_MAX, &until_s))
-        return sl_refuse(EBADMSG, why, why_bytes,
+        return sl_refuse(EBADMSG, errbuf, why_bytes,
                          "\"from\" or \"until\" is not a time in seconds since 1970");
     if (!take_value(json, out))
-        return sl_refuse(EBADMSG, why, why_bytes, "its value is malformed, or longer than %d bytes",
+        return sl_refuse(EBADMSG, errbuf, why_bytes, "its value is malformed, or longer than %d bytes",
                          SL_POLICY_VALUE_BYTES_MAX);
     if (!take_signer(json, out))
-        return sl_refuse(EBADMSG, why, why_bytes, "it has no \"signer\" of 4 hexadecimal digits");
+        return sl_refuse(EBADMSG, errbuf, why_bytes, "it has no \"signer\" of 4 hexadecimal digits");
     out->from_s = (uint32_t)from_s;
     out->until_s = (uint32_t)until_s;
     if (sl_json_decode_base64(json_object_get(json, "signature"), out->signature,
                               SL_SIGNATURE_BYTES) != SL_SIGNATURE_BYTES)
-        return sl_refuse(EBADMSG, why, why_bytes, "it has no \"signature\" of %d bytes in base64",
+        return sl_refuse(EBADMSG, errbuf, why_bytes, "it has no \"signature\" of %d bytes in base64",
                          SL_SIGNATURE_BYTES);
     return 0;
 }
@@ -194,9 +194,9 @@ static bool read_line(const char *line, size_t bytes, const struct sl_authority_
                       struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(store->cluster);
-    char why[SL_POLICY_WHY];
+    char errbuf[SL_POLICY_WHY];
     json_t *json = json_loadb(line, bytes, 0, NULL);
-    bool is_read = sl_policy_from_json(json, policy, why, sizeof(why)) == 0;
+    bool is_read = sl_policy_from_json(json, policy, errbuf, sizeof(errbuf)) == 0;
     json_decref(json);
     return is_read && sl_policy_is_good(policy, &cluster, &store->authority);
 }

@@ -25,8 +25,8 @@ __BEGIN_DECLS
 #define SL_POLICY_FILE_WHY 400 /* bytes for the longest error message */
 
 /* Reads the file and returns an object that has an array "facts". On failure, returns NULL, with
- * the reason in `why` and -errno in *error. */
-json_t *sl_policy_file_read(const char *path, int *error, char *why, size_t why_bytes);
+ * the reason in `errbuf` and -errno in *error. */
+json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t why_bytes);
 
 /* Replaces or creates the file. Allows one writer at a time. Returns 0 or -errno. */
 int sl_policy_file_write(const char *path, const json_t *whole);
@@ -38,8 +38,8 @@ int sl_policy_file_write(const char *path, const json_t *whole);
 /* NULL: no memory. */
 json_t *sl_policy_to_json(const struct sl_policy *policy);
 
-/* Reads a fact. 0; -EBADMSG, and in `why` what is wrong. Does not check the signature. */
-int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *why, size_t why_bytes);
+/* Reads a fact. 0; -EBADMSG, and in `errbuf` what is wrong. Does not check the signature. */
+int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *errbuf, size_t why_bytes);
 
 /* Returns "set", "revoke" or "allow". */
 const char *sl_policy_operation_name(uint8_t operation);

@@ -104,12 +104,12 @@ static const char *advice_of(int error)
 /* The known facts stay in force if the new file is bad. */
 static void read_file(struct sl_watched_file *f)
 {
-    char why[SL_POLICY_FILE_WHY];
+    char errbuf[SL_POLICY_FILE_WHY];
     int error;
-    json_t *whole = sl_policy_file_read(f->path, &error, why, sizeof(why));
+    json_t *whole = sl_policy_file_read(f->path, &error, errbuf, sizeof(errbuf));
     f->is_good = whole != NULL;
     if (whole == NULL) {
-        sl_intake_fail(f->in, why, advice_of(error));
+        sl_intake_fail(f->in, errbuf, advice_of(error));
         return;
     }
     sl_intake_recover(f->in);

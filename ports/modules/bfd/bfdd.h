@@ -5,7 +5,7 @@
  * must run with `--dplaneaddr unix:PATH`. This node connects there and reconnects when needed;
  * sessions continue meanwhile. A source of the control thread's loop. */
 #include "lib/api/macros.h"
-#include "lib/modules/bfd/judge.h"
+#include "lib/modules/bfd/provider.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS

@@ -100,7 +100,7 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
     error = judge->set(judge->context, config);
     if (replaced != 0) /* only now: the new session continues one with the same path */
         judge->remove(judge->context, replaced);
-    if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT) /* see judge.h */
+    if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT) /* see provider.h */
         log_refused(link, config, error);
     if (judge->status(judge->context, config->discriminator, &status))
         sl_bfdd_link_tell(link, &status);

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/modules/bfd/judge.h"
+#include "lib/modules/bfd/provider.h"
 #include "ports/modules/bfd/message.h"
 #include "ports/modules/bfd/wanted.h"
 #include "ports/os/log_rate.h"

@@ -74,9 +74,9 @@ static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
     const struct sl_endpoint seed = guest_endpoint("STARLING_SEED");
     const struct sl_pool_options filter = {.size_bytes = sizeof(filter), .tag = "role=hop"};
     struct sl_pool_member saved[64];
-    char why[SL_ERRBUF_SIZE];
-    if (sl_dpdk_attach(&options, &guest.dpdk, why) != 0)
-        fprintf(stderr, "starling: %s\n", why);
+    char errbuf[SL_ERRBUF_SIZE];
+    if (sl_dpdk_attach(&options, &guest.dpdk, errbuf) != 0)
+        fprintf(stderr, "starling: %s\n", errbuf);
     sl_pool_create(sl_dpdk_node(guest.dpdk), &filter, &guest.hops);
     FILE *file = guest_file("rb");
     if (file != NULL) {

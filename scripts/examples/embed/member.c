@@ -11,9 +11,9 @@ int main(int count, const char **words)
     struct sl_agent_options options = {sizeof(options), &node, .listen = words[2],
                                        .key_file = words[3], .seeds = words + 4};
     struct sl_agent *agent;
-    char why[SL_ERRBUF_SIZE];
-    if (sl_agent_start(&options, &agent, why) != 0)
-        return fprintf(stderr, "%s\n", why), 1;
+    char errbuf[SL_ERRBUF_SIZE];
+    if (sl_agent_start(&options, &agent, errbuf) != 0)
+        return fprintf(stderr, "%s\n", errbuf), 1;
     for (struct sl_node_event e = {.size_bytes = sizeof(e)}; !sl_agent_next_event(agent, -1, &e);)
         dprintf(1, "%s %s%s\n", sl_event_name(e.type), e.name, e.payload);
 }

@@ -41,9 +41,9 @@ int main(int count, char **arguments)
     options.context = &fd;
     options.send = udp_send;
     sl_node *made = nullptr;
-    char why[SL_ERRBUF_SIZE] = "the address is in use";
-    if (fd < 0 || sl_node_create(&options, udp_now_ns(), &made, why) != 0) {
-        std::cerr << why << "\n";
+    char errbuf[SL_ERRBUF_SIZE] = "the address is in use";
+    if (fd < 0 || sl_node_create(&options, udp_now_ns(), &made, errbuf) != 0) {
+        std::cerr << errbuf << "\n";
         return 1;
     }
     Node node(made, sl_node_destroy);

@@ -42,12 +42,12 @@ int main(int count, char **arguments)
                                       .send = udp_send};
     struct sl_node *node;
     struct sl_pool *pool;
-    char why[SL_ERRBUF_SIZE] = "there is no memory for the pool";
+    char errbuf[SL_ERRBUF_SIZE] = "there is no memory for the pool";
     if (fd < 0)
         return perror(arguments[2]), 1;
-    if (sl_node_create(&options, udp_now_ns(), &node, why) != 0 ||
+    if (sl_node_create(&options, udp_now_ns(), &node, errbuf) != 0 ||
         sl_pool_create(node, NULL, &pool) != 0)
-        return fprintf(stderr, "%s\n", why), 1;
+        return fprintf(stderr, "%s\n", errbuf), 1;
     sl_node_join(node, udp_now_ns(), &seed, count > 3);
     for (int64_t jobs = 0;; jobs = random() % 100) {
         sl_node_set_number(node, udp_now_ns(), "jobs", jobs, 0);

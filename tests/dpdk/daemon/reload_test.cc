@@ -23,9 +23,9 @@ class Reload : public CapturedLog
     Reload()
     {
         write("tags = role=cache\n");
-        char why[SL_OPTIONS_WHY];
-        EXPECT_EQ(sl_options_load(options.get(), 3, argv, stderr, why, sizeof(why)), SL_OPTIONS_RUN)
-            << why;
+        char errbuf[SL_OPTIONS_WHY];
+        EXPECT_EQ(sl_options_load(options.get(), 3, argv, stderr, errbuf, sizeof(errbuf)), SL_OPTIONS_RUN)
+            << errbuf;
         node.context = this;
         node.submit = [](void *context, const struct sl_command *command) {
             return static_cast<Reload *>(context)->submit(*command);

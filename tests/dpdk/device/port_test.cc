@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-#include "ports/device/spread.h"
+#include "ports/device/rss.h"
 #include "ports/os/log.h"
 #include "tests/dpdk/eal_environment.h"
 
@@ -20,8 +20,8 @@ class Port : public testing::Test
     sl_port_config config(const char *spec, uint16_t queues)
     {
         sl_port_config c = {};
-        char why[256] = "";
-        EXPECT_EQ(sl_port_spec_parse(spec, &c.spec, why, sizeof(why)), 0) << why;
+        char errbuf[256] = "";
+        EXPECT_EQ(sl_port_spec_parse(spec, &c.spec, errbuf, sizeof(errbuf)), 0) << errbuf;
         c.queues = queues;
         c.udp_port = 7947;
         for (uint16_t q = 0; q < queues; q++)

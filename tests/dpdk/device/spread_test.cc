@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/spread.h"
+#include "ports/device/rss.h"
 
 #include <rte_dev.h>
 #include <rte_ethdev.h>
@@ -147,8 +147,8 @@ TEST(SpreadOfAPort, ThatDoesNotTellIsUnknown)
     MbufPool pool;
     sl_port port;
     sl_port_config config = {};
-    char why[256];
-    ASSERT_EQ(sl_port_spec_parse("ring", &config.spec, why, sizeof(why)), 0);
+    char errbuf[256];
+    ASSERT_EQ(sl_port_spec_parse("ring", &config.spec, errbuf, sizeof(errbuf)), 0);
     config.queues = 2;
     config.udp_port = 7947;
     config.pool[0] = config.pool[1] = pool.get();

@@ -70,8 +70,8 @@ class Attach : public testing::Test
 
     void start(int i)
     {
-        char why[SL_ERRBUF_SIZE] = "";
-        ASSERT_EQ(sl_dpdk_attach(&options[i], &dpdk[i], why), 0) << why;
+        char errbuf[SL_ERRBUF_SIZE] = "";
+        ASSERT_EQ(sl_dpdk_attach(&options[i], &dpdk[i], errbuf), 0) << errbuf;
         ASSERT_EQ(sl_dpdk_begin(dpdk[i], 0), 0);
     }
 

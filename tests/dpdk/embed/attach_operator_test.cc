@@ -237,12 +237,12 @@ TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)
 
 TEST_P(AttachOperator, SocketThatCannotBeMadeFailsTheAttachWithItsReason)
 {
-    char why[SL_ERRBUF_SIZE] = "";
+    char errbuf[SL_ERRBUF_SIZE] = "";
     start(0);
     options[1].control_socket = path.c_str();
     testing::internal::CaptureStderr();
-    EXPECT_EQ(sl_dpdk_attach(&options[1], &dpdk[1], why), -EADDRINUSE);
+    EXPECT_EQ(sl_dpdk_attach(&options[1], &dpdk[1], errbuf), -EADDRINUSE);
     EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
-    EXPECT_NE(strstr(why, path.c_str()), nullptr) << why;
+    EXPECT_NE(strstr(errbuf, path.c_str()), nullptr) << errbuf;
 }
 } // namespace

@@ -2,7 +2,7 @@
 /* Somebody who has the cluster's key seals frames in a member's name, with counters that the member
  * cannot have reached. */
 #include "lib/api/word.h"
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 #include "tests/unit/crypto/seal_fixture.h"
 
 namespace

@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "lib/base/hash.h"
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 #include "tests/unit/crypto/seal_fixture.h"
 
 namespace

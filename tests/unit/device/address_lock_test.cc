@@ -34,9 +34,9 @@ class AddressLock : public CapturedLog
              uint32_t vlan = 0, uint16_t udp_port = 7947)
     {
         struct sl_port_spec spec;
-        char why[256];
+        char errbuf[256];
         const uint8_t address[4] = {10, 77, 0, last};
-        EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_).c_str(), &spec, why, sizeof(why)), 0);
+        EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_).c_str(), &spec, errbuf, sizeof(errbuf)), 0);
         struct sl_endpoint endpoint = sl_endpoint_v4(address, udp_port);
         return sl_address_lock_take(lock, &spec, vlan, &endpoint);
     }
@@ -45,9 +45,9 @@ class AddressLock : public CapturedLog
                    const std::string &device_end = "")
     {
         struct sl_port_spec spec;
-        char why[256];
-        EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_ + device_end).c_str(), &spec, why,
-                                     sizeof(why)),
+        char errbuf[256];
+        EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_ + device_end).c_str(), &spec, errbuf,
+                                     sizeof(errbuf)),
                   0);
         return sl_address_lock_take_whole(lock, &spec);
     }

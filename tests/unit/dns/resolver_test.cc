@@ -250,10 +250,10 @@ TEST(ResolverLookup, HostsFileNamesResolveThroughTheSystem)
 {
     struct sl_resolver *r = nullptr;
     struct sl_endpoint out[SL_SEEDS_MAX];
-    char why[256];
+    char errbuf[256];
     const char *seeds[] = {"localhost:99"};
     ASSERT_EQ(sl_resolver_create(&r, 7947, nullptr), 0);
-    ASSERT_EQ(sl_resolver_set(r, seeds, 1, why, sizeof(why)), 0);
+    ASSERT_EQ(sl_resolver_set(r, seeds, 1, errbuf, sizeof(errbuf)), 0);
     uint32_t count = 0;
     struct pollfd p = {sl_resolver_fd(r), POLLIN, 0};
     while (count == 0 && poll(&p, 1, 10000) == 1)
@@ -278,10 +278,10 @@ TEST(Seed, FormsOfAddressesAndNames)
         {"seed", "seed", 7947, false},
         {"a-1.b_2.example.:80", "a-1.b_2.example.", 80, false},
     };
-    char why[256];
+    char errbuf[256];
     for (const auto &g : good) {
         struct sl_seed seed;
-        ASSERT_EQ(sl_seed_parse(g.text, 7947, &seed, why, sizeof(why)), 0) << why;
+        ASSERT_EQ(sl_seed_parse(g.text, 7947, &seed, errbuf, sizeof(errbuf)), 0) << errbuf;
         EXPECT_STREQ(seed.host, g.host);
         EXPECT_STREQ(seed.text, g.text);
         EXPECT_EQ(seed.port, g.port);
@@ -292,7 +292,7 @@ TEST(Seed, FormsOfAddressesAndNames)
 
 TEST(Seed, WhatIsNoSeedIsRefused)
 {
-    char why[256];
+    char errbuf[256];
     struct sl_seed seed;
     std::string longest(254, 'a');
     for (const char *bad :
@@ -300,17 +300,17 @@ TEST(Seed, WhatIsNoSeedIsRefused)
           "a:+5",   "a: 5", "a b",     "[::1",         "[a]:5",        "[10.0.0.1]",
           "[::1]x", "::",   "ff02::1", "0.0.0.0",      "224.0.0.1",    "10.0.0",
           "10",     "-a",   "a/b",     "fe80::1%eth0", longest.c_str()})
-        EXPECT_EQ(sl_seed_parse(bad, 7947, &seed, why, sizeof(why)), -EINVAL) << bad;
+        EXPECT_EQ(sl_seed_parse(bad, 7947, &seed, errbuf, sizeof(errbuf)), -EINVAL) << bad;
 }
 
 TEST(Seed, APortWithoutBracketsIsNotTakenForAPartOfAnAddress)
 {
-    char why[256];
+    char errbuf[256];
     struct sl_seed seed;
-    EXPECT_EQ(sl_seed_parse("2001:db8::3:7947", 7947, &seed, why, sizeof(why)), -EINVAL);
-    EXPECT_NE(std::string(why).find("needs brackets"), std::string::npos) << why;
+    EXPECT_EQ(sl_seed_parse("2001:db8::3:7947", 7947, &seed, errbuf, sizeof(errbuf)), -EINVAL);
+    EXPECT_NE(std::string(errbuf).find("needs brackets"), std::string::npos) << errbuf;
     for (const char *good : {"2001:db8::3:7946", "[2001:db8::3:7947]", "[2001:db8::3]:7947"})
-        EXPECT_EQ(sl_seed_parse(good, 7947, &seed, why, sizeof(why)), 0) << why;
+        EXPECT_EQ(sl_seed_parse(good, 7947, &seed, errbuf, sizeof(errbuf)), 0) << errbuf;
 }
 
 } // namespace

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The fast path of a node that seals its frames. */
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 #include "lib/fastpath/stages.h"
 #include "tests/unit/crypto/seal_fixture.h"
 #include "tests/unit/fastpath/fast_fixture.h"

@@ -56,10 +56,10 @@ class Credentials : public ::testing::Test
         EXPECT_EQ(sl_credential_save(authority.c_str(), &public_), 0);
         EXPECT_EQ(sl_credential_save(cert.c_str(), &certificate_), 0);
         const sl_credential_names paths = {key.c_str(), authority.c_str(), cert.c_str()};
-        char why[SL_CREDENTIAL_WHY] = "";
-        int error = sl_node_credentials_load(&paths, &config_, now_s, &loaded_, why, sizeof(why));
-        EXPECT_EQ(error == 0, why[0] == '\0') << why;
-        return why;
+        char errbuf[SL_CREDENTIAL_WHY] = "";
+        int error = sl_node_credentials_load(&paths, &config_, now_s, &loaded_, errbuf, sizeof(errbuf));
+        EXPECT_EQ(error == 0, errbuf[0] == '\0') << errbuf;
+        return errbuf;
     }
 
     void sign_again()
@@ -78,9 +78,9 @@ TEST_F(Credentials, WhatIsPrintedIsReadAgain)
 {
     for (const sl_credential *c : {&own_, &public_, &certificate_}) {
         sl_credential read;
-        char why[SL_CREDENTIAL_WHY] = "";
+        char errbuf[SL_CREDENTIAL_WHY] = "";
         std::string text = print(*c);
-        ASSERT_EQ(sl_credential_parse(text.data(), text.size(), &read, why, sizeof(why)), 0) << why;
+        ASSERT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)), 0) << errbuf;
         EXPECT_EQ(print(read), text);
         EXPECT_EQ(read.kind, c->kind);
     }
@@ -90,13 +90,13 @@ TEST_F(Credentials, EachLineIsNeededAndOnlyOnce)
 {
     std::string text = print(certificate_);
     sl_credential read;
-    char why[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_WHY];
     for (size_t at = 0, end; at < text.size(); at = end) {
         end = text.find('\n', at) + 1;
         std::string line = text.substr(at, end - at);
         for (const std::string &instead : {std::string(), line + line}) {
             std::string wrong = text.substr(0, at) + instead + text.substr(end);
-            EXPECT_EQ(sl_credential_parse(wrong.data(), wrong.size(), &read, why, sizeof(why)),
+            EXPECT_EQ(sl_credential_parse(wrong.data(), wrong.size(), &read, errbuf, sizeof(errbuf)),
                       -EBADMSG)
                 << wrong;
         }
@@ -108,9 +108,9 @@ TEST_F(Credentials, ALaterVersionIsRefused)
     std::string text = print(own_);
     text.replace(text.find(" 1\n"), 3, " 2\n");
     sl_credential read;
-    char why[SL_CREDENTIAL_WHY];
-    EXPECT_EQ(sl_credential_parse(text.data(), text.size(), &read, why, sizeof(why)), -EBADMSG);
-    EXPECT_EQ(std::string(why).find("00000"), std::string::npos) << "a key in a message";
+    char errbuf[SL_CREDENTIAL_WHY];
+    EXPECT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)), -EBADMSG);
+    EXPECT_EQ(std::string(errbuf).find("00000"), std::string::npos) << "a key in a message";
 }
 
 TEST_F(Credentials, ANodeTakesItsOwn)
@@ -142,16 +142,16 @@ TEST_F(Credentials, AKeyThatOthersMayReadIsRefused)
 {
     std::string path = dir_.file("open");
     sl_credential read;
-    char why[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_WHY];
     ASSERT_EQ(sl_credential_save(path.c_str(), &own_), 0);
     EXPECT_EQ(sl_credential_save(path.c_str(), &own_), -EEXIST);
-    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, why, sizeof(why)), 0);
-    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_CERTIFICATE, &read, why, sizeof(why)),
+    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf, sizeof(errbuf)), 0);
+    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_CERTIFICATE, &read, errbuf, sizeof(errbuf)),
               -EBADMSG);
     ASSERT_EQ(chmod(path.c_str(), 0604), 0);
-    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, why, sizeof(why)),
+    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf, sizeof(errbuf)),
               -EPERM);
-    EXPECT_NE(std::string(why).find("chmod 600"), std::string::npos) << why;
+    EXPECT_NE(std::string(errbuf).find("chmod 600"), std::string::npos) << errbuf;
 }
 
 TEST_F(Credentials, OnlyANodesKeyMayBeRootsAndReadByTheNodesGroup)
@@ -162,10 +162,10 @@ TEST_F(Credentials, OnlyANodesKeyMayBeRootsAndReadByTheNodesGroup)
         GTEST_SKIP() << "only root can give a file away";
     const auto load = [&](uid_t user, gid_t group, mode_t mode, sl_credential_kind kind) {
         sl_credential read;
-        char why[SL_CREDENTIAL_WHY];
+        char errbuf[SL_CREDENTIAL_WHY];
         EXPECT_EQ(chown(path.c_str(), user, group), 0);
         EXPECT_EQ(chmod(path.c_str(), mode), 0);
-        return sl_credential_load(path.c_str(), kind, &read, why, sizeof(why));
+        return sl_credential_load(path.c_str(), kind, &read, errbuf, sizeof(errbuf));
     };
     EXPECT_EQ(load(0, getegid(), 0440, SL_CREDENTIAL_NODE_KEY), 0);
     EXPECT_EQ(load(0, getegid(), 0460, SL_CREDENTIAL_NODE_KEY), -EPERM);
@@ -180,9 +180,9 @@ TEST(Credential, OfAnAuthorityMayHaveTwoKeysWithDifferentIds)
         return "starling authority 1\nkey " + std::string(64, digit) + "\n";
     };
     sl_credential read;
-    char why[SL_CREDENTIAL_WHY] = "";
+    char errbuf[SL_CREDENTIAL_WHY] = "";
     auto parse = [&](const std::string &all) {
-        return sl_credential_parse(all.data(), all.size(), &read, why, sizeof(why));
+        return sl_credential_parse(all.data(), all.size(), &read, errbuf, sizeof(errbuf));
     };
     ASSERT_EQ(parse(text('1')), 0);
     sl_authority_keys keys = sl_credential_authority(&read);
@@ -200,11 +200,11 @@ TEST(Credential, OfAnAuthorityMayHaveTwoKeysWithDifferentIds)
 TEST_F(Credentials, AFolderInAFilesPlaceIsNamed)
 {
     sl_credential read;
-    char why[SL_CREDENTIAL_WHY] = "";
+    char errbuf[SL_CREDENTIAL_WHY] = "";
     EXPECT_EQ(
-        sl_credential_load(dir_.path().c_str(), SL_CREDENTIAL_NODE_KEY, &read, why, sizeof(why)),
+        sl_credential_load(dir_.path().c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf, sizeof(errbuf)),
         -EISDIR);
-    EXPECT_NE(std::string(why).find("this is a folder"), std::string::npos) << why;
+    EXPECT_NE(std::string(errbuf).find("this is a folder"), std::string::npos) << errbuf;
 }
 
 } // namespace

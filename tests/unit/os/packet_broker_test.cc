@@ -42,12 +42,12 @@ struct PacketBroker : ::testing::Test {
     TempDir dir;
     std::string path = dir.write("keys", KEY);
     sl_packet_broker broker{};
-    char why[SL_KEY_FILE_WHY] = "";
+    char errbuf[SL_KEY_FILE_WHY] = "";
 
     void begin()
     {
         ASSERT_EQ(chmod(path.c_str(), 0600), 0);
-        ASSERT_EQ(sl_packet_broker_begin(&broker, path.c_str(), why), 0) << why;
+        ASSERT_EQ(sl_packet_broker_begin(&broker, path.c_str(), errbuf), 0) << errbuf;
     }
     bool open(Bytes &packet, uint64_t time_ns = 0)
     {

@@ -54,20 +54,20 @@ TEST(HttpHost, KnowsAddressesLocalhostAndTheOperatorsNames)
 
 TEST(HttpListen, RefusesWhatIsNoPlace)
 {
-    char why[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_WHY];
     bool is_local;
     for (const char *place : {"", "127.0.0.1", "127.0.0.1:", "127.0.0.1:65536", "127.0.0.1:+80",
                               "127.0.0.1:80x", "::1:80", "[::1]", "[::1:80", "localhost:80"})
-        EXPECT_EQ(sl_http_listen(place, &is_local, why), -EINVAL) << place;
+        EXPECT_EQ(sl_http_listen(place, &is_local, errbuf), -EINVAL) << place;
 }
 
 // A manifest writes "[$(POD_IP)]:7980" without knowing the family.
 TEST(HttpListen, TakesAnIpv4AddressInBrackets)
 {
-    char why[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_WHY];
     bool is_local;
-    int fd = sl_http_listen("[127.0.0.1]:0", &is_local, why);
-    EXPECT_GE(fd, 0) << why;
+    int fd = sl_http_listen("[127.0.0.1]:0", &is_local, errbuf);
+    EXPECT_GE(fd, 0) << errbuf;
     close(fd);
 }
 
@@ -75,15 +75,15 @@ TEST(HttpListen, TakesTheSocketOfAServerThatCrashedButNotOfOneThatRuns)
 {
     TempDir dir;
     const std::string path = dir.file("web");
-    char why[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_WHY];
     bool is_local = false;
-    int first = sl_http_listen(path.c_str(), &is_local, why);
+    int first = sl_http_listen(path.c_str(), &is_local, errbuf);
     ASSERT_GE(first, 0);
     EXPECT_TRUE(is_local);
-    EXPECT_EQ(sl_http_listen(path.c_str(), &is_local, why), -EADDRINUSE);
-    EXPECT_EQ(why, "process " + std::to_string(getpid()) + " (web-tests) listens there");
+    EXPECT_EQ(sl_http_listen(path.c_str(), &is_local, errbuf), -EADDRINUSE);
+    EXPECT_EQ(errbuf, "process " + std::to_string(getpid()) + " (web-tests) listens there");
     close(first);
-    int second = sl_http_listen(path.c_str(), &is_local, why);
+    int second = sl_http_listen(path.c_str(), &is_local, errbuf);
     EXPECT_GE(second, 0);
     close(second);
 }

@@ -47,8 +47,8 @@ class BfdMgr : public testing::Test
 
     static void add(sl_prefixes &list, const char *text)
     {
-        char why[256];
-        EXPECT_EQ(sl_prefixes_parse(text, &list, why, sizeof(why)), 0) << why;
+        char errbuf[256];
+        EXPECT_EQ(sl_prefixes_parse(text, &list, errbuf, sizeof(errbuf)), 0) << errbuf;
     }
 
     /* A member at 10.0.0.HOST. */

@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "lib/modules/bfd/judge.h"
+#include "lib/modules/bfd/provider.h"
 #include "lib/modules/bfd/sessions.h"
 #include "ports/modules/bfd/bfdd.h"
 #include "ports/os/loop.h"

@@ -210,11 +210,11 @@ TEST(Al8nSuspicion, SubMillisecondProbeIntervalDoesNotGiveZeroSuspicionTime)
     c.max_pause_ns = 0;
     c.spread_ns = kMs;
     sl_config_derive(&c);
-    char why[256] = "";
-    EXPECT_EQ(sl_config_check(&c, why, sizeof(why)), 0) << why;
+    char errbuf[256] = "";
+    EXPECT_EQ(sl_config_check(&c, errbuf, sizeof(errbuf)), 0) << errbuf;
     EXPECT_GE(sl_suspicion_timeout(c.suspicion_min_ns, c.suspicion_max_ns, 8, 2), kMs);
     c.suspicion_min_ns = 0;
-    EXPECT_NE(sl_config_check(&c, why, sizeof(why)), 0);
+    EXPECT_NE(sl_config_check(&c, errbuf, sizeof(errbuf)), 0);
 }
 
 using Probes = ProbeFixture;

@@ -66,15 +66,15 @@ Outcome offer_tags(uint64_t bytes)
 Outcome offer_knob(uint64_t value, uint32_t sl_config::*knob, uint64_t bound)
 {
     sl_config c;
-    char why[256] = "";
+    char errbuf[256] = "";
     EXPECT_EQ(sl_profile_load(&c, "lan"), 0);
     strcpy(c.cluster_name, "test");
     strcpy(c.name, "n1");
     c.v4 = Cluster::address_of(1);
     c.kv_max_bytes = UINT32_MAX; // for as many keys as there may be
     c.*knob = (uint32_t)value;
-    bool good = sl_config_check(&c, why, sizeof(why)) == 0;
-    EXPECT_EQ(good, *why == '\0') << why;
+    bool good = sl_config_check(&c, errbuf, sizeof(errbuf)) == 0;
+    EXPECT_EQ(good, *errbuf == '\0') << errbuf;
     return {good ? value : bound, !good};
 }
 

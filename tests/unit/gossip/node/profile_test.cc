@@ -28,10 +28,10 @@ sl_config valid(const char *profile)
 
 std::string complaint(const sl_config &c)
 {
-    char why[512] = "";
-    bool is_good = sl_config_check(&c, why, sizeof(why)) == 0;
-    EXPECT_EQ(is_good, *why == '\0') << why;
-    return why;
+    char errbuf[512] = "";
+    bool is_good = sl_config_check(&c, errbuf, sizeof(errbuf)) == 0;
+    EXPECT_EQ(is_good, *errbuf == '\0') << errbuf;
+    return errbuf;
 }
 
 class ConfigRetention : public ::testing::TestWithParam<Retention>
@@ -44,9 +44,9 @@ TEST_P(ConfigRetention, OutlivesTheLongestCutOrIsRefusedWithTheReason)
     c.*GetParam().value_ns = c.zone_timeout_ns + c.suspicion_max_ns;
     EXPECT_EQ(complaint(c), "");
     (c.*GetParam().value_ns)--;
-    std::string why = complaint(c);
-    EXPECT_EQ(why.find(GetParam().knob), 0u) << why;
-    EXPECT_NE(why.find("zone_timeout and one suspicion"), std::string::npos) << why;
+    std::string errbuf = complaint(c);
+    EXPECT_EQ(errbuf.find(GetParam().knob), 0u) << errbuf;
+    EXPECT_NE(errbuf.find("zone_timeout and one suspicion"), std::string::npos) << errbuf;
 }
 
 INSTANTIATE_TEST_SUITE_P(

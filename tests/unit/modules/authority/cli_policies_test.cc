@@ -338,9 +338,9 @@ class CliNewKey : public CliPolicies
         std::ofstream(both_) << std::ifstream(key_ + ".pub").rdbuf()
                              << std::ifstream(next_ + ".pub").rdbuf();
         sl_credential both;
-        char why[SL_CREDENTIAL_WHY];
+        char errbuf[SL_CREDENTIAL_WHY];
         ASSERT_EQ(
-            sl_credential_load(both_.c_str(), SL_CREDENTIAL_AUTHORITY, &both, why, sizeof(why)), 0);
+            sl_credential_load(both_.c_str(), SL_CREDENTIAL_AUTHORITY, &both, errbuf, sizeof(errbuf)), 0);
         node().store.authority = sl_credential_authority(&both);
     }
     void hold_signed(const char *key, uint8_t operation, const std::string &key_file)
@@ -348,9 +348,9 @@ class CliNewKey : public CliPolicies
         const sl_cluster cluster = sl_cluster_from_name("test");
         sl_credential seed;
         sl_private_key signer;
-        char why[SL_CREDENTIAL_WHY];
-        ASSERT_EQ(sl_credential_load(key_file.c_str(), SL_CREDENTIAL_AUTHORITY_KEY, &seed, why,
-                                     sizeof(why)),
+        char errbuf[SL_CREDENTIAL_WHY];
+        ASSERT_EQ(sl_credential_load(key_file.c_str(), SL_CREDENTIAL_AUTHORITY_KEY, &seed, errbuf,
+                                     sizeof(errbuf)),
                   0);
         sl_ed25519_key(&signer, seed.seed);
         hold(key, operation, 6, "");
@@ -452,7 +452,7 @@ TEST_F(CliPolicies, RevokedMembersAreNotCountedAsAlive)
 
 TEST_F(CliPolicies, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
 {
-    const std::string why = "by the authority (since revision 1798000007: stolen), so all members "
+    const std::string errbuf = "by the authority (since revision 1798000007: stolen), so all members "
                             "ignore this node; run `starling unrevoke 'me'` to reinstate it\n";
     fake_.add_member("me", SL_ALIVE);
     fake_.members[0].revoked = true;
@@ -460,7 +460,7 @@ TEST_F(CliPolicies, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
     fake_.reason = "stolen";
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;
-    EXPECT_EQ(out_.find("revoked      " + why), 0u) << out_;
+    EXPECT_EQ(out_.find("revoked      " + errbuf), 0u) << out_;
     EXPECT_EQ(out_.find("serving"), std::string::npos) << out_;
     ASSERT_EQ(run({"info", "--json"}), 0) << err_;
     Json info = parse(out_);
@@ -469,7 +469,7 @@ TEST_F(CliPolicies, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
          std::vector<std::vector<std::string>>{{"health"}, {"resume"}}) {
         EXPECT_EQ(run(words), 1);
         expect_one_line_of_error();
-        EXPECT_NE(err_.find("this node is revoked " + why), std::string::npos) << err_;
+        EXPECT_NE(err_.find("this node is revoked " + errbuf), std::string::npos) << err_;
     }
 }
 

@@ -453,7 +453,7 @@ TEST_F(Fastprobe, PlacesThatAreFreedDuringASearchAreGivenOut)
 TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
 {
     sl_config config;
-    char why[256];
+    char errbuf[256];
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
     strcpy(config.cluster_name, "test");
     strcpy(config.name, "n1");
@@ -461,18 +461,18 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     config.fastprobe = &fastprobe_;
     Name("n2");
     Name("n3");
-    EXPECT_NE(sl_config_check(&config, why, sizeof(why)), 0);
+    EXPECT_NE(sl_config_check(&config, errbuf, sizeof(errbuf)), 0);
     EXPECT_STREQ(
-        why, "bandwidth_limit is 100000, must be at least 351085: PINGs of 2 fast neighbors every "
+        errbuf, "bandwidth_limit is 100000, must be at least 351085: PINGs of 2 fast neighbors every "
              "10ms and their answers take 87771 bytes a second, and may take a quarter");
     config.bandwidth_limit = config.join_bandwidth_limit = 351085;
-    EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
+    EXPECT_EQ(sl_config_check(&config, errbuf, sizeof(errbuf)), 0) << errbuf;
     fastprobe_.lanes = 2;
-    EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
+    EXPECT_EQ(sl_config_check(&config, errbuf, sizeof(errbuf)), 0) << errbuf;
     fastprobe_.lanes = 4; // each has a quarter of the cap, and one may get all PINGs
-    EXPECT_NE(sl_config_check(&config, why, sizeof(why)), 0);
+    EXPECT_NE(sl_config_check(&config, errbuf, sizeof(errbuf)), 0);
     EXPECT_STREQ(
-        why, "bandwidth_limit is 351085, must be at least 702171: PINGs of 2 fast neighbors every "
+        errbuf, "bandwidth_limit is 351085, must be at least 702171: PINGs of 2 fast neighbors every "
              "10ms and their answers take 87771 bytes a second, and may all come to one of 4 "
              "workers");
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/spread.h"
+#include "ports/device/rss.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "bench/sim/truth/sights.h"
+#include "bench/sim/truth/oracle.h"
 
 #include "bench/sim/base/trace.h"
 #include "bench/sim/network/machine.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/key_epoch.h"
 
 /* Only the salt keeps the keys of two lives apart that count alike. Whoever has the cluster's key
  * chooses the sign and the counters, so the salt comes from a secret. */
