@@ -15,7 +15,8 @@
 #define START_US  400000
 
 int __real_rte_eth_dev_start(uint16_t port);
-int __real_sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk, char *errbuf);
+int __real_sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk,
+                          char *errbuf);
 
 /* The null port leaves its packets as they are, so each keeps this one: UDP to another address. */
 static void fill_packet(struct rte_mempool *pool, void *context, void *mbuf, unsigned index)
@@ -68,7 +69,8 @@ int __wrap_rte_eth_dev_start(uint16_t port)
 }
 
 /* The node gets a pool of its own, because the null port would receive its frames again. */
-int __wrap_sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk, char *errbuf)
+int __wrap_sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk,
+                          char *errbuf)
 {
     struct sl_dpdk_options own = *options;
     own.packets = rte_pktmbuf_pool_create("node", 511, 0, 0, RTE_MBUF_DEFAULT_BUF_SIZE, 0);

@@ -186,8 +186,8 @@ static int await_link(struct bench_generator *g)
  */
 static int resolve(struct bench_generator *g)
 {
-    const struct sl_neighbor_host host = {g, neighbor_allocate, neighbor_transmit,
-                                           neighbor_rival, NULL};
+    const struct sl_neighbor_host host = {g, neighbor_allocate, neighbor_transmit, neighbor_rival,
+                                          NULL};
     uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
     const uint64_t end_ns = now_ns + LINK_MS * MS;
     g->neighbors = sl_neighbors_create(&g->net, &host);

@@ -47,7 +47,7 @@ struct bench_worker {
     struct rte_mempool *pool; /* holds the frames */
     struct bench_frames frames;
     struct bench_senders senders;          /* if frames are sealed */
-    struct bench_keys baseline_keys;          /* the senders' keys, by their places */
+    struct bench_keys baseline_keys;       /* the senders' keys, by their places */
     uint64_t records_filled, bytes_filled; /* records in the frames put onto the wire so far */
     uint64_t frames_filled;
     uint64_t drops; /* frames that a responder did not handle as it should have */

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ports/os/folder.h"
 #include "ports/os/broker.h"
+#include "ports/os/folder.h"
 
 struct reader {
     const char *path;

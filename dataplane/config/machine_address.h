@@ -37,8 +37,8 @@ bool sl_machine_address_try_next(struct sl_options *options, struct sl_address_s
 /* Does an interface with the node's address have a carrier, or can packets take another route? */
 bool sl_machine_address_has_link(const struct sl_options *options);
 
-/* Returns false, with a sentence in `errbuf`, if the interface of one of the node's addresses has too
- * small an MTU for its longest frames. */
+/* Returns false, with a sentence in `errbuf`, if the interface of one of the node's addresses has
+ * too small an MTU for its longest frames. */
 bool sl_machine_address_fits_frames(const struct sl_options *options, char *errbuf, size_t bytes);
 
 /* With lacks_address: what the machine does not have, and where to look. */

@@ -34,7 +34,7 @@ enum sl_huge {
 
 /* Default paths. */
 #define SL_NODE_KEY_FILE "/var/lib/starling/node.key"
-#define SL_POLICIES_FILE    "/var/lib/starling/facts.saved"
+#define SL_POLICIES_FILE "/var/lib/starling/facts.saved"
 
 enum sl_security {
     SL_SECURITY_ENCRYPTED,
@@ -43,7 +43,7 @@ enum sl_security {
 
 enum sl_signing_mode {
     SL_SIGNING_MODE_OFF,
-    SL_SIGNING_MODE_ON,     /* members sign their claims */
+    SL_SIGNING_MODE_ON,         /* members sign their claims */
     SL_SIGNING_MODE_PERMISSIVE, /* changes from off to signed, node by node */
 };
 
@@ -140,8 +140,9 @@ struct sl_options {
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1]; /* each has passed sl_seed_parse() */
     uint32_t security;                               /* enum sl_security */
-    uint64_t permissive_for_ns; /* SL_SIGNING_MODE_PERMISSIVE: how long unsigned claims are accepted */
-    char key_file[256];     /* an absolute path */
+    uint64_t
+        permissive_for_ns; /* SL_SIGNING_MODE_PERMISSIVE: how long unsigned claims are accepted */
+    char key_file[256];    /* an absolute path */
     char user[64];
     char control_socket[108];
     char control_group[64]; /* empty: the group of the process */
@@ -160,10 +161,10 @@ struct sl_options {
     uint32_t log_form;                    /* enum sl_log_form */
     uint32_t telemetry;                   /* 0 or 1 */
     uint32_t sandbox;                     /* 0 or 1 */
-    uint32_t signing_mode;                 /* enum sl_signing_mode */
+    uint32_t signing_mode;                /* enum sl_signing_mode */
     char node_key[256], authority[256], certificate[256]; /* paths */
     struct sl_authority_store store; /* the strings of [authority]; the daemon sets the rest */
-    char policies_file[256];            /* empty: none */
+    char policies_file[256];         /* empty: none */
     uint32_t on_revoked;             /* enum sl_on_revoked */
     struct sl_options_bfd bfd;
     struct sl_check_options checks;

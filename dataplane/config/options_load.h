@@ -13,8 +13,8 @@ enum sl_options_answer {
 
 /* Reads flags and file. Returns an sl_options_answer, or -errno and one line in `errbuf`
    (SL_OPTIONS_WHY bytes are enough) that says where, what and what to do. */
-int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out, char *errbuf,
-                    size_t why_bytes);
+int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out,
+                    char *errbuf, size_t why_bytes);
 
 /* The example file: every key with its meaning, unit and default. */
 void sl_options_print_example(FILE *out);

@@ -43,7 +43,8 @@ int sl_both_ports_open(struct sl_daemon *d)
 {
     char errbuf[SL_OPTIONS_WHY];
     int rc = 0;
-    if (d->plane_count > 1 && sl_shared_subnet_breaks("", &d->options->config, errbuf, sizeof(errbuf)))
+    if (d->plane_count > 1 &&
+        sl_shared_subnet_breaks("", &d->options->config, errbuf, sizeof(errbuf)))
         SL_LOG(SL_LOG_WARNING, "%s", errbuf);
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++) {
         struct sl_options *o = d->planes[i];

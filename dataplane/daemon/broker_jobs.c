@@ -5,8 +5,8 @@
 
 #include "lib/api/macros.h"
 #include "ports/device/memif_socket.h"
-#include "ports/os/log.h"
 #include "ports/os/broker.h"
+#include "ports/os/log.h"
 #include "ports/os/socket_file.h"
 
 int sl_broker_jobs_start(struct sl_daemon *d)

@@ -13,9 +13,9 @@
 #include "dataplane/daemon/broker_jobs.h"
 #include "lib/api/macros.h"
 #include "ports/control/service_manager.h"
+#include "ports/os/broker.h"
 #include "ports/os/credential_file.h"
 #include "ports/os/log_event.h"
-#include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 
 #define MODULE(name) &sl_##name##_daemon_module,
@@ -276,7 +276,7 @@ static void daemon_with_keys(struct sl_daemon *d)
         return;
     }
     if (sl_key_mgr_open(&d->keys, d->options, d->sandbox.group,
-                           sl_daemon_realtime_ns() / SL_SECOND_NS) != 0)
+                        sl_daemon_realtime_ns() / SL_SECOND_NS) != 0)
         return;
     rc = sl_both_ports_lock_addresses(d);
     if (rc == 0) {
@@ -305,7 +305,7 @@ static int check_keys(struct sl_daemon *d)
     int rc = daemon_credentials(d);
     if (rc == 0 && sl_key_mgr_find_file(d->options->key_file, path))
         rc = sl_key_mgr_open(&d->keys, d->options, d->sandbox.group,
-                                sl_daemon_realtime_ns() / SL_SECOND_NS);
+                             sl_daemon_realtime_ns() / SL_SECOND_NS);
     else if (rc == 0)
         SL_LOG(SL_LOG_WARNING,
                "security.key_file = %s is not checked: a name without a slash is a systemd "

@@ -74,8 +74,8 @@ static int open_ports(struct sl_daemon *d)
 {
     int rc = 0;
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
-        rc = sl_port_mgr_open(&d->keepers[i], d->planes[i], &d->options->config,
-                                 &d->platforms[i], &d->runtime, &d->reporter.alarms);
+        rc = sl_port_mgr_open(&d->keepers[i], d->planes[i], &d->options->config, &d->platforms[i],
+                              &d->runtime, &d->reporter.alarms);
     if (rc != 0) /* the first plane's sampler may be running */
         sl_port_mgr_close(&d->keepers[0]);
     return rc;

@@ -5,10 +5,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/datapath/isolation_check.h"
 #include "dataplane/datapath/clock.h"
 #include "dataplane/datapath/engine_host.h"
 #include "dataplane/datapath/handoff.h"
+#include "dataplane/datapath/isolation_check.h"
 #include "dataplane/datapath/self_watch.h"
 #include "dataplane/modules/bfd/bfd_speaker.h"
 #include "lib/api/engine.h"

@@ -40,10 +40,10 @@ struct sl_isolation_check {
     uint32_t plane;           /* each has a check of its own */
     const struct sl_alone_way *way;
     struct sl_neighbors *neighbors; /* used by sl_alone_by_neighbors */
-    const struct sl_net *net;         /* used by sl_alone_by_neighbors */
-    struct sl_ping *ping;             /* used by sl_alone_by_ping */
-    const struct sl_port *port;       /* nobody is asked while it is lost */
-    uint64_t wait_ns;                 /* time to wait for answers */
+    const struct sl_net *net;       /* used by sl_alone_by_neighbors */
+    struct sl_ping *ping;           /* used by sl_alone_by_ping */
+    const struct sl_port *port;     /* nobody is asked while it is lost */
+    uint64_t wait_ns;               /* time to wait for answers */
     /* Internal. */
     uint64_t asked_ns; /* 0: nobody was asked */
     bool is_judged;    /* the answers of this round were evaluated */

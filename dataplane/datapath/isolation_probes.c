@@ -8,7 +8,7 @@
 /* ---- by ARP and neighbor discovery ---- */
 
 static uint32_t find_neighbors(struct sl_isolation_check *c, bool are_members_known,
-                                struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
+                               struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
 {
     uint8_t all[SL_ALONE_HOSTS_MAX][16];
     uint32_t count = sl_net_gateways(c->net, all);
@@ -27,7 +27,8 @@ static bool has_mac(const struct sl_isolation_check *c, const struct sl_endpoint
            memcmp(next_hop, who->ip, sizeof(next_hop)) == 0;
 }
 
-static void ask_neighbor(struct sl_isolation_check *c, const struct sl_endpoint *who, uint64_t now_ns)
+static void ask_neighbor(struct sl_isolation_check *c, const struct sl_endpoint *who,
+                         uint64_t now_ns)
 {
     sl_neighbor_resolve(c->neighbors, who->ip, now_ns);
     sl_neighbor_doubt(c->neighbors, who->ip, now_ns);
@@ -39,7 +40,7 @@ static bool has_neighbor_answered(struct sl_isolation_check *c, const struct sl_
 }
 
 const struct sl_alone_way sl_alone_by_neighbors = {find_neighbors, has_mac, ask_neighbor,
-                                                    has_neighbor_answered};
+                                                   has_neighbor_answered};
 
 /* ---- by ICMP ---- */
 

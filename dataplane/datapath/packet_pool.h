@@ -13,7 +13,7 @@ __BEGIN_DECLS
 
 /* Why a packet goes to the engine's core. */
 enum sl_packet_reason {
-    SL_PACKET_RELAY,     /* a bare payload to send */
+    SL_PACKET_RELAY,    /* a bare payload to send */
     SL_PACKET_NEIGHBOR, /* an ARP or neighbor discovery frame, as received */
 };
 

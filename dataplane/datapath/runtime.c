@@ -296,15 +296,15 @@ static void runtime_isolation_check(struct sl_runtime *r, uint32_t plane, struct
      * discovery. */
     if (p->resolve != NULL && ping == NULL)
         return;
-    r->loop.alone_checks[plane] =
-        (struct sl_isolation_check){.engine = r->loop.engine,
-                                .plane = plane,
-                                .way = ping != NULL ? &sl_alone_by_ping : &sl_alone_by_neighbors,
-                                .neighbors = p->neighbors,
-                                .net = p->net,
-                                .ping = ping,
-                                .port = p->port,
-                                .wait_ns = 2 * r->loop.watch.every_ns};
+    r->loop.alone_checks[plane] = (struct sl_isolation_check){
+        .engine = r->loop.engine,
+        .plane = plane,
+        .way = ping != NULL ? &sl_alone_by_ping : &sl_alone_by_neighbors,
+        .neighbors = p->neighbors,
+        .net = p->net,
+        .ping = ping,
+        .port = p->port,
+        .wait_ns = 2 * r->loop.watch.every_ns};
 }
 
 static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *c)

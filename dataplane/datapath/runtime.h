@@ -70,11 +70,11 @@ struct sl_runtime {
     size_t mapped_bytes;      /* of `arena`, if that is not DPDK's memory; else 0 */
     struct sl_idle_bell bell; /* only if frames, commands and timers are all the node's work */
     struct sl_neighbors *neighbors; /* of plane a */
-    struct sl_engine_host host;       /* host.ports has each plane's parts */
-    struct sl_engine_loop loop;       /* loop.engine: the engine */
-    struct sl_bfd_speaker bfd;        /* loop.bfd: NULL if there is no BFD */
-    struct sl_checker checker;        /* runs if members sign their claims */
-    struct sl_capture *capture;       /* capture of the ports' packets; NULL: nobody wants them */
+    struct sl_engine_host host;     /* host.ports has each plane's parts */
+    struct sl_engine_loop loop;     /* loop.engine: the engine */
+    struct sl_bfd_speaker bfd;      /* loop.bfd: NULL if there is no BFD */
+    struct sl_checker checker;      /* runs if members sign their claims */
+    struct sl_capture *capture;     /* capture of the ports' packets; NULL: nobody wants them */
     unsigned first_lcore;
     unsigned worker_count;
     unsigned launched;

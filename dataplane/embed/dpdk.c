@@ -271,7 +271,7 @@ static void resolve_wanted(struct sl_dpdk *d, uint64_t now_ns)
         return;
     wanted->due_ns = now_ns + RESOLVE_EVERY_NS;
     sl_neighbor_resolve(d->runtime.host.ports[wanted->plane].neighbors, wanted->ip,
-                         d->runtime.host.now_ns);
+                        d->runtime.host.now_ns);
     d->runtime.loop.neighbor_due_ns = 0;
     __atomic_store_n(&wanted->state, SL_WANTED_NONE, __ATOMIC_RELEASE);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Looks for signs that this machine was put back to a snapshot, moved or cloned, and says in the
- * log when the node seals under new keys for that reason (lib/crypto/seal/key_epoch.h). Control thread.
+ * log when the node seals under new keys for that reason (lib/crypto/seal/key_epoch.h). Control
+ * thread.
  */
 #include "lib/crypto/seal/seal.h"
 
@@ -18,7 +19,7 @@ void sl_key_epoch_mgr_open(struct sl_key_epoch_mgr *mgr, const char *vm_clock);
 
 /* Call it once a second. zero_us: see sl_key_epoch_note_wall(). */
 void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *mgr, struct sl_seal_node *node,
-                         uint64_t zero_us);
+                           uint64_t zero_us);
 
 void sl_key_epoch_mgr_close(struct sl_key_epoch_mgr *mgr);
 

@@ -11,9 +11,9 @@
 #include "dataplane/platform/sandbox.h"
 #include "lib/base/refuse.h"
 #include "ports/monitor/monitor.h"
+#include "ports/os/broker.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
-#include "ports/os/broker.h"
 
 #define HANGS "key file: its file system or the process starling-opener does not answer"
 
@@ -91,15 +91,13 @@ static int load(struct sl_key_mgr *k, struct sl_config *config, gid_t group)
     return 0;
 }
 
-int sl_key_mgr_open(struct sl_key_mgr *k, struct sl_options *options, gid_t group,
-                       uint64_t wall_s)
+int sl_key_mgr_open(struct sl_key_mgr *k, struct sl_options *options, gid_t group, uint64_t wall_s)
 {
     memset(k, 0, sizeof(*k));
     if (options->security == SL_SECURITY_OFF)
         return 0;
-    int rc = sl_key_mgr_find_file(options->key_file, k->path)
-                 ? 0
-                 : refuse_credential(options->key_file);
+    int rc =
+        sl_key_mgr_find_file(options->key_file, k->path) ? 0 : refuse_credential(options->key_file);
     if (rc == 0)
         rc = create_store(k, wall_s);
     if (rc == 0)
@@ -200,8 +198,7 @@ int sl_key_mgr_follow(struct sl_key_mgr *k)
     return sl_disk_thread_open(&k->disk);
 }
 
-void sl_key_mgr_poll(struct sl_key_mgr *k, struct sl_runtime *runtime,
-                        struct sl_alarms *alarms)
+void sl_key_mgr_poll(struct sl_key_mgr *k, struct sl_runtime *runtime, struct sl_alarms *alarms)
 {
     int rc = -EINPROGRESS;
     if (k->store == NULL)

@@ -34,7 +34,7 @@ bool sl_key_mgr_find_file(const char *name, char path[PATH_MAX]);
 /* Loads the keys that the options name, and sets options->config.keys. group: the node's own once
  * it is up. wall_s: seconds since 1970. 0, or -errno after logging one line. */
 int sl_key_mgr_open(struct sl_key_mgr *mgr, struct sl_options *options, gid_t group,
-                       uint64_t wall_s);
+                    uint64_t wall_s);
 void sl_key_mgr_close(struct sl_key_mgr *mgr);
 
 /* Logs how frames are sealed, or that they are not. */
@@ -53,8 +53,7 @@ int sl_key_mgr_follow(struct sl_key_mgr *mgr);
 
 /* Call it every SL_KEY_FILE_LOOK_MS. It puts the keys that the last look has found in force, wipes
  * the old ones, and begins the next look. A bad file is an alarm, and changes nothing. */
-void sl_key_mgr_poll(struct sl_key_mgr *mgr, struct sl_runtime *runtime,
-                        struct sl_alarms *alarms);
+void sl_key_mgr_poll(struct sl_key_mgr *mgr, struct sl_runtime *runtime, struct sl_alarms *alarms);
 
 /* Reads the file now, unless its disk is known to hang. Returns whether it is good, and has the
  * keys that are in force. */

@@ -43,7 +43,7 @@ static int report_rival(struct sl_engine *engine, uint64_t now_ns, const void *a
 }
 
 void sl_address_mgr_poll(struct sl_address_mgr *k, struct sl_alarms *alarms,
-                            const struct sl_node_access *node, struct sl_engine_host *host)
+                         const struct sl_node_access *node, struct sl_engine_host *host)
 {
     (void)sl_address_lock_refused(&k->whole); /* makes room in its queue */
     for (int i = 0; i < 2; i++) {

@@ -18,6 +18,6 @@ int sl_address_mgr_open(struct sl_address_mgr *mgr, const struct sl_options *opt
 
 /* Call it periodically. host: the engine's host, through which `node` reports the event. */
 void sl_address_mgr_poll(struct sl_address_mgr *mgr, struct sl_alarms *alarms,
-                            const struct sl_node_access *node, struct sl_engine_host *host);
+                         const struct sl_node_access *node, struct sl_engine_host *host);
 
 void sl_address_mgr_close(struct sl_address_mgr *mgr);

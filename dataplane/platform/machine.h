@@ -40,8 +40,8 @@ bool sl_huge_pages_are_free(uint32_t memory_mb);
 /* ---- shared subnets ---- */
 
 /* Returns whether a setting of the kernel breaks one of two planes whose interfaces are in one IPv4
- * subnet, and then writes a sentence about it to `errbuf`. Only addresses that the kernel has count,
- * so polled ports never have such a setting. */
+ * subnet, and then writes a sentence about it to `errbuf`. Only addresses that the kernel has
+ * count, so polled ports never have such a setting. */
 bool sl_shared_subnet_breaks(const char *root, const struct sl_config *config, char *errbuf,
                              size_t why_bytes);
 

@@ -20,8 +20,8 @@
 #include "ports/device/memif_socket.h"
 #include "ports/device/xdp_program.h"
 #include "ports/net/nd.h"
-#include "ports/os/log.h"
 #include "ports/os/broker.h"
+#include "ports/os/log.h"
 #include "ports/os/socket_file.h"
 
 /* ---- checks before EAL starts, because its own messages do not help an operator ---- */

@@ -447,17 +447,17 @@ static int handle_fault(struct sl_port_mgr *k)
 #define SETTLE_LOOKS_MAX 200
 #define XDP_LOOK_NS      2000000000ull /* rtnetlink does not report a change of queues */
 
-int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options,
-                        struct sl_config *config, struct sl_platform *platform,
-                        struct sl_runtime *runtime, struct sl_alarms *alarms)
+int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options, struct sl_config *config,
+                     struct sl_platform *platform, struct sl_runtime *runtime,
+                     struct sl_alarms *alarms)
 {
     *k = (struct sl_port_mgr){.options = options,
-                                 .config = config,
-                                 .platform = platform,
-                                 .runtime = runtime,
-                                 .own = &runtime->host.ports[options->plane],
-                                 .alarms = alarms,
-                                 .reported_link = SL_LINK_UP};
+                              .config = config,
+                              .platform = platform,
+                              .runtime = runtime,
+                              .own = &runtime->host.ports[options->plane],
+                              .alarms = alarms,
+                              .reported_link = SL_LINK_UP};
     reopen_start(k);
     if (k->own->port->is_lost) {
         k->reported_link = SL_LINK_GONE;

@@ -48,9 +48,9 @@ struct sl_port_mgr {
 };
 
 /* Before the workers start. 0, or -errno after logging one line. */
-int sl_port_mgr_open(struct sl_port_mgr *mgr, struct sl_options *options,
-                        struct sl_config *config, struct sl_platform *platform,
-                        struct sl_runtime *runtime, struct sl_alarms *alarms);
+int sl_port_mgr_open(struct sl_port_mgr *mgr, struct sl_options *options, struct sl_config *config,
+                     struct sl_platform *platform, struct sl_runtime *runtime,
+                     struct sl_alarms *alarms);
 
 /* After the workers started: waits at most a second until they know whether our address is free. */
 void sl_port_mgr_settle(const struct sl_port_mgr *mgr);

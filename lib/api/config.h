@@ -23,7 +23,7 @@ enum sl_gossip_mode {
 /* What a node does while its hard facts are stale. It enforces those that it has in any case. */
 enum sl_on_stale {
     SL_STALE_GRACE, /* serves on for a limited time */
-    SL_STALE_DRAIN,  /* stops serving at once */
+    SL_STALE_DRAIN, /* stops serving at once */
     SL_STALE_SERVE, /* serves on */
 };
 
@@ -60,14 +60,14 @@ struct sl_config {
     uint32_t max_members;
     uint32_t table_load_percent;  /* 0: by max_members */
     uint32_t member_record_bytes; /* mean room for a name, a zone and addresses; 0: 128 */
-    uint32_t max_rumors;         /* updates being spread at once */
+    uint32_t max_rumors;          /* updates being spread at once */
     uint32_t max_suspicions;      /* members under suspicion at once */
     uint32_t frame_bytes;         /* UDP payload limit of frames sent */
 
     /* Soft state (soft_state.h). All members should have the same limits. */
-    uint32_t kv_max_keys;        /* keys of all members together; 0: this node keeps no soft state */
-    uint32_t kv_max_member_keys; /* keys of one member */
-    uint32_t kv_max_bytes;     /* keys and values of all members, with 32 bytes for each key */
+    uint32_t kv_max_keys; /* keys of all members together; 0: this node keeps no soft state */
+    uint32_t kv_max_member_keys;  /* keys of one member */
+    uint32_t kv_max_bytes;        /* keys and values of all members, with 32 bytes for each key */
     uint32_t kv_max_member_bytes; /* keys and values of one member */
 
     /* Hard facts (policy_api.h). */
@@ -112,12 +112,12 @@ struct sl_config {
     uint64_t gossip_interval_ns;      /* between rounds with news */
     uint64_t gossip_idle_interval_ns; /* between rounds without news; not used in modes that pull */
     uint32_t gossip_fanout;           /* peers per round */
-    uint32_t gossip_near_percent; /* share of these peers from this node's zone, if it has a name;
-                                     the others are from any zone */
-    uint32_t transmit_multiplier; /* sends per rumor and node: multiplier * ceil(log10(n + 1)) */
-    uint32_t bandwidth_limit;            /* bytes sent and received in any 1 s, or SL_BANDWIDTH_UNLIMITED;
-                                     gossip/node/budget.c            says which traffic waits at which load */
-    uint32_t join_bandwidth_limit;    /* the byte cap while joining, and for join_grace_ns after */
+    uint32_t gossip_near_percent;  /* share of these peers from this node's zone, if it has a name;
+                                      the others are from any zone */
+    uint32_t transmit_multiplier;  /* sends per rumor and node: multiplier * ceil(log10(n + 1)) */
+    uint32_t bandwidth_limit;      /* bytes sent and received in any 1 s, or SL_BANDWIDTH_UNLIMITED;
+                               gossip/node/budget.c            says which traffic waits at which load */
+    uint32_t join_bandwidth_limit; /* the byte cap while joining, and for join_grace_ns after */
     uint64_t join_grace_ns;
     uint32_t seed_bandwidth_limit; /* the byte cap of a seed, because joiners need its answers */
     /* Bytes per second of messages that this node sends, or SL_BANDWIDTH_UNLIMITED. */

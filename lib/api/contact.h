@@ -15,7 +15,7 @@ struct sl_contact {
     uint64_t patience_ns; /* a node in contact gets an answer within this time */
     uint64_t recovery_ns; /* time in which members that were held dead return after a cut */
     bool is_joining;      /* the node does not have the view yet */
-    bool is_isolated;      /* between the events ISOLATED and RECONNECTED */
+    bool is_isolated;     /* between the events ISOLATED and RECONNECTED */
     bool are_others_down; /* the network works, and the members' machines are silent */
 };
 

@@ -23,9 +23,9 @@
 #define SL_ACCUSERS_MAX            8    /* distinct accusers remembered per suspicion */
 #define SL_ZONES_MAX               4096 /* zones that are distinguished; at most max_members / 8 */
 #define SL_ZONE_REPORTS_MAX        8    /* zone reports that one frame carries */
-#define SL_TRANSITIVES_MAX             512  /* records of unknown types that are passed on at once */
-#define SL_TRANSITIVE_BYTES_MAX        276  /* one parcel: 20 bytes and its contents */
-#define SL_TRANSITIVE_SHARE            4 /* parcels take at most this fraction (1/4) of rumors' bytes */
+#define SL_TRANSITIVES_MAX         512  /* records of unknown types that are passed on at once */
+#define SL_TRANSITIVE_BYTES_MAX    276  /* one parcel: 20 bytes and its contents */
+#define SL_TRANSITIVE_SHARE        4 /* parcels take at most this fraction (1/4) of rumors' bytes */
 #define SL_STEP_RECORDS_MAX        64 /* records merged in one engine step */
 #define SL_STEP_TIMERS_MAX         64 /* timers fired in one engine step */
 #define SL_STEP_RETURNS_MAX        32 /* cold records freed per step: 0.2 us each with 1 M members */
@@ -33,11 +33,11 @@
 #define SL_CELL_PROBE_MAX          64 /* cells looked at before a lookup gives up */
 #define SL_UNVALIDATED_SHARE \
     4 /* eighths of the table for members that only unvalidated senders reported */
-#define SL_PROVISIONAL_SHARE   7 /* eighths of the table for all members known only second-hand */
-#define SL_NEWCOMERS_SHARE    4 /* in one second, second-hand members may fill 1/4 of the table */
-#define SL_NEWCOMERS_FEW      1024 /* newcomers allowed even in a smaller table */
-#define SL_PROVISIONAL_FEW     16   /* second-hand members allowed even in a small table */
-#define SL_WORKERS_MAX        32
+#define SL_PROVISIONAL_SHARE 7    /* eighths of the table for all members known only second-hand */
+#define SL_NEWCOMERS_SHARE   4    /* in one second, second-hand members may fill 1/4 of the table */
+#define SL_NEWCOMERS_FEW     1024 /* newcomers allowed even in a smaller table */
+#define SL_PROVISIONAL_FEW   16   /* second-hand members allowed even in a small table */
+#define SL_WORKERS_MAX       32
 #define SL_RUMOR_BLOCK_BYTES 1024 /* records that answers may carry, published at once */
 
 /* Soft state (soft_state.h). */
@@ -48,8 +48,8 @@
 #define SL_POLICIES_MAX 16384 /* hard facts (policy_api.h), which a step may look through */
 
 /* Ownership (ownership.h). */
-#define SL_OWNER_ASKERS_MAX   256  /* candidates that one witness answers */
-#define SL_OWNER_VOTES_MAX 1024 /* groups of all candidates that one witness answers */
+#define SL_OWNER_ASKERS_MAX 256  /* candidates that one witness answers */
+#define SL_OWNER_VOTES_MAX  1024 /* groups of all candidates that one witness answers */
 
 /* Aggregates of soft state (aggregate.h). */
 #define SL_AGGREGATES_MAX 4 /* keys that members ask for at once */

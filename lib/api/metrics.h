@@ -84,7 +84,7 @@
       "estimated time for an update to reach 99% of the members")                                  \
     X(state_throttle_delay_ns, "state.throttle_delay_ns", GAUGE, "ns",                             \
       "longest delay that the bandwidth limit imposes on an update")                               \
-    X(policies, "policy.records", GAUGE, "", "policy records stored on this node")                    \
+    X(policies, "policy.records", GAUGE, "", "policy records stored on this node")                 \
     X(policy_revision, "policy.revision", GAUGE, "",                                               \
       "highest revision among the stored policy records")                                          \
     X(policy_revoked_members, "policy.revoked_members", GAUGE, "",                                 \

@@ -22,8 +22,8 @@ void sl_config_derive(struct sl_config *config);
 /* Fills in config->setup. Call it when all other settings are final. */
 void sl_config_note_setup(struct sl_config *config);
 
-/* Returns 0, or -EINVAL and a sentence in `errbuf` that names the key, its value and the bound that it
- * breaks. */
+/* Returns 0, or -EINVAL and a sentence in `errbuf` that names the key, its value and the bound that
+ * it breaks. */
 int sl_config_check(const struct sl_config *config, char *errbuf, size_t why_bytes);
 
 __END_DECLS

@@ -68,7 +68,7 @@ static bool take_tag(struct sl_fastprobe_config *fastprobe, const char *tag)
 }
 
 static int take_neighbors(const struct sl_node_options *o, struct sl_fastprobe_config *fastprobe,
-                           char *why)
+                          char *why)
 {
     const uint64_t multiplier = o->fast_probe_multiplier;
     for (const char *const *name = o->fast_probe_members; name != NULL && *name != NULL; name++) {

@@ -491,8 +491,8 @@ static bool has_reason_to_hold(const struct sl_pool_silence *s, const struct sl_
                                uint64_t now_ns)
 {
     const bool is_unanswered = now_ns >= contact->answered_ns + contact->patience_ns;
-    const bool is_alone =
-        contact->is_isolated || is_unanswered || (s->up == 0 && contact->answered_ns <= s->grown_ns);
+    const bool is_alone = contact->is_isolated || is_unanswered ||
+                          (s->up == 0 && contact->answered_ns <= s->grown_ns);
     return contact->is_joining || (is_alone && !s->has_self);
 }
 

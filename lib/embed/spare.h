@@ -10,7 +10,7 @@
 #include "lib/starling/sizes.h"
 #include "lib/store/view/view.h"
 
-#define SL_ECMP_PORTS     2 /* the usual number: one for each later try */
+#define SL_ECMP_PORTS      2 /* the usual number: one for each later try */
 #define SL_SPARE_BYTES_MAX SL_FRAME_BYTES_MIN
 
 /* Should the host also send a copy of this frame? The other parameters are those of `send` in

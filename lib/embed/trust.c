@@ -33,10 +33,10 @@ static int read_all(const struct sl_node_options *o, struct sl_credential_set *s
     set->has_authority = o->certificate != NULL;
     if (o->certificate != NULL && (o->authority_key == NULL || o->node_key == NULL))
         return sl_node_refuse(errbuf, "options.certificate also needs options.node_key and "
-                                   "options.authority_key");
+                                      "options.authority_key");
     if (o->node_key != NULL)
-        rc =
-            read_one(o->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY, &set->node_key, errbuf);
+        rc = read_one(o->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY, &set->node_key,
+                      errbuf);
     if (rc == 0 && o->authority_key != NULL)
         rc = read_one(o->authority_key, set->names.authority, SL_CREDENTIAL_AUTHORITY,
                       &set->authority, errbuf);

@@ -21,8 +21,8 @@ struct sl_node_trust {
 };
 
 /* Reads the credentials of the options and names them in the configuration. *out: NULL if there are
- * none. 0; -EINVAL, and a sentence in `errbuf`, which may be NULL; -ENOMEM. After an error *out is to
- * be released as well, unless it is NULL. */
+ * none. 0; -EINVAL, and a sentence in `errbuf`, which may be NULL; -ENOMEM. After an error *out is
+ * to be released as well, unless it is NULL. */
 int sl_node_trust_create(const struct sl_node_options *options, struct sl_config *config,
                          struct sl_node_trust **out, char *errbuf);
 void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node_trust *trust);
@@ -31,7 +31,8 @@ void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node
 int sl_node_trust_open(const struct sl_node_options *options, struct sl_node_trust *trust,
                        const struct sl_config *config);
 
-/** Parse a certificate that is to replace the one in `config`. Return 0, or -errno and set `errbuf`.
+/** Parse a certificate that is to replace the one in `config`. Return 0, or -errno and set
+ * `errbuf`.
  */
 int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text,
                                 struct sl_certificate *out, char errbuf[SL_ERRBUF_SIZE]);

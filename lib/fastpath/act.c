@@ -112,8 +112,7 @@ static enum sl_verdict on_probe(struct sl_frame_ctx *ctx)
 static enum sl_verdict on_conflict(struct sl_frame_ctx *ctx)
 {
     hand_to_engine(ctx, true);
-    if (ctx->frame->header.type == SL_FRAME_PING &&
-        ctx->body.probe.target_id == ctx->fast->self_id)
+    if (ctx->frame->header.type == SL_FRAME_PING && ctx->body.probe.target_id == ctx->fast->self_id)
         return answer_ping(ctx);
     if (ctx->frame->header.type == SL_FRAME_SYNC_REQUEST)
         return sl_frame_ctx_answer_sync(ctx);
@@ -322,7 +321,7 @@ static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_frame_
                                            sl_share_id(&ctx->frame->header)};
     if (sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN || ctx->novel_bytes != 0 ||
         !sl_frame_ctx_keep(ctx, ctx->io->bytes + SL_HEADER_BYTES,
-                      sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
+                           sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
         return sl_frame_ctx_drop(ctx, SL_DROP_MESSAGE_REJECTED);
     if (!sl_cpu_has_credit(account, ctx->now_ns)) {
         sl_frame_refuse(ctx->lane, ctx->frame, SL_DROP_MESSAGE_RATE);
@@ -380,8 +379,8 @@ void sl_fast_act(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_
     ctx.is_load_low = ctx.to_engine = ctx.urgent = false;
     ctx.has_transitives = ctx.has_prefetched = false;
     ctx.novel_count = ctx.novel_bytes = ctx.digest_bytes = 0;
-    ctx.stale_count = ctx.over_count = ctx.unknown_count = ctx.ahead_count =
-        ctx.confirmed_count = 0;
+    ctx.stale_count = ctx.over_count = ctx.unknown_count = ctx.ahead_count = ctx.confirmed_count =
+        0;
     ctx.received_bytes = frame->io->length_bytes;
     ctx.sent_bytes = 0;
     frame->verdict = act(&ctx);

@@ -19,8 +19,9 @@ uint32_t sl_frame_ctx_answer_bytes(struct sl_frame_ctx *ctx)
 {
     const uint32_t pmtu = pmtu_bytes(ctx);
     const uint32_t limit = ctx->io->room_bytes < pmtu ? ctx->io->room_bytes : pmtu;
-    return ctx->received_bytes < limit && !sl_frame_ctx_sender_is_validated(ctx) ? ctx->received_bytes
-                                                                              : limit;
+    return ctx->received_bytes < limit && !sl_frame_ctx_sender_is_validated(ctx)
+               ? ctx->received_bytes
+               : limit;
 }
 
 /* Sixteenths of the byte cap that unvalidated senders may be sent in any second. The shares are
@@ -79,7 +80,7 @@ static uint32_t piggyback_limit(struct sl_frame_ctx *ctx, uint64_t key)
 _Static_assert(SL_LANE_BLOCKS == 1 << (64 - 54), "the top ten bits are the place");
 
 uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_block *block,
-                           uint32_t length_bytes)
+                                uint32_t length_bytes)
 {
     uint64_t key = sl_lane_block_key(ctx->frame->header.sender_id, &ctx->io->from, block->number);
     uint32_t quota = piggyback_limit(ctx, key);
@@ -128,7 +129,8 @@ static enum sl_ping_rank rank_ping(struct sl_frame_ctx *ctx, uint32_t bytes, uin
 
 static uint32_t zone_of_sender(struct sl_frame_ctx *ctx)
 {
-    return __atomic_load_n(&ctx->fast->zone_of_slot[sl_frame_ctx_sender(ctx)->slot], __ATOMIC_RELAXED);
+    return __atomic_load_n(&ctx->fast->zone_of_slot[sl_frame_ctx_sender(ctx)->slot],
+                           __ATOMIC_RELAXED);
 }
 
 /* Returns why the PING gets no ACK, or SL_DROP_COUNT if it gets one. */
@@ -208,7 +210,8 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
     ctx->io->to = address_of(ctx, type, slot, cold);
     if (!sl_endpoint_is_set(&ctx->io->to))
         return sl_frame_ctx_drop(ctx, SL_DROP_RELAY_UNREACHABLE);
-    /* An address that has not answered is left to the engine: lib/gossip/detect/deferred_relays.h. */
+    /* An address that has not answered is left to the engine: lib/gossip/detect/deferred_relays.h.
+     */
     if (type == SL_FRAME_PING && !sl_view_is_validated_in(fast->view, slot, ctx->io->to.plane))
         return SL_VERDICT_DONE;
     ctx->frame->relay_id = to_id;
@@ -242,7 +245,8 @@ enum sl_verdict sl_frame_ctx_help(struct sl_frame_ctx *ctx)
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_UNVALIDATED);
     if (!sl_frame_ctx_has_room(ctx, RELAY_BYTES, RELAY_SIXTEENTHS))
         return sl_frame_ctx_drop(ctx, SL_DROP_BANDWIDTH_LIMIT);
-    if (!sl_frame_ctx_sender_is_validated(ctx) && !sl_frame_ctx_may_serve(ctx, RELAY_BYTES, SL_CLASS_PROBE))
+    if (!sl_frame_ctx_sender_is_validated(ctx) &&
+        !sl_frame_ctx_may_serve(ctx, RELAY_BYTES, SL_CLASS_PROBE))
         return SL_VERDICT_DROP;
     enum sl_verdict verdict = sl_frame_ctx_relay(ctx, SL_FRAME_PING, body->target_id);
     if (verdict != SL_VERDICT_DROP)

@@ -137,7 +137,8 @@ static const uint8_t *filter_state(struct sl_frame_ctx *ctx, const uint8_t *at, 
 
 /* Sorts records of members' state in the same way, from `at` up to the first other
  * record. Returns where that begins. */
-static const uint8_t *pass_filter_state(struct sl_frame_ctx *ctx, const uint8_t *at, const uint8_t *end)
+static const uint8_t *pass_filter_state(struct sl_frame_ctx *ctx, const uint8_t *at,
+                                        const uint8_t *end)
 {
     switch (*at) {
 #define FILTER(number, name, kind) \
@@ -168,7 +169,8 @@ static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_
 }
 
 /* Checks whether a record is a claim that differs from the stored one. The words must be equal. */
-static bool is_conflicting_claim(const struct sl_frame_ctx *ctx, const struct sl_record_prefix *record)
+static bool is_conflicting_claim(const struct sl_frame_ctx *ctx,
+                                 const struct sl_record_prefix *record)
 {
     const struct sl_store *store = sl_view_store(ctx->fast->view);
     if (record->type != SL_RECORD_ALIVE || !is_anti_entropy(ctx))
@@ -357,7 +359,8 @@ static inline uint32_t types_new_if_equal(const struct sl_frame_ctx *ctx)
 }
 
 /* late: records whose look-ups have waited for memory. */
-static bool filter_late(struct sl_frame_ctx *ctx, const struct sl_record_prefix *late, uint32_t count)
+static bool filter_late(struct sl_frame_ctx *ctx, const struct sl_record_prefix *late,
+                        uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint64_t held = sl_view_word(ctx->fast->view, late[i].id);

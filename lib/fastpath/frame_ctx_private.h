@@ -35,7 +35,7 @@ struct sl_frame_ctx {
     /* Zero at first, from here to confirmed_count; side by side, so that few stores clear them. */
     bool to_engine;
     bool urgent;
-    bool has_transitives;     /* among the novel records */
+    bool has_transitives; /* among the novel records */
     bool has_prefetched;  /* the cells of the following records were prefetched */
     uint16_t novel_count; /* records copied to input->records */
     uint16_t novel_bytes;
@@ -84,7 +84,7 @@ enum sl_verdict sl_frame_ctx_help(struct sl_frame_ctx *ctx);
 enum sl_verdict sl_frame_ctx_answer_pull(struct sl_frame_ctx *ctx);
 /* Appends rumors to an answer of length_bytes. Returns its new length. */
 uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_block *block,
-                           uint32_t length_bytes);
+                                uint32_t length_bytes);
 /* May a PING be answered although the load is not low? */
 bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx);
 /* The longest frame that may answer this one. Anybody can forge a source address, so an unvalidated
@@ -106,7 +106,8 @@ uint32_t sl_frame_ctx_keep_digests(struct sl_frame_ctx *ctx);
 
 /* Copies a record behind those that the engine gets. false: no room. That can happen with a frame
  * that is longer than this node's own frames. */
-static inline bool sl_frame_ctx_keep(struct sl_frame_ctx *ctx, const uint8_t *record, uint32_t length_bytes)
+static inline bool sl_frame_ctx_keep(struct sl_frame_ctx *ctx, const uint8_t *record,
+                                     uint32_t length_bytes)
 {
     if (ctx->novel_bytes + length_bytes > ctx->fast->frame_bytes)
         return false;
@@ -138,7 +139,8 @@ static inline void sl_frame_ctx_write_header(struct sl_frame_ctx *ctx, uint8_t t
 }
 
 /* Sets the length of the frame that leaves in the buffer, and counts it. */
-static inline void sl_frame_ctx_sent(struct sl_frame_ctx *ctx, uint32_t length_bytes, enum sl_class traffic)
+static inline void sl_frame_ctx_sent(struct sl_frame_ctx *ctx, uint32_t length_bytes,
+                                     enum sl_class traffic)
 {
     struct sl_counters *counters = ctx->lane->counters;
     ctx->io->length_bytes = length_bytes;
@@ -149,7 +151,7 @@ static inline void sl_frame_ctx_sent(struct sl_frame_ctx *ctx, uint32_t length_b
 
 /* Makes the frame in the buffer the answer, which act.c then charges to the byte cap. */
 static inline enum sl_verdict sl_frame_ctx_answer(struct sl_frame_ctx *ctx, uint8_t type,
-                                             uint32_t length_bytes, enum sl_class traffic)
+                                                  uint32_t length_bytes, enum sl_class traffic)
 {
     SL_ASSERT(length_bytes <= ctx->received_bytes || sl_frame_ctx_sender_is_validated(ctx));
     sl_frame_ctx_write_header(ctx, type);
@@ -159,7 +161,8 @@ static inline enum sl_verdict sl_frame_ctx_answer(struct sl_frame_ctx *ctx, uint
 
 /* Does an answer of this many bytes stay within this share of the byte cap? Each lane has an equal
  * part of the share. Multiplied out, because a division per packet is expensive. */
-static inline bool sl_frame_ctx_has_room(struct sl_frame_ctx *ctx, uint32_t bytes, uint32_t sixteenths)
+static inline bool sl_frame_ctx_has_room(struct sl_frame_ctx *ctx, uint32_t bytes,
+                                         uint32_t sixteenths)
 {
     struct sl_lane *lane = ctx->lane;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);

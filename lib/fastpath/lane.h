@@ -84,7 +84,8 @@ static inline uint64_t sl_lane_boot_salt(const struct sl_lane *lane, const struc
 {
     if (lane->seal == NULL)
         return fast->boot_salt;
-    return fast->boot_salt ^ sl_key_epoch_salt(lane->seal->node, sl_key_epoch_load(lane->seal->node));
+    return fast->boot_salt ^
+           sl_key_epoch_salt(lane->seal->node, sl_key_epoch_load(lane->seal->node));
 }
 
 /* The key for `blocks_sent`. It contains the peer's address, so that another node cannot take its

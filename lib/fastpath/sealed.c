@@ -46,12 +46,12 @@ static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane,
         now_ns - lane->old_life_told_ns < TELL_INTERVAL_NS)
         return;
     struct sl_frame_ctx ctx = {.fast = fast,
-                           .lane = lane,
-                           .frame = frame,
-                           .io = frame->io,
-                           .own = fast->own,
-                           .now_ns = now_ns,
-                           .received_bytes = frame->io->length_bytes};
+                               .lane = lane,
+                               .frame = frame,
+                               .io = frame->io,
+                               .own = fast->own,
+                               .now_ns = now_ns,
+                               .received_bytes = frame->io->length_bytes};
     if (!sl_frame_ctx_may_serve(&ctx, bytes, SL_CLASS_PROBE))
         return;
     lane->old_life_told_ns = now_ns;
@@ -78,7 +78,8 @@ static void take_old_counter(const struct sl_fast *fast, const struct sl_lane *l
     if (from_s + CLOCKS_DIFFER_S <= most_s)
         sl_key_epoch_note_heard(lane->seal->node, body.lane_counter, (uint32_t)from_s, sign);
     else
-        sl_key_epoch_note_too_late(lane->seal->node, body.lane_counter, lane->seal->heard.now_s, sign);
+        sl_key_epoch_note_too_late(lane->seal->node, body.lane_counter, lane->seal->heard.now_s,
+                                   sign);
 }
 
 /* ---- the stages of a received frame ---- */

@@ -18,7 +18,7 @@
  * members need room. The list of keys in one answer may bring six frames of records. */
 #define SL_STATE_SIXTEENTHS            6
 /* A revocation must reach all members, also while a liar keeps them busy with other repairs. */
-#define SL_POLICIES_SIXTEENTHS            12
+#define SL_POLICIES_SIXTEENTHS         12
 
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
 {
@@ -98,7 +98,7 @@ static uint32_t write_comparison(struct sl_frame_ctx *ctx, const struct sl_store
         .first_id = body->first_id,
         .last_id = body->last_id,
         .live_count = ctx->body.sync.live_count > body->live_count ? ctx->body.sync.live_count
-                                                                    : body->live_count,
+                                                                   : body->live_count,
         .work = compare_work(body, validated),
         .out = ctx->io->bytes + SL_HEADER_BYTES + SL_SYNC_BODY_BYTES,
         .room_bytes = room_bytes,
@@ -170,8 +170,8 @@ static enum sl_verdict answer(struct sl_frame_ctx *ctx, const struct sl_store *s
         return sl_frame_ctx_drop(ctx, SL_DROP_AMPLIFICATION_LIMIT);
     sl_sync_body_write(ctx->io->bytes, &body);
     sl_count(&ctx->lane->counters->syncs_answered, 1);
-    return sl_frame_ctx_answer(ctx, is_of_members ? SL_FRAME_SYNC : SL_FRAME_STATE, records_at + bytes,
-                          SL_CLASS_BULK);
+    return sl_frame_ctx_answer(ctx, is_of_members ? SL_FRAME_SYNC : SL_FRAME_STATE,
+                               records_at + bytes, SL_CLASS_BULK);
 }
 
 enum sl_verdict sl_frame_ctx_answer_sync(struct sl_frame_ctx *ctx)
@@ -189,8 +189,8 @@ enum sl_verdict sl_frame_ctx_answer_sync(struct sl_frame_ctx *ctx)
         return sl_frame_ctx_drop(ctx, SL_DROP_BANDWIDTH_LIMIT);
     if (!validated && !sl_frame_ctx_may_serve(ctx, limit, SL_CLASS_BULK))
         return SL_VERDICT_DROP;
-    return answer(ctx, sl_view_store(ctx->fast->view),
-                  limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, validated);
+    return answer(ctx, sl_view_store(ctx->fast->view), limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES,
+                  validated);
 }
 
 enum sl_verdict sl_frame_ctx_answer_state(struct sl_frame_ctx *ctx)

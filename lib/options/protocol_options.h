@@ -23,15 +23,15 @@ __BEGIN_DECLS
     X(SIZE, max_udp_payload, frame_bytes, NULL,                                                  \
       "Largest UDP payload that this node sends. Use the same value on all nodes, because a "    \
       "node with a lower limit cannot forward the largest values.")                              \
-    X(NUMBER, kv_max_keys, kv_max_keys, NULL,                                                       \
+    X(NUMBER, kv_max_keys, kv_max_keys, NULL,                                                    \
       "Maximum number of keys in the key-value store, across all members. Use 0 to disable the " \
       "store on this node. All nodes should have the same limits.")                              \
-    X(NUMBER, kv_max_member_keys, kv_max_member_keys, NULL,                                         \
+    X(NUMBER, kv_max_member_keys, kv_max_member_keys, NULL,                                      \
       "Maximum number of keys per member. Must not exceed kv_max_keys.")                         \
-    X(SIZE, kv_max_bytes, kv_max_bytes, NULL,                                                     \
+    X(SIZE, kv_max_bytes, kv_max_bytes, NULL,                                                    \
       "Capacity of the key-value store, across all members. Each key has 32 bytes of overhead. " \
       "Must be at least 64 times kv_max_keys.")                                                  \
-    X(SIZE, kv_max_member_bytes, kv_max_member_bytes, NULL,                                       \
+    X(SIZE, kv_max_member_bytes, kv_max_member_bytes, NULL,                                      \
       "Maximum total size of one member's keys and values. Must be at least 64 times "           \
       "kv_max_member_keys.")                                                                     \
     X(NUMBER, max_events, max_events, NULL,                                                      \
@@ -39,11 +39,11 @@ __BEGIN_DECLS
       "each. Events are kept for 10 minutes. The node stops sending events when the store is "   \
       "half full, or when its own events fill an eighth of it. Use 0 to disable user events on " \
       "this node.")                                                                              \
-    X(NUMBER, max_policy_records, max_policy_records, NULL,                                               \
+    X(NUMBER, max_policy_records, max_policy_records, NULL,                                      \
       "Maximum number of policy records, such as revocations, that this node stores.")           \
     X(DURATION, max_pause, max_pause_ns, NULL,                                                   \
       "How long a healthy member can pause without being declared dead.")                        \
-    X(DURATION, zone_timeout, zone_timeout_ns, NULL,                                            \
+    X(DURATION, zone_timeout, zone_timeout_ns, NULL,                                             \
       "How long a zone can be unreachable before its members are declared dead. Defaults to "    \
       "slightly more than 5 minutes.")                                                           \
     X(CHOICE, gossip_mode, gossip_mode, "push|pull|push-pull",                                   \
@@ -51,12 +51,12 @@ __BEGIN_DECLS
       "only when it has none to send (push-pull).")                                              \
     X(NUMBER, gossip_fanout, gossip_fanout, NULL,                                                \
       "Number of peers contacted in each gossip round.")                                         \
-    X(RATE_LIMIT, bandwidth_limit, bandwidth_limit, NULL,                                               \
+    X(RATE_LIMIT, bandwidth_limit, bandwidth_limit, NULL,                                        \
       "Maximum rate at which this node sends and receives, averaged over any 3 seconds. A "      \
       "single second can occasionally exceed it by 25%. Gossip is deferred above half of the "   \
       "limit, and key-value updates and events get a quarter of it. For benchmarks, `none` "     \
       "disables both this limit and join_bandwidth_limit.")                                      \
-    X(RATE, join_bandwidth_limit, join_bandwidth_limit, NULL,                                        \
+    X(RATE, join_bandwidth_limit, join_bandwidth_limit, NULL,                                    \
       "Replaces bandwidth_limit until the node has joined, and during its first minute.")        \
     X(RATE_LIMIT, message_bandwidth_limit, message_bandwidth_limit, NULL,                        \
       "Maximum rate at which this node sends messages, in addition to bandwidth_limit. Each "    \

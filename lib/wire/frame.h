@@ -28,11 +28,11 @@ __BEGIN_DECLS
 /* The one list of frame types: number, name, body, class of its traffic, what the engine does with
  * it once its records are merged. An older node refuses a frame of a later type. */
 #define SL_FRAME_TYPES(X)                                                                       \
-    X(1, PING, PROBE, PROBE, sl_refute_ping)        /* asks whether the target is alive */      \
-    X(2, ACK, PROBE, PROBE, take_ack)               /* the target's answer */                   \
-    X(3, NACK, PROBE, PROBE, sl_probe_helper_heard) /* a helper's receipt for a PING_REQ */     \
-    X(4, PING_REQ, PROBE, PROBE, sl_probe_handle_nack)  /* asks a helper to probe the target */     \
-    X(5, GOSSIP, NONE, MEMBERSHIP, NULL)            /* records */                               \
+    X(1, PING, PROBE, PROBE, sl_refute_ping)           /* asks whether the target is alive */   \
+    X(2, ACK, PROBE, PROBE, take_ack)                  /* the target's answer */                \
+    X(3, NACK, PROBE, PROBE, sl_probe_helper_heard)    /* a helper's receipt for a PING_REQ */  \
+    X(4, PING_REQ, PROBE, PROBE, sl_probe_handle_nack) /* asks a helper to probe the target */  \
+    X(5, GOSSIP, NONE, MEMBERSHIP, NULL)               /* records */                            \
     X(6, SYNC_REQUEST, SYNC, BULK, NULL)   /* asks what the receiver holds in a range of ids */ \
     X(7, SYNC, SYNC, BULK, sl_join_answer) /* the answer to a SYNC_REQUEST */                   \
     X(8, PULL, NONE, MEMBERSHIP, NULL)     /* records, and a request for news */                \
@@ -76,12 +76,13 @@ struct sl_header {
     uint8_t suite; /* enum sl_suite (aead.h); 0 = not sealed */
     uint32_t cluster_id;
     uint64_t sender_id;
-    uint64_t boot_salt; /* random per life of the sender, so that replay windows can distinguish its
-                           lives; sealing combines it with the salt of lib/crypto/seal/key_epoch.h */
-    uint16_t key_id;    /* 0 = not sealed */
-    uint8_t lane;       /* the sender's TX queue, and SL_LANE_PAIR */
-    uint64_t counter;   /* 56 bits, per lane, from 1 */
-    uint32_t probe;     /* probe or sync session number; echoed by answers; 0 = none */
+    uint64_t
+        boot_salt;    /* random per life of the sender, so that replay windows can distinguish its
+                         lives; sealing combines it with the salt of lib/crypto/seal/key_epoch.h */
+    uint16_t key_id;  /* 0 = not sealed */
+    uint8_t lane;     /* the sender's TX queue, and SL_LANE_PAIR */
+    uint64_t counter; /* 56 bits, per lane, from 1 */
+    uint32_t probe;   /* probe or sync session number; echoed by answers; 0 = none */
     /* The summary of the sender's view. In a sealed frame it is encrypted, like body and records.
      */
     uint32_t unsettled; /* changes in the sender's view that are younger than the spread time, and

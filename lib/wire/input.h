@@ -25,12 +25,12 @@ struct sl_input {
     uint32_t uncharged_bytes;  /* length of an unvalidated sender's frame that the byte cap has not
                                   counted;  else 0 */
     uint32_t unanswered_bytes; /* the frame's length, less what the worker has sent because of it */
-    bool urgent;      /* ACK, NACK or news of this node: goes through a ring of its own that record
-                         floods cannot fill */
+    bool urgent; /* ACK, NACK or news of this node: goes through a ring of its own that record
+                    floods cannot fill */
     bool has_transitives; /* there are parcels among its records */
-    bool is_checked;  /* the signatures of its claims are good (lib/crypto/sign/check.h) */
-    bool is_by_group; /* sealed by the group key alone, though members share keys in pairs: any
-                         holder of the group key could have sent it in its sender's name */
+    bool is_checked;      /* the signatures of its claims are good (lib/crypto/sign/check.h) */
+    bool is_by_group;     /* sealed by the group key alone, though members share keys in pairs: any
+                             holder of the group key could have sent it in its sender's name */
     uint16_t refused_count; /* claims that the check took out */
     uint16_t skipped_count; /* signatures that the check did not have to verify */
     uint16_t record_count;  /* at most SL_STEP_RECORDS_MAX */

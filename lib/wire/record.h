@@ -82,8 +82,9 @@ uint32_t sl_record_write_signed_accusation(uint8_t *out, uint32_t room_bytes, ui
 /* Fills exactly length_bytes (4..65535) with one PAD record: type, flags, length, then zeroes. */
 void sl_record_write_pad(uint8_t *out, uint32_t length_bytes);
 
-/* Moves past the next parcel (a record of a type from 192 up; transitives.h), after any other records.
- * Returns its length; 0: there is none. The records must be valid, as they are after the filter. */
+/* Moves past the next parcel (a record of a type from 192 up; transitives.h), after any other
+ * records. Returns its length; 0: there is none. The records must be valid, as they are after the
+ * filter. */
 uint32_t sl_record_next_transitive(struct sl_record_cursor *cursor);
 
 /* Usual class of a rumor that spreads this type. */

@@ -39,17 +39,17 @@
     X(141, HANDOVER)    /* a group moves on purpose */                               \
     X(142, MESSAGE)     /* a user's bytes for one member: lib/api/message.h */
 
-/* Parcels (lib/gossip/rumor/transitives.h). A node that does not know the type passes the record on.
- * Columns: number, name, what the engine does with a new one */
+/* Parcels (lib/gossip/rumor/transitives.h). A node that does not know the type passes the record
+ * on. Columns: number, name, what the engine does with a new one */
 #define SL_RECORD_TRANSITIVE      192 /* spread in class HARD */
 #define SL_RECORD_TRANSITIVE_SOFT 224 /* types from here up are spread in class SOFT */
-#define SL_TRANSITIVE_TYPES(X)  SL_LATER_TRANSITIVE_TYPES(X)
+#define SL_TRANSITIVE_TYPES(X)    SL_LATER_TRANSITIVE_TYPES(X)
 
 /* Items that belong to a member, or to the authority (state_record.h). They lie among the parcels,
  * so that older nodes pass them on. Columns: number, name, kind of their store */
-#define SL_STATE_RECORDS(X)      \
+#define SL_STATE_RECORDS(X)           \
     X(192, POLICY, SL_STORE_POLICIES) \
-    X(224, STATE, SL_STORE_SOFT) \
+    X(224, STATE, SL_STORE_SOFT)      \
     X(225, EVENT, SL_STORE_EVENTS)
 
 /* Types of a later version: tests build one, to see that both versions work together. */

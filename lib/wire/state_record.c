@@ -47,7 +47,8 @@ uint16_t sl_manifest_mark_write(uint8_t *out, uint64_t id)
 
 bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id)
 {
-    for (uint32_t at = SL_MANIFEST_HEAD_BYTES; at < part->value_bytes; at += SL_MANIFEST_MARK_BYTES) {
+    for (uint32_t at = SL_MANIFEST_HEAD_BYTES; at < part->value_bytes;
+         at += SL_MANIFEST_MARK_BYTES) {
         if (sl_be32_load((const uint8_t *)part->text + at) == (uint32_t)id)
             return false;
     }

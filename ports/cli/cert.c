@@ -186,7 +186,8 @@ static int run_show(const struct sl_cli *cli, const char *path, const struct req
     char errbuf[SL_CREDENTIAL_WHY];
     (void)r;
     for (int kind = 0; kind < SL_CREDENTIAL_KINDS; kind++) {
-        if (sl_credential_load(path, (enum sl_credential_kind)kind, &c, errbuf, sizeof(errbuf)) != 0)
+        if (sl_credential_load(path, (enum sl_credential_kind)kind, &c, errbuf, sizeof(errbuf)) !=
+            0)
             continue;
         if (c.kind == SL_CREDENTIAL_CERTIFICATE)
             return show_certificate(cli, &c);

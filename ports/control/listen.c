@@ -15,10 +15,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "ports/os/broker.h"
 #include "ports/os/local_peer.h"
 #include "ports/os/lock_file.h"
 #include "ports/os/log.h"
-#include "ports/os/broker.h"
 #include "ports/os/socket_file.h"
 
 /* ---- rights ---- */

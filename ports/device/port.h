@@ -9,8 +9,8 @@
 
 #include "lib/api/limits.h"
 #include "ports/device/interface_changes.h"
-#include "ports/device/spec.h"
 #include "ports/device/rss.h"
+#include "ports/device/spec.h"
 #include "ports/device/udp_socket.h"
 #include "ports/device/workarounds/kernel_missed.h"
 
@@ -32,7 +32,7 @@ struct sl_port_config {
     uint16_t tx_descriptors;
     uint16_t mtu;                             /* 0 = leave the device's */
     uint16_t udp_port;                        /* first gossip port (struct sl_net) */
-    uint16_t ecmp_ports;                     /* they follow those of the queues */
+    uint16_t ecmp_ports;                      /* they follow those of the queues */
     struct rte_mempool *pool[SL_WORKERS_MAX]; /* per queue, on the worker's NUMA node */
     struct sl_own_address v4, v6;             /* the node's addresses */
     const uint8_t *vips6[SL_PORT_VIPS_MAX];   /* further IPv6 addresses that it may serve */
@@ -62,10 +62,10 @@ struct sl_port {
     uint16_t queues;
     uint16_t mtu;
     struct rte_ether_addr mac;
-    bool rx_checksum;        /* the device marks bad IPv4 and UDP checksums */
-    bool tx_checksum_ipv4;   /* the device fills in the IPv4 header checksum */
-    bool tx_checksum_udp;    /* the device fills in the UDP checksum */
-    struct sl_rss spread; /* which queue an answer will come to */
+    bool rx_checksum;      /* the device marks bad IPv4 and UDP checksums */
+    bool tx_checksum_ipv4; /* the device fills in the IPv4 header checksum */
+    bool tx_checksum_udp;  /* the device fills in the UDP checksum */
+    struct sl_rss spread;  /* which queue an answer will come to */
     bool keeps_mbufs; /* the driver does not give its buffers back on close (af_xdp's fill ring), so
                          the pool is then not whole */
     int doorbell_fd;  /* readable when a frame has come; 0: unknown, or more queues than one */

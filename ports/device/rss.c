@@ -68,8 +68,8 @@ void sl_rss_read(struct sl_rss *s, uint16_t ethdev_id, uint16_t queues, uint16_t
         !read_key(s, ethdev_id, &info) || !read_table(s, ethdev_id, info.reta_size))
         return;
     s->first_port = first_port;
-    s->ports = (uint16_t)RTE_MIN(SL_RSS_PORTS_PER_QUEUE * (uint32_t)queues,
-                                 UINT16_MAX + 1u - first_port);
+    s->ports =
+        (uint16_t)RTE_MIN(SL_RSS_PORTS_PER_QUEUE * (uint32_t)queues, UINT16_MAX + 1u - first_port);
     compute_changes(s);
     s->known = true;
 }
@@ -89,8 +89,8 @@ static uint32_t hash_of_answer(const struct sl_rss *s, const uint8_t *local,
     return rte_softrss_be(tuple, words, (const uint8_t *)s->key);
 }
 
-uint16_t sl_rss_port(const struct sl_rss *s, const uint8_t *local,
-                        const struct sl_endpoint *to, uint16_t queue)
+uint16_t sl_rss_port(const struct sl_rss *s, const uint8_t *local, const struct sl_endpoint *to,
+                     uint16_t queue)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
     const uint32_t *changes = is_v4 ? s->change_v4 : s->change_v6;

@@ -34,13 +34,12 @@ struct sl_rss {
 
 /* Asks a started device with more than one queue. Leaves `known` false if it spreads by other means
  * or does not report how. */
-void sl_rss_read(struct sl_rss *spread, uint16_t ethdev_id, uint16_t queues,
-                    uint16_t first_port);
+void sl_rss_read(struct sl_rss *spread, uint16_t ethdev_id, uint16_t queues, uint16_t first_port);
 
 /* The source port of a datagram from `local` (4 or 16 bytes, as the destination is) whose answer
    comes to `queue`; the first port + queue if no port leads there. Any thread. */
 uint16_t sl_rss_port(const struct sl_rss *spread, const uint8_t *local,
-                        const struct sl_endpoint *to, uint16_t queue);
+                     const struct sl_endpoint *to, uint16_t queue);
 
 /* ---- setting up RSS, and rules that match the gossip ports alone; control thread ---- */
 

@@ -34,8 +34,8 @@ void sl_resolver_destroy(struct sl_resolver *resolver);
 /* Readable when sl_resolver_take() has something new. */
 int sl_resolver_fd(const struct sl_resolver *resolver);
 
-/* Replaces the seeds and starts to resolve them. Returns 0, or -EINVAL with a sentence in `errbuf` and
-   nothing changed. */
+/* Replaces the seeds and starts to resolve them. Returns 0, or -EINVAL with a sentence in `errbuf`
+   and nothing changed. */
 int sl_resolver_set(struct sl_resolver *resolver, const char *const *seeds, uint32_t count,
                     char *errbuf, size_t why_bytes);
 

@@ -40,7 +40,7 @@ static bool survey_some(const struct sl_engine_reader *reader, struct sl_signing
 }
 
 void sl_signing_mgr_poll(struct sl_signing_mgr *k, const struct sl_engine_reader *reader,
-                            struct sl_alarms *alarms)
+                         struct sl_alarms *alarms)
 {
     const uint64_t lasts_ns = reader->config->unsigned_for_ns;
     struct sl_signing_survey survey = {.member_count = 0};

@@ -12,4 +12,4 @@ struct sl_signing_mgr {
 
 /* Call it once a second. */
 void sl_signing_mgr_poll(struct sl_signing_mgr *mgr, const struct sl_engine_reader *reader,
-                            struct sl_alarms *alarms);
+                         struct sl_alarms *alarms);

@@ -51,7 +51,7 @@ static bool is_probe(const struct rte_ether_hdr *ether, const struct rte_arp_hdr
 }
 
 struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_mbuf *m,
-                                      const struct sl_net_l3 *l3)
+                                     const struct sl_net_l3 *l3)
 {
     const struct rte_arp_hdr *arp = rte_pktmbuf_mtod_offset(m, const struct rte_arp_hdr *, l3->at);
     struct sl_neighbor_claim claim;

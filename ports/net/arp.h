@@ -13,7 +13,7 @@ void sl_arp_probe(const struct sl_net *net, struct rte_mbuf *m);
 
 /* Reads a classified ARP frame. */
 struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_mbuf *m,
-                                      const struct sl_net_l3 *l3);
+                                     const struct sl_net_l3 *l3);
 
 /* Turns a question for my address into its answer. */
 void sl_arp_answer(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_l3 *l3);

@@ -18,7 +18,7 @@
 #define CONTEST_NS       250000000ull
 
 struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
-                                           const struct sl_neighbor_host *host)
+                                         const struct sl_neighbor_host *host)
 {
     struct sl_neighbors *n = rte_zmalloc("neighbors", sizeof(*n), 0);
     if (n) {
@@ -55,7 +55,7 @@ void sl_neighbors_drop_held(struct sl_neighbors *n)
 }
 
 bool sl_neighbor_find(const struct sl_neighbors *n, const uint8_t next_hop[16],
-                       struct rte_ether_addr *mac)
+                      struct rte_ether_addr *mac)
 {
     return n->host.resolve != NULL ? n->host.resolve(n->host.context, next_hop, mac)
                                    : sl_neighbor_table_find(&n->table, next_hop, mac);
@@ -80,7 +80,7 @@ static bool send_resolved(struct sl_neighbors *n, struct rte_mbuf *m, const stru
 }
 
 bool sl_neighbor_send(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_endpoint *to,
-                       uint8_t lane, uint64_t now_ns)
+                      uint8_t lane, uint64_t now_ns)
 {
     uint8_t next_hop[16];
     if (n->guard.state == SL_ADDRESS_TAKEN || !sl_net_next_hop(n->net, to, next_hop)) {
@@ -204,7 +204,7 @@ static void learn(struct sl_neighbors *n, const struct sl_neighbor_claim *claim,
 }
 
 void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_net_l3 *l3,
-                        uint64_t now_ns)
+                       uint64_t now_ns)
 {
     struct sl_neighbor_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(n->net, m, l3);
     claim.to_many =

@@ -48,7 +48,7 @@ enum sl_address_state {
 };
 
 struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
-                                           const struct sl_neighbor_host *host);
+                                         const struct sl_neighbor_host *host);
 void sl_neighbors_destroy(struct sl_neighbors *n); /* frees held packets */
 
 /* Owner, or any thread while the owner is stopped: frees held packets. Known MACs and pending
@@ -57,13 +57,13 @@ void sl_neighbors_drop_held(struct sl_neighbors *n);
 
 /* Any thread: the MAC of a next hop, if resolved. */
 bool sl_neighbor_find(const struct sl_neighbors *n, const uint8_t next_hop[16],
-                       struct rte_ether_addr *mac);
+                      struct rte_ether_addr *mac);
 
 /* Owner: sends `m` (payload only, no headers yet) to `to`, wrapping it; resolves the next hop first
    if need be, holding the packet meanwhile. Takes the mbuf. Returns false (and frees it) if it can
    neither be sent nor held. */
 bool sl_neighbor_send(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_endpoint *to,
-                       uint8_t lane, uint64_t now_ns);
+                      uint8_t lane, uint64_t now_ns);
 
 /* Owner: begins to resolve a next hop that sl_neighbor_find() did not find. */
 void sl_neighbor_resolve(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns);
@@ -74,8 +74,7 @@ void sl_neighbor_doubt(struct sl_neighbors *n, const uint8_t next_hop[16], uint6
 
 /* Owner: lists hosts that were lately seen on the link, and to which nothing is sent. Returns how
  * many. */
-uint32_t sl_neighbors_bystanders(const struct sl_neighbors *n,
-                                  uint8_t out[SL_BYSTANDERS_MAX][16]);
+uint32_t sl_neighbors_bystanders(const struct sl_neighbors *n, uint8_t out[SL_BYSTANDERS_MAX][16]);
 
 /* Owner: when the next hop last answered a question for its MAC; 0: never, or it is not known. */
 uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop[16]);
@@ -83,7 +82,7 @@ uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop
 /* Owner: an ARP or neighbor discovery frame, classified. Answers requests in place, learns,
  * releases held packets. Takes the mbuf. */
 void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_net_l3 *l3,
-                        uint64_t now_ns);
+                       uint64_t now_ns);
 
 /* Owner: retries, refreshes entries in use before they go stale, and gives up. Returns the next
  * deadline, UINT64_MAX for none until the next send. */

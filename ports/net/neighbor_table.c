@@ -21,7 +21,7 @@ uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *t, const uint8
 }
 
 bool sl_neighbor_table_find(const struct sl_neighbor_table *t, const uint8_t ip[16],
-                             struct rte_ether_addr *mac)
+                            struct rte_ether_addr *mac)
 {
     uint64_t wanted[2];
     memcpy(wanted, ip, sizeof(wanted));
@@ -68,7 +68,7 @@ void sl_neighbor_table_assign(struct sl_neighbor_table *t, uint32_t slot, const 
 }
 
 void sl_neighbor_table_set_mac(struct sl_neighbor_table *t, uint32_t slot,
-                                const struct rte_ether_addr *mac)
+                               const struct rte_ether_addr *mac)
 {
     struct sl_neighbor_slot *s = &t->slot[slot];
     uint64_t word = VALID | (s->mac & REPLACEMENTS_MASK) | sl_mac_pack(mac);
@@ -76,7 +76,7 @@ void sl_neighbor_table_set_mac(struct sl_neighbor_table *t, uint32_t slot,
 }
 
 bool sl_neighbor_table_mac(const struct sl_neighbor_table *t, uint32_t slot,
-                            struct rte_ether_addr *mac)
+                           struct rte_ether_addr *mac)
 {
     sl_mac_unpack(t->slot[slot].mac & MAC_MASK, mac);
     return (t->slot[slot].mac & VALID) != 0;
@@ -98,8 +98,7 @@ bool sl_neighbor_table_take_used(struct sl_neighbor_table *t, uint32_t slot)
  * cost an edge cluster its detection time. */
 #define RETRY_NS 250000000ull
 
-static struct sl_neighbor_queue *queue_of(struct sl_neighbors *n,
-                                           const struct sl_neighbor_entry *e)
+static struct sl_neighbor_queue *queue_of(struct sl_neighbors *n, const struct sl_neighbor_entry *e)
 {
     return e->state == SL_NEIGHBOR_CONTESTED ? &n->contested : &n->asking;
 }
@@ -140,7 +139,7 @@ void sl_neighbor_entry_stop_asking(struct sl_neighbors *n, struct sl_neighbor_en
 }
 
 void sl_neighbor_entry_start_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                     enum sl_neighbor_state state, uint64_t now_ns)
+                                    enum sl_neighbor_state state, uint64_t now_ns)
 {
     sl_neighbor_entry_stop_asking(n, e);
     e->state = state;
@@ -175,7 +174,7 @@ static struct sl_neighbor_entry *make_room(struct sl_neighbors *n, const uint8_t
 }
 
 struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const uint8_t ip[16],
-                                                  uint64_t now_ns)
+                                                uint64_t now_ns)
 {
     struct sl_neighbor_entry *e = make_room(n, ip);
     sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), ip);
@@ -193,7 +192,7 @@ struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const u
 }
 
 bool sl_neighbor_entry_hold(struct sl_neighbor_entry *e, struct rte_mbuf *m,
-                             const struct sl_endpoint *to, uint8_t lane)
+                            const struct sl_endpoint *to, uint8_t lane)
 {
     if (e->held_count == SL_NEIGHBOR_HOLD) {
         rte_pktmbuf_free(m);
@@ -214,7 +213,7 @@ void sl_neighbor_entry_drop_held(struct sl_neighbor_entry *e)
 }
 
 void sl_neighbor_entry_release_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                     const struct rte_ether_addr *mac)
+                                    const struct rte_ether_addr *mac)
 {
     for (unsigned i = 0; i < e->held_count; i++) {
         struct sl_neighbor_held *h = &e->held[i];

@@ -35,7 +35,7 @@ struct sl_neighbor_table {
 
 /* Any thread. */
 bool sl_neighbor_table_find(const struct sl_neighbor_table *t, const uint8_t ip[16],
-                             struct rte_ether_addr *mac);
+                            struct rte_ether_addr *mac);
 
 /* Owner. The first slot of the address's bucket. */
 uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *t, const uint8_t ip[16]);
@@ -48,9 +48,9 @@ void sl_neighbor_table_assign(struct sl_neighbor_table *t, uint32_t slot, const 
 
 /* Owner. Sets the slot's MAC address. */
 void sl_neighbor_table_set_mac(struct sl_neighbor_table *t, uint32_t slot,
-                                const struct rte_ether_addr *mac);
+                               const struct rte_ether_addr *mac);
 bool sl_neighbor_table_mac(const struct sl_neighbor_table *t, uint32_t slot,
-                            struct rte_ether_addr *mac);
+                           struct rte_ether_addr *mac);
 void sl_neighbor_table_ip(const struct sl_neighbor_table *t, uint32_t slot, uint8_t ip[16]);
 
 /* Owner. Returns whether the slot was used since the last call. */
@@ -113,7 +113,7 @@ struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const u
 
 /* Takes a free slot of the address's bucket, else its longest unused, and asks. */
 struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const uint8_t ip[16],
-                                                  uint64_t now_ns);
+                                                uint64_t now_ns);
 
 void sl_neighbor_entry_forget(struct sl_neighbors *n, struct sl_neighbor_entry *e);
 
@@ -122,17 +122,17 @@ void sl_neighbor_entry_ask(struct sl_neighbors *n, struct sl_neighbor_entry *e, 
 /* Removes the entry from its retry queue. Call it before changing the entry's state. */
 void sl_neighbor_entry_stop_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e);
 void sl_neighbor_entry_start_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                     enum sl_neighbor_state state, uint64_t now_ns);
+                                    enum sl_neighbor_state state, uint64_t now_ns);
 
 /* Keeps a frame until the MAC is known, and owns it from here. false: no room, it was dropped. */
 bool sl_neighbor_entry_hold(struct sl_neighbor_entry *e, struct rte_mbuf *m,
-                             const struct sl_endpoint *to, uint8_t lane);
+                            const struct sl_endpoint *to, uint8_t lane);
 void sl_neighbor_entry_release_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                     const struct rte_ether_addr *mac);
+                                    const struct rte_ether_addr *mac);
 void sl_neighbor_entry_drop_held(struct sl_neighbor_entry *e);
 
 static inline uint32_t sl_neighbor_entry_slot(const struct sl_neighbors *n,
-                                               const struct sl_neighbor_entry *e)
+                                              const struct sl_neighbor_entry *e)
 {
     return (uint32_t)(e - n->entry);
 }

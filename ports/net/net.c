@@ -118,7 +118,7 @@ static inline enum sl_net_kind classify_v4_upper(const struct sl_net *net, const
 /* Counts a packet whose end is missing. No link carries a packet that exceeds the MTU, so a kernel
  * has merged several into one, and the driver's buffer has cut that off. */
 static enum sl_net_kind drop_isolated(const struct sl_net *net, struct sl_net_rx *rx, uint8_t upper,
-                                     uint32_t bytes)
+                                      uint32_t bytes)
 {
     bool is_merged = upper == IPPROTO_UDP && bytes > net->mtu && net->mtu != 0;
     return drop(rx, is_merged ? SL_DROP_GRO_COALESCED : SL_DROP_IP_MALFORMED);

@@ -41,7 +41,7 @@ struct sl_net {
     uint16_t udp_port;  /* frames to udp_port .. udp_port + udp_ports - 1 are gossip; lane i sends
                            from udp_port + i, or as `spread` says */
     uint16_t udp_ports; /* at least one per lane, and then the spare ones */
-    const struct sl_rss *spread; /* NULL: the receive queue of answers is unknown */
+    const struct sl_rss *spread;    /* NULL: the receive queue of answers is unknown */
     const struct sl_served *served; /* addresses of groups on this port; NULL: none */
     uint16_t mtu;
     uint16_t plane; /* of the port, as in struct sl_endpoint */

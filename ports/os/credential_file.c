@@ -9,9 +9,9 @@
 
 #include "lib/base/refuse.h"
 #include "lib/base/secret_memory.h"
+#include "ports/os/broker.h"
 #include "ports/os/folder.h"
 #include "ports/os/key_file.h"
-#include "ports/os/broker.h"
 
 /* Nobody else may read a private key, or write a file that decides which keys this node trusts.
  * A node's key comes by the same means as its key file, so the same rule applies. */
@@ -58,11 +58,12 @@ static int read_file(const char *path, enum sl_credential_kind kind, int fd,
     error = sl_credential_parse(text, (size_t)bytes, out, wrong, sizeof(wrong));
     explicit_bzero(text, sizeof(text));
     if (error != 0)
-        return sl_refuse(-error, errbuf, why_bytes, "%s: %s; `starling cert` makes such files", path,
-                         wrong);
+        return sl_refuse(-error, errbuf, why_bytes, "%s: %s; `starling cert` makes such files",
+                         path, wrong);
     if (out->kind != kind)
-        return sl_refuse(EBADMSG, errbuf, why_bytes, "%s: this is a file of kind '%s', and not '%s'",
-                         path, sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
+        return sl_refuse(EBADMSG, errbuf, why_bytes,
+                         "%s: this is a file of kind '%s', and not '%s'", path,
+                         sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
     return 0;
 }
 
@@ -105,11 +106,11 @@ int sl_node_credentials_load(const struct sl_credential_names *paths,
                              struct sl_node_credentials *out, char *errbuf, size_t why_bytes)
 {
     struct sl_credential_set set = {.names = *paths, .has_authority = paths->authority[0] != '\0'};
-    int error =
-        sl_credential_load(paths->node_key, SL_CREDENTIAL_NODE_KEY, &set.node_key, errbuf, why_bytes);
-    if (error == 0 && set.has_authority)
-        error = sl_credential_load(paths->authority, SL_CREDENTIAL_AUTHORITY, &set.authority, errbuf,
+    int error = sl_credential_load(paths->node_key, SL_CREDENTIAL_NODE_KEY, &set.node_key, errbuf,
                                    why_bytes);
+    if (error == 0 && set.has_authority)
+        error = sl_credential_load(paths->authority, SL_CREDENTIAL_AUTHORITY, &set.authority,
+                                   errbuf, why_bytes);
     if (error == 0 && set.has_authority)
         error = sl_credential_load(paths->certificate, SL_CREDENTIAL_CERTIFICATE, &set.certificate,
                                    errbuf, why_bytes);
@@ -126,8 +127,8 @@ int sl_certificate_reload(const char *path, const struct sl_config *config,
     struct sl_credential parsed;
     const int fd = sl_broker_read(path);
     if (fd < 0)
-        return sl_refuse(-fd, errbuf, why_bytes, "%s: %s; restore the certificate, and reload again",
-                         path, strerror(-fd));
+        return sl_refuse(-fd, errbuf, why_bytes,
+                         "%s: %s; restore the certificate, and reload again", path, strerror(-fd));
     int rc = read_file(path, SL_CREDENTIAL_CERTIFICATE, fd, &parsed, errbuf, why_bytes);
     close(fd);
     if (rc == 0)

@@ -99,8 +99,8 @@ static int take_file(const char *path, int fd, const struct sl_key_user *user, s
     memset(ring, 0, sizeof(*ring));
     if (fd < 0)
         return refuse_unread(path, -fd, errbuf);
-    int error =
-        fstat(fd, file) == 0 ? check_file(path, file, user, errbuf) : refuse_unread(path, errno, errbuf);
+    int error = fstat(fd, file) == 0 ? check_file(path, file, user, errbuf)
+                                     : refuse_unread(path, errno, errbuf);
     if (error == 0)
         error = read_keys(path, fd, ring, errbuf);
     (void)fstat(fd, file);

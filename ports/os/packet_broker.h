@@ -14,8 +14,8 @@ struct sl_packet_broker {
     struct sl_seal_reader reader;
 };
 
-/* 0, or -errno and one line in `errbuf` that says what is wrong and what to do. key_file must outlive
- * the opener. */
+/* 0, or -errno and one line in `errbuf` that says what is wrong and what to do. key_file must
+ * outlive the opener. */
 int sl_packet_broker_begin(struct sl_packet_broker *broker, const char *key_file,
                            char errbuf[SL_KEY_FILE_WHY]);
 void sl_packet_broker_end(struct sl_packet_broker *broker);

@@ -132,7 +132,8 @@ static bool has_key(const char *tags, const char *key, size_t key_bytes)
     return false;
 }
 
-static int check_word(const char *tags, const char *word, size_t bytes, char *errbuf, size_t why_bytes)
+static int check_word(const char *tags, const char *word, size_t bytes, char *errbuf,
+                      size_t why_bytes)
 {
     const char *equals = memchr(word, '=', bytes);
     if (equals == NULL || equals == word)

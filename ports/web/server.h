@@ -15,8 +15,8 @@ __BEGIN_DECLS
 /* Where the server listens: 127.0.0.1:7980, [::1]:7980, or the path of a UNIX socket. */
 #define SL_HTTP_LISTEN "127.0.0.1:7980"
 
-/* Returns a descriptor that does not block, or -errno with the reason in `errbuf`; -EINVAL: `place` is
- * malformed. *is_local: a UNIX socket. */
+/* Returns a descriptor that does not block, or -errno with the reason in `errbuf`; -EINVAL: `place`
+ * is malformed. *is_local: a UNIX socket. */
 int sl_http_listen(const char *place, bool *is_local, char errbuf[SL_SOCKET_FILE_WHY]);
 
 /* Starts the process's only server, which takes over listen_fd. cli: where the daemon is. names: as

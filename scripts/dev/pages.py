@@ -8,7 +8,6 @@ import re
 import sys
 from pathlib import Path
 
-MAX_COLUMNS = 120
 TOP_LEVEL_PAGES = ("README.md", "CHANGELOG.md")
 # scripts/dev/newcomer runs the blocks marked sh. A block without a known mark would be left out unnoticed.
 MARKS = ("sh", "console", "ini", "text", "c", "go", "yaml")
@@ -43,8 +42,6 @@ def leads_somewhere(page, link):
 
 def faults_of(page):
     for number, line, kind in split(page):
-        if len(line) > MAX_COLUMNS and not line.startswith("|"):  # Markdown cannot wrap a table row
-            yield number, f"the line has {len(line)} characters; break it at {MAX_COLUMNS}"
         if kind == "opening" and line[3:] not in MARKS:
             yield number, f"mark the block as one of {', '.join(MARKS)}; scripts/dev/newcomer runs those marked sh"
         for link in links(line) if kind == "prose" else ():

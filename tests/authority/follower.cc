@@ -20,7 +20,8 @@ Authority::Authority(const std::string &place, uint8_t number)
 
 namespace
 {
-struct sl_policy policy_of(const std::string &policy_key, uint8_t operation, const std::string &value)
+struct sl_policy policy_of(const std::string &policy_key, uint8_t operation,
+                           const std::string &value)
 {
     struct sl_policy policy = {};
     policy.operation = operation;
@@ -32,7 +33,8 @@ struct sl_policy policy_of(const std::string &policy_key, uint8_t operation, con
 }
 } // namespace
 
-uint64_t Authority::write(const std::string &policy_key, uint8_t operation, const std::string &value)
+uint64_t Authority::write(const std::string &policy_key, uint8_t operation,
+                          const std::string &value)
 {
     struct sl_policy policy = policy_of(policy_key, operation, value);
     writer.store = &store;
@@ -44,8 +46,8 @@ uint64_t Authority::write(const std::string &policy_key, uint8_t operation, cons
     return given.back();
 }
 
-struct sl_policy Authority::sign(const std::string &policy_key, uint8_t operation, uint64_t revision,
-                               const std::string &cluster) const
+struct sl_policy Authority::sign(const std::string &policy_key, uint8_t operation,
+                                 uint64_t revision, const std::string &cluster) const
 {
     struct sl_policy policy = policy_of(policy_key, operation, "");
     const struct sl_cluster of = sl_cluster_from_name(cluster.c_str());

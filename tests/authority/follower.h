@@ -34,7 +34,7 @@ struct Authority {
     }
     /* Signs a fact for `cluster`, but does not write it. */
     struct sl_policy sign(const std::string &key, uint8_t operation, uint64_t revision,
-                        const std::string &cluster = "murmuration") const;
+                          const std::string &cluster = "murmuration") const;
 
     struct sl_private_key key;
     struct sl_authority_store store = {};

@@ -37,7 +37,7 @@ class Mgr : public testing::Test
             return 0;
         };
         const auto list_policies = [](void *context, uint64_t *after, struct sl_policy *out,
-                                   uint32_t count) {
+                                      uint32_t count) {
             const std::vector<struct sl_policy> &held = static_cast<Mgr *>(context)->held;
             uint32_t found = 0;
             while (found < count && *after < held.size())
@@ -181,8 +181,8 @@ TEST_F(Mgr, PoliciesThatWereSavedComeBackAtTheNextStart)
             struct sl_command command = commands.front();
             commands.pop_front();
             struct sl_policy policy;
-            ASSERT_TRUE(sl_policy_read(static_cast<const uint8_t *>(command.arguments), command.bytes,
-                                     &policy));
+            ASSERT_TRUE(sl_policy_read(static_cast<const uint8_t *>(command.arguments),
+                                       command.bytes, &policy));
             held.push_back(policy);
             command.done(command.context, command.token, 0);
         }

@@ -464,7 +464,8 @@ static void forgery(uint32_t to, uint64_t which)
     f.to = to;
     f.plane = run.mode & PLANES && how & 8;
     if (run.mode & SEALED)
-        sl_seal_close_for(&adversary->sealing->seal, f.bytes, f.length_bytes, how & 48 ? id_of(to) : 0);
+        sl_seal_close_for(&adversary->sealing->seal, f.bytes, f.length_bytes,
+                          how & 48 ? id_of(to) : 0);
     deliver(f);
 }
 
@@ -708,8 +709,8 @@ static void make_mistake(struct host *h, uint64_t how)
 
 static void (*const calls[])(struct host *h, uint64_t how) = {
     set_value,  set_number, change_many_keys, announce,     replace_tags,  drain,
-    aggregate,  hand_over,  set_blocker,     note_alarm,   remove_member, read_members,
-    read_state, use_pool,   put_policy,         make_mistake,
+    aggregate,  hand_over,  set_blocker,      note_alarm,   remove_member, read_members,
+    read_state, use_pool,   put_policy,       make_mistake,
 };
 
 /* ---- a run ---- */
@@ -753,8 +754,8 @@ static void heal(void)
             sl_node_set_link(h->node, run.now_ns, plane, true);
     }
     run_for(500 * MS);
-    for (int waits = 0; (run.mode & ADVERSARY) == 0 && owners_of(0) * owners_of(1) * owners_of(2) != 1;
-         waits++) {
+    for (int waits = 0;
+         (run.mode & ADVERSARY) == 0 && owners_of(0) * owners_of(1) * owners_of(2) != 1; waits++) {
         SL_ASSERT(waits < 600);
         run_for(100 * MS);
     }

@@ -207,8 +207,10 @@ static int policies(void *context, uint64_t *after, struct sl_policy *out, uint3
     uint32_t found = *after < 2 && count > 0;
     *after += found;
     if (found > 0)
-        out[0] = (struct sl_policy){
-            .revision = 7, .key_bytes = 5, .key = "set/a", .value_bytes = SL_POLICY_VALUE_BYTES_MAX};
+        out[0] = (struct sl_policy){.revision = 7,
+                                    .key_bytes = 5,
+                                    .key = "set/a",
+                                    .value_bytes = SL_POLICY_VALUE_BYTES_MAX};
     return (int)found;
 }
 

@@ -16,10 +16,10 @@
 #include "lib/wire/input.h"
 #include "tests/fuzz/fuzz.h"
 
-#define MEMBERS    4
-#define STEPS_MAX  100 /* in a row that say "more" */
+#define MEMBERS           4
+#define STEPS_MAX         100 /* in a row that say "more" */
 #define LEASE_DURATION_NS 100000000ull
-#define GENERATION 1735689600
+#define GENERATION        1735689600
 
 static const char *const names[MEMBERS] = {"merlin", "kestrel", "hobby", "saker"};
 static const struct sl_owner_group groups[] = {

@@ -60,7 +60,7 @@ static void check_bfd(const struct rte_mbuf *m, const struct sl_net_l3 *l3)
 /* In place, as the node does it; an answer may be longer than the question by no more than its
  * room. */
 static void answer_neighbor(const struct sl_net *net, struct rte_mbuf *m,
-                             const struct sl_net_l3 *l3)
+                            const struct sl_net_l3 *l3)
 {
     struct sl_neighbor_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(net, m, l3);
     if (!claim.asks_me)

@@ -42,7 +42,8 @@ struct Key {
         char text[8], errbuf[100];
         snprintf(text, sizeof(text), "%02x", number);
         line = "AES-128-GCM " + std::string(62, '7') + text + "\n";
-        EXPECT_EQ(sl_key_text_read(line.data(), line.size(), &ring, errbuf, sizeof(errbuf)), 0) << errbuf;
+        EXPECT_EQ(sl_key_text_read(line.data(), line.size(), &ring, errbuf, sizeof(errbuf)), 0)
+            << errbuf;
         snprintf(text, sizeof(text), "%04x", ring.keys[0].id);
         id = text;
     }

@@ -52,7 +52,7 @@ class Top : public LabTest
     std::string screen(bool with_colors = false) const
     {
         return run(tmux(with_colors ? Process::Command{"capture-pane", "-p", "-e"}
-                                     : Process::Command{"capture-pane", "-p"}));
+                                    : Process::Command{"capture-pane", "-p"}));
     }
 
     testing::AssertionResult shows(const std::string &words) const

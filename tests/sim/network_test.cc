@@ -20,8 +20,8 @@ class Network : public ::testing::Test
         auto scenario = std::make_unique<sim_scenario>();
         ASSERT_EQ(sim_scenario_parse(
                       scenario.get(), "s",
-                      "zone a 2\nzone b 2\nzone c 2\nrtt a b 40ms jitter 4ms\nstart formed\n", errbuf,
-                      sizeof(errbuf)),
+                      "zone a 2\nzone b 2\nzone c 2\nrtt a b 40ms jitter 4ms\nstart formed\n",
+                      errbuf, sizeof(errbuf)),
                   0)
             << errbuf;
         ASSERT_EQ(sim_network_create(&network, scenario.get(), 1), 0);

@@ -282,7 +282,8 @@ TEST(SimRun, TheByteCapCountsWhatANodeTakesAndNotWhatItRefuses)
     for (uint32_t i = 0; i < frames; i++)
         run.receive(SL_WIRE_VERSION + 1);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
-    EXPECT_GT(run.metric(SIM_METRIC_bytes_per_node_1s), run.scenario->options.config.bandwidth_limit);
+    EXPECT_GT(run.metric(SIM_METRIC_bytes_per_node_1s),
+              run.scenario->options.config.bandwidth_limit);
     for (uint32_t i = 0; i < frames; i++)
         run.receive(SL_WIRE_VERSION);
     EXPECT_GT(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);

@@ -101,8 +101,8 @@ TEST(SimSessions, WrongLinesAreRefusedWithAReason)
     auto refusal = [](const std::string &line) {
         char errbuf[SIM_ERRBUF_SIZE] = "";
         auto s = std::make_unique<sim_scenario>();
-        EXPECT_NE(sim_scenario_parse(s.get(), "f", ("nodes 3\nstart formed\n" + line).c_str(), errbuf,
-                                     sizeof(errbuf)),
+        EXPECT_NE(sim_scenario_parse(s.get(), "f", ("nodes 3\nstart formed\n" + line).c_str(),
+                                     errbuf, sizeof(errbuf)),
                   0)
             << line;
         return std::string(errbuf);

@@ -92,7 +92,8 @@ TEST(SimSwarm, EverySeedIsAScenarioAndSomeSeedHasEachVerb)
     uint64_t seen = 0;
     for (uint64_t seed = 1; seed <= 300; seed++) {
         for (const std::string &text : {text_of(seed), operations_text_of(seed)}) {
-            ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)), 0)
+            ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)),
+                      0)
                 << errbuf;
             for (uint32_t i = 0; i < scenario->action_count; i++)
                 seen |= 1ull << scenario->actions[i].verb;

@@ -106,7 +106,8 @@ class FakeNode
             *out = self(c)->keys;
             return 0;
         };
-        const auto list_policies = [](void *c, uint64_t *after, struct sl_policy *out, uint32_t count) {
+        const auto list_policies = [](void *c, uint64_t *after, struct sl_policy *out,
+                                      uint32_t count) {
             const std::vector<struct sl_policy> &policies = self(c)->policies;
             uint32_t copied = 0;
             for (; *after < policies.size() && copied < count; (*after)++)

@@ -34,8 +34,8 @@ class Puppet
     // Makes itself known to the node.
     void introduce(ClusterNode &to);
 
-    bool answers = false;  // answers PINGs with ACKs
-    bool nacks = false; // answers PING_REQs with NACKs
+    bool answers = false; // answers PINGs with ACKs
+    bool nacks = false;   // answers PING_REQs with NACKs
     uint64_t word = sl_word(1000, 0, SL_ALIVE);
     std::vector<sl_header> received; // headers of what reached it
     std::string name;

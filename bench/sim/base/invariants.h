@@ -35,7 +35,7 @@ __BEGIN_DECLS
     X(UP_AGAIN, "a member that is held alive is up soon after the last fault")             \
     X(UP_BY_EVENTS, "the events `up` and `down` give the list of the members that are up") \
     X(STAYS_AWAY, "no node gives traffic to a member that is known not to serve")          \
-    X(EXEMPT, "no joiner accuses a member that is known to be in maintenance")            \
+    X(EXEMPT, "no joiner accuses a member that is known to be in maintenance")             \
     X(NEWS_ARRIVES, "a node that has joined learns of a crash soon after the others")      \
     X(EVENT_ARRIVES, "a node reports each event that was accepted, or refuses it audibly") \
     X(EVENT_TWICE, "a node reports a user's event once at most")                           \
@@ -44,7 +44,7 @@ __BEGIN_DECLS
     X(SESSION_PAUSE, "no BFD session goes down in a pause that its timers allow")          \
     X(SESSION_SPLIT, "a BFD session goes down if, and only if, its other side is")         \
     X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                    \
-    X(BACK_OFF, "each flap of a fast neighbor lasts longer than the one before")          \
+    X(BACK_OFF, "each flap of a fast neighbor lasts longer than the one before")           \
     X(ONE_OWNER, "no two nodes serve a group that prefers one owner")
 
 enum sim_rule {

@@ -22,7 +22,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(false_declared, COUNT, "false deaths that the viewer declared itself")                   \
     X(cut_dead, COUNT, "times that a viewer saw a running member dead, by or through a cut")   \
     X(lied_dead, COUNT, "times that a viewer saw a running member dead by a liar's word")      \
-    X(forgeries_sent, COUNT, "frames of liars that send any frame")                                 \
+    X(forgeries_sent, COUNT, "frames of liars that send any frame")                            \
     X(removed_seen, COUNT, "times that a viewer saw a member removed")                         \
     X(removed_living, COUNT, "removals seen of running members that were held alive")          \
     X(forged_held, COUNT, "times that a viewer took over a forged claim")                      \
@@ -39,7 +39,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(syncs_updates_received, COUNT, "changes of views by answers to syncs")                   \
     X(repairs_judged, COUNT, "syncs in a quiet cluster whose effect was checked")              \
     X(sync_bytes, BYTES, "bytes sent to pull and to answer pulls")                             \
-    X(refused, COUNT, "rumors and suspicions that found no room")                             \
+    X(refused, COUNT, "rumors and suspicions that found no room")                              \
     X(seal_refused, COUNT, "frames in the clear, under unknown keys, or forged")               \
     X(replays_refused, COUNT, "sealed frames that came again, or from an earlier life")        \
     X(bytes_per_node_1s, BYTES, "most that a node sent and received in any 1 s")               \
@@ -82,18 +82,18 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(rank_error_p50, SHARE, "worst rank error of an aggregate's p50, p90 and p99")            \
     X(rank_error_p99, SHARE, "worst rank error of an aggregate's p50, p90 and p99")            \
     X(sample_bytes_mean, BYTES, "for aggregates, sent and received per node and second")       \
-    X(policies_committed, COUNT, "facts that the authority committed")                            \
-    X(policies_refused, COUNT, "times that a node found no room for a fact")                      \
-    X(policies_readers, COUNT, "most nodes that read the authority's store at once")              \
-    X(policies_stale, COUNT, "times that a node's facts became stale")                            \
+    X(policies_committed, COUNT, "facts that the authority committed")                         \
+    X(policies_refused, COUNT, "times that a node found no room for a fact")                   \
+    X(policies_readers, COUNT, "most nodes that read the authority's store at once")           \
+    X(policies_stale, COUNT, "times that a node's facts became stale")                         \
     X(unrevoked, COUNT, "revocations that a node lifted without the authority")                \
-    X(neighbor_down_p50, NS, "crash of a fast neighbor until it is known")                   \
-    X(neighbor_down_p99, NS, "crash of a fast neighbor until it is known")                   \
-    X(neighbor_down_max, NS, "crash of a fast neighbor until it is known")                   \
-    X(neighbors_false_down, COUNT, "times that a healthy fast neighbor was reported down")   \
-    X(neighbors_degraded, COUNT, "times that a neighbor's path was reported degraded")       \
-    X(neighbor_degraded_p50, NS, "last action until a path is reported degraded")             \
-    X(neighbor_degraded_p99, NS, "last action until a path is reported degraded")             \
+    X(neighbor_down_p50, NS, "crash of a fast neighbor until it is known")                     \
+    X(neighbor_down_p99, NS, "crash of a fast neighbor until it is known")                     \
+    X(neighbor_down_max, NS, "crash of a fast neighbor until it is known")                     \
+    X(neighbors_false_down, COUNT, "times that a healthy fast neighbor was reported down")     \
+    X(neighbors_degraded, COUNT, "times that a neighbor's path was reported degraded")         \
+    X(neighbor_degraded_p50, NS, "last action until a path is reported degraded")              \
+    X(neighbor_degraded_p99, NS, "last action until a path is reported degraded")              \
     X(planes_down, COUNT, "times that a node reported a plane down")                           \
     X(planes_up, COUNT, "times that a node reported a plane up again")                         \
     X(paths_down, COUNT, "times that a node reported one path to a member down")               \
@@ -147,7 +147,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(false_declared)        \
     X(cut_dead)              \
     X(lied_dead)             \
-    X(forgeries_sent)             \
+    X(forgeries_sent)        \
     X(removed_seen)          \
     X(removed_living)        \
     X(forged_held)           \
@@ -157,12 +157,12 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_split)           \
     X(state_sent)            \
     X(aggregates_read)       \
-    X(policies_committed)       \
-    X(policies_refused)         \
-    X(policies_stale)           \
+    X(policies_committed)    \
+    X(policies_refused)      \
+    X(policies_stale)        \
     X(unrevoked)             \
-    X(neighbors_false_down) \
-    X(neighbors_degraded)   \
+    X(neighbors_false_down)  \
+    X(neighbors_degraded)    \
     X(sessions_false_down)   \
     X(take_overs)            \
     X(leases_expired)        \

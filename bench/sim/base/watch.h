@@ -63,10 +63,10 @@ struct sim_watch {
     struct sim_news_list news[SIM_NEWS_KINDS];
     struct sim_start *starts;
     uint32_t start_count, start_capacity;
-    struct sim_samples views;  /* right: the hash is that of the nodes that run */
-    struct sim_samples states; /* right: its soft state equals that of most others */
-    struct sim_samples policies;  /* right: it holds all hard facts */
-    uint64_t last_action_ns;   /* since the start */
+    struct sim_samples views;    /* right: the hash is that of the nodes that run */
+    struct sim_samples states;   /* right: its soft state equals that of most others */
+    struct sim_samples policies; /* right: it holds all hard facts */
+    uint64_t last_action_ns;     /* since the start */
 };
 
 /* These two return the number of the new entry. */

@@ -21,8 +21,8 @@ static void record(struct sim_forgery *l, const struct sim_tapped *t)
         length = sl_be16_load(t->bytes + at + 2);
         if (length < SL_RECORD_HEAD_BYTES || length > t->length_bytes - at)
             return;
-        struct sim_recorded *r =
-            recorded_of(l, (uint32_t)(type >= SL_RECORD_SKIPPABLE) + (type >= SL_RECORD_TRANSITIVE));
+        struct sim_recorded *r = recorded_of(l, (uint32_t)(type >= SL_RECORD_SKIPPABLE) +
+                                                    (type >= SL_RECORD_TRANSITIVE));
         if (length > SIM_RECORDED_BYTES || (r->length_bytes != 0 && sim_forgery_chance(l, 90)))
             continue;
         r->length_bytes = length;
@@ -39,7 +39,8 @@ static void repeat(struct sim_forgery *l, uint32_t topic)
         return;
     memcpy(out, r->bytes, r->length_bytes);
     l->length_bytes += r->length_bytes;
-    if (*out == SL_RECORD_SUSPECT && sim_forgery_chance(l, 50)) { /* one signature is good for both */
+    if (*out == SL_RECORD_SUSPECT &&
+        sim_forgery_chance(l, 50)) { /* one signature is good for both */
         *out = SL_RECORD_DEAD;
         sl_be64_store(out + SL_RECORD_AT_WORD, sl_be64_load(out + SL_RECORD_AT_WORD) + 1);
     }
@@ -55,8 +56,8 @@ static void repeat(struct sim_forgery *l, uint32_t topic)
 
 static void add_records(struct sim_forgery *l)
 {
-    static void (*const invent[])(struct sim_forgery * l) = {sim_forgery_of_member, sim_forgery_of_notes,
-                                                         sim_forgery_of_state};
+    static void (*const invent[])(struct sim_forgery * l) = {
+        sim_forgery_of_member, sim_forgery_of_notes, sim_forgery_of_state};
     uint32_t topic = (uint32_t)l->plot->topic - SIM_ABOUT_MEMBERS;
     if (l->plot->topic > SIM_ABOUT_STATE)
         topic = sim_forgery_below(l, 3);
@@ -105,8 +106,8 @@ static void write_probe(struct sim_forgery *l, uint32_t target, uint32_t prober)
 static void write_sync(struct sim_forgery *l, struct sl_sync_body body)
 {
     const bool is_of_state = sl_frame_is_state(l->frame[SL_HEADER_TYPE_AT]);
-    body.first_id =
-        sim_forgery_chance(l, 30) ? sim_forgery_number(l, body.first_id, UINT64_MAX) : body.first_id;
+    body.first_id = sim_forgery_chance(l, 30) ? sim_forgery_number(l, body.first_id, UINT64_MAX)
+                                              : body.first_id;
     body.last_id =
         sim_forgery_number(l, body.last_id, sim_forgery_chance(l, 50) ? body.first_id : UINT64_MAX);
     body.live_count = (uint32_t)sim_forgery_number(l, body.live_count, UINT32_MAX);
@@ -182,15 +183,16 @@ static void send(struct sim_forgery *l)
                                       : sim_world_endpoint(w, l->to);
     const uint64_t to_id = w->directory.entries[l->to].id;
     if (l->sender == adversary->number && l->plot->topic != SIM_ABOUT_COUNTERS) {
-        sl_lane_seal(adversary->lane, l->frame, l->length_bytes, sim_forgery_chance(l, 70) ? to_id : 0);
+        sl_lane_seal(adversary->lane, l->frame, l->length_bytes,
+                     sim_forgery_chance(l, 70) ? to_id : 0);
     } else {
         const struct sim_envelope envelope = draw_envelope(l);
         sim_sealing_forge(adversary, &envelope, l->frame, l->length_bytes, to_id);
     }
     sim_world_count(w, SIM_METRIC_forgeries_sent, 1);
     sim_world_send_false(
-        w, sim_forgery_is_wild(l) && sim_forgery_chance(l, 20) ? sim_forgery_member(l) : l->sender, &to,
-        l->frame, l->length_bytes);
+        w, sim_forgery_is_wild(l) && sim_forgery_chance(l, 20) ? sim_forgery_member(l) : l->sender,
+        &to, l->frame, l->length_bytes);
 }
 
 /* ---- plots ---- */
@@ -209,7 +211,8 @@ static void send_unasked(struct sim_world *w, const struct sim_plot *p)
         return;
     l.sender = sim_forgery_chance(&l, p->disguised_percent) ? sim_forgery_member(&l) : p->node;
     const uint32_t type = 1 + sim_forgery_among(&l, p->frame_types, SL_FRAME_STATE);
-    begin(&l, (uint8_t)type, (uint32_t)sim_forgery_number(&l, sim_forgery_below(&l, 1u << 30), UINT32_MAX));
+    begin(&l, (uint8_t)type,
+          (uint32_t)sim_forgery_number(&l, sim_forgery_below(&l, 1u << 30), UINT32_MAX));
     write_body(&l);
     if (p->topic == SIM_ABOUT_COUNTERS && type == SL_FRAME_NACK)
         write_recount(&l);

@@ -103,7 +103,8 @@ uint64_t sim_forgery_word(struct sim_forgery *l, uint32_t member, enum sl_status
     if (word == 0 || sim_forgery_chance(l, 50))
         word = node->issued != 0 ? node->issued : sl_word(sim_forgery_wall_s(l), 0, SL_ALIVE);
     const uint64_t usual = sl_word_refutations(word) + sim_forgery_chance(l, 40);
-    const uint64_t refutations = sim_forgery_number(l, usual, SL_REFUTATION_MAX) & SL_REFUTATION_MAX;
+    const uint64_t refutations =
+        sim_forgery_number(l, usual, SL_REFUTATION_MAX) & SL_REFUTATION_MAX;
     return sl_word(draw_generation(l, sl_word_generation(word)), (uint32_t)refutations, status);
 }
 
@@ -161,7 +162,8 @@ static uint32_t write_signed_claim(struct sim_forgery *l, uint32_t member, uint6
 {
     const struct sim_world *w = l->world;
     const uint32_t signer = signer_for(l, member);
-    struct sl_credentials shown = w->signer.credentials[sim_forgery_chance(l, 70) ? signer : member];
+    struct sl_credentials shown =
+        w->signer.credentials[sim_forgery_chance(l, 70) ? signer : member];
     uint8_t tail[SL_TAIL_BYTES_MAX] = {0};
     if (w->nodes[member].life == 0 || sim_forgery_is_wild(l))
         shown.certificate = w->signer.credentials[l->plot->node].certificate;
@@ -187,7 +189,8 @@ static uint32_t write_claim(struct sim_forgery *l, enum sl_status status)
         return write_signed_claim(l, member, word, &identity);
     if (status == SL_LEFT)
         return sl_record_write_left(sim_forgery_end(l), sim_forgery_room(l), entry->id, word);
-    return sl_record_write_alive(sim_forgery_end(l), sim_forgery_room(l), entry->id, word, &identity);
+    return sl_record_write_alive(sim_forgery_end(l), sim_forgery_room(l), entry->id, word,
+                                 &identity);
 }
 
 /* Status LEFT makes it a removal, which is never signed. */
@@ -195,7 +198,8 @@ static uint32_t write_accusation(struct sim_forgery *l, enum sl_status status)
 {
     const uint32_t member = sim_forgery_member(l);
     const uint32_t accuser = sim_forgery_chance(l, 60) ? l->sender : sim_forgery_member(l);
-    const uint64_t id = l->world->directory.entries[member].id, accuser_id = sim_forgery_id(l, accuser);
+    const uint64_t id = l->world->directory.entries[member].id,
+                   accuser_id = sim_forgery_id(l, accuser);
     const bool is_signed = status != SL_LEFT && is_to_be_signed(l);
     if (accuser_id == 0 || accuser_id == id)
         return 0;
@@ -221,7 +225,8 @@ void sim_forgery_of_member(struct sim_forgery *l)
 
 static uint8_t draw_store(struct sim_forgery *l)
 {
-    return (uint8_t)sim_forgery_number(l, 1 + sim_forgery_below(l, SL_STORE_KINDS - 1), SL_STORE_KINDS);
+    return (uint8_t)sim_forgery_number(l, 1 + sim_forgery_below(l, SL_STORE_KINDS - 1),
+                                       SL_STORE_KINDS);
 }
 
 static uint32_t write_zone_report(struct sim_forgery *l)
@@ -248,7 +253,8 @@ static uint32_t write_digest(struct sim_forgery *l)
         return 0;
     const uint32_t depth = sim_forgery_below(l, 4);
     out[4] = (uint8_t)sim_forgery_number(l, depth, SL_DIGEST_DEPTH_MAX - d.bits);
-    sl_be32_store(out + 8, (uint32_t)sim_forgery_number(l, sim_forgery_below(l, 1u << depth), UINT32_MAX));
+    sl_be32_store(out + 8,
+                  (uint32_t)sim_forgery_number(l, sim_forgery_below(l, 1u << depth), UINT32_MAX));
     forgery_fill(l, out + SL_DIGEST_HEAD_BYTES, length - SL_DIGEST_HEAD_BYTES);
     return length;
 }
@@ -402,7 +408,8 @@ static uint8_t draw_key(struct sim_forgery *l, char *key)
     }
     if (variants == 0)
         return (uint8_t)snprintf(key, SL_KEY_BYTES_MAX, "%.50s", text);
-    return (uint8_t)snprintf(key, SL_KEY_BYTES_MAX, "%.50s%u", text, sim_forgery_below(l, variants));
+    return (uint8_t)snprintf(key, SL_KEY_BYTES_MAX, "%.50s%u", text,
+                             sim_forgery_below(l, variants));
 }
 
 static void begin_item(struct sim_forgery *l, struct item *item)
@@ -424,7 +431,8 @@ static void begin_item(struct sim_forgery *l, struct item *item)
 static void name_item(struct sim_forgery *l, struct item *item)
 {
     struct sl_state_record *r = &item->record;
-    const uint64_t owner_id = sim_forgery_is_wild(l) ? sim_forgery_id(l, sim_forgery_member(l)) : r->owner_id;
+    const uint64_t owner_id =
+        sim_forgery_is_wild(l) ? sim_forgery_id(l, sim_forgery_member(l)) : r->owner_id;
     r->id = sl_item_id(&l->world->directory.cluster, owner_id, r->text, r->key_bytes);
     if (sim_forgery_is_wild(l) && sim_forgery_chance(l, 30))
         r->id = owner_id;
@@ -453,7 +461,8 @@ static uint32_t write_value(struct sim_forgery *l)
     uint8_t *value = (uint8_t *)item.text + r->key_bytes;
     r->is_number = sim_forgery_chance(l, 50);
     if (r->is_number) {
-        r->value_bytes = (uint16_t)sl_number_write(value, (int64_t)sim_forgery_number(l, 7, INT64_MAX));
+        r->value_bytes =
+            (uint16_t)sl_number_write(value, (int64_t)sim_forgery_number(l, 7, INT64_MAX));
     } else {
         r->value_bytes =
             (uint16_t)(sim_forgery_number(l, 8, SL_VALUE_BYTES_MAX) % (SL_VALUE_BYTES_MAX + 1));
@@ -521,13 +530,16 @@ static uint32_t write_policy(struct sim_forgery *l)
     const struct sim_world *w = l->world;
     const struct sl_cluster *cluster = &w->directory.cluster;
     struct sl_policy policy = {.revision = sim_forgery_number(l, sim_forgery_wall_s(l), 1ull << 34),
-                           .operation = sim_forgery_chance(l, 50) ? SL_POLICY_REVOKE : SL_POLICY_ALLOW};
+                               .operation =
+                                   sim_forgery_chance(l, 50) ? SL_POLICY_REVOKE : SL_POLICY_ALLOW};
     char name[SL_NAME_BYTES_MAX + 1];
     uint8_t key[SL_PUBLIC_KEY_BYTES] = {0};
     sl_be64_store(key, l->plot->node + 1);
-    sl_policy_name_member(&policy, cluster, name, sim_node_name(&w->nodes[sim_forgery_member(l)], name));
+    sl_policy_name_member(&policy, cluster, name,
+                          sim_node_name(&w->nodes[sim_forgery_member(l)], name));
     policy.signer_id = sl_signer_id(sim_forgery_chance(l, 70) ? sim_authority_keys.first : key);
-    const uint32_t length = sl_policy_write(sim_forgery_end(l), sim_forgery_room(l), cluster, &policy);
+    const uint32_t length =
+        sl_policy_write(sim_forgery_end(l), sim_forgery_room(l), cluster, &policy);
     if (length != 0)
         sim_signer_sign(w, l->plot->node, sim_forgery_end(l), length);
     return length;

@@ -97,7 +97,8 @@ void sim_forgeries_create(struct sim_world *w)
     w->forgeries.next_ns = SIM_NEVER;
 }
 
-void sim_forgeries_begin(struct sim_world *w, uint32_t node, uint64_t until_ns, enum sim_forgery_mode forgery_mode)
+void sim_forgeries_begin(struct sim_world *w, uint32_t node, uint64_t until_ns,
+                         enum sim_forgery_mode forgery_mode)
 {
     struct sim_forgeries *l = &w->forgeries;
     if (l->count == SIM_ADVERSARIES_MAX)
@@ -116,7 +117,8 @@ static uint32_t draw_accuser(struct sim_world *w, const struct sim_adversary *ad
     uint32_t count = w->scenario->node_count, first = sl_prng_below(&w->forgeries.prng, count);
     for (uint32_t i = 0; i < count; i++) {
         struct sim_node *node = &w->nodes[(first + i) % count];
-        if (adversary->forgery_mode == SIM_INVENTING ? node->issued != 0 : node->state != SIM_NODE_UP)
+        if (adversary->forgery_mode == SIM_INVENTING ? node->issued != 0
+                                                     : node->state != SIM_NODE_UP)
             continue;
         node->has_lied = true; /* because others see it as the accuser */
         return node->number;
@@ -126,13 +128,14 @@ static uint32_t draw_accuser(struct sim_world *w, const struct sim_adversary *ad
 
 /* Writes a lie about a running member: that it is suspect or dead, or, if forged, a higher claim in
  * its name. */
-static uint32_t write_forgery(struct sim_world *w, const struct sim_adversary *adversary, uint32_t number,
-                          uint8_t *out, uint32_t room_bytes)
+static uint32_t write_forgery(struct sim_world *w, const struct sim_adversary *adversary,
+                              uint32_t number, uint8_t *out, uint32_t room_bytes)
 {
     struct sim_node *victim = &w->nodes[number];
     const struct sim_entry *entry = &w->directory.entries[number];
     uint64_t kind = sl_prng_next(&w->forgeries.prng);
-    if (victim->state == SIM_NODE_DOWN || number == adversary->node || !sl_word_is_live(victim->word))
+    if (victim->state == SIM_NODE_DOWN || number == adversary->node ||
+        !sl_word_is_live(victim->word))
         return 0;
     uint32_t accuser = draw_accuser(w, adversary);
     if (accuser == SIM_NODE_NONE || accuser == number)

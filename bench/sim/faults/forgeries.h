@@ -31,7 +31,7 @@ void sim_forgeries_create(struct sim_world *world);
 /* Lies from now on, once per gossip interval. With SIM_ADVERSARIES_MAX liars, further ones are
  * ignored. */
 void sim_forgeries_begin(struct sim_world *world, uint32_t node, uint64_t until_ns,
-                    enum sim_forgery_mode forgery_mode);
+                         enum sim_forgery_mode forgery_mode);
 /* Sends what is due. */
 void sim_forgeries_run(struct sim_world *world);
 

@@ -250,7 +250,8 @@ static void forgery(struct sim_node *node, const struct sim_action *a, struct si
     if (a->forgery_mode >= SIM_ABOUT_MEMBERS)
         sim_adversaries_begin(node->world, node->number, a);
     else
-        sim_forgeries_begin(node->world, node->number, node->world->now_ns + a->duration_ns, a->forgery_mode);
+        sim_forgeries_begin(node->world, node->number, node->world->now_ns + a->duration_ns,
+                            a->forgery_mode);
 }
 
 static void change_clock(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
@@ -615,7 +616,8 @@ static void act(struct sim_world *w, const struct sim_action *a)
         w->named[a->number] = sim_world_pick_set(w, &a->who, a->verb);
         return;
     }
-    if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_FORGERY || a->verb == SIM_OUTAGE)
+    if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_FORGERY ||
+        a->verb == SIM_OUTAGE)
         sim_watch_act(&w->watch, sim_world_ns(w) + a->duration_ns);
     report_dying_zones(w, a);
     uint32_t *chosen = sim_allocated(malloc(w->scenario->node_count * sizeof(*chosen)));

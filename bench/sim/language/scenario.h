@@ -26,7 +26,7 @@ __BEGIN_DECLS
 #define SIM_TEXT_MAX      160   /* bytes of one line */
 #define SIM_RING_MAX      1024  /* packets that wait for a node at most */
 #define SIM_MILLION       1000000u
-#define SIM_ERRBUF_SIZE     512
+#define SIM_ERRBUF_SIZE   512
 #define SIM_TEXT_BYTES    64 /* bytes of an action's text, with the terminator */
 
 struct sim_zone {
@@ -131,9 +131,9 @@ struct sim_action {
     enum sim_values values;     /* set */
     uint32_t from;              /* forge, remove, hand: the sending node, or SIM_FROM_STRANGER */
     enum sl_status status;      /* forge */
-    enum sim_forgery_mode forgery_mode;       /* lie */
-    bool back;                  /* clock: into the past; drift: slower */
-    uint64_t interval_ns;       /* lie about: between two frames */
+    enum sim_forgery_mode forgery_mode; /* lie */
+    bool back;                          /* clock: into the past; drift: slower */
+    uint64_t interval_ns;               /* lie about: between two frames */
     uint32_t millionths;
     bool one_way;              /* from a to b */
     char text[SIM_TEXT_BYTES]; /* set, delete, ask, read: the key; event: its name */
@@ -153,7 +153,7 @@ enum sim_expect_kind {
     SIM_EXPECT_JOINED,      /* every named start has its view */
     SIM_EXPECT_STATE,       /* every write of the named owners is held */
     SIM_EXPECT_STATES,      /* soft states agree after the last action */
-    SIM_EXPECT_POLICIES,       /* nodes hold all facts after the last action */
+    SIM_EXPECT_POLICIES,    /* nodes hold all facts after the last action */
     SIM_EXPECT_EQUAL,       /* views agree with the truth after the last action */
     SIM_EXPECT_METRIC,
     SIM_EXPECT_COUNT,   /* deaths of named members that named viewers saw */
@@ -249,15 +249,15 @@ struct sim_scenario {
     struct sim_pick formed;  /* RANGES */
     struct sim_pick planes;  /* RANGES: nodes that have two planes */
     uint32_t tag_count;      /* tags of each node that starts */
-    bool has_ecmp_ports;    /* later tries of a probe also leave from another UDP port */
+    bool has_ecmp_ports;     /* later tries of a probe also leave from another UDP port */
     bool is_sealed;          /* frames are sealed */
     bool is_formed;          /* else no node runs at first */
     bool changes_identities; /* addresses, zones or names: views keep cold records of their
                                 own */
     bool signs_claims;       /* [security] signing = on */
     bool has_authority;      /* an authority certified the members' keys */
-    bool decides_policies;      /* an authority decides hard facts */
-    bool has_adversary;           /* a line `lie ... about`: nodes may hold what nobody wrote */
+    bool decides_policies;   /* an authority decides hard facts */
+    bool has_adversary;      /* a line `lie ... about`: nodes may hold what nobody wrote */
     struct sim_pick seeds;   /* RANGES */
 
     bool has_saved_state;      /* members and maintenance survive a restart */
@@ -280,10 +280,11 @@ struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *sce
                                                   uint32_t list);
 
 /* 0, or -errno and in `errbuf` one line: "file:line: what, expected ...". */
-int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *errbuf, size_t why_bytes);
+int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *errbuf,
+                      size_t why_bytes);
 
 /* Like sim_scenario_read(), but from `text`; `path` is used only as its name. */
-int sim_scenario_parse(struct sim_scenario *scenario, const char *path, const char *text, char *errbuf,
-                       size_t why_bytes);
+int sim_scenario_parse(struct sim_scenario *scenario, const char *path, const char *text,
+                       char *errbuf, size_t why_bytes);
 
 __END_DECLS

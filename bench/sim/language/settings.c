@@ -167,7 +167,8 @@ static void apply(const struct sim_scenario *s, uint32_t node, uint32_t but, boo
         const struct sim_setting *setting = &s->settings[i];
         bool meant = setting->who.kind == SIM_PICK_ALL || sim_pick_has(&setting->who, node);
         if (i != but && meant && others_follow(setting) == first_turn)
-            sl_option_parse(option_at(setting->option), setting->value, options, errbuf, sizeof(errbuf));
+            sl_option_parse(option_at(setting->option), setting->value, options, errbuf,
+                            sizeof(errbuf));
     }
 }
 

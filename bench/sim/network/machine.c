@@ -119,7 +119,8 @@ static uint64_t cap_of(const struct sim_node *node)
     const struct sl_config *c = &node->world->scenario->options.config;
     if (node->is_seed)
         return c->bandwidth_limit > SIM_SEED_CAP_BYTES ? c->bandwidth_limit : SIM_SEED_CAP_BYTES;
-    return node->world->now_ns < node->young_until_ns && c->bandwidth_limit != SL_BANDWIDTH_UNLIMITED
+    return node->world->now_ns < node->young_until_ns &&
+                   c->bandwidth_limit != SL_BANDWIDTH_UNLIMITED
                ? c->join_bandwidth_limit
                : c->bandwidth_limit;
 }

@@ -117,7 +117,8 @@ int sim_sealing_start(struct sim_node *node, uint64_t wall_s)
     const struct sim_scenario *scenario = node->world->scenario;
     if (!scenario->is_sealed)
         return 0;
-    s->node = (struct sl_seal_node){.aeads = aeads, .ring = &s->ring, .life = sl_key_epoch_at(wall_s)};
+    s->node =
+        (struct sl_seal_node){.aeads = aeads, .ring = &s->ring, .life = sl_key_epoch_at(wall_s)};
     take_first_key(&s->ring);
     struct sl_arena arena = sl_arena_dry();
     create(node, &arena);

@@ -190,6 +190,7 @@ uint32_t sim_signer_forge(struct sim_world *w, uint32_t adversary, uint32_t vict
         return sl_word_status(word) == SL_LEFT
                    ? sl_record_write_left(out, room_bytes, entry->id, word)
                    : sl_record_write_alive(out, room_bytes, entry->id, word, &identity);
-    const struct sl_credentials *shown = &w->signer.credentials[kind == OWN_KEY ? adversary : victim];
+    const struct sl_credentials *shown =
+        &w->signer.credentials[kind == OWN_KEY ? adversary : victim];
     return write_claim(w, victim, word, shown, adversary, out, room_bytes);
 }

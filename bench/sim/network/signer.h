@@ -43,8 +43,8 @@ void sim_signer_claim(const struct sim_world *world, uint32_t node, uint64_t wor
 
 /* Writes an ALIVE or LEFT that `liar` sends in the victim's name: unsigned, or signed by the liar
  * and showing either node's key. Returns its bytes, like sl_record_write_alive(). */
-uint32_t sim_signer_forge(struct sim_world *world, uint32_t adversary, uint32_t victim, uint64_t word,
-                          uint8_t *out, uint32_t room_bytes);
+uint32_t sim_signer_forge(struct sim_world *world, uint32_t adversary, uint32_t victim,
+                          uint64_t word, uint8_t *out, uint32_t room_bytes);
 
 /* Writes an accusation that names `accuser_id`, signed by `signer`. It is unsigned if members do
  * not sign or `signer` is SIM_NODE_NONE. */

@@ -77,7 +77,7 @@ struct sim_node {
     uint64_t down_ns, paused_ns, resumed_ns;
     uint64_t exempt_until_ns; /* until then its deaths are not false, because it was paused for
                                   longer than is tolerated */
-    uint64_t issued;           /* the highest word of all lives */
+    uint64_t issued;          /* the highest word of all lives */
     uint64_t cut_word;   /* the highest word declared dead because of a cut; such news travels on */
     uint32_t crash;      /* number of its last crash in the watch; SIM_NEWS_NONE: none */
     uint32_t update;     /* number of its last update in the watch */
@@ -86,8 +86,8 @@ struct sim_node {
     uint32_t start;      /* number of its last start in the watch */
     uint64_t forged;     /* the highest word that a liar claimed in its name */
     bool has_lied;
-    bool is_adversary;  /* it sends any frame (adversary.h), so nothing is promised to it */
-    bool was_full; /* its table had no room for some member, in this life */
+    bool is_adversary; /* it sends any frame (adversary.h), so nothing is promised to it */
+    bool was_full;     /* its table had no room for some member, in this life */
     /* The session begun last; sync_began_ns is 0 once it has ended. */
     uint64_t sync_number, sync_began_ns;
     uint8_t moves;   /* how often its address has changed */

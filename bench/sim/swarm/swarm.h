@@ -27,7 +27,8 @@ struct sim_draft_event {
     char what[72];
 };
 
-/* In a liar's draft n4 is one of SIM_ADVERSARY_MEMBERS members, and lies until it is switched off. */
+/* In a liar's draft n4 is one of SIM_ADVERSARY_MEMBERS members, and lies until it is switched off.
+ */
 #define SIM_ADVERSARY_MEMBERS 20
 
 enum sim_draft_adversary {
@@ -43,7 +44,7 @@ struct sim_draft {
     const char *profile;
     enum sim_draft_adversary adversary;
     bool is_sealed;
-    const char *planes; /* the nodes that have two planes; NULL: none */
+    const char *planes;    /* the nodes that have two planes; NULL: none */
     bool decides_policies; /* an authority decides hard facts */
     uint32_t zone_count, zone_nodes[SIM_DRAFT_ZONES_MAX];
     uint32_t joiners; /* number of the last nodes, which join later */
@@ -65,7 +66,8 @@ struct sim_draft {
 
 /* Each draws a draft; equal seeds give equal drafts. */
 void sim_draft_draw(struct sim_draft *draft, uint64_t seed);
-void sim_draft_draw_adversary(struct sim_draft *draft, uint64_t seed, enum sim_draft_adversary adversary);
+void sim_draft_draw_adversary(struct sim_draft *draft, uint64_t seed,
+                              enum sim_draft_adversary adversary);
 void sim_draft_draw_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event);
 

@@ -389,10 +389,10 @@ static void draw_flows(struct sim_drawing *d)
 }
 
 static const struct sim_draw_kind of_all[] = {
-    {draw_duplicates, 25},    {draw_reorder, 25},  {draw_replay, 25},  {draw_corruption, 20},
-    {draw_crashes, 60},       {draw_leaves, 30},   {draw_updates, 40}, {draw_lost_seeds, 15},
-    {draw_clock, 20},         {draw_churn, 15},    {draw_bursts, 20},  {draw_mtu, 10},
-    {draw_clog, 15},          {draw_starving, 15}, {draw_forgeries, 10},    {draw_flows, 25},
+    {draw_duplicates, 25},    {draw_reorder, 25},  {draw_replay, 25},    {draw_corruption, 20},
+    {draw_crashes, 60},       {draw_leaves, 30},   {draw_updates, 40},   {draw_lost_seeds, 15},
+    {draw_clock, 20},         {draw_churn, 15},    {draw_bursts, 20},    {draw_mtu, 10},
+    {draw_clog, 15},          {draw_starving, 15}, {draw_forgeries, 10}, {draw_flows, 25},
     {draw_repeated_cuts, 15},
 };
 
@@ -820,7 +820,8 @@ static void draw_plots(struct sim_drawing *d, bool is_silent)
     }
 }
 
-void sim_draft_draw_adversary(struct sim_draft *draft, uint64_t seed, enum sim_draft_adversary adversary)
+void sim_draft_draw_adversary(struct sim_draft *draft, uint64_t seed,
+                              enum sim_draft_adversary adversary)
 {
     struct sim_drawing d = {.prng = {seed}, .draft = draft, .terrain = &lan};
     memset(draft, 0, sizeof(*draft));

@@ -251,7 +251,8 @@ static void saw_removed(struct sim_world *w, const struct sim_node *viewer,
     bool lives =
         member->state != SIM_NODE_DOWN && find_end(w, member->number, event->word) == SIM_ENDLESS;
     /* A liar's removal can take the place of a death. */
-    if (w->scenario->has_adversary && member->state == SIM_NODE_DOWN && member->crash != SIM_NEWS_NONE)
+    if (w->scenario->has_adversary && member->state == SIM_NODE_DOWN &&
+        member->crash != SIM_NEWS_NONE)
         sim_watch_sight(&w->watch.news[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
                         viewer->number);
     sim_world_count(w, SIM_METRIC_removed_seen, 1);

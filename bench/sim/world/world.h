@@ -25,8 +25,8 @@
 #include "bench/sim/node/memory.h"
 #include "bench/sim/node/node.h"
 #include "bench/sim/truth/items.h"
-#include "bench/sim/truth/repairs.h"
 #include "bench/sim/truth/oracle.h"
+#include "bench/sim/truth/repairs.h"
 #include "bench/sim/truth/tally.h"
 
 __BEGIN_DECLS
@@ -63,9 +63,9 @@ struct sim_world {
     struct sim_repairs repairs;
     struct sim_node *nodes;
     bool is_isolated[SIM_ZONES_MAX]; /* from all others */
-    uint64_t healed_ns;             /* end of the last cut; 0: there was none */
-    uint64_t disturbed_ns;          /* end of the last fault, other than that nodes come and go */
-    uint64_t disconnected_ns;       /* latest sample at which the nodes were unable to merge */
+    uint64_t healed_ns;              /* end of the last cut; 0: there was none */
+    uint64_t disturbed_ns;           /* end of the last fault, other than that nodes come and go */
+    uint64_t disconnected_ns;        /* latest sample at which the nodes were unable to merge */
     bool is_cut[SIM_ZONES_MAX][SIM_ZONES_MAX]; /* in one direction at least, between some nodes */
     uint32_t zone_up[SIM_ZONES_MAX];           /* nodes that run there */
     struct sl_prng prng;                       /* for the timeline, and for nodes' seeds */

@@ -188,8 +188,8 @@ static void end(struct sl_authority_mgr *k)
 }
 
 void sl_authority_mgr_open(struct sl_authority_mgr *k, struct sl_loop *loop,
-                              const struct sl_node_access *node, struct sl_alarms *alarms,
-                              const struct sl_authority_store *store)
+                           const struct sl_node_access *node, struct sl_alarms *alarms,
+                           const struct sl_authority_store *store)
 {
     *k = (struct sl_authority_mgr){.loop = loop, .node = node, .alarms = alarms, .store = store};
     k->end = &k->first;
@@ -230,8 +230,8 @@ void sl_authority_mgr_close(struct sl_authority_mgr *k)
 /* ---- saving facts ---- */
 
 #define PAGE_POLICIES 16
-#define REST       10 /* the pause after a save is REST times as long as making its text took */
-#define RETRY_NS   SL_SECOND_NS
+#define REST          10 /* the pause after a save is REST times as long as making its text took */
+#define RETRY_NS      SL_SECOND_NS
 
 /* ---- start ---- */
 
@@ -259,8 +259,7 @@ static int write_file(void *saver)
     return sl_saved_file_write(s->fd, s->text, s->text_bytes);
 }
 
-int sl_policy_saver_open(struct sl_policy_saver *s, const char *path,
-                       struct sl_authority_mgr *mgr)
+int sl_policy_saver_open(struct sl_policy_saver *s, const char *path, struct sl_authority_mgr *mgr)
 {
     if (path[0] == '\0')
         return 0;
@@ -284,7 +283,8 @@ static int write_lines(const struct sl_node_access *node, FILE *out)
     uint64_t after = 0;
     int count = PAGE_POLICIES;
     while (count == PAGE_POLICIES) {
-        count = SL_NODE_MODULE(node, authority)->policies(node->context, &after, page, PAGE_POLICIES);
+        count =
+            SL_NODE_MODULE(node, authority)->policies(node->context, &after, page, PAGE_POLICIES);
         for (int i = 0; i < count; i++) {
             json_t *json = sl_policy_to_json(&page[i]);
             bool is_written =

@@ -38,8 +38,8 @@ struct sl_authority_mgr {
 
 /* All arguments must outlive the keeper. If the store's `place` is empty, nothing is read. */
 void sl_authority_mgr_open(struct sl_authority_mgr *mgr, struct sl_loop *loop,
-                              const struct sl_node_access *node, struct sl_alarms *alarms,
-                              const struct sl_authority_store *store);
+                           const struct sl_node_access *node, struct sl_alarms *alarms,
+                           const struct sl_authority_store *store);
 
 /* Has the engine taken all facts that it was given? */
 static inline bool sl_authority_mgr_is_idle(const struct sl_authority_mgr *mgr)
@@ -70,7 +70,7 @@ struct sl_policy_saver {
 /* Hands the saved facts to the keeper. All arguments must outlive the saver. path: empty if nothing
  * is to be saved. 0, or -errno after logging one line. */
 int sl_policy_saver_open(struct sl_policy_saver *saver, const char *path,
-                       struct sl_authority_mgr *mgr);
+                         struct sl_authority_mgr *mgr);
 
 /* Takes the result of the last save, and begins the next if the facts have changed and the pause
  * is over. Call it after each wake of the keeper's loop, and once a second. */

@@ -10,8 +10,8 @@
 #include "lib/api/macros.h"
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/http.h"
-#include "ports/os/log_event.h"
 #include "ports/os/broker.h"
+#include "ports/os/log_event.h"
 
 static struct sl_authority_mgr mgr;
 static struct sl_policy_saver saver;
@@ -176,7 +176,9 @@ static void look_at_revocation(struct sl_daemon *d)
 
 static const struct sl_task tasks[] = {
     {.open = open_authority, .every_ms = 1000, .run = keep_authority, .close = close_authority},
-    {.every_ms = 1000, .wants_news = true, .run = save_policies}, /* a revocation is saved at once */
+    {.every_ms = 1000,
+     .wants_news = true,
+     .run = save_policies}, /* a revocation is saved at once */
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_revocation},
 };
 

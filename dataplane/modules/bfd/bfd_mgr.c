@@ -15,8 +15,8 @@
 #include "dataplane/monitor/inspection.h"
 #include "ports/modules/bfd/bfd.h"
 #include "ports/modules/bfd/wanted.h"
-#include "ports/os/log.h"
 #include "ports/os/broker.h"
+#include "ports/os/log.h"
 #include "ports/os/plain_text.h"
 
 /* ---- refusals ---- */
@@ -196,19 +196,17 @@ int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_aut
     if (error == 0)
         *out = auth;
     else
-        SL_LOG(
-            SL_LOG_ERROR,
-            "bfd.password_file: %s: %s; its first line must be the neighbors' password, of 1 to "
-            "%d bytes",
-            options->password_file, strerror(-error), SL_BFD_KEY_BYTES_MAX);
+        SL_LOG(SL_LOG_ERROR,
+               "bfd.password_file: %s: %s; its first line must be the neighbors' password, of 1 to "
+               "%d bytes",
+               options->password_file, strerror(-error), SL_BFD_KEY_BYTES_MAX);
     explicit_bzero(&auth, sizeof(auth));
     return error;
 }
 
 /* ---- opening and closing ---- */
 
-int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options,
-                       struct sl_wake *wake)
+int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options, struct sl_wake *wake)
 {
     bool has_bfdd = options->bfd.bfdd[0] != '\0';
     uint32_t capacity = has_bfdd || options->bfd.peers.count > 0 ? SL_PREFIXES_MAX : 0;
@@ -349,7 +347,7 @@ static int change_password(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
 }
 
 int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
-                         const struct sl_options_bfd *fresh)
+                      const struct sl_options_bfd *fresh)
 {
     struct sl_bfd_config config;
     uint64_t after = 0;
@@ -416,10 +414,10 @@ int sl_bfd_mgr_serve(struct sl_bfd_mgr *k, struct sl_loop *loop)
 {
     const char *path = k->options->bfd.bfdd;
     k->judge = (struct sl_bfd_provider){.context = k,
-                                     .set = set,
-                                     .remove = remove_session,
-                                     .status = status,
-                                     .next_changed = next_changed};
+                                        .set = set,
+                                        .remove = remove_session,
+                                        .status = status,
+                                        .next_changed = next_changed};
     int error = 0;
     if (path[0] != '\0')
         error = sl_bfdd_open(&k->bfdd, loop, path, k->dialled, &k->judge);
@@ -454,8 +452,7 @@ void sl_bfd_mgr_leave(struct sl_bfd_mgr *k)
 
 /* ---- what others see ---- */
 
-static struct sl_node_bfd describe(const struct sl_bfd_mgr *k,
-                                   const struct sl_bfd_config *config)
+static struct sl_node_bfd describe(const struct sl_bfd_mgr *k, const struct sl_bfd_config *config)
 {
     struct sl_bfd_report report;
     if (!sl_bfd_providers_read(&k->judges, config->discriminator, &report))
@@ -469,7 +466,7 @@ static struct sl_node_bfd describe(const struct sl_bfd_mgr *k,
 }
 
 uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_node_bfd *out,
-                            uint32_t count)
+                         uint32_t count)
 {
     struct sl_bfd_config config;
     uint32_t found = 0;

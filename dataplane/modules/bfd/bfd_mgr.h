@@ -9,9 +9,9 @@
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/bfd/bfd_providers.h"
-#include "lib/modules/bfd/provider.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
+#include "lib/modules/bfd/provider.h"
 #include "lib/modules/bfd/session.h"
 #include "ports/modules/bfd/bfdd.h"
 #include "ports/monitor/alarms.h"
@@ -50,8 +50,7 @@ extern struct sl_bfd_mgr sl_daemon_bfd;
 /* Connects to bfdd, if it listens. Before the runtime opens, which gets `judges.packets` and
  * `judges.capacity`. 0, or -errno after logging one line.
  */
-int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options,
-                       struct sl_wake *wake);
+int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options, struct sl_wake *wake);
 void sl_bfd_mgr_close(struct sl_bfd_mgr *k);
 
 /* Begins the sessions of the configuration. 0, or -errno after logging one line. */
@@ -61,7 +60,7 @@ int sl_bfd_mgr_start(struct sl_bfd_mgr *k, struct sl_runtime *runtime);
  * Call it only if `judges.packets` is set. 0, or -errno after logging one line: the former password
  * stays. */
 int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
-                         const struct sl_options_bfd *fresh);
+                      const struct sl_options_bfd *fresh);
 
 /* Connects to bfdd, if the configuration names one. 0, or -errno after
  * logging one line. */
@@ -78,7 +77,7 @@ void sl_bfd_mgr_leave(struct sl_bfd_mgr *k);
 /* Copies up to `count` sessions; *after: 0, and then what the last call left there. Returns how
  * many. */
 uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_node_bfd *out,
-                            uint32_t count);
+                         uint32_t count);
 
 /* Names the key that authenticates BFD packets between this node and its configured neighbors. */
 #define SL_BFD_PASSWORD_KEY "bfd.password_file"

@@ -111,8 +111,8 @@ bool sl_bfd_peers_look(struct sl_bfd_peers *p)
     uint64_t up = p->up;
     while (sl_bfd_mailbox_next_changed(p->mailbox, &discriminator)) {
         const uint64_t bit = 1ull << discriminator % SL_DPDK_BFD_PEERS_MAX;
-        const bool is_up =
-            sl_bfd_mailbox_read(p->mailbox, discriminator, &report) && report.status.state == SL_BFD_UP;
+        const bool is_up = sl_bfd_mailbox_read(p->mailbox, discriminator, &report) &&
+                           report.status.state == SL_BFD_UP;
         up = is_up ? up | bit : up & ~bit;
     }
     if (up == p->up)

@@ -11,11 +11,13 @@ struct sl_bfd_peers {
     uint32_t count;
     uint64_t up; /* a bit for each router; worker 0 stores it, any thread loads it */
     uint64_t ids[SL_DPDK_BFD_PEERS_MAX];
-    struct sl_bfd_mailbox *mailbox; /* NULL: there are no routers. Only worker 0 takes its changes */
+    struct sl_bfd_mailbox
+        *mailbox; /* NULL: there are no routers. Only worker 0 takes its changes */
     void *memory;
 };
 
-/* Requests the sessions. 0; -EINVAL, and a sentence in `errbuf`; -ENOMEM. Destroy it in any case. */
+/* Requests the sessions. 0; -EINVAL, and a sentence in `errbuf`; -ENOMEM. Destroy it in any case.
+ */
 int sl_bfd_peers_create(struct sl_bfd_peers *peers, const struct sl_dpdk_options *options,
                         const struct sl_cluster *cluster, struct sl_hash_key secret, char *errbuf);
 void sl_bfd_peers_destroy(struct sl_bfd_peers *peers);

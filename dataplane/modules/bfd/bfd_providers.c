@@ -23,7 +23,7 @@ static struct sl_bfd_mailbox *make_mailbox(uint32_t capacity, struct sl_wake *wa
 }
 
 int sl_bfd_providers_open(struct sl_bfd_providers *j, const struct sl_prefixes *by_gossip,
-                       uint32_t capacity, struct sl_wake *wake)
+                          uint32_t capacity, struct sl_wake *wake)
 {
     *j = (struct sl_bfd_providers){.by_gossip = by_gossip, .capacity = capacity};
     if (capacity == 0)
@@ -71,7 +71,7 @@ void sl_bfd_providers_remove(struct sl_bfd_providers *j, uint32_t discriminator)
 }
 
 bool sl_bfd_providers_read(const struct sl_bfd_providers *j, uint32_t discriminator,
-                        struct sl_bfd_report *out)
+                           struct sl_bfd_report *out)
 {
     return sl_bfd_mailbox_read(j->packets, discriminator, out) ||
            sl_bfd_mailbox_read(j->members, discriminator, out);
@@ -87,7 +87,8 @@ bool sl_bfd_providers_next_changed(struct sl_bfd_providers *j, uint32_t *discrim
 }
 
 /* Places of `members` are counted behind those of `packets`. */
-bool sl_bfd_providers_next(const struct sl_bfd_providers *j, uint64_t *after, struct sl_bfd_config *out)
+bool sl_bfd_providers_next(const struct sl_bfd_providers *j, uint64_t *after,
+                           struct sl_bfd_config *out)
 {
     const uint64_t first = j->capacity;
     if (*after < first && sl_bfd_mailbox_next(j->packets, (uint32_t)*after, out)) {

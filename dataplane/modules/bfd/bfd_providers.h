@@ -22,16 +22,17 @@ struct sl_bfd_providers {
 /* gossip_peers must outlive the judges. 0, or -ENOMEM after logging one line; close them in either
  * case. */
 int sl_bfd_providers_open(struct sl_bfd_providers *j, const struct sl_prefixes *by_gossip,
-                       uint32_t capacity, struct sl_wake *wake);
+                          uint32_t capacity, struct sl_wake *wake);
 /* Call it before the first session. 0, or -ENOMEM after logging one line. */
 int sl_bfd_providers_start(struct sl_bfd_providers *j, struct sl_runtime *runtime);
 void sl_bfd_providers_close(struct sl_bfd_providers *j);
 
-/* These work like the functions of lib/modules/bfd/mailbox.h, on whichever judge has the session. */
+/* These work like the functions of lib/modules/bfd/mailbox.h, on whichever judge has the session.
+ */
 int sl_bfd_providers_set(struct sl_bfd_providers *j, const struct sl_bfd_config *config);
 void sl_bfd_providers_remove(struct sl_bfd_providers *j, uint32_t discriminator);
 bool sl_bfd_providers_read(const struct sl_bfd_providers *j, uint32_t discriminator,
-                        struct sl_bfd_report *out);
+                           struct sl_bfd_report *out);
 bool sl_bfd_providers_next_changed(struct sl_bfd_providers *j, uint32_t *discriminator);
 
 /* Whether gossip decides the sessions with this neighbor. */
@@ -39,7 +40,8 @@ bool sl_bfd_providers_by_gossip(const struct sl_bfd_providers *j, const uint8_t 
 
 /* Copies the configuration of the next session and advances `*after`, which starts at 0. false:
  * there are no more sessions. */
-bool sl_bfd_providers_next(const struct sl_bfd_providers *j, uint64_t *after, struct sl_bfd_config *out);
+bool sl_bfd_providers_next(const struct sl_bfd_providers *j, uint64_t *after,
+                           struct sl_bfd_config *out);
 
 /* Evaluates the sessions that gossip decides. Call it for news, and once a second. */
 void sl_bfd_providers_turn(struct sl_bfd_providers *j);

@@ -312,8 +312,8 @@ static bool take_parts(struct sl_bfd_speaker *s, struct sl_arena *arena, struct 
     return s->sessions != NULL;
 }
 
-int sl_bfd_speaker_create(struct sl_bfd_speaker *s, struct sl_bfd_mailbox *mailbox, uint32_t capacity,
-                          struct sl_engine_host *host, struct sl_hash_key secret)
+int sl_bfd_speaker_create(struct sl_bfd_speaker *s, struct sl_bfd_mailbox *mailbox,
+                          uint32_t capacity, struct sl_engine_host *host, struct sl_hash_key secret)
 {
     struct sl_arena arena = sl_arena_dry();
     *s = (struct sl_bfd_speaker){.mailbox = mailbox, .host = host, .capacity = capacity};

@@ -15,8 +15,8 @@
 #include "dataplane/modules/checks/check_types.h"
 #include "dataplane/modules/checks/verdict.h"
 #include "ports/modules/authority/http.h"
-#include "ports/os/log.h"
 #include "ports/os/broker.h"
+#include "ports/os/log.h"
 
 #define MS_NS            1000000ull
 #define RESTART_DELAY_MS 1000

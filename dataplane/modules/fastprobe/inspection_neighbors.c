@@ -21,7 +21,7 @@ static int list(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX])
         uint32_t slot = sl_view_find(view, figures[i].id, NULL);
         const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
         out[i] = (struct sl_node_neighbor){.figures = figures[i],
-                                            .interval_ns = n->config->fastprobe->interval_ns};
+                                           .interval_ns = n->config->fastprobe->interval_ns};
         if (cold != NULL)
             memcpy(out[i].name, cold->text, cold->name_bytes);
     }

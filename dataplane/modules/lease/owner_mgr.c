@@ -16,15 +16,15 @@
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 
-#define TICK_NS        200000000ull
+#define TICK_NS           200000000ull
 #define VIP_PROC_HANGS_NS (3 * SL_VIP_PROC_TICK_NS)
-#define ANNOUNCEMENTS  4 /* on the node's own port, each with a renewal of the lease */
-#define ANNOUNCE_NS    20000000ull
-#define REANNOUNCE_NS  4000000000ull /* after these, for hosts that were cut off during the move */
-#define DOUBT_NS       3000000000ull /* all nodes find a repaired plane within this time */
-#define CONFIRM_NS     900000000ull  /* and a failed one within this time of each other */
+#define ANNOUNCEMENTS     4 /* on the node's own port, each with a renewal of the lease */
+#define ANNOUNCE_NS       20000000ull
+#define REANNOUNCE_NS     4000000000ull /* after these, for hosts that were cut off during the move */
+#define DOUBT_NS          3000000000ull /* all nodes find a repaired plane within this time */
+#define CONFIRM_NS        900000000ull  /* and a failed one within this time of each other */
 /* Most obstacles on their way to the engine, so that other commands, such as a leave, find room. */
-#define COMMANDS_MAX   16
+#define COMMANDS_MAX      16
 
 /* ---- the engine's thread ---- */
 
@@ -68,7 +68,8 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 static bool is_confirmed(void *context, uint32_t group)
 {
     const struct sl_owner_mgr *k = context;
-    return sl_vip_proc_is_confirmed(&k->vip_proc, group) || !sl_vip_proc_has_group(k->options, group);
+    return sl_vip_proc_is_confirmed(&k->vip_proc, group) ||
+           !sl_vip_proc_has_group(k->options, group);
 }
 
 /* ---- the control thread ---- */
@@ -198,7 +199,8 @@ static void look_for_snapshot(struct sl_owner_mgr *k)
 static void report_restorations(struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count && k->commands < COMMANDS_MAX; i++) {
-        const uint32_t count = __atomic_load_n(&k->vip_proc.mailbox->restorations[i], __ATOMIC_RELAXED);
+        const uint32_t count =
+            __atomic_load_n(&k->vip_proc.mailbox->restorations[i], __ATOMIC_RELAXED);
         const struct sl_command command = {
             sl_ownership_repeat_taken, &i, sizeof(i), finish_command, k, 0};
         if (count == k->restorations[i] || sl_command_submit(&k->runtime->commands, &command) != 0)
@@ -271,10 +273,10 @@ static void add_served(struct sl_owner_mgr *k, uint32_t group)
 int sl_owner_mgr_open(struct sl_owner_mgr *k, struct sl_options *o)
 {
     *k = (struct sl_owner_mgr){.options = o,
-                                  .lock.fd = -1,
-                                  .vip_proc.socket = -1,
-                                  .vm_clock = -1,
-                                  .witnesses = o->ownership.voters};
+                               .lock.fd = -1,
+                               .vip_proc.socket = -1,
+                               .vm_clock = -1,
+                               .witnesses = o->ownership.voters};
     int error = lock_groups(k);
     if (error == 0 && o->config.ownership != NULL)
         error = sl_vip_proc_start(&k->vip_proc, o);
@@ -288,8 +290,8 @@ int sl_owner_mgr_open(struct sl_owner_mgr *k, struct sl_options *o)
     return error;
 }
 
-int sl_owner_mgr_serve(struct sl_owner_mgr *k, struct sl_runtime *runtime,
-                          struct sl_loop *loop, struct sl_alarms *alarms)
+int sl_owner_mgr_serve(struct sl_owner_mgr *k, struct sl_runtime *runtime, struct sl_loop *loop,
+                       struct sl_alarms *alarms)
 {
     if (k->options->config.ownership == NULL)
         return 0;
@@ -333,8 +335,8 @@ static void write_address(char *out, size_t bytes, int family, const struct sl_o
         snprintf(out + strlen(out), bytes - strlen(out), "/%u", f->prefix_bits);
 }
 
-static void describe(const struct sl_owner_mgr *k, uint32_t group,
-                     const struct sl_owner_report *r, struct sl_node_owner *out)
+static void describe(const struct sl_owner_mgr *k, uint32_t group, const struct sl_owner_report *r,
+                     struct sl_node_owner *out)
 {
     const struct sl_owner_group *lease = &k->options->leases[group];
     const uint64_t until_ns = __atomic_load_n(&k->vip_proc.until_ns[group], __ATOMIC_ACQUIRE);
@@ -405,17 +407,19 @@ int sl_owner_report_move(const struct sl_owner_mgr *k, const struct sl_node_move
 static const struct {
     const char *text, *advice;
 } PROBLEMS[] = {
-    [SL_VIP_PROC_BEHIND] = {"another filter runs before the fence and may let packets bypass it on",
-                         "check `tc filter show dev INTERFACE ingress` (and `egress`) and `bpftool "
-                         "net`; that filter must pass packets on to the next one"},
+    [SL_VIP_PROC_BEHIND] =
+        {"another filter runs before the fence and may let packets bypass it on",
+         "check `tc filter show dev INTERFACE ingress` (and `egress`) and `bpftool "
+         "net`; that filter must pass packets on to the next one"},
     [SL_VIP_PROC_FENCE_LOST] = {"the fence was removed and has been reinstalled on",
-                             "find the program that removes tc filters or the clsact qdisc"},
+                                "find the program that removes tc filters or the clsact qdisc"},
     [SL_VIP_PROC_FENCE_REFUSED] = {"the kernel rejected the fence on",
-                                "check `tc qdisc show`: the fence requires the clsact qdisc"},
+                                   "check `tc qdisc show`: the fence requires the clsact qdisc"},
     [SL_VIP_PROC_NOT_ETHERNET] = {"the fence does not support the link type of",
-                               "use an Ethernet interface"},
-    [SL_VIP_PROC_ADDRESS_REFUSED] = {"the kernel rejected an address change on",
-                                  "check `ip address` and, for address6, the disable_ipv6 sysctl"},
+                                  "use an Ethernet interface"},
+    [SL_VIP_PROC_ADDRESS_REFUSED] =
+        {"the kernel rejected an address change on",
+         "check `ip address` and, for address6, the disable_ipv6 sysctl"},
     [SL_VIP_PROC_FILE_REFUSED] = {"the node cannot write", "check that its directory exists"},
 };
 

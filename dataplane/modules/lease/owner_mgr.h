@@ -45,8 +45,8 @@ struct sl_owner_mgr {
 int sl_owner_mgr_open(struct sl_owner_mgr *mgr, struct sl_options *options);
 
 /* Call it before the workers start. 0 or -errno. */
-int sl_owner_mgr_serve(struct sl_owner_mgr *mgr, struct sl_runtime *runtime,
-                          struct sl_loop *loop, struct sl_alarms *alarms);
+int sl_owner_mgr_serve(struct sl_owner_mgr *mgr, struct sl_runtime *runtime, struct sl_loop *loop,
+                       struct sl_alarms *alarms);
 
 /* Call it after the workers have stopped, also if opening has failed. */
 void sl_owner_mgr_close(struct sl_owner_mgr *mgr);

@@ -3,7 +3,8 @@
 
 /* Only the salt keeps the keys of two lives apart that count alike. Whoever has the cluster's key
  * chooses the sign and the counters, so the salt comes from a secret. */
-static void begin(struct sl_seal_node *node, struct sl_key_epoch now, uint32_t count_from, uint64_t sign)
+static void begin(struct sl_seal_node *node, struct sl_key_epoch now, uint32_t count_from,
+                  uint64_t sign)
 {
     const uint64_t text[] = {now.count_from, sl_key_epoch_salt(node, now), sign};
     const uint64_t salt = sl_hash(&node->secret, text, sizeof(text));
@@ -32,7 +33,7 @@ static bool is_ahead_of_lane(const struct sl_seal_node *node, uint64_t lane_coun
 }
 
 void sl_key_epoch_note_heard(struct sl_seal_node *node, uint64_t lane_counter, uint32_t count_from,
-                        uint64_t sign)
+                             uint64_t sign)
 {
     if (count_from > sl_key_epoch_load(node).count_from && is_ahead_of_lane(node, lane_counter))
         sl_key_epoch_renew(node, count_from, sign);
@@ -50,7 +51,7 @@ static bool take_return(struct sl_seal_node *node, uint64_t now_s)
 }
 
 void sl_key_epoch_note_too_late(struct sl_seal_node *node, uint64_t lane_counter, uint64_t now_s,
-                           uint64_t sign)
+                                uint64_t sign)
 {
     const struct sl_key_epoch now = sl_key_epoch_load(node);
     if (now.count_from > now_s + SL_KEY_EPOCH_AHEAD_S && is_ahead_of_lane(node, lane_counter) &&

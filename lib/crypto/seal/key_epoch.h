@@ -27,13 +27,13 @@ void sl_key_epoch_renew(struct sl_seal_node *node, uint32_t count_from, uint64_t
  * count from `count_from` on. That is a sign only if the lane has not reached that counter, because
  * replayed frames cause such answers, too. */
 void sl_key_epoch_note_heard(struct sl_seal_node *node, uint64_t lane_counter, uint32_t count_from,
-                        uint64_t sign);
+                             uint64_t sign);
 
-/* Like sl_key_epoch_note_heard(), but the member wants this node to count from a later time than all
- * members would accept. If this life is itself from the far future, the next one begins now: such
- * lives do not count against it. Any holder of the cluster's key can cause this state. */
+/* Like sl_key_epoch_note_heard(), but the member wants this node to count from a later time than
+ * all members would accept. If this life is itself from the far future, the next one begins now:
+ * such lives do not count against it. Any holder of the cluster's key can cause this state. */
 void sl_key_epoch_note_too_late(struct sl_seal_node *node, uint64_t lane_counter, uint64_t now_s,
-                           uint64_t sign);
+                                uint64_t sign);
 
 /* The wall clock showed `zero_us` when the monotonic clock was 0, in microseconds since 1970. A
  * jump since the last call is a sign. Any thread. */

@@ -68,8 +68,8 @@ int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id);
 
 /* ---- keys as text ---- */
 
-/* 0; -EBADMSG, and in `errbuf` which line is wrong and how, without the line's contents. The ring must
- * be zero. */
+/* 0; -EBADMSG, and in `errbuf` which line is wrong and how, without the line's contents. The ring
+ * must be zero. */
 int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
                      size_t why_bytes);
 

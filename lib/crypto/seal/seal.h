@@ -23,8 +23,8 @@ __BEGIN_DECLS
 /* Most frames that are sealed or opened in one call. */
 #define SL_SEAL_GROUP 32
 
-/* A life lasts from the node's start, or from a sign that its counters went back (key_epoch.h), to the
- * next sign. */
+/* A life lasts from the node's start, or from a sign that its counters went back (key_epoch.h), to
+ * the next sign. */
 struct sl_key_epoch {
     uint32_t count_from; /* counters begin at least here: the node's start, in seconds since 1970,
                             or later if others have seen a later life */
@@ -35,11 +35,13 @@ struct sl_key_epoch {
 struct sl_seal_node {
     const struct sl_aead *aeads;    /* SL_SUITE_COUNT entries, by suite; fixed */
     const struct sl_key_ring *ring; /* RCU-published by the host; load with acquire */
-    struct sl_key_epoch life;    /* writers: the host before the start, then key_epoch.c, as a whole */
-    uint32_t salt_high;     /* the upper half of sl_key_epoch_salt(); key_epoch.c writes it before `life` */
-    uint64_t wall_zero_us;  /* key_epoch.c: the wall clock when the monotonic one was 0; 0: not known */
-    struct sl_seal *lanes;  /* all; fixed once they run */
-    struct sl_pairs *pairs; /* NULL: members do not sign; fixed before the lanes are created */
+    struct sl_key_epoch life; /* writers: the host before the start, then key_epoch.c, as a whole */
+    uint32_t
+        salt_high; /* the upper half of sl_key_epoch_salt(); key_epoch.c writes it before `life` */
+    uint64_t
+        wall_zero_us; /* key_epoch.c: the wall clock when the monotonic one was 0; 0: not known */
+    struct sl_seal *lanes;     /* all; fixed once they run */
+    struct sl_pairs *pairs;    /* NULL: members do not sign; fixed before the lanes are created */
     struct sl_hash_key secret; /* random, so that nobody can choose a life's salt; fixed */
     uint64_t returns;          /* from the far future; key_epoch.c writes it, relaxed */
     uint64_t return_due_s;     /* the next one waits until then; the same */

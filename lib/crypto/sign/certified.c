@@ -103,6 +103,7 @@ int sl_node_credentials_take(const struct sl_credential_set *set, const struct s
                          "libsodium does not start; is getrandom() filtered?");
     sl_ed25519_key(&out->node_key, set->node_key.seed);
     memcpy(out->known.key, sl_ed25519_public(&out->node_key), sizeof(out->known.key));
-    return set->has_authority ? take_certificate(set, config, wall_s, &out->known, errbuf, why_bytes)
-                              : 0;
+    return set->has_authority
+               ? take_certificate(set, config, wall_s, &out->known, errbuf, why_bytes)
+               : 0;
 }

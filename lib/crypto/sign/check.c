@@ -17,7 +17,8 @@ bool sl_sign_must_check(const uint8_t *record, bool members_sign)
 {
     const uint8_t type = *record;
     bool is_of_member = type < SL_RECORD_SKIPPABLE || sl_record_is_state(type);
-    return type == SL_RECORD_POLICY || (members_sign && is_of_member && sl_record_is_signed(record));
+    return type == SL_RECORD_POLICY ||
+           (members_sign && is_of_member && sl_record_is_signed(record));
 }
 
 /* The next record of any type. 0: there is none. */

@@ -10,12 +10,12 @@
 
 /* What this node knows when it receives a DEAD; a bit each. */
 enum {
-    LIVE = 1,        /* the member is alive or suspected here */
-    OPEN = 2,        /* the member's zone is not silent, so a probe can show whether it lives */
-    BY_SYNC = 4,     /* the record belongs to a sync, so it may be old */
-    AUTHENTIC = 8,   /* the accuser itself has said so; always true where members do not sign */
-    SIGNED = 16,     /* members sign, so a death needs several accusers */
-    UNCLAIMED = 32,  /* members sign, and no claim has shown the accused incarnation here */
+    LIVE = 1,          /* the member is alive or suspected here */
+    OPEN = 2,          /* the member's zone is not silent, so a probe can show whether it lives */
+    BY_SYNC = 4,       /* the record belongs to a sync, so it may be old */
+    AUTHENTIC = 8,     /* the accuser itself has said so; always true where members do not sign */
+    SIGNED = 16,       /* members sign, so a death needs several accusers */
+    UNCLAIMED = 32,    /* members sign, and no claim has shown the accused incarnation here */
     MASS_FAILURE = 64, /* a mass death is under way or just over, and many members are dead here */
 };
 
@@ -248,10 +248,10 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
         return;
     struct sl_accuser accuser = accuser_of(e, source, r);
     const int policies = LIVE * sl_word_is_live(held) | OPEN * sl_zones_is_open(&e->zones, slot) |
-                      BY_SYNC * source->by_sync | AUTHENTIC * accuser.is_authentic |
-                      SIGNED * e->evidence.is_signed |
-                      UNCLAIMED * sl_signing_is_ahead(e, held, r->word) |
-                      MASS_FAILURE * is_after_mass_failure(e);
+                         BY_SYNC * source->by_sync | AUTHENTIC * accuser.is_authentic |
+                         SIGNED * e->evidence.is_signed |
+                         UNCLAIMED * sl_signing_is_ahead(e, held, r->word) |
+                         MASS_FAILURE * is_after_mass_failure(e);
     const enum verdict verdict = judge(policies);
     sl_answers_note_death(e, slot);
     if (verdict == PROBE && must_stand_in(e, r, held))

@@ -6,7 +6,8 @@
 /* The PING, and its ACK in and out. */
 #define DEFERRED_RELAY_BYTES (3 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
-static struct sl_deferred_relay deferred_relay_of(const struct sl_engine *e, const struct sl_input *input)
+static struct sl_deferred_relay deferred_relay_of(const struct sl_engine *e,
+                                                  const struct sl_input *input)
 {
     return (struct sl_deferred_relay){
         .body = input->body.probe,
@@ -16,7 +17,8 @@ static struct sl_deferred_relay deferred_relay_of(const struct sl_engine *e, con
     };
 }
 
-static bool relay(struct sl_engine *e, const struct sl_deferred_relay *deferred_relay, const struct sl_endpoint *to)
+static bool relay(struct sl_engine *e, const struct sl_deferred_relay *deferred_relay,
+                  const struct sl_endpoint *to)
 {
     struct sl_buffer buffer;
     uint32_t length;
@@ -58,7 +60,8 @@ void sl_deferred_relays_take(struct sl_engine *e, const struct sl_input *input)
     const struct sl_endpoint at = sl_engine_endpoint(e, slot);
     if (sl_silent_addresses_is_crowded(&e->silent, &at, e->now_ns))
         return;
-    deferred_relays->all[deferred_relays->next++ % SL_DEFERRED_RELAYS_MAX] = deferred_relay_of(e, input);
+    deferred_relays->all[deferred_relays->next++ % SL_DEFERRED_RELAYS_MAX] =
+        deferred_relay_of(e, input);
     (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 

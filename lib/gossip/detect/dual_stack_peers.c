@@ -18,7 +18,8 @@ static uint8_t networks_of(const struct sl_engine *e, uint32_t slot)
     return networks(cold->v4_port != 0, cold->v6_port != 0, sl_cold_second(cold));
 }
 
-static bool is_dual_stack_peer(const struct sl_engine *e, const struct sl_dual_stack_search *s, uint32_t slot)
+static bool is_dual_stack_peer(const struct sl_engine *e, const struct sl_dual_stack_search *s,
+                               uint32_t slot)
 {
     if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies_slot(e, slot) ||
         sl_engine_slot_is_expired(e, slot))
@@ -31,10 +32,10 @@ void sl_dual_stack_begin(struct sl_engine *e, struct sl_dual_stack_search *s, ui
 {
     const struct sl_config *c = &e->config;
     *s = (struct sl_dual_stack_search){.slot = sl_random_below(&e->random, e->config.max_members),
-                                   .slots_left = e->config.max_members,
-                                   .own_networks =
-                                       networks(c->v4.port != 0, c->v6.port != 0, c->second),
-                                   .target_networks = networks_of(e, target_slot)};
+                                       .slots_left = e->config.max_members,
+                                       .own_networks =
+                                           networks(c->v4.port != 0, c->v6.port != 0, c->second),
+                                       .target_networks = networks_of(e, target_slot)};
 }
 
 bool sl_dual_stack_find(struct sl_engine *e, struct sl_dual_stack_search *s, bool needs_help)
@@ -51,8 +52,8 @@ bool sl_dual_stack_find(struct sl_engine *e, struct sl_dual_stack_search *s, boo
     return s->slots_left == 0;
 }
 
-uint32_t sl_dual_stack_pick(const struct sl_engine *e, const struct sl_dual_stack_search *s, uint32_t *out,
-                         uint32_t count)
+uint32_t sl_dual_stack_pick(const struct sl_engine *e, const struct sl_dual_stack_search *s,
+                            uint32_t *out, uint32_t count)
 {
     uint32_t picked = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && i < s->slots_left && picked < count; i++) {

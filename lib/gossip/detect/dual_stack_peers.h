@@ -28,7 +28,7 @@ void sl_dual_stack_begin(struct sl_engine *e, struct sl_dual_stack_search *s, ui
 bool sl_dual_stack_find(struct sl_engine *e, struct sl_dual_stack_search *s, bool needs_help);
 /* Validated bridges from where the search has ended. Returns how many were found, at most `count`.
  */
-uint32_t sl_dual_stack_pick(const struct sl_engine *e, const struct sl_dual_stack_search *s, uint32_t *out,
-                         uint32_t count);
+uint32_t sl_dual_stack_pick(const struct sl_engine *e, const struct sl_dual_stack_search *s,
+                            uint32_t *out, uint32_t count);
 
 __END_DECLS

@@ -51,7 +51,8 @@ static bool test_next(struct sl_engine *e, uint32_t plane, bool is_reported)
 {
     uint32_t *cursor = &e->detect->tests.turns[plane].cursor;
     for (uint32_t i = 0; i < SLOTS_PER_STEP; i++) {
-        const uint32_t slot = *cursor, fail_count = sl_paths_fail_count(&e->planes->paths, slot, plane);
+        const uint32_t slot = *cursor,
+                       fail_count = sl_paths_fail_count(&e->planes->paths, slot, plane);
         *cursor = slot + 1 < e->config.max_members ? slot + 1 : 0;
         if (fail_count == 0 || (fail_count == SL_PATH_FAILURES_REPORTED) != is_reported)
             continue;
@@ -71,7 +72,8 @@ static void draw(struct sl_engine *e, uint32_t plane)
     const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_endpoint at = sl_engine_endpoint_in(e, slots[i], plane);
-        if (sl_endpoint_is_set(&at) && sl_paths_fail_count(&e->planes->paths, slots[i], plane) == 0) {
+        if (sl_endpoint_is_set(&at) &&
+            sl_paths_fail_count(&e->planes->paths, slots[i], plane) == 0) {
             sl_path_tests_begin(e, slots[i], plane, SL_TEST_DRAW);
             return;
         }

@@ -218,7 +218,7 @@ static void start_over(struct sl_engine *e, struct sl_probe *p, uint64_t at_ns)
 }
 
 void sl_probe_postpone_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
-                          uint64_t patience_ns)
+                           uint64_t patience_ns)
 {
     for (uint64_t left = e->detect->probes_used; left != 0; left &= left - 1) {
         struct sl_probe *p = &e->detect->probes[__builtin_ctzll(left)];
@@ -357,7 +357,7 @@ static void end_by_dual_stack_peers(struct sl_engine *e, struct sl_probe *p)
     const struct sl_probe silent = *p;
     sl_probe_release(e, p);
     if (silent.dual_stack_peers.has_found ? silent.nacks != 0 && is_evidence(e, &silent)
-                                 : still_accuses(e, &silent))
+                                          : still_accuses(e, &silent))
         accuse(e, &silent);
 }
 

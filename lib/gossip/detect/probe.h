@@ -57,7 +57,7 @@ struct sl_probe {
     uint32_t helper_rounds;
     uint32_t helper_count;
     uint16_t near_helpers;               /* one bit per helper: it is in this node's own zone */
-    uint16_t nacks;                   /* one bit per helper: it has sent a NACK */
+    uint16_t nacks;                      /* one bit per helper: it has sent a NACK */
     uint16_t second_helpers;             /* one bit per helper: it was asked in plane b */
     uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
@@ -83,7 +83,7 @@ struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot);
 /* Gives the probes under way more time, or restarts them if answers were lost. Those that began
  * more than `patience_ns` ago get none. */
 void sl_probe_postpone_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
-                          uint64_t patience_ns);
+                           uint64_t patience_ns);
 
 void sl_probe_release(struct sl_engine *e, struct sl_probe *p);
 /* Does the result count for this node's health? Not if the target was dead, in a silent zone, or

@@ -150,7 +150,8 @@ bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns)
 {
     /* If there is only one other member, its silence does not show whose fault it is. */
     return e->peers.count > 1 && e->detect->heard_ns < since_ns &&
-           e->now_ns - e->detect->heard_ns < isolated_patience_ns(e) && !sl_stall_are_others_down(e);
+           e->now_ns - e->detect->heard_ns < isolated_patience_ns(e) &&
+           !sl_stall_are_others_down(e);
 }
 
 static void publish_isolated(struct sl_engine *e, bool is_isolated)

@@ -157,7 +157,7 @@ static struct sl_suspicion *accuse(struct sl_engine *e, uint32_t slot, uint64_t 
             SL_STAT(e, confirmations);
         if (are_few)
             sl_gossip_disseminate(e, slot, SL_RECORD_SUSPECT, sl_record_class(SL_RECORD_SUSPECT),
-                             accuser.id);
+                                  accuser.id);
     }
     return s;
 }

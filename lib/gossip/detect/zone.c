@@ -72,8 +72,8 @@ bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot)
 
 uint64_t sl_zone_pause_ns(const struct sl_engine *e, uint32_t zone, uint32_t pings)
 {
-    uint64_t per_second =
-        (uint64_t)e->config.bandwidth_limit / CHECK_SHARE / PING_BYTES * e->zones.all[zone].live_count;
+    uint64_t per_second = (uint64_t)e->config.bandwidth_limit / CHECK_SHARE / PING_BYTES *
+                          e->zones.all[zone].live_count;
     return per_second > 0 ? (uint64_t)e->peers.count * pings * SL_SECOND_NS / per_second : 0;
 }
 
@@ -362,8 +362,7 @@ static void rule_reported(struct sl_engine *e, uint32_t zone, uint64_t reporter_
 static bool is_dying(const struct sl_engine *e, uint32_t zone)
 {
     const struct sl_zone_watch *w = &e->detect->zone_watches[zone];
-    return w->state == SL_ZONE_UNREACHABLE &&
-           e->now_ns - w->silent_ns >= e->config.zone_timeout_ns;
+    return w->state == SL_ZONE_UNREACHABLE && e->now_ns - w->silent_ns >= e->config.zone_timeout_ns;
 }
 
 /* zone_timeout has passed. Every node to which the zones are still unreachable declares the same

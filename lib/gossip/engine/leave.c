@@ -35,8 +35,7 @@ static bool has_unsent_events(const struct sl_engine *e)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
     return o != NULL &&
-           ((o->rumors.used_lists[SL_CLASS_STATE] | o->rumors.used_lists[SL_CLASS_BULK]) & 1) !=
-               0;
+           ((o->rumors.used_lists[SL_CLASS_STATE] | o->rumors.used_lists[SL_CLASS_BULK]) & 1) != 0;
 }
 
 static void finish_leaving(struct sl_engine *e)

@@ -170,7 +170,7 @@ void sl_load_charge(struct sl_engine *e, struct sl_owned *o, const struct sl_loa
 {
     for (uint32_t i = 0; i < load->named_count; i++)
         sl_rumors_charge(&o->rumors, load->named[i], sends, sends_limit(e, o, load->named[i]),
-                          e->now_ns);
+                         e->now_ns);
     /* However many peers got the record, the item is still named to the next member. */
     for (uint32_t i = 0; i < load->records.count; i++) {
         const uint32_t entry = load->records.entries[i];

@@ -194,7 +194,8 @@ static void spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owne
     if (r->has_ttl && sl_engine_max_queue_delay_ns(e) > TTL_TOLERANCE_NS)
         return;
     /* Otherwise each joiner would offer the whole store to members that have it. */
-    if (way == BY_REPAIR && e->phase == SL_PHASE_JOINING && !sl_owned_is_policy(o) && is_old(e, o, r))
+    if (way == BY_REPAIR && e->phase == SL_PHASE_JOINING && !sl_owned_is_policy(o) &&
+        is_old(e, o, r))
         return;
     if (way != BY_REPAIR)
         sl_pace_count(e, &o->pace,

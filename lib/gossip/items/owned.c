@@ -141,7 +141,7 @@ uint32_t sl_owned_round_bytes(struct sl_engine *e, struct sl_owned *o)
 uint32_t sl_owned_asked_bytes(struct sl_engine *e, struct sl_owned *o)
 {
     return sl_owned_is_policy(o) || goes_first(e, o) ? sl_owned_round_bytes(e, o)
-                                                   : sl_budget_soft_asked(e);
+                                                     : sl_budget_soft_asked(e);
 }
 
 void sl_owned_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes)

@@ -4,9 +4,9 @@
  * comes later in this list: delays, pace, owned, record, item, news, owners, eviction, expiry, put,
  * ring, wants, load, rounds, own, floor, haves, merge, sweep. */
 #include "lib/gossip/items/expiry.h"
-#include "lib/gossip/items/manifest.h"
 #include "lib/gossip/items/haves.h"
 #include "lib/gossip/items/item.h"
+#include "lib/gossip/items/manifest.h"
 #include "lib/gossip/items/merge.h"
 #include "lib/gossip/items/own.h"
 #include "lib/gossip/items/owned.h"

@@ -130,7 +130,7 @@ static void count_queued(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 
 /* Returns the new rumor, whose item came by no hop so far; NULL: there is no room for it. */
 static struct sl_rumor *add(struct sl_engine *e, struct sl_owned *o, uint32_t slot,
-                             enum sl_class traffic, uint32_t sends)
+                            enum sl_class traffic, uint32_t sends)
 {
     sl_news_hasten(e, o);
     count_queued(e, o, slot);

@@ -26,8 +26,8 @@ struct sl_record;
 
 struct sl_admission {
     uint64_t *provisional; /* a bit per slot: known only second-hand and not validated */
-    uint32_t count;       /* second-hand members */
-    uint64_t cold_bytes;  /* bytes of their cold records */
+    uint32_t count;        /* second-hand members */
+    uint64_t cold_bytes;   /* bytes of their cold records */
     uint64_t cold_bytes_max;
     uint64_t asked_ns;         /* when a member was last probed to make room; 0: never */
     uint64_t refused_ns;       /* when the last claim found no room; 0: never */

@@ -343,7 +343,7 @@ int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uin
     SL_STAT(e, removals_issued);
     if (sl_word_status(held) == SL_LEFT && sl_view_is_removed(e->view, slot))
         sl_gossip_disseminate(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED),
-                         e->self_id);
+                              e->self_id);
     else
         sl_merge_word(e, slot, sl_word_with_status(held, SL_LEFT), e->self_id, SL_RUMOR);
     return 0;

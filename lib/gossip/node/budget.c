@@ -3,13 +3,13 @@
 #include "lib/gossip/node/core.h"
 
 enum traffic {
-    RUMORS,    /* news of members, in rounds and behind PINGs */
+    RUMORS,     /* news of members, in rounds and behind PINGs */
     MEMBERS,    /* requests that make views of the members equal */
     STATE,      /* requests that make all other state equal */
     SOFT,       /* rounds of soft state and users' events */
     SOFT_ASKED, /* items of SOFT that this node asks for */
     SOFT_FIRST, /* first copies of a change, answers with items, and events while they are few */
-    POLICY,       /* rounds of hard facts, and requests that make them equal */
+    POLICY,     /* rounds of hard facts, and requests that make them equal */
     SAMPLES,    /* samples for aggregates, which can wait */
     MESSAGES,   /* probes that validate the recipients of messages */
     PINGS,
@@ -77,7 +77,8 @@ static bool is_young(const struct sl_engine *e)
 
 static uint64_t usual_cap(const struct sl_engine *e)
 {
-    return e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED ? UNREACHABLE_BYTES : e->config.bandwidth_limit;
+    return e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED ? UNREACHABLE_BYTES
+                                                               : e->config.bandwidth_limit;
 }
 
 uint64_t sl_budget_cap(const struct sl_engine *e)
@@ -85,7 +86,8 @@ uint64_t sl_budget_cap(const struct sl_engine *e)
     if (e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
         return UNREACHABLE_BYTES;
     uint32_t cap = is_young(e) ? e->config.join_bandwidth_limit : e->config.bandwidth_limit;
-    return e->is_seed && e->config.seed_bandwidth_limit > cap ? e->config.seed_bandwidth_limit : cap;
+    return e->is_seed && e->config.seed_bandwidth_limit > cap ? e->config.seed_bandwidth_limit
+                                                              : cap;
 }
 
 /* Lanes answer repairs of members only under a low load, and much soft state is a high load for as
@@ -180,7 +182,8 @@ void sl_budget_answered(struct sl_engine *e, const struct sl_input *input)
 static uint32_t round_of(struct sl_engine *e, enum traffic kind, uint64_t used,
                          uint64_t least_bytes)
 {
-    uint64_t share = sixteenths(e->config.bandwidth_limit, rules[kind].share), room = room_for(e, kind);
+    uint64_t share = sixteenths(e->config.bandwidth_limit, rules[kind].share),
+             room = room_for(e, kind);
     if (kind == SOFT || kind == SOFT_FIRST)
         share += sixteenths(e->config.bandwidth_limit, borrowed(e, kind));
     uint64_t left = used < share ? share - used : 0;

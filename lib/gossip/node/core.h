@@ -108,9 +108,9 @@ struct sl_engine {
 
     struct sl_meter meter;         /* all sent and received, workers' traffic included */
     struct sl_meter served_meter;  /* the workers' served_bytes; not in `meter` */
-    struct sl_meter rumor_meter;  /* part of `meter`: own rumors, in rounds and in PINGs */
+    struct sl_meter rumor_meter;   /* part of `meter`: own rumors, in rounds and in PINGs */
     struct sl_meter soft_meter;    /* part of `meter`: rounds of members' state */
-    struct sl_meter policy_meter;    /* part of `meter`: rounds of hard facts */
+    struct sl_meter policy_meter;  /* part of `meter`: rounds of hard facts */
     struct sl_meter repair_meter;  /* part of `meter`: own questions about members' state */
     struct sl_meter message_meter; /* part of `meter`: probes of message recipients */
     struct sl_meter ping_meter;    /* part of `meter`: own PINGs */

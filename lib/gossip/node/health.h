@@ -22,7 +22,7 @@ struct sl_health {
     /* How often this node was shown to be wrong: a member refuted its accusation, others accused
      * it, or it stood still. Falls with every answered probe, as the score does. */
     uint32_t contradicted;
-    uint32_t silence;    /* share of recent probes without an answer, in 1/65536 */
+    uint32_t silence;      /* share of recent probes without an answer, in 1/65536 */
     bool had_mass_failure; /* `silence` was above 1/4 and has not yet fallen below 1/64 */
 };
 

@@ -19,7 +19,7 @@ __BEGIN_DECLS
 #define SL_MODULES(X)       \
     X(fastprobe, fastprobe) \
     X(lease, lease)         \
-    X(authority, policies)     \
+    X(authority, policies)  \
     X(aggregate, aggregates)
 
 struct sl_config;

@@ -14,7 +14,8 @@
 #define FOUND_NS      (10 * SL_SECOND_NS)
 #define FOUND_PERIODS 8
 
-_Static_assert(SL_PATH_FAILURES_REPORTED < 1 << SL_PATH_FAILURE_BITS, "a member's byte holds the strikes");
+_Static_assert(SL_PATH_FAILURES_REPORTED < 1 << SL_PATH_FAILURE_BITS,
+               "a member's byte holds the strikes");
 
 void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays)
 {
@@ -130,7 +131,8 @@ void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
     p->is_doubted = false;
     p->recent <<= 1;
     if (slot != SL_SLOT_NONE) {
-        const bool was_reported = sl_paths_fail_count(paths, slot, plane) == SL_PATH_FAILURES_REPORTED;
+        const bool was_reported =
+            sl_paths_fail_count(paths, slot, plane) == SL_PATH_FAILURES_REPORTED;
         set_fail_count(e, slot, plane, 0);
         sl_planes_prefer(e->planes, slot, plane);
         if (was_reported)
@@ -167,7 +169,8 @@ static bool is_plane_spared(const struct sl_engine *e, const struct sl_plane *p)
 }
 
 /* A path is not reported by itself if its plane is about to be, or its member to be found dead. */
-static void path_failure_again(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t fail_count)
+static void path_failure_again(struct sl_engine *e, uint32_t slot, uint32_t plane,
+                               uint32_t fail_count)
 {
     const bool is_alone = is_plane_spared(e, &e->planes->all[plane]);
     if (fail_count + 1 < SL_PATH_FAILURES_REPORTED) {

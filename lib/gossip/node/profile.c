@@ -223,12 +223,14 @@ static int check_room(const struct sl_config *c, char *errbuf, size_t why_bytes)
         {"gossip_near_percent", c->gossip_near_percent, 0, 90, COUNT, NULL},
         {"gossip_mode", c->gossip_mode, SL_GOSSIP_PUSH, SL_GOSSIP_PUSH_PULL, COUNT, NULL},
         {"transmit_multiplier", c->transmit_multiplier, 1, 64, COUNT, NULL},
-        {"bandwidth_limit", c->bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, SL_BANDWIDTH_UNLIMITED, COUNT, NULL},
+        {"bandwidth_limit", c->bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, SL_BANDWIDTH_UNLIMITED,
+         COUNT, NULL},
         {"join_bandwidth_limit", c->join_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT,
          NULL},
         {"message_bandwidth_limit", c->message_bandwidth_limit, SL_FRAME_BYTES_MIN,
          SL_BANDWIDTH_UNLIMITED, COUNT, NULL},
-        {"seed_bandwidth_limit", c->seed_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
+        {"seed_bandwidth_limit", c->seed_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT,
+         NULL},
     };
     if (c->table_load_percent > 0 && c->table_load_percent < SL_LOAD_PERCENT_MIN) {
         snprintf(errbuf, why_bytes, "table_load_percent is %" PRIu32 ", must be 0 or at least %d",

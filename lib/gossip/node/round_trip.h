@@ -13,7 +13,7 @@ __BEGIN_DECLS
 struct sl_round_trip {
     uint64_t smoothed_ns; /* 0 = no answer yet */
     uint64_t deviation_ns;
-    uint32_t lost;       /* share of unanswered tries, in 1/65536 */
+    uint32_t lost;          /* share of unanswered tries, in 1/65536 */
     uint32_t lost_manifest; /* that share over a longer time, at most an eighth */
 };
 

@@ -32,7 +32,7 @@ struct load {
     uint32_t length_bytes;
     uint32_t limit_bytes;
     struct sl_payload *payload;
-    uint32_t first;        /* entry that was loaded before all others */
+    uint32_t first;            /* entry that was loaded before all others */
     uint32_t transitives_most; /* no further parcel once they take this many bytes */
 };
 
@@ -56,7 +56,8 @@ static bool load_one(struct sl_engine *e, struct load *load, uint32_t entry)
 /* Have parcels used up their share of this frame? */
 static bool is_over(const struct load *load, uint32_t traffic)
 {
-    return traffic > SL_CLASS_MEMBERSHIP && load->payload->transitive_bytes >= load->transitives_most;
+    return traffic > SL_CLASS_MEMBERSHIP &&
+           load->payload->transitive_bytes >= load->transitives_most;
 }
 
 static struct load begin(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
@@ -94,7 +95,7 @@ static bool pack_puts_deaths_first(const struct sl_engine *e)
 
 /* Appends rumors to a frame of length_bytes, up to limit_bytes. Returns the new length. */
 static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                             uint32_t limit_bytes, struct sl_payload *payload)
+                            uint32_t limit_bytes, struct sl_payload *payload)
 {
     uint32_t reached[SL_CLASS_COUNT];
     const struct sl_rumors *rumors = &e->spread->rumors;
@@ -208,7 +209,7 @@ static uint32_t limit_of(const struct sl_engine *e, uint32_t entry)
 }
 
 void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_type,
-                      enum sl_class traffic, uint64_t accuser_id)
+                           enum sl_class traffic, uint64_t accuser_id)
 {
     struct sl_rumors *rumors = &e->spread->rumors;
     bool behind = record_type == SL_RECORD_SUSPECT && !sl_health_is_mass_failure(&e->health);
@@ -256,7 +257,7 @@ static uint32_t budget_of(struct sl_engine *e)
 {
     const uint64_t *used = e->spread->rumors.used_lists;
     return sl_budget_rumors(e, used[SL_CLASS_REFUTATION] != 0 ||
-                                    (used[SL_CLASS_SUSPICION] != 0 && pack_puts_deaths_first(e)));
+                                   (used[SL_CLASS_SUSPICION] != 0 && pack_puts_deaths_first(e)));
 }
 
 uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,

@@ -26,7 +26,7 @@ struct sl_gossip_peers {
 void sl_gossip_hasten(struct sl_engine *e);
 /* Starts to spread a record of this type about an item (item.h). */
 void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_type,
-                      enum sl_class traffic, uint64_t accuser_id);
+                           enum sl_class traffic, uint64_t accuser_id);
 void sl_gossip_fire(struct sl_engine *e);
 /* Picks the peers of a round; none while this node joins. */
 void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out);

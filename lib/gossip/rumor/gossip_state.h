@@ -6,9 +6,9 @@
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/rumor/gossip.h"
 #include "lib/gossip/rumor/item.h"
-#include "lib/gossip/rumor/transitives.h"
 #include "lib/gossip/rumor/piggyback.h"
 #include "lib/gossip/rumor/rumors.h"
+#include "lib/gossip/rumor/transitives.h"
 
 struct sl_gossip_state {
     struct sl_rumors rumors;

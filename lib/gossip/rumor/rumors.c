@@ -89,8 +89,7 @@ static uint32_t find_pull_only(const struct sl_rumors *r, enum sl_class traffic)
     return may_give_way ? oldest : SL_ENTRY_NONE;
 }
 
-static uint32_t make_room(struct sl_rumors *r, uint32_t item, enum sl_class traffic,
-                          uint32_t sends)
+static uint32_t make_room(struct sl_rumors *r, uint32_t item, enum sl_class traffic, uint32_t sends)
 {
     if (r->map.count == r->map.capacity) {
         uint32_t least = find_pull_only(r, traffic);
@@ -104,7 +103,7 @@ static uint32_t make_room(struct sl_rumors *r, uint32_t item, enum sl_class traf
 }
 
 bool sl_rumors_add(struct sl_rumors *r, uint32_t item, uint8_t record_type, enum sl_class traffic,
-                    uint64_t accuser_id, uint32_t sends)
+                   uint64_t accuser_id, uint32_t sends)
 {
     SL_ASSERT(sends < SL_SENDS_MAX);
     uint32_t entry = sl_slot_map_find(&r->map, item);
@@ -175,7 +174,7 @@ static void make_pull_only(struct sl_rumors *r, uint32_t entry, uint64_t pull_on
 }
 
 void sl_rumors_charge(struct sl_rumors *r, uint32_t entry, uint32_t sends, uint32_t limit,
-                       uint64_t pull_only_until_ns)
+                      uint64_t pull_only_until_ns)
 {
     struct sl_rumor *rumor = &r->all[entry];
     uint32_t total = rumor->sends + sends;

@@ -48,7 +48,7 @@ struct sl_rumors {
     struct sl_rumor_list lists[SL_CLASS_COUNT][SL_SENDS_MAX];
     uint64_t used_lists[SL_CLASS_COUNT]; /* per class: a bit per number of sends whose list is not
                                             empty */
-    struct sl_rumor_list pull_only;     /* latest first */
+    struct sl_rumor_list pull_only;      /* latest first */
     uint32_t pushed_count;
     uint64_t version; /* grows with every addition or removal, and when pushing ends */
 };
@@ -60,7 +60,7 @@ void sl_rumors_create(struct sl_rumors *rumors, struct sl_arena *arena, uint32_t
  * or else the most sent one of a less urgent class. Unless it is news of members, it may also
  * replace one of its own class that was sent more often. false: it can replace none. */
 bool sl_rumors_add(struct sl_rumors *rumors, uint32_t item, uint8_t record_type,
-                    enum sl_class traffic, uint64_t accuser_id, uint32_t sends);
+                   enum sl_class traffic, uint64_t accuser_id, uint32_t sends);
 void sl_rumors_remove(struct sl_rumors *rumors, uint32_t item);
 /* Removes all of this class, pull-only ones included. */
 void sl_rumors_remove_class(struct sl_rumors *rumors, enum sl_class traffic);
@@ -88,18 +88,16 @@ static inline uint32_t sl_rumor_item(const struct sl_rumors *rumors, uint32_t en
  * SL_ENTRY_NONE; returns SL_ENTRY_NONE at the end. */
 uint32_t sl_rumors_walk(const struct sl_rumors *rumors, enum sl_class traffic, uint32_t entry);
 /* The first pushed rumor of a class that was sent at least `sends` times. */
-uint32_t sl_rumors_walk_from(const struct sl_rumors *rumors, enum sl_class traffic,
-                              uint32_t sends);
+uint32_t sl_rumors_walk_from(const struct sl_rumors *rumors, enum sl_class traffic, uint32_t sends);
 /* Steps through the pull-only rumors, latest first, like sl_rumors_walk(). */
 uint32_t sl_rumors_walk_pull_only(const struct sl_rumors *rumors, uint32_t entry);
 
 /* Adds `sends` to a rumor's number of sends. At `limit` it becomes pull-only until
  * pull_only_until_ns. */
 void sl_rumors_charge(struct sl_rumors *rumors, uint32_t entry, uint32_t sends, uint32_t limit,
-                       uint64_t pull_only_until_ns);
+                      uint64_t pull_only_until_ns);
 /* Makes the rumor about an item pull-only at once. */
-void sl_rumors_make_pull_only(struct sl_rumors *rumors, uint32_t item,
-                               uint64_t pull_only_until_ns);
+void sl_rumors_make_pull_only(struct sl_rumors *rumors, uint32_t item, uint64_t pull_only_until_ns);
 /* Removes pull-only rumors whose time is over, at most `most` of them. */
 void sl_rumors_expire(struct sl_rumors *rumors, uint64_t now_ns, uint32_t most);
 

@@ -51,8 +51,8 @@ void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t len
     struct sl_transitives *p = &e->spread->transitives;
     uint64_t id = sl_be64_load(record + SL_RECORD_AT_ID);
     uint64_t word = sl_be64_load(record + SL_RECORD_AT_WORD);
-    uint32_t place =
-        id != 0 && length_bytes <= SL_TRANSITIVE_BYTES_MAX ? find(p, record[0], id) : SL_TRANSITIVES_MAX;
+    uint32_t place = id != 0 && length_bytes <= SL_TRANSITIVE_BYTES_MAX ? find(p, record[0], id)
+                                                                        : SL_TRANSITIVES_MAX;
     if (place == SL_TRANSITIVES_MAX) {
         sl_engine_drop(e, SL_DROP_TRANSITIVE_REJECTED);
         return;
@@ -67,7 +67,8 @@ void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t len
     memcpy(transitive->record, record, length_bytes);
     if (readers[record[0]] != NULL)
         readers[record[0]](e, record, length_bytes);
-    sl_gossip_disseminate(e, sl_item(SL_ITEM_TRANSITIVE, place), record[0], sl_record_class(record[0]), 0);
+    sl_gossip_disseminate(e, sl_item(SL_ITEM_TRANSITIVE, place), record[0],
+                          sl_record_class(record[0]), 0);
 }
 
 /* Has its word been sent for long enough? */
@@ -100,8 +101,8 @@ uint32_t sl_transitives_budget(struct sl_engine *e)
     return sent < most ? (uint32_t)(most - sent) / e->config.gossip_fanout + 1 : 0;
 }
 
-uint32_t sl_transitives_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t number,
-                          uint8_t record_type, uint64_t accuser_id)
+uint32_t sl_transitives_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes,
+                              uint32_t number, uint8_t record_type, uint64_t accuser_id)
 {
     (void)record_type, (void)accuser_id;
     const struct sl_transitive *transitive = &e->spread->transitives.all[number];

@@ -37,7 +37,7 @@ void sl_transitives_expire(struct sl_engine *e);
 /* Bytes of parcels that a frame may carry now. The last parcel may exceed them. */
 uint32_t sl_transitives_budget(struct sl_engine *e);
 /* The sl_item_write_fn of parcels. */
-uint32_t sl_transitives_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t number,
-                          uint8_t record_type, uint64_t accuser_id);
+uint32_t sl_transitives_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes,
+                              uint32_t number, uint8_t record_type, uint64_t accuser_id);
 
 __END_DECLS

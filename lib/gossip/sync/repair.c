@@ -79,8 +79,8 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
         return;
     uint32_t slot = sl_view_find(e->view, theirs->sender_id, NULL);
     bool settled = mine->unsettled == 0 && theirs->unsettled == 0;
-    if (slot == SL_SLOT_NONE || !note_mismatch(e, &sync->mismatch, theirs->sender_id, settled,
-                                               e->config.repair_delay_ns))
+    if (slot == SL_SLOT_NONE ||
+        !note_mismatch(e, &sync->mismatch, theirs->sender_id, settled, e->config.repair_delay_ns))
         return;
     if (sl_engine_is_from_validated(e, input))
         sl_sync_start(e, &input->from, slot, false);

@@ -104,7 +104,7 @@ static void write_key(const struct sl_engine *e, struct writer *w,
 }
 
 static void write_sketch(struct writer *w, const struct sl_sketch *sketch,
-                          struct sl_samples_head *head)
+                         struct sl_samples_head *head)
 {
     struct sl_wire_sketch whole;
     if (sketch->weight == 0)

@@ -8,7 +8,7 @@
 #define AT_EXTREMES  8
 #define AT_LEFT      9
 #define AT_KEY_BYTES 10
-#define AT_SKETCH   11
+#define AT_SKETCH    11
 
 /* A sample: member (4 bytes), age (1), length of the value (1), value. */
 #define SAMPLE_HEAD_BYTES 6
@@ -35,8 +35,7 @@ bool sl_samples_begin(struct sl_samples_cursor *cursor, const uint8_t *record, u
     if ((uint32_t)head.key_bytes + head.sketch_bytes > length - SL_SAMPLES_HEAD_BYTES)
         return false;
     const uint8_t *sketch = key + head.key_bytes;
-    *cursor =
-        (struct sl_samples_cursor){sketch, sketch + head.sketch_bytes, record + length, head};
+    *cursor = (struct sl_samples_cursor){sketch, sketch + head.sketch_bytes, record + length, head};
     return true;
 }
 

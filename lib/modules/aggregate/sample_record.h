@@ -30,7 +30,7 @@ struct sl_samples_head {
     uint8_t extreme_count; /* samples at the start that are sent for their extreme values */
     uint8_t left_s;        /* seconds for which members still ask for the key */
     uint8_t key_bytes;     /* 0: the key is not named */
-    uint8_t sketch_bytes; /* 0: there is none */
+    uint8_t sketch_bytes;  /* 0: there is none */
     const char *key;       /* in the record */
 };
 

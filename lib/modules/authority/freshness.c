@@ -4,8 +4,8 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/sync/sync_state.h"
-#include "lib/modules/authority/policies_state.h"
 #include "lib/modules/authority/heartbeats.h"
+#include "lib/modules/authority/policies_state.h"
 
 /* Thousands of members may lose the store at the same time: this many per second announce it. */
 #define TOLD_PER_SECOND 200

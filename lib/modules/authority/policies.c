@@ -98,7 +98,8 @@ int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, ui
         return error;
     struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
     if (!sl_policy_read(record, bytes, &policy) || !sl_state_record_read(record, bytes, &r) ||
-        !is_of_authority(e, o, &r) || sl_authority_key(e->config.authority, policy.signer_id) == NULL)
+        !is_of_authority(e, o, &r) ||
+        sl_authority_key(e->config.authority, policy.signer_id) == NULL)
         return -EINVAL;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
@@ -109,7 +110,8 @@ int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, ui
     return error;
 }
 
-int sl_policies_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+int sl_policies_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *arguments,
+                          uint32_t bytes)
 {
     const struct sl_authority_heartbeat *heartbeat = arguments;
     int error = check_phase(e);
@@ -173,7 +175,7 @@ static bool copy(const struct sl_owned *o, uint64_t id, struct sl_policy *out)
 }
 
 uint32_t sl_policies_list(const struct sl_engine *e, uint64_t *after, struct sl_policy *out,
-                       uint32_t count)
+                          uint32_t count)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
     struct sl_store_range range;
@@ -190,7 +192,7 @@ uint32_t sl_policies_list(const struct sl_engine *e, uint64_t *after, struct sl_
 }
 
 bool sl_policies_get(const struct sl_engine *e, const char *key, uint32_t key_bytes,
-                  struct sl_policy *out)
+                     struct sl_policy *out)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
     if (o == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)

@@ -5,10 +5,10 @@
 #include <stdint.h>
 
 #include "lib/gossip/items/owned_state.h"
-#include "lib/modules/authority/policy.h"
 #include "lib/modules/authority/freshness.h"
-#include "lib/modules/authority/policy_api.h"
 #include "lib/modules/authority/heartbeats.h"
+#include "lib/modules/authority/policy.h"
+#include "lib/modules/authority/policy_api.h"
 #include "lib/modules/authority/revocations.h"
 
 /* Other threads load fields relaxed, if sl_policies_status() reads them. */

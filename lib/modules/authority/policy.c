@@ -41,7 +41,8 @@ static const char *behind(const struct sl_policy *policy, const char *prefix, si
     return policy->key + bytes;
 }
 
-static void set_key(struct sl_policy *policy, const char *prefix, const char *text, size_t text_bytes)
+static void set_key(struct sl_policy *policy, const char *prefix, const char *text,
+                    size_t text_bytes)
 {
     size_t bytes = strlen(prefix);
     memcpy(policy->key, prefix, bytes);
@@ -50,8 +51,8 @@ static void set_key(struct sl_policy *policy, const char *prefix, const char *te
     policy->key[policy->key_bytes] = '\0';
 }
 
-bool sl_policy_name_member(struct sl_policy *policy, const struct sl_cluster *cluster, const char *name,
-                         size_t name_bytes)
+bool sl_policy_name_member(struct sl_policy *policy, const struct sl_cluster *cluster,
+                           const char *name, size_t name_bytes)
 {
     char text[ID_DIGITS];
     if (!sl_name_is_valid(name, name_bytes))
@@ -121,7 +122,7 @@ static bool is_valid(const struct sl_policy *policy)
 }
 
 uint32_t sl_policy_write(uint8_t *out, uint32_t room_bytes, const struct sl_cluster *cluster,
-                       const struct sl_policy *policy)
+                         const struct sl_policy *policy)
 {
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
     uint8_t tail[SL_STATE_TAIL_BYTES] = {0}; /* no time to live */
@@ -153,8 +154,8 @@ bool sl_policy_of_record(const struct sl_state_record *r, struct sl_policy *out)
 {
     const uint8_t *value = (const uint8_t *)r->text + r->key_bytes;
     if (r->tail == NULL || r->has_ttl || r->is_number ||
-        r->word != sl_policy_word(sl_policy_revision(r->word)) || r->value_bytes < SL_POLICY_HEAD_BYTES ||
-        value[AT_RESERVED] != 0)
+        r->word != sl_policy_word(sl_policy_revision(r->word)) ||
+        r->value_bytes < SL_POLICY_HEAD_BYTES || value[AT_RESERVED] != 0)
         return false;
     out->revision = sl_policy_revision(r->word);
     out->signer_id = sl_be16_load(value + AT_SIGNER);
@@ -193,7 +194,7 @@ static bool message_of(struct sl_message *out, const struct sl_policy *policy,
 }
 
 bool sl_policy_sign(struct sl_policy *policy, const struct sl_cluster *cluster,
-                  const struct sl_private_key *authority)
+                    const struct sl_private_key *authority)
 {
     struct sl_message message;
     policy->signer_id = sl_signer_id(sl_ed25519_public(authority));
@@ -204,7 +205,7 @@ bool sl_policy_sign(struct sl_policy *policy, const struct sl_cluster *cluster,
 }
 
 bool sl_policy_is_good(const struct sl_policy *policy, const struct sl_cluster *cluster,
-                     const struct sl_authority_keys *authority)
+                       const struct sl_authority_keys *authority)
 {
     const uint8_t *key = sl_authority_key(authority, policy->signer_id);
     struct sl_message message;

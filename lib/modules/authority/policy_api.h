@@ -43,7 +43,8 @@ struct sl_policy {
     uint16_t value_bytes; /* REVOKE, ALLOW: length of a reason for people, which may be empty */
     uint32_t from_s,
         until_s; /* in force, in seconds since 1970; from_s 0: at once; until_s 0: no end */
-    char key[SL_KEY_BYTES_MAX + 1]; /* "member/NAME" or "set/KEY" (lib/modules/authority/policy.h) */
+    char
+        key[SL_KEY_BYTES_MAX + 1]; /* "member/NAME" or "set/KEY" (lib/modules/authority/policy.h) */
     uint8_t value[SL_POLICY_VALUE_BYTES_MAX];
     uint8_t signature[SL_SIGNATURE_BYTES]; /* the authority's */
     uint16_t signer_id; /* the first two bytes of the public key that checks the signature */
@@ -69,7 +70,7 @@ struct sl_authority_heartbeat {
  * be. A command (command.h) with a struct sl_authority_heartbeat. 0; -EINVAL, -EOPNOTSUPP,
  * -ESHUTDOWN: see sl_policies_put(). */
 int sl_policies_heartbeat(struct sl_engine *engine, uint64_t now_ns, const void *heartbeat,
-                       uint32_t bytes);
+                          uint32_t bytes);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
@@ -85,30 +86,30 @@ struct sl_authority_status {
     uint64_t heard_revision; /* greatest revision that any member has reported */
     uint64_t store_revision; /* the revision in the last heartbeat. Less than `revision`: the store
                                 lost facts, for example because it was restored from an old copy */
-    uint64_t heartbeat_age_ns; /* UINT64_MAX: there was none */
-    uint64_t digest;           /* hash of all facts held; changes when any of them does */
-    uint32_t freshness;        /* enum sl_freshness */
-    uint32_t policies, revoked;   /* facts held; members that are revoked now */
-    uint32_t bytes_max;        /* longest record of a fact that fits a frame of this node */
-    uint8_t is_relay;          /* this node should read the store: sl_policies_is_relay() */
-    uint8_t is_closed;         /* this node must not serve, because its facts are stale */
+    uint64_t heartbeat_age_ns;  /* UINT64_MAX: there was none */
+    uint64_t digest;            /* hash of all facts held; changes when any of them does */
+    uint32_t freshness;         /* enum sl_freshness */
+    uint32_t policies, revoked; /* facts held; members that are revoked now */
+    uint32_t bytes_max;         /* longest record of a fact that fits a frame of this node */
+    uint8_t is_relay;           /* this node should read the store: sl_policies_is_relay() */
+    uint8_t is_closed;          /* this node must not serve, because its facts are stale */
     uint8_t reserved[6];
 };
 
 /* false: this node knows no authority. */
 bool sl_policies_status(const struct sl_engine *engine, uint64_t now_ns,
-                     struct sl_authority_status *out);
+                        struct sl_authority_status *out);
 
 /* Copies up to `count` facts, in the order of ids that only this function knows. *after: 0 at the
  * first call; it moves on to the next page. Returns how many; fewer than `count`: there are no
  * more. */
 uint32_t sl_policies_list(const struct sl_engine *engine, uint64_t *after, struct sl_policy *out,
-                       uint32_t count);
+                          uint32_t count);
 
 /* Copies the fact with this key, also if it is not in force now (from_s, until_s). false: there is
  * none. */
 bool sl_policies_get(const struct sl_engine *engine, const char *key, uint32_t key_bytes,
-                  struct sl_policy *out);
+                     struct sl_policy *out);
 
 /* Should this node read the authority's store? A few members of each zone do, chosen by a hash, and
  * others in turns while none of these reaches it. It changes as members come and

@@ -98,7 +98,7 @@ struct sl_bfd_mailbox {
 };
 
 struct sl_bfd_mailbox *sl_bfd_mailbox_create(struct sl_arena *arena, uint32_t capacity,
-                                         struct sl_wake *wake)
+                                             struct sl_wake *wake)
 {
     struct sl_bfd_mailbox dry, *b = sl_arena_take(arena, 1, sizeof(*b));
     struct sl_bfd_mailbox *out = b != NULL ? b : &dry;
@@ -145,7 +145,7 @@ void sl_bfd_mailbox_remove(struct sl_bfd_mailbox *b, uint32_t discriminator)
 }
 
 bool sl_bfd_mailbox_read(const struct sl_bfd_mailbox *b, uint32_t discriminator,
-                       struct sl_bfd_report *out)
+                         struct sl_bfd_report *out)
 {
     uint32_t place = sl_slot_map_find(&b->map, discriminator);
     if (place == SL_ENTRY_NONE)
@@ -194,14 +194,15 @@ bool sl_bfd_mailbox_next_wish(struct sl_bfd_mailbox *b, struct sl_bfd_config *ou
     return false;
 }
 
-static void write_report(struct sl_bfd_mailbox *b, uint32_t place, const struct sl_bfd_report *report)
+static void write_report(struct sl_bfd_mailbox *b, uint32_t place,
+                         const struct sl_bfd_report *report)
 {
     struct place *at = &b->places[place];
     copy_in(&at->report_version, at->report.words, report, WORDS(struct sl_bfd_report));
 }
 
-void sl_bfd_mailbox_write(struct sl_bfd_mailbox *b, const struct sl_bfd_status *status, uint64_t now_ns,
-                        bool is_news)
+void sl_bfd_mailbox_write(struct sl_bfd_mailbox *b, const struct sl_bfd_status *status,
+                          uint64_t now_ns, bool is_news)
 {
     struct sl_bfd_report report = b->places[status->place].report.report;
     bool is_first = report.status.discriminator == 0;

@@ -25,7 +25,7 @@ struct sl_bfd_mailbox; /* opaque, in the arena */
 /* wake: wakes the thread that wants sessions when one has changed. Returns NULL if the arena is dry
  * or too small. */
 struct sl_bfd_mailbox *sl_bfd_mailbox_create(struct sl_arena *arena, uint32_t capacity,
-                                         struct sl_wake *wake);
+                                             struct sl_wake *wake);
 
 /* ---- the thread that wants sessions ---- */
 
@@ -37,13 +37,14 @@ void sl_bfd_mailbox_remove(struct sl_bfd_mailbox *mailbox, uint32_t discriminato
 
 /* false: there is no such session, or not yet. */
 bool sl_bfd_mailbox_read(const struct sl_bfd_mailbox *mailbox, uint32_t discriminator,
-                       struct sl_bfd_report *out);
+                         struct sl_bfd_report *out);
 
 /* Takes the next session that has begun or changed; false: there is none. */
 bool sl_bfd_mailbox_next_changed(struct sl_bfd_mailbox *mailbox, uint32_t *discriminator);
 
 /* Copies the configuration of the first session from that place on; false: there is none. */
-bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *mailbox, uint32_t place, struct sl_bfd_config *out);
+bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *mailbox, uint32_t place,
+                         struct sl_bfd_config *out);
 
 /* ---- the thread that runs sessions ---- */
 
@@ -53,7 +54,7 @@ bool sl_bfd_mailbox_next_wish(struct sl_bfd_mailbox *mailbox, struct sl_bfd_conf
 
 /* Writes a session's status to its place. is_news: the other thread is notified. */
 void sl_bfd_mailbox_write(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_status *status,
-                        uint64_t now_ns, bool is_news);
+                          uint64_t now_ns, bool is_news);
 
 /* The place has no session any more. */
 void sl_bfd_mailbox_clear(struct sl_bfd_mailbox *mailbox, uint32_t place);

@@ -42,8 +42,8 @@ struct sl_bfd_config {
     uint32_t echo_tx_us, min_echo_rx_us;
     uint8_t detect_multiplier; /* intervals without a packet after which the other side times out;
                                   not 0 */
-    uint8_t min_ttl; /* least TTL of received packets; SL_BFD_TTL_DIRECT for a neighbor */
-    bool is_passive; /* sends nothing before the other side does */
+    uint8_t min_ttl;           /* least TTL of received packets; SL_BFD_TTL_DIRECT for a neighbor */
+    bool is_passive;           /* sends nothing before the other side does */
     bool is_admin_down;
     bool control_plane_independent;
     struct sl_bfd_auth auth;

@@ -287,7 +287,7 @@ static bool is_neighbor(const struct sl_bfd_path *own, const struct sl_bfd_path 
 }
 
 struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
-                                             const uint8_t remote[16])
+                                            const uint8_t remote[16])
 {
     struct sl_bfd_path path = {.is_multihop = false};
     memcpy(path.remote, remote, sizeof(path.remote));

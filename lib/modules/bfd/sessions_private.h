@@ -24,8 +24,8 @@ struct sl_bfd_echo {
     uint32_t sent, heard; /* numbers of the last echo packet sent, and of the last that came back */
     uint64_t due_ns;      /* when the next one is due */
     uint64_t heard_ns;    /* when one came back last */
-    uint64_t stalled_ns; /* the table's stalled_ns at heard_ns */
-    uint64_t theirs_ns;      /* the other side has used up its rate until then */
+    uint64_t stalled_ns;  /* the table's stalled_ns at heard_ns */
+    uint64_t theirs_ns;   /* the other side has used up its rate until then */
     struct sl_timer timer;
 };
 
@@ -42,7 +42,7 @@ struct sl_bfd_session {
     uint64_t sent_ns;            /* the last packet that was no answer */
     uint64_t heard_ns;           /* the last packet that was not discarded */
     uint64_t detection_ns;       /* the Detection Time (6.8.4) */
-    uint64_t stalled_ns;     /* the table's stalled_ns at heard_ns */
+    uint64_t stalled_ns;         /* the table's stalled_ns at heard_ns */
     struct sl_bfd_poll poll;
     struct sl_bfd_auth_window auth;
     struct sl_bfd_echo echo;
@@ -62,7 +62,7 @@ struct sl_bfd_sessions {
     uint32_t *by_address; /* first session of each hash of a remote address */
     uint32_t address_mask;
     uint64_t stalled_ns; /* time that the host lost, summed up */
-    uint64_t called_ns;      /* the last call that brought the time */
+    uint64_t called_ns;  /* the last call that brought the time */
 };
 
 static inline bool sl_bfd_has_any_local(const struct sl_bfd_path *path)
@@ -79,7 +79,7 @@ static inline bool sl_bfd_is_local(const struct sl_bfd_path *own, const uint8_t 
 
 /* The session with the neighbor at this address, over one hop; NULL: there is none. */
 struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
-                                             const uint8_t remote[16]);
+                                            const uint8_t remote[16]);
 
 /* Moves to a state, with the intervals that belong to it, and notifies the host. The caller sends a
  * packet. */

@@ -21,7 +21,7 @@ struct sl_fastprobe_config {
     uint64_t interval_ns; /* between PINGs to one neighbor */
     uint32_t lanes;       /* workers of this node; 0 is 1 */
     uint32_t multiplier;  /* intervals without an answer after which a neighbor is down */
-    uint32_t same_zone;    /* 1: all members of this node's zone */
+    uint32_t same_zone;   /* 1: all members of this node's zone */
     char
         tag[SL_FASTPROBE_TAG_BYTES_MAX + 1]; /* all members with this tag, key=value; empty: none */
     uint32_t name_count;

@@ -473,8 +473,8 @@ static enum sl_owner_reason observe(struct sl_engine *e, struct sl_group *g,
     const uint64_t known_id = g->report.owner_id;
     const bool is_short = sl_lease_is_isolated(l);
     const uint32_t least = g->config->quorum == SL_QUORUM_OPTIONAL && !g->is_wanted ? 1 : majority;
-    const uint32_t possible =
-        l->voter_count - votes->answers + (votes->contender_id == known_id ? votes->contender_votes : 0);
+    const uint32_t possible = l->voter_count - votes->answers +
+                              (votes->contender_id == known_id ? votes->contender_votes : 0);
     if (votes->contender_votes >= least) {
         sl_report_owner(e, g, votes->contender_id, votes->contender_votes, votes->contender_ns);
         return SL_OWNER_STANDBY;
@@ -567,7 +567,8 @@ static void plan(const struct sl_lease *l, const struct sl_group *g, const struc
 {
     const uint64_t soonest_ns = sl_lease_asked_ns(l) + l->step_ns;
     /* Where only its answers keep this node from the group, a rival is asked before they end. */
-    if (rivalry->is_contested || (rivalry->owner_id != 0 && votes->contender_id != rivalry->owner_id))
+    if (rivalry->is_contested ||
+        (rivalry->owner_id != 0 && votes->contender_id != rivalry->owner_id))
         lower(&due->ask_ns, l->renew_ns);
     if (rivalry->owner_id != 0)
         lower(&due->turn_ns, rivalry->owner_ns);

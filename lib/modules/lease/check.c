@@ -6,7 +6,7 @@
 #include "lib/modules/lease/lease_private.h"
 
 #define VOTERS_FOR_ONE 3
-#define HOST_OBSTACLES    ((2u << SL_OWNER_NO_FENCE) - (1u << SL_OWNER_NO_CARRIER))
+#define HOST_OBSTACLES ((2u << SL_OWNER_NO_FENCE) - (1u << SL_OWNER_NO_CARRIER))
 
 /* A renewal is due every quarter of the promise, and counts for 0.8 of it. So an owner survives a
  * pause of 0.55 promises. Hosts that promise short pauses get more room for the unexpected. */
@@ -46,8 +46,9 @@ static int check_voters(const struct sl_owner_voters *w, char *errbuf, size_t wh
 static int check_candidates(const struct sl_owner_group *g, char *errbuf, size_t why_bytes)
 {
     if (g->candidate_count == 0 || g->candidate_count > SL_OWNER_CANDIDATES_MAX)
-        return sl_refuse(EINVAL, errbuf, why_bytes, "group '%s' has %u candidates, must have 1 to %d",
-                         g->name, g->candidate_count, SL_OWNER_CANDIDATES_MAX);
+        return sl_refuse(EINVAL, errbuf, why_bytes,
+                         "group '%s' has %u candidates, must have 1 to %d", g->name,
+                         g->candidate_count, SL_OWNER_CANDIDATES_MAX);
     for (uint32_t i = 0; i < g->candidate_count; i++) {
         if (!is_name(g->candidates[i].name))
             return sl_refuse(EINVAL, errbuf, why_bytes,
@@ -82,8 +83,8 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
                              g->name, c->groups[k].name);
     }
     if (g->quorum > SL_QUORUM_OPTIONAL || (g->blockers & ~HOST_OBSTACLES) != 0)
-        return sl_refuse(EINVAL, errbuf, why_bytes, "group '%s' has an unknown quorum mode or blocker",
-                         g->name);
+        return sl_refuse(EINVAL, errbuf, why_bytes,
+                         "group '%s' has an unknown quorum mode or blocker", g->name);
     if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < VOTERS_FOR_ONE)
         return sl_refuse(EINVAL, errbuf, why_bytes,
                          "group '%s' prefers one owner, which needs 3 witnesses or more, so that "

@@ -25,7 +25,7 @@ static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
 }
 
 void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
-                           struct sl_grant *grant)
+                               struct sl_grant *grant)
 {
     const struct sl_lease *l = e->lease;
     for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
@@ -76,7 +76,8 @@ static void note_list(const struct sl_lease *l, struct sl_contender *r, bool is_
         r->same_list_ns = l->now_ns + l->promise_ns;
 }
 
-void sl_contender_take(const struct sl_lease *l, struct sl_contender *r, const struct sl_grant *grant)
+void sl_contender_take(const struct sl_lease *l, struct sl_contender *r,
+                       const struct sl_grant *grant)
 {
     const uint64_t asked_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
     if (asked_ns < r->asked_ns ||

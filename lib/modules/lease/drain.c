@@ -22,7 +22,7 @@
 /* A request that the caller has not repeated for this long is abandoned. */
 #define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
 /* ASKs that exceed the sender's share are dropped, and they also carry the renewals. */
-#define ASKS_PER_LEASE    16
+#define ASKS_PER_LEASE      16
 #define ASK_INTERVAL_NS_MIN (SL_OWNER_LEASE_NS_MIN / 4)
 
 /* How well other candidates cover a group, from worst to best. */
@@ -35,7 +35,7 @@ enum coverage {
 };
 
 static enum coverage contender_coverage(const struct sl_engine *e, const struct sl_contender *r,
-                                    uint32_t group)
+                                        uint32_t group)
 {
     const struct sl_lease *l = e->lease;
     if (r == NULL)
@@ -110,8 +110,7 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
         l->drain.phase = SL_DRAIN_REFUSED;
         return;
     }
-    const uint64_t interval_ns =
-        sl_lease_most(l->promise_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
+    const uint64_t interval_ns = sl_lease_most(l->promise_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
     due->ask_ns = sl_lease_least(due->ask_ns, sl_lease_asked_ns(l) + interval_ns);
 }
 

@@ -94,14 +94,14 @@ uint32_t sl_ownership_list(const struct sl_engine *e,
 }
 
 uint32_t sl_ownership_voters(const struct sl_engine *e,
-                                struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX])
+                             struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX])
 {
     const uint32_t count =
         e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_owner_voter_report *r = &e->lease->reports[i];
         out[i] = (struct sl_owner_voter_report){get(&r->id), get(&r->answered_ns),
-                                                  get(&r->round_trip_ns), get(&r->version)};
+                                                get(&r->round_trip_ns), get(&r->version)};
     }
     return count;
 }
@@ -360,7 +360,7 @@ bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns)
 }
 
 int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *arguments,
-                              uint32_t bytes)
+                             uint32_t bytes)
 {
     const struct sl_owner_blocker *o = arguments;
     if (!sl_lease_enter(e, now_ns))

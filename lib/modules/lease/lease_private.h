@@ -197,8 +197,8 @@ struct sl_rivalry {
 /* What the witnesses that answer say of one group. */
 struct sl_votes {
     uint32_t answers;
-    uint32_t free;     /* witnesses at which the group is free, or this node's */
-    uint64_t free_ns;  /* when a majority will be free; SL_LEASE_NEVER: too few answers */
+    uint32_t free;         /* witnesses at which the group is free, or this node's */
+    uint64_t free_ns;      /* when a majority will be free; SL_LEASE_NEVER: too few answers */
     uint64_t contender_id; /* the other member with the most votes; 0: there is none */
     uint32_t contender_votes;
     uint64_t contender_ns; /* when the last of these votes ends */
@@ -300,7 +300,7 @@ void sl_report_voters(struct sl_lease *l);
 void sl_voter_start(struct sl_lease *l);
 /* The GRANT may name up to SL_HOLDERS_MAX holders. false: the ASK gets no answer. */
 bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
-                       struct sl_grant *grant);
+                     struct sl_grant *grant);
 /** Return an upper bound on the group IDs that sl_voter_answer() compares for this ASK. */
 uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
 /* Shortens a GRANT to one holder: several become the holder 0, until the first promise ends. */
@@ -308,7 +308,7 @@ void sl_voter_sum_up(struct sl_grant *grant);
 /* The asker to which a group, or one that overlaps with it, is promised now; NULL: none but
  * `except`. */
 const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t group,
-                                         const struct sl_asker *except);
+                                       const struct sl_asker *except);
 
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
 /* NULL: the member is no witness. */
@@ -328,9 +328,10 @@ void sl_contenders_add(struct sl_lease *l, struct sl_group *g);
 /* NULL: the member is no candidate of this node's groups. */
 struct sl_contender *sl_contenders_find(struct sl_lease *l, uint64_t id);
 void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
-                           struct sl_grant *grant);
+                               struct sl_grant *grant);
 void sl_contenders_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
-void sl_contender_take(const struct sl_lease *l, struct sl_contender *r, const struct sl_grant *grant);
+void sl_contender_take(const struct sl_lease *l, struct sl_contender *r,
+                       const struct sl_grant *grant);
 struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl_group *g);
 
 /* candidate.c */

@@ -44,7 +44,7 @@ struct sl_group_ids {
 
 struct sl_ask {
     uint64_t voter_id; /* the receiver, so that a recorded ASK is of no use at another one */
-    uint64_t life;       /* random; a witness takes each life for another candidate */
+    uint64_t life;     /* random; a witness takes each life for another candidate */
     uint32_t number;
     uint16_t version; /* of the list of witnesses */
     uint16_t lease_duration_ms;
@@ -56,7 +56,7 @@ struct sl_ask {
 #define SL_GRANT_SEND_GROUPS 0x02 /* the witness lacks the ids of this life's groups */
 #define SL_GRANT_OTHER_LIST  0x04 /* the witness refuses the list of witnesses */
 #define SL_GRANT_SAME_LIST   0x08 /* as a candidate, the sender has the asker's witnesses */
-#define SL_GRANT_NO_VOTE  (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST)
+#define SL_GRANT_NO_VOTE     (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST)
 
 /* What the sender of a GRANT does itself about a group. Of two that serve, the greater role stays.
  */

@@ -18,7 +18,8 @@ struct sl_engine;
  * 1 s for lan, 4 s for wan. */
 uint64_t sl_ownership_usual_lease_duration_ns(uint64_t max_pause_ns);
 
-/* Checks all but the functions; sl_config_check() calls it. 0; -EINVAL, and a sentence in `errbuf`. */
+/* Checks all but the functions; sl_config_check() calls it. 0; -EINVAL, and a sentence in `errbuf`.
+ */
 int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *errbuf,
                        size_t why_bytes);
 
@@ -39,14 +40,14 @@ void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confir
 
 struct sl_owner_blocker {
     uint32_t group;      /* or SL_OWNER_ALL_GROUPS */
-    uint32_t errbuf;        /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
+    uint32_t why;     /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
     uint32_t is_present; /* 0: the obstacle is gone */
 };
 
 /* Does sl_owner_set_blocker(), with a struct sl_owner_blocker. A leave, draining and maintenance
  * are obstacles by themselves. */
 int sl_ownership_set_blocker(struct sl_engine *engine, uint64_t now_ns, const void *obstacle,
-                              uint32_t bytes);
+                             uint32_t bytes);
 
 struct sl_owner_move {
     uint32_t group;
@@ -61,11 +62,11 @@ int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *mov
 
 /* Does sl_owner_set_voters(), with a struct sl_owner_voters. 0 also for the list in use. */
 int sl_ownership_set_voters(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
-                               uint32_t bytes);
+                            uint32_t bytes);
 
 /** Like sl_ownership_set_voters(), but first discard the replies to earlier attempts. */
 int sl_ownership_propose_voters(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
-                                   uint32_t bytes);
+                                uint32_t bytes);
 
 /* Reports that the machine may have been put back to a snapshot. The node stops serving, asks anew,
  * and promises nothing for 4 s. No arguments. 0. */
@@ -91,7 +92,7 @@ struct sl_owner_voter_report {
 
 /* Writes the reports of the witnesses, in the order of the list in use, and returns how many. */
 uint32_t sl_ownership_voters(const struct sl_engine *engine,
-                                struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX]);
+                             struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX]);
 
 /** Return the group that the latest guarded drain waited for last, or NULL if there was none. */
 const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *engine);

@@ -23,7 +23,7 @@ static const struct sl_asker *holder_of(const struct sl_lease *l, const struct s
 }
 
 const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t promise,
-                                         const struct sl_asker *except)
+                                       const struct sl_asker *except)
 {
     const struct sl_granted_votes *p = &l->promises;
     const struct sl_vote *own = &p->all[promise];
@@ -261,12 +261,13 @@ static bool accepts_list(struct sl_lease *l, const struct sl_ask *ask)
     }
     if (ask->version != p->version || ask->voters_hash != p->voters_hash)
         return ask->version == p->version + 1;
-    p->in_use_ns = sl_lease_most(p->in_use_ns, l->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
+    p->in_use_ns =
+        sl_lease_most(p->in_use_ns, l->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
     return true;
 }
 
 bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
-                       struct sl_grant *grant)
+                     struct sl_grant *grant)
 {
     struct sl_lease *l = e->lease;
     struct sl_granted_votes *p = &l->promises;
@@ -450,7 +451,7 @@ static bool poll_proposal(struct sl_engine *e)
 }
 
 int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *arguments,
-                               uint32_t bytes)
+                            uint32_t bytes)
 {
     if (!sl_lease_enter(e, now_ns))
         return -ENOTSUP;
@@ -485,7 +486,7 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
 }
 
 int sl_ownership_propose_voters(struct sl_engine *e, uint64_t now_ns, const void *arguments,
-                                   uint32_t bytes)
+                                uint32_t bytes)
 {
     if (e->lease != NULL)
         e->lease->proposal.expires_ns = 0;
@@ -561,7 +562,8 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
             equal += ids[i] == id;
         if (equal <= votes.contender_votes)
             continue;
-        votes.contender_ns = id == votes.contender_id ? sl_lease_most(votes.contender_ns, end_ns) : end_ns;
+        votes.contender_ns =
+            id == votes.contender_id ? sl_lease_most(votes.contender_ns, end_ns) : end_ns;
         votes.contender_id = id;
         votes.contender_votes = equal;
     }

@@ -18,8 +18,8 @@ enum sl_plane_state {
 };
 
 /* A member's byte has the strikes of each path, and the plane in which it answered last. */
-#define SL_PATH_FAILURE_BITS     3
-#define SL_PATHS_LAST_IS_B 0x80u
+#define SL_PATH_FAILURE_BITS 3
+#define SL_PATHS_LAST_IS_B   0x80u
 
 /* The engine stores each field relaxed, and others load it so. */
 struct sl_paths {
@@ -29,7 +29,8 @@ struct sl_paths {
 };
 
 /* Tests in a row that a path has failed; 0: it is not known to be silent. */
-static inline uint32_t sl_paths_fail_count(const struct sl_paths *paths, uint32_t slot, uint32_t plane)
+static inline uint32_t sl_paths_fail_count(const struct sl_paths *paths, uint32_t slot,
+                                           uint32_t plane)
 {
     const uint32_t all = __atomic_load_n(&paths->of_slot[slot], __ATOMIC_RELAXED);
     return all >> plane * SL_PATH_FAILURE_BITS & ((1u << SL_PATH_FAILURE_BITS) - 1);

@@ -29,8 +29,8 @@ struct sl_paths; /* paths.h */
 struct sl_fast {
     const struct sl_view *view;
     const struct sl_store
-        *stores[SL_STORE_KINDS];         /* by kind, the view's first; NULL: none of this kind */
-    const struct sl_view_summary *own;   /* the view's summary */
+        *stores[SL_STORE_KINDS];        /* by kind, the view's first; NULL: none of this kind */
+    const struct sl_view_summary *own;  /* the view's summary */
     const struct sl_rumor_block *block; /* RCU-published; load with acquire; NULL = no rumors */
     const struct sl_denied *denied; /* load with acquire; NULL = nobody has been denied so far */
     uint64_t self_id;
@@ -45,8 +45,9 @@ struct sl_fast {
     uint32_t frame_bytes;
     uint32_t pmtu_bytes_least; /* longest frame to be sent to any zone; at most max_udp_payload;
                                   load relaxed */
-    uint64_t bandwidth_limit;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
-    uint64_t word_most; /* greatest word that is accepted now; load relaxed */
+    uint64_t
+        bandwidth_limit; /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
+    uint64_t word_most;  /* greatest word that is accepted now; load relaxed */
     uint32_t piggyback_bytes_per_second; /* rumors that all lanes' answers may carry */
     uint32_t message_bandwidth_limit;    /* bytes per second, or 0 if there is no limit */
     uint32_t soft_sixteenths; /* of the cap: soft state that gives way to repairs; load relaxed */

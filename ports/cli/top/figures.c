@@ -130,7 +130,7 @@ static void write_neighbor(FILE *out, const json_t *n)
 }
 
 static void write_neighbors(FILE *out, const struct sl_top_node *node,
-                             const struct sl_stats_view *v)
+                            const struct sl_stats_view *v)
 {
     (void)v;
     write_list(out, node->neighbors, write_neighbor);
@@ -156,8 +156,8 @@ static const struct {
     bool has_rates; /* needs two reads */
     void (*write)(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *view);
 } figures[SL_TOP_FIGURES] = {
-    {"traffic", true, write_traffic},  {"drops", true, write_drops},
-    {"workers", true, write_workers},  {"latency", false, write_latency},
+    {"traffic", true, write_traffic}, {"drops", true, write_drops},
+    {"workers", true, write_workers}, {"latency", false, write_latency},
     {"fast", false, write_neighbors}, {"BFD", false, write_sessions},
 };
 

@@ -15,7 +15,7 @@ struct sl_top_node {
     struct sl_stats_read before, after; /* `before` is empty until there are rates */
     struct sl_top_roster roster;
     struct sl_top_events events;
-    json_t *verdict;               /* the answer to `problems` */
+    json_t *verdict;              /* the answer to `problems` */
     json_t *neighbors, *sessions; /* arrays of fast neighbors and of BFD sessions */
 };
 

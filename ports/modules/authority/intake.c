@@ -132,7 +132,7 @@ static bool check(struct sl_intake *in, const char *where, const char *text, siz
     if (error == 0 && sl_policy_is_good(policy, &in->cluster, &in->store->authority))
         return true;
     refuse_policy(in, where,
-                error != 0 ? why : "this cluster's authority did not sign it under that name");
+                  error != 0 ? why : "this cluster's authority did not sign it under that name");
     return false;
 }
 

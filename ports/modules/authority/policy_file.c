@@ -167,24 +167,28 @@ int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *errbuf,
         return sl_refuse(EBADMSG, errbuf, why_bytes, "it has no \"key\" of at most %d bytes",
                          SL_KEY_BYTES_MAX);
     if (!take_operation(json, out))
-        return sl_refuse(EBADMSG, errbuf, why_bytes, "its \"operation\" is not set, revoke or allow");
+        return sl_refuse(EBADMSG, errbuf, why_bytes,
+                         "its \"operation\" is not set, revoke or allow");
     if (!take_number(json, "revision", SL_REVISION_MAX, &out->revision) || out->revision == 0)
-        return sl_refuse(EBADMSG, errbuf, why_bytes, "its \"revision\" is not a number of at least 1");
+        return sl_refuse(EBADMSG, errbuf, why_bytes,
+                         "its \"revision\" is not a number of at least 1");
     if (!take_number(json, "from", UINT32_MAX, &from_s) ||
         !take_number(json, "until", UINT32_MAX, &until_s))
         return sl_refuse(EBADMSG, errbuf, why_bytes,
                          "\"from\" or \"until\" is not a time in seconds since 1970");
     if (!take_value(json, out))
-        return sl_refuse(EBADMSG, errbuf, why_bytes, "its value is malformed, or longer than %d bytes",
+        return sl_refuse(EBADMSG, errbuf, why_bytes,
+                         "its value is malformed, or longer than %d bytes",
                          SL_POLICY_VALUE_BYTES_MAX);
     if (!take_signer(json, out))
-        return sl_refuse(EBADMSG, errbuf, why_bytes, "it has no \"signer\" of 4 hexadecimal digits");
+        return sl_refuse(EBADMSG, errbuf, why_bytes,
+                         "it has no \"signer\" of 4 hexadecimal digits");
     out->from_s = (uint32_t)from_s;
     out->until_s = (uint32_t)until_s;
     if (sl_json_decode_base64(json_object_get(json, "signature"), out->signature,
                               SL_SIGNATURE_BYTES) != SL_SIGNATURE_BYTES)
-        return sl_refuse(EBADMSG, errbuf, why_bytes, "it has no \"signature\" of %d bytes in base64",
-                         SL_SIGNATURE_BYTES);
+        return sl_refuse(EBADMSG, errbuf, why_bytes,
+                         "it has no \"signature\" of %d bytes in base64", SL_SIGNATURE_BYTES);
     return 0;
 }
 
@@ -202,7 +206,8 @@ static bool read_line(const char *line, size_t bytes, const struct sl_authority_
 }
 
 int sl_saved_policies_read(int fd, const struct sl_authority_store *store,
-                        void (*take)(void *context, const struct sl_policy *policy), void *context)
+                           void (*take)(void *context, const struct sl_policy *policy),
+                           void *context)
 {
     struct sl_policy policy;
     char *line = NULL;

@@ -49,6 +49,7 @@ const char *sl_policy_operation_name(uint8_t operation);
 /* Calls `take` for each fact that the authority signed for the store's cluster. Returns the number
  * of invalid lines, or -errno. */
 int sl_saved_policies_read(int fd, const struct sl_authority_store *store,
-                        void (*take)(void *context, const struct sl_policy *policy), void *context);
+                           void (*take)(void *context, const struct sl_policy *policy),
+                           void *context);
 
 __END_DECLS

@@ -30,8 +30,8 @@ static json_t *to_json(const struct sl_node_authority *a)
         s->heartbeat_age_ns != UINT64_MAX ? json_integer((json_int_t)s->heartbeat_age_ns)
                                           : json_null(),
         "revision", (json_int_t)s->revision, "peer_revision", (json_int_t)s->heard_revision,
-        "store_revision", (json_int_t)s->store_revision, "records", (json_int_t)s->policies, "revoked",
-        (json_int_t)s->revoked, "max_record_bytes", (json_int_t)s->bytes_max, "is_relay",
+        "store_revision", (json_int_t)s->store_revision, "records", (json_int_t)s->policies,
+        "revoked", (json_int_t)s->revoked, "max_record_bytes", (json_int_t)s->bytes_max, "is_relay",
         s->is_relay, "is_reading", a->is_reading, "is_drained", s->is_closed);
 }
 

@@ -13,7 +13,7 @@ __BEGIN_DECLS
 /* Alarms with the store. Each lasts until its end is reported. */
 enum sl_authority_alarm {
     SL_AUTHORITY_UNREACHABLE, /* nothing can be read: facts may be missing */
-    SL_AUTHORITY_BAD_POLICY,    /* the store has something that its authority did not sign */
+    SL_AUTHORITY_BAD_POLICY,  /* the store has something that its authority did not sign */
     SL_AUTHORITY_LOST,        /* the store has lost facts */
     SL_AUTHORITY_APART,       /* the store's servers do not belong together */
     SL_AUTHORITY_ALARMS

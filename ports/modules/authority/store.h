@@ -17,7 +17,7 @@ __BEGIN_DECLS
 
 #define SL_ETCD_PREFIX       "/starling"
 #define SL_ETCD_REVISION     "revision"
-#define SL_ETCD_POLICIES        "facts/"
+#define SL_ETCD_POLICIES     "facts/"
 #define SL_ETCD_KEY_BYTES    256
 #define SL_ETCD_SERVERS      8
 #define SL_ETCD_SERVER_BYTES 128

@@ -26,7 +26,7 @@
 struct held {
     uint64_t counter; /* the greatest revision that the store gave out; not signed */
     uint64_t as_of;   /* etcd's revision at which the counter was written */
-    bool has_policy;    /* the store has a fact with the key that was asked for */
+    bool has_policy;  /* the store has a fact with the key that was asked for */
     struct sl_policy policy;
     /* These cover all facts that were read. */
     uint32_t good, bad; /* signed by the authority, or not */
@@ -527,8 +527,8 @@ static int commit_etcd(struct sl_writer *writer, void *context, const struct hel
                                "MOD", "mod_revision", sl_etcd_from_number(held->as_of), "success",
                                "request_put", "key", key_of(writer->store, SL_ETCD_REVISION),
                                "value", sl_json_encode_base64(number, strlen(number)),
-                               "request_put", "key", key_of_policy(writer->store, policy->key), "value",
-                               sl_json_encode_base64(text, strlen(text)));
+                               "request_put", "key", key_of_policy(writer->store, policy->key),
+                               "value", sl_json_encode_base64(text, strlen(text)));
     free(text);
     share_time(s, 1);
     if (!run(s, writes))

@@ -25,9 +25,9 @@ struct sl_writer {
     bool is_right_key;
 
     /* Results. */
-    bool is_first;           /* the store had no fact of this cluster before */
-    uint8_t replaced;        /* the old fact's enum sl_policy_operation; SL_POLICY_OPERATIONS: none */
-    uint64_t sent_ns;        /* when it was written, CLOCK_REALTIME */
+    bool is_first;    /* the store had no fact of this cluster before */
+    uint8_t replaced; /* the old fact's enum sl_policy_operation; SL_POLICY_OPERATIONS: none */
+    uint64_t sent_ns; /* when it was written, CLOCK_REALTIME */
     char why[SL_WRITER_WHY]; /* what failed, and what to do */
 };
 

@@ -11,8 +11,8 @@
 #include "lib/api/macros.h"
 #include "ports/modules/bfd/link.h"
 #include "ports/modules/bfd/wanted.h"
-#include "ports/os/log.h"
 #include "ports/os/broker.h"
+#include "ports/os/log.h"
 #include "ports/os/socket_file.h"
 
 struct sl_bfdd {

@@ -37,5 +37,4 @@ static int neighbors(struct sl_call *call)
     return 0;
 }
 
-const struct sl_request sl_fastprobe_requests[] = {{"neighbors", .run = neighbors},
-                                                   {.name = NULL}};
+const struct sl_request sl_fastprobe_requests[] = {{"neighbors", .run = neighbors}, {.name = NULL}};

@@ -24,7 +24,8 @@ class Reload : public CapturedLog
     {
         write("tags = role=cache\n");
         char errbuf[SL_OPTIONS_WHY];
-        EXPECT_EQ(sl_options_load(options.get(), 3, argv, stderr, errbuf, sizeof(errbuf)), SL_OPTIONS_RUN)
+        EXPECT_EQ(sl_options_load(options.get(), 3, argv, stderr, errbuf, sizeof(errbuf)),
+                  SL_OPTIONS_RUN)
             << errbuf;
         node.context = this;
         node.submit = [](void *context, const struct sl_command *command) {

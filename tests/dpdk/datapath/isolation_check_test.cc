@@ -165,7 +165,8 @@ TEST_F(IsolationCheck, WhoHearsAMemberAgainBeginsAnewTheNextTime)
     link.hears_nobody = false;
     EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + WAIT_NS));
     link.hears_nobody = true;
-    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + WAIT_NS)) << "the old answers do not count";
+    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + WAIT_NS))
+        << "the old answers do not count";
     EXPECT_TRUE(sl_isolation_check_look(&check, now_ns + 2 * WAIT_NS));
 }
 

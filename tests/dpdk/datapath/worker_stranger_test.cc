@@ -13,7 +13,8 @@ using frames::Bytes;
 class Stranger : public Worker
 {
   protected:
-    Stranger() : Worker({}, [](sl_config &c) { c.bandwidth_limit = c.join_bandwidth_limit = 1u << 30; })
+    Stranger()
+        : Worker({}, [](sl_config &c) { c.bandwidth_limit = c.join_bandwidth_limit = 1u << 30; })
     {
         turn();
         free_taken();

@@ -275,7 +275,7 @@ TEST_F(Figures, NeighborsThatAreNotUpStandFirst)
 {
     EXPECT_EQ(line("fast"), "-");
     node_->neighbors = json_pack("[{s:s, s:s, s:i}, {s:s, s:s}]", "name", "n1", "state", "up",
-                                  "rtt_ns", 120000, "name", "n2", "state", "down");
+                                 "rtt_ns", 120000, "name", "n2", "state", "down");
     EXPECT_EQ(line("fast"), "n2 down, n1 up 0.12 ms");
 }
 

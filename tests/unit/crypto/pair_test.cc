@@ -41,8 +41,8 @@ struct PairTest : ::testing::Test {
         auto *key = (sl_aead_key *)memory.bytes.get();
         memset(&frame[SL_HEADER_BYTES], 0, frame.size() - SL_HEADER_BYTES);
         sl_envelope_stamp(frame.data(), &adversary.ring.keys[0], 1, lane, counter);
-        sl_envelope_key(suites(), &adversary.ring.keys[0], nullptr, frame.data(), sl_key_number(counter),
-                        key);
+        sl_envelope_key(suites(), &adversary.ring.keys[0], nullptr, frame.data(),
+                        sl_key_number(counter), key);
         sl_envelope_text(&text, key, frame.data(), (uint32_t)frame.size());
         sl_aead_seal_n(&suites()[adversary.ring.keys[0].suite], &text, 1);
         return frame;

@@ -95,7 +95,7 @@ TEST_F(SignedClaims, AnAccusationOfAnIncarnationThatNobodyClaimedIsIgnored)
     uint64_t held = cluster.node(1).word_of("n2"), raised = sl_word_refute(held);
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT})
         adversary.gossip(cluster.node(1),
-                    {adversary.accusation("n2", sl_word_with_status(raised, status), "n9")});
+                         {adversary.accusation("n2", sl_word_with_status(raised, status), "n9")});
     EXPECT_EQ(cluster.node(1).word_of("n2"), held);
 }
 

@@ -36,7 +36,8 @@ class AddressLock : public CapturedLog
         struct sl_port_spec spec;
         char errbuf[256];
         const uint8_t address[4] = {10, 77, 0, last};
-        EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_).c_str(), &spec, errbuf, sizeof(errbuf)), 0);
+        EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_).c_str(), &spec, errbuf, sizeof(errbuf)),
+                  0);
         struct sl_endpoint endpoint = sl_endpoint_v4(address, udp_port);
         return sl_address_lock_take(lock, &spec, vlan, &endpoint);
     }

@@ -57,7 +57,8 @@ class Credentials : public ::testing::Test
         EXPECT_EQ(sl_credential_save(cert.c_str(), &certificate_), 0);
         const sl_credential_names paths = {key.c_str(), authority.c_str(), cert.c_str()};
         char errbuf[SL_CREDENTIAL_WHY] = "";
-        int error = sl_node_credentials_load(&paths, &config_, now_s, &loaded_, errbuf, sizeof(errbuf));
+        int error =
+            sl_node_credentials_load(&paths, &config_, now_s, &loaded_, errbuf, sizeof(errbuf));
         EXPECT_EQ(error == 0, errbuf[0] == '\0') << errbuf;
         return errbuf;
     }
@@ -80,7 +81,8 @@ TEST_F(Credentials, WhatIsPrintedIsReadAgain)
         sl_credential read;
         char errbuf[SL_CREDENTIAL_WHY] = "";
         std::string text = print(*c);
-        ASSERT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)), 0) << errbuf;
+        ASSERT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)), 0)
+            << errbuf;
         EXPECT_EQ(print(read), text);
         EXPECT_EQ(read.kind, c->kind);
     }
@@ -96,8 +98,9 @@ TEST_F(Credentials, EachLineIsNeededAndOnlyOnce)
         std::string line = text.substr(at, end - at);
         for (const std::string &instead : {std::string(), line + line}) {
             std::string wrong = text.substr(0, at) + instead + text.substr(end);
-            EXPECT_EQ(sl_credential_parse(wrong.data(), wrong.size(), &read, errbuf, sizeof(errbuf)),
-                      -EBADMSG)
+            EXPECT_EQ(
+                sl_credential_parse(wrong.data(), wrong.size(), &read, errbuf, sizeof(errbuf)),
+                -EBADMSG)
                 << wrong;
         }
     }
@@ -109,7 +112,8 @@ TEST_F(Credentials, ALaterVersionIsRefused)
     text.replace(text.find(" 1\n"), 3, " 2\n");
     sl_credential read;
     char errbuf[SL_CREDENTIAL_WHY];
-    EXPECT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)), -EBADMSG);
+    EXPECT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)),
+              -EBADMSG);
     EXPECT_EQ(std::string(errbuf).find("00000"), std::string::npos) << "a key in a message";
 }
 
@@ -145,12 +149,15 @@ TEST_F(Credentials, AKeyThatOthersMayReadIsRefused)
     char errbuf[SL_CREDENTIAL_WHY];
     ASSERT_EQ(sl_credential_save(path.c_str(), &own_), 0);
     EXPECT_EQ(sl_credential_save(path.c_str(), &own_), -EEXIST);
-    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf, sizeof(errbuf)), 0);
-    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_CERTIFICATE, &read, errbuf, sizeof(errbuf)),
-              -EBADMSG);
+    EXPECT_EQ(
+        sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf, sizeof(errbuf)), 0);
+    EXPECT_EQ(
+        sl_credential_load(path.c_str(), SL_CREDENTIAL_CERTIFICATE, &read, errbuf, sizeof(errbuf)),
+        -EBADMSG);
     ASSERT_EQ(chmod(path.c_str(), 0604), 0);
-    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf, sizeof(errbuf)),
-              -EPERM);
+    EXPECT_EQ(
+        sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf, sizeof(errbuf)),
+        -EPERM);
     EXPECT_NE(std::string(errbuf).find("chmod 600"), std::string::npos) << errbuf;
 }
 
@@ -201,9 +208,9 @@ TEST_F(Credentials, AFolderInAFilesPlaceIsNamed)
 {
     sl_credential read;
     char errbuf[SL_CREDENTIAL_WHY] = "";
-    EXPECT_EQ(
-        sl_credential_load(dir_.path().c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf, sizeof(errbuf)),
-        -EISDIR);
+    EXPECT_EQ(sl_credential_load(dir_.path().c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf,
+                                 sizeof(errbuf)),
+              -EISDIR);
     EXPECT_NE(std::string(errbuf).find("this is a folder"), std::string::npos) << errbuf;
 }
 

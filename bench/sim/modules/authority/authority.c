@@ -206,7 +206,7 @@ void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)
     if (before != NULL && before->is_stored && before->is_revocation == is_revoked)
         return;
     struct sl_policy policy = {.revision = next_revision(w, member),
-                           .operation = is_revoked ? SL_POLICY_REVOKE : SL_POLICY_ALLOW};
+                               .operation = is_revoked ? SL_POLICY_REVOKE : SL_POLICY_ALLOW};
     char name[SL_NAME_BYTES_MAX + 1];
     sl_policy_name_member(&policy, cluster, name, sim_node_name(&w->nodes[member], name));
     if (before != NULL)

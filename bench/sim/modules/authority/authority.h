@@ -76,7 +76,7 @@ bool sim_authority_lets_refuse(const struct sim_world *world, uint32_t member);
 bool sim_authority_allowed(const struct sim_world *world, uint32_t member);
 /* These are struct sl_owned_shared's `find` and `held`. */
 const struct sl_owned_cold *sim_policy_find(const struct sim_world *world, uint64_t id,
-                                          uint64_t word);
+                                            uint64_t word);
 void sim_policy_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word);
 /* Returns how many nodes hold all facts, and in *of_all how many should. */
 uint32_t sim_policies_equal(const struct sim_world *world, uint32_t *of_all);

@@ -255,9 +255,10 @@ void sim_leases_absorb(struct sim_node *node)
 void sim_leases_excuse(struct sim_node *node)
 {
     const struct sim_scenario *s = node->world->scenario;
-    const uint64_t promise_ns = s->owners.promise_ns != 0
-                                    ? s->owners.promise_ns
-                                    : sl_ownership_usual_lease_duration_ns(s->options.config.max_pause_ns);
+    const uint64_t promise_ns =
+        s->owners.promise_ns != 0
+            ? s->owners.promise_ns
+            : sl_ownership_usual_lease_duration_ns(s->options.config.max_pause_ns);
     node->leases.exempt_until_ns = sim_node_now_ns(node) + promise_ns / 5 * 4;
 }
 

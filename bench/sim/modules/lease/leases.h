@@ -22,10 +22,10 @@ struct sim_leases {
     struct sim_ownership *config; /* NULL: neither candidate nor witness, or never started */
     uint32_t list;                /* index of its list of witnesses; it outlives a crash */
     uint32_t starts;
-    uint32_t reload_list;      /* index of the list that a pending reload proposes */
-    uint64_t reload_until_ns;  /* when that reload times out; 0 if none is pending */
+    uint32_t reload_list;     /* index of the list that a pending reload proposes */
+    uint64_t reload_until_ns; /* when that reload times out; 0 if none is pending */
     uint64_t exempt_until_ns; /* latest deadline that an ASK from before a freeze can bring */
-    uint64_t bytes[2];         /* sent and received in this life, on the wire */
+    uint64_t bytes[2];        /* sent and received in this life, on the wire */
 };
 
 /* The configuration for the node's next life; NULL: it needs none. */

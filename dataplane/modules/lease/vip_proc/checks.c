@@ -15,16 +15,16 @@ static bool is_same(const struct sl_vip_proc_check *a, const struct sl_vip_proc_
 }
 
 struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
-                                           const struct sl_vip_proc_group *g,
-                                           const struct sl_endpoint *gateway)
+                                                 const struct sl_vip_proc_group *g,
+                                                 const struct sl_endpoint *gateway)
 {
     struct sl_vip_proc_check *c = &p->checks[p->check_count];
     *c = (struct sl_vip_proc_check){.gateway = *gateway,
-                                 .link = sl_ip_is_link_local(gateway->ip) ? g->links[0] : NULL,
-                                 .owed = 1,
-                                 .interval_ns = g->options->track_interval_ns,
-                                 .failures = g->options->track_fall,
-                                 .failures_max = g->options->track_fall};
+                                    .link = sl_ip_is_link_local(gateway->ip) ? g->links[0] : NULL,
+                                    .owed = 1,
+                                    .interval_ns = g->options->track_interval_ns,
+                                    .failures = g->options->track_fall,
+                                    .failures_max = g->options->track_fall};
     for (uint32_t i = 0; i < p->check_count; i++) {
         if (is_same(&p->checks[i], c))
             return &p->checks[i];

@@ -294,7 +294,7 @@ static bool has_carrier(const struct sl_vip_proc_group *g)
 }
 
 union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *p,
-                                          const struct sl_vip_proc_group *g)
+                                                const struct sl_vip_proc_group *g)
 {
     union sl_vip_proc_state state = {.word = 0};
     if (p->now_ns < g->held_ns) {

@@ -17,7 +17,7 @@
 #define RESTORE_AFTER_NS 100000000ull
 
 struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *p, const char *name,
-                                         bool needs_fence)
+                                               bool needs_fence)
 {
     struct sl_vip_proc_link *l = p->links;
     while (l < p->links + p->link_count && strcmp(l->is.name, name) != 0)

@@ -64,7 +64,8 @@ static bool publish(const struct sl_vip_proc_child *p)
         for (uint32_t n = 0; n < g->check_count; n++)
             lacks_gateway |= sl_vip_proc_check_fails(g->checks[n], true);
         __atomic_store_n(&mailbox->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
-        __atomic_store_n(&mailbox->confirmed[i], is_set_up(p, g) ? g->openings : 0, __ATOMIC_RELEASE);
+        __atomic_store_n(&mailbox->confirmed[i], is_set_up(p, g) ? g->openings : 0,
+                         __ATOMIC_RELEASE);
         const uint64_t word = sl_vip_proc_group_state(p, g).word;
         is_news |= __atomic_exchange_n(&mailbox->groups[i].word, word, __ATOMIC_RELEASE) != word;
     }
@@ -97,7 +98,7 @@ static void sleep_until_next(const struct sl_vip_proc_child *p, struct pollfd *f
 static void follow_node(struct sl_vip_proc_child *p)
 {
     struct pollfd fds[2 + SL_VIP_PROC_CHECKS_MAX] = {{p->node.socket, POLLIN, 0},
-                                                  {p->news, POLLIN, 0}};
+                                                     {p->news, POLLIN, 0}};
     while (sl_vip_proc_take_news(&p->node)) {
         begin_turn(p);
         sl_vip_proc_links_take_news(p);
@@ -134,7 +135,8 @@ static void outlive_node(struct sl_vip_proc_child *p)
         sl_vip_proc_links_restore(p);
 }
 
-void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *options, int deadlines)
+void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *options,
+                     int deadlines)
 {
     static struct sl_vip_proc_child p; /* larger than a stack should hold */
     p.node = *node;

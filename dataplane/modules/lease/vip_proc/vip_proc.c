@@ -35,7 +35,7 @@ bool sl_vip_proc_has_group(const struct sl_options *o, uint32_t group)
 {
     const struct sl_options_group *g = &o->groups[group];
     return sl_vip_proc_is_candidate(o, group) && (g->interface[0] != '\0' || g->file[0] != '\0' ||
-                                               g->v4.has_gateway || g->v6.has_gateway);
+                                                  g->v4.has_gateway || g->v6.has_gateway);
 }
 
 bool sl_vip_proc_has_fence(const struct sl_options *o)
@@ -53,7 +53,8 @@ uint32_t sl_vip_proc_mark(const struct sl_options *o)
            SL_FENCE_MARKS;
 }
 
-uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g, struct sl_link_address out[2])
+uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
+                                     struct sl_link_address out[2])
 {
     uint32_t count = 0;
     for (int is_v6 = 0; is_v6 < 2 && g->link_count > 0; is_v6++) {

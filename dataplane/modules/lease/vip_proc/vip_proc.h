@@ -78,7 +78,8 @@ uint32_t sl_vip_proc_mark(const struct sl_options *options);
 
 /* Sets a group's deadline. It makes a system call only if the group opens or closes. Engine's
  * thread. Returns true if the group was closed, and is open now. */
-bool sl_vip_proc_set_deadline(const struct sl_vip_proc *vip_proc, uint32_t group, uint64_t until_ns);
+bool sl_vip_proc_set_deadline(const struct sl_vip_proc *vip_proc, uint32_t group,
+                              uint64_t until_ns);
 
 /** Return true if the group's addresses and file are in place for its current lease. */
 bool sl_vip_proc_is_confirmed(const struct sl_vip_proc *vip_proc, uint32_t group);

@@ -49,9 +49,9 @@ struct sl_vip_proc_group {
     uint32_t announcements; /* since it serves, until the pauses stop growing */
     uint64_t renew_ns, announce_ns;
     /* Only with manage_address = no: */
-    uint64_t missed_ns;            /* the addresses must be there by then; 0: they are there */
-    uint64_t unassigned_ns;        /* the obstacle NOT_ASSIGNED stands until then */
-    uint32_t doublings;            /* of ASSIGN_NS */
+    uint64_t missed_ns;               /* the addresses must be there by then; 0: they are there */
+    uint64_t unassigned_ns;           /* the obstacle NOT_ASSIGNED stands until then */
+    uint32_t doublings;               /* of ASSIGN_NS */
     enum sl_vip_proc_problem problem; /* with its address or file */
     int error;
     uint64_t held_ns; /* the problem stands until then */
@@ -86,15 +86,16 @@ static inline void sl_vip_proc_wake_at(struct sl_vip_proc_child *p, uint64_t at_
 void sl_vip_proc_ring(const struct sl_vip_proc *vip_proc);
 int sl_vip_proc_refuse_fence(int error); /* logs one line, and returns `error` */
 /* Writes the group's addresses in the kernel, IPv4 first, and returns how many. */
-uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g, struct sl_link_address out[2]);
+uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
+                                     struct sl_link_address out[2]);
 
 /* process.c. deadlines: the fence's map; -1: no group needs the fence. */
-void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *options, int deadlines)
-    __attribute__((noreturn));
+void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *options,
+                     int deadlines) __attribute__((noreturn));
 
 /* links.c */
 struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *p, const char *name,
-                                         bool needs_fence);
+                                               bool needs_fence);
 /* Puts the fence on all links that exist, and removes what an earlier life has left. 0, or -errno
  * after logging one line. */
 int sl_vip_proc_links_start(struct sl_vip_proc_child *p);
@@ -105,8 +106,8 @@ void sl_vip_proc_links_restore(const struct sl_vip_proc_child *p);
 
 /* checks.c */
 struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
-                                           const struct sl_vip_proc_group *group,
-                                           const struct sl_endpoint *gateway);
+                                                 const struct sl_vip_proc_group *group,
+                                                 const struct sl_endpoint *gateway);
 /* Writes the descriptors on which replies are awaited, and returns how many. */
 uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd *fds);
 void sl_vip_proc_checks_turn(struct sl_vip_proc_child *p);
@@ -125,4 +126,4 @@ int sl_vip_proc_groups_start(struct sl_vip_proc_child *p);
  * Returns the number of groups that are served. */
 uint32_t sl_vip_proc_groups_turn(struct sl_vip_proc_child *p, bool may_add);
 union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *p,
-                                          const struct sl_vip_proc_group *group);
+                                                const struct sl_vip_proc_group *group);

@@ -36,7 +36,7 @@ static int fetch(struct sl_cli *cli, struct policies *policies)
                            json_array_size(list));
     for (size_t i = 0; i < json_array_size(list); i++) {
         if (sl_policy_from_json(json_array_get(list, i), &policies->all[policies->count++], why,
-                              sizeof(why)) != 0)
+                                sizeof(why)) != 0)
             return sl_cli_fail(cli, SL_CLI_REFUSED,
                                "cannot parse a policy record from the node: %s; use the same "
                                "version of `starling` as the daemon",
@@ -163,14 +163,16 @@ static int unset(struct sl_cli *cli, struct sl_authority_wish *wish, char **word
 /* ---- restore ---- */
 
 /* The facts are already signed, so no private key is needed. Newer facts in the store are kept. */
-static int write_back(const struct sl_cli *cli, struct sl_writer *writer, const struct policies *policies)
+static int write_back(const struct sl_cli *cli, struct sl_writer *writer,
+                      const struct policies *policies)
 {
     for (size_t i = 0; i < policies->count; i++) {
         if (sl_writer_put(writer, &policies->all[i]) != 0)
             return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->why);
     }
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)policies->count), 0);
+        return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)policies->count),
+                                 0);
     printf("Restored %s from %zu policy records. Newer records in the store were kept.\n",
            writer->store->place, policies->count);
     return SL_CLI_OK;
@@ -193,7 +195,8 @@ static int restore(struct sl_cli *cli, struct sl_authority_wish *wish, char **no
 /* ---- sign ---- */
 
 /* The node is not trusted: only what one of the operator's keys has signed is signed again. */
-static int sign_again(const struct sl_cli *cli, struct sl_writer *writer, const struct policies *policies)
+static int sign_again(const struct sl_cli *cli, struct sl_writer *writer,
+                      const struct policies *policies)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
     for (size_t i = 0; i < policies->count; i++) {
@@ -209,9 +212,11 @@ static int sign_again(const struct sl_cli *cli, struct sl_writer *writer, const 
             return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->why);
     }
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)policies->count), 0);
+        return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)policies->count),
+                                 0);
     printf("The key %04x now signs all %zu policy records in %s.\n",
-           sl_signer_id(sl_ed25519_public(writer->authority)), policies->count, writer->store->place);
+           sl_signer_id(sl_ed25519_public(writer->authority)), policies->count,
+           writer->store->place);
     return SL_CLI_OK;
 }
 

@@ -20,7 +20,7 @@ class Side
   public:
     Side(const sl_port &port, rte_mempool *pool, uint8_t host)
         : mailbox(SESSIONS), node("bfd" + std::to_string(host), port, pool, host, 1, 1, {}, false,
-                                mailbox.mailbox, SESSIONS),
+                                  mailbox.mailbox, SESSIONS),
           worker(node.runtime.workers[0])
     {
         EXPECT_EQ(sl_receiver_start(&worker->receiver), 0);

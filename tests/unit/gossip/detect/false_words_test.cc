@@ -44,7 +44,8 @@ TEST_F(FalseWords, OfADeathHideNoCrashHoweverOftenTheyCome)
     for (int i = 0; i < 20 && cluster.node(1).status_of("n5") != SL_DEAD; i++) {
         for (int n = 1; n <= 4; n++) {
             const uint64_t dead = sl_word_with_status(cluster.node(n).word(), SL_DEAD);
-            adversary.gossip(cluster.node(n), {adversary.accusation("n" + std::to_string(n), dead, "n19")});
+            adversary.gossip(cluster.node(n),
+                             {adversary.accusation("n" + std::to_string(n), dead, "n19")});
         }
         cluster.run(250 * kMs);
     }

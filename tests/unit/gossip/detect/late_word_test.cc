@@ -27,7 +27,8 @@ class LateWord : public SignedCluster, public ::testing::WithParamInterface<bool
             uint64_t passed_s = (cluster.now() - start_ns) / kS;
             uint64_t word = sl_word_with_status(sl_word_most(cluster.wall_s + passed_s), status);
             for (int hearer : hearers)
-                adversary.gossip(cluster.node(hearer), {adversary.accusation("n2", word - 4, "n5")});
+                adversary.gossip(cluster.node(hearer),
+                                 {adversary.accusation("n2", word - 4, "n5")});
             cluster.run(100 * kMs);
             look();
         }
@@ -59,7 +60,7 @@ TEST_P(LateWord, KeepsNobodyFromRefutingAccusationsOfItsOwnLife)
     const uint64_t risen = cluster.node(2).word();
     ASSERT_GT(risen, claimed);
     adversary.gossip(cluster.node(2),
-                {adversary.accusation("n2", sl_word_with_status(risen, SL_DEAD), "n5")});
+                     {adversary.accusation("n2", sl_word_with_status(risen, SL_DEAD), "n5")});
     EXPECT_GT(cluster.node(2).word(), risen);
 }
 
@@ -68,14 +69,15 @@ TEST_P(LateWord, IsBelievedInAPingOnlyWhereNobodySigns)
 {
     Puppet adversary(cluster, 9, "liar");
     const uint64_t before = cluster.node(2).word();
-    adversary.probe_frame(
-        cluster.node(2), SL_FRAME_PING, 1,
-        {cluster.node(2).id_of("n2"), adversary.id_of("liar"), sl_word_most(cluster.wall_s) & ~3ull});
+    adversary.probe_frame(cluster.node(2), SL_FRAME_PING, 1,
+                          {cluster.node(2).id_of("n2"), adversary.id_of("liar"),
+                           sl_word_most(cluster.wall_s) & ~3ull});
     EXPECT_EQ(cluster.node(2).word() > before, !GetParam());
     if (!GetParam())
         return;
-    adversary.probe_frame(cluster.node(2), SL_FRAME_PING, 2,
-                     {cluster.node(2).id_of("n2"), adversary.id_of("liar"), sl_word_refute(before)});
+    adversary.probe_frame(
+        cluster.node(2), SL_FRAME_PING, 2,
+        {cluster.node(2).id_of("n2"), adversary.id_of("liar"), sl_word_refute(before)});
     EXPECT_GT(cluster.node(2).word(), before) << "an earlier life may have claimed it";
 }
 
@@ -88,7 +90,7 @@ TEST_P(LateWord, KeepsTheNextLifeOutForLessThanFiveSeconds)
         Puppet adversary(cluster, 9, "liar");
         for (int hearer : {1, 2, 3, 4})
             adversary.gossip(cluster.node(hearer),
-                        {adversary.alive("n2", sl_word_most(cluster.wall_s - 2) & ~3ull, 2)});
+                             {adversary.alive("n2", sl_word_most(cluster.wall_s - 2) & ~3ull, 2)});
         const uint64_t start_ns = cluster.now();
         cluster.run(1 * kS);
         if (leaves)
@@ -114,7 +116,8 @@ TEST_P(LateWord, ThatNobodySignedBeginsFewNewLivesWhereMembersSign)
     for (uint32_t i = 0; i < 10; i++) {
         const uint64_t life = sl_word_generation(cluster.node(2).word());
         const uint64_t dead = sl_word(life, SL_REFUTATION_MAX, SL_DEAD);
-        adversary.probe_frame(cluster.node(2), SL_FRAME_PING, i + 1, {id_of("n2"), id_of("liar"), dead});
+        adversary.probe_frame(cluster.node(2), SL_FRAME_PING, i + 1,
+                              {id_of("n2"), id_of("liar"), dead});
         cluster.run(100 * kMs);
         adversary.gossip(cluster.node(2), {adversary.accusation("n2", dead, "n5")});
         cluster.run(kS);

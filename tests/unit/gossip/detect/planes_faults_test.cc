@@ -77,7 +77,8 @@ TEST_F(PlanesAdversary, CannotValidateANewAddressByItsNackAsAHelper)
     Form(5);
     ClusterPacket nack = {};
     cluster.tap = [&](const ClusterPacket &p) {
-        if (p.from.ip[15] == adversary && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_NACK && p.to.plane == 1)
+        if (p.from.ip[15] == adversary && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_NACK &&
+            p.to.plane == 1)
             nack = p;
     };
     cluster.passes = [&](int from, int to, int plane) {

@@ -71,7 +71,8 @@ class EngineRace : public ::testing::Test
         config.v4 = address_of(0);
         config.max_members = 2 * MEMBERS;
         config.dead_retention_ns = config.left_retention_ns = 10 * MS; /* they come and go */
-        config.bandwidth_limit = config.join_bandwidth_limit = config.seed_bandwidth_limit = 1u << 30;
+        config.bandwidth_limit = config.join_bandwidth_limit = config.seed_bandwidth_limit = 1u
+                                                                                             << 30;
         config.transmit_multiplier = 4;
         memory = std::make_unique<ArenaMemory>(sl_engine_arena_bytes(&config, nullptr));
         sl_host host = quiet_host();

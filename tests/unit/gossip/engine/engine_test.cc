@@ -410,7 +410,7 @@ TEST(Engine, AMillionMembersWithShortNamesReserve176BytesEach)
     sl_config config;
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
     config.max_members = 1000000;
-    config.member_record_bytes = 40;         /* they do not touch the rest of the default room */
+    config.member_record_bytes = 40;            /* they do not touch the rest of the default room */
     config.kv_max_keys = config.max_events = 0; /* state has room of its own */
     double bytes = (double)sl_engine_arena_bytes(&config, nullptr) / config.max_members;
     EXPECT_LE(bytes, 176.0);

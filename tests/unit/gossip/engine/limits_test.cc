@@ -392,20 +392,20 @@ const std::set<std::string> elsewhere = {
     "SL_FRAME_BYTES",
     "SL_MEMBERS_DEFAULT",
     "SL_MEMBERS_MANY",
-    "SL_STEP_RETURNS_MAX",   // Maintenance.AStepGivesBackABoundedPartOfWhatALongGracePeriodHeldBack
-    "SL_CELL_PROBE_MAX",     // View.CollidingMembersOverflowAndAreListedInOrder
-    "SL_WORKERS_MAX",        // Options.OneWorkerMoreThanThereMayBeIsRefused
-    "SL_OWNER_ASKERS_MAX",   // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
-    "SL_OWNER_VOTES_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
-    "SL_FASTPROBE_MAX",      // Options.AListOfNeighborsIsBounded
+    "SL_STEP_RETURNS_MAX", // Maintenance.AStepGivesBackABoundedPartOfWhatALongGracePeriodHeldBack
+    "SL_CELL_PROBE_MAX",   // View.CollidingMembersOverflowAndAreListedInOrder
+    "SL_WORKERS_MAX",      // Options.OneWorkerMoreThanThereMayBeIsRefused
+    "SL_OWNER_ASKERS_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_OWNER_VOTES_MAX",  // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_FASTPROBE_MAX",    // Options.AListOfNeighborsIsBounded
     "SL_FASTPROBE_TAG_BYTES_MAX", // Options.AListOfNeighborsIsBounded
     "SL_UNVALIDATED_SHARE",       // Admission.AStrangerFillsAShareOfTheTableAtMost
-    "SL_PROVISIONAL_SHARE",        // Admission.AMemberThatAnsweredMayTellOfMoreButNotOfAll
+    "SL_PROVISIONAL_SHARE",       // Admission.AMemberThatAnsweredMayTellOfMoreButNotOfAll
     "SL_NEWCOMERS_FEW",           // Admission.ASecondBringsAQuarterOfTheTableAtMost
     "SL_NEWCOMERS_SHARE",         // Admission.ASecondBringsAQuarterOfTheTableAtMost
-    "SL_PROVISIONAL_FEW",          // Admission.OfASmallTableSecondHandMembersMayFillAFewPlaces
-    "SL_TRANSITIVE_SHARE",            // Parcels.TheyTakeABoundedPartOfTheByteCap
-    "SL_RUMOR_BLOCK_BYTES",      // Speaker.ABlockHoldsWhatFitsOfManyRumors
+    "SL_PROVISIONAL_FEW",         // Admission.OfASmallTableSecondHandMembersMayFillAFewPlaces
+    "SL_TRANSITIVE_SHARE",        // Parcels.TheyTakeABoundedPartOfTheByteCap
+    "SL_RUMOR_BLOCK_BYTES",       // Speaker.ABlockHoldsWhatFitsOfManyRumors
     "SL_USER_EVENT_KEPT_NS", // UserEvents.AMemberThatWasOutOfReachForAlmostAsLongAsTheyAreKeptGetsThem
     "SL_AGGREGATES_MAX",     // Aggregate.TheNumberOfKeysIsBounded
     "SL_AGGREGATE_KEY_BYTES_MAX", // Aggregate.TheNumberOfKeysIsBounded

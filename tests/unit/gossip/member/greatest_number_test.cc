@@ -49,7 +49,8 @@ bool takes_start(uint64_t at_s, uint64_t now_s)
     Receiver r(now_s);
     const uint64_t word = sl_word(at_s, 0, SL_ALIVE);
     r.adversary.gossip(r.cluster.node(1), {r.adversary.alive("liar", word, 9)});
-    return sl_view_word(sl_engine_view(r.cluster.node(1).engine), r.adversary.id_of("liar")) == word;
+    return sl_view_word(sl_engine_view(r.cluster.node(1).engine), r.adversary.id_of("liar")) ==
+           word;
 }
 
 bool takes_version(uint64_t at_s, uint64_t now_s)

@@ -20,7 +20,8 @@ TEST_F(Speaker, RumorsTakeAQuarterOfTheCapHoweverManyThereAre)
     EXPECT_LE(said, config.bandwidth_limit / 4);
     EXPECT_GT(said, config.bandwidth_limit / 5) << "and use it";
     uint64_t all = most_in_a_second([](const Sent &s) { return s.type <= SL_FRAME_GOSSIP; });
-    EXPECT_LE(all, config.bandwidth_limit / 4 + 100 * 96) << "PINGs carry rumors out of the same budget";
+    EXPECT_LE(all, config.bandwidth_limit / 4 + 100 * 96)
+        << "PINGs carry rumors out of the same budget";
 }
 
 TEST_F(Speaker, WithoutACapNoTrafficHoldsRumorsBack)
@@ -32,7 +33,8 @@ TEST_F(Speaker, WithoutACapNoTrafficHoldsRumorsBack)
     hear_updates(1, 500);
     run(900 * kMs);
     EXPECT_GT(most_in_a_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }), 10000u);
-    EXPECT_GT(sl_engine_fast(e)->bandwidth_limit / 4, line_rate_bytes) << "workers keep to the fast path";
+    EXPECT_GT(sl_engine_fast(e)->bandwidth_limit / 4, line_rate_bytes)
+        << "workers keep to the fast path";
 }
 
 TEST_F(Speaker, AStormIsToldInEveryRound)
@@ -175,7 +177,8 @@ TEST_F(Speaker, MuchSoftStateBorrowsUntilManyMembersChangeAndLeavesOthersTheirRo
     start();
     run(2 * kS);
     sl_budget_soft_sent(e, config.bandwidth_limit / 4);
-    sl_engine_note_traffic(e, now, config.bandwidth_limit * 11 / 16 - sl_meter_sum(&e->meter, now), 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit * 11 / 16 - sl_meter_sum(&e->meter, now),
+                           0);
     EXPECT_GT(sl_budget_soft(e), 0u);
     sl_engine_note_traffic(e, now, config.bandwidth_limit / 16, 0);
     EXPECT_EQ(sl_budget_soft(e), 0u);
@@ -190,7 +193,8 @@ TEST_F(Speaker, RepairsOfStateBorrowBesideMuchSoftState)
 {
     start();
     run(2 * kS);
-    sl_engine_note_traffic(e, now, config.bandwidth_limit * 9 / 16 - sl_meter_sum(&e->meter, now), 0);
+    sl_engine_note_traffic(e, now, config.bandwidth_limit * 9 / 16 - sl_meter_sum(&e->meter, now),
+                           0);
     EXPECT_FALSE(sl_budget_state(e, 1, false));
     sl_budget_soft_sent(e, config.bandwidth_limit / 4);
     EXPECT_TRUE(sl_budget_state(e, config.bandwidth_limit / 32, false));
@@ -231,7 +235,8 @@ TEST_F(Speaker, WorkersHearOfTheCapInForce)
     EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit);
     const sl_endpoint seeds[] = {address(0), address(1)};
     ASSERT_EQ(sl_engine_join(e, now, seeds, 2), 0);
-    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.seed_bandwidth_limit) << "others ask it to join";
+    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.seed_bandwidth_limit)
+        << "others ask it to join";
     ASSERT_EQ(sl_engine_join(e, now, seeds + 1, 1), 0);
     EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit);
 }
@@ -245,7 +250,8 @@ TEST_F(Speaker, WhoStillLooksForItsClusterKeepsTheCapOfAJoiner)
     run(60 * kS);
     EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.join_bandwidth_limit);
     ASSERT_EQ(sl_engine_join(e, now, nullptr, 0), 0);
-    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit) << "it has joined: it is the first";
+    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit)
+        << "it has joined: it is the first";
 }
 
 } // namespace

@@ -108,7 +108,7 @@ TEST(SilentAddresses, GetLittleThoughManyMadeUpMembersClaimThem)
     expect_bare_pings(cluster, &count);
     for (int i = 0; i < 40; i++)
         adversary.gossip(cluster.node(1 + i % 3),
-                    {adversary.alive("m" + std::to_string(i), adversary.word, kVictim)});
+                         {adversary.alive("m" + std::to_string(i), adversary.word, kVictim)});
     cluster.run(15 * kS);
     EXPECT_GT(count, 0);
     EXPECT_LT(count, 3 * (3 + 12));
@@ -148,7 +148,8 @@ TEST(SilentAddresses, ShareOneRateLimitForAllKindsOfPing)
     for (uint32_t i = 0; i < 100; i++) {
         ClusterNode &node = cluster.node(1 + (int)i % 5);
         adversary.gossip(node, {adversary.alive("m", sl_word(1000, i / 20, SL_ALIVE), kVictim)});
-        adversary.probe_frame(node, SL_FRAME_PING_REQ, i, {adversary.id_of("m"), adversary.id_of("liar"), 0});
+        adversary.probe_frame(node, SL_FRAME_PING_REQ, i,
+                              {adversary.id_of("m"), adversary.id_of("liar"), 0});
         cluster.run(100 * kMs);
     }
     EXPECT_GT(count, 5 * 5);

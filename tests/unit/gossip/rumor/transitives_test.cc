@@ -133,7 +133,8 @@ TEST_F(Transitives, TheyTakeABoundedPartOfTheByteCap)
         hear_flood(kHard, 400, word);
         run(250 * speaker::kMs);
     }
-    uint64_t most = most_in_a_second([](const Sent &s) { return !transitives_of(s.bytes).empty(); });
+    uint64_t most =
+        most_in_a_second([](const Sent &s) { return !transitives_of(s.bytes).empty(); });
     uint64_t share = config.bandwidth_limit / 4 / SL_TRANSITIVE_SHARE;
     EXPECT_GT(most, share / 2);
     EXPECT_LT(most, 2 * share) << "headers and PINGs around them included";

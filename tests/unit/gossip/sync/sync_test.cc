@@ -175,7 +175,8 @@ TEST(Sync, SuspectsArePassedOnIfTheyAreTooManyForOneNodeToProbe)
         const uint64_t suspect = sl_word_with_status(adversary.word, SL_SUSPECT);
         for (int i = 1; i < count; i++) {
             pair.know(1, i, adversary.word);
-            adversary.gossip(holder, {adversary.accusation("member-" + std::to_string(i), suspect, "x")});
+            adversary.gossip(holder,
+                             {adversary.accusation("member-" + std::to_string(i), suspect, "x")});
         }
         adversary.gossip(holder, {adversary.accusation("m", suspect, "x")});
         ASSERT_EQ(sl_view_summary(holder.engine->view)->count_by_status[SL_SUSPECT],

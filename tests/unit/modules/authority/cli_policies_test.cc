@@ -339,8 +339,9 @@ class CliNewKey : public CliPolicies
                              << std::ifstream(next_ + ".pub").rdbuf();
         sl_credential both;
         char errbuf[SL_CREDENTIAL_WHY];
-        ASSERT_EQ(
-            sl_credential_load(both_.c_str(), SL_CREDENTIAL_AUTHORITY, &both, errbuf, sizeof(errbuf)), 0);
+        ASSERT_EQ(sl_credential_load(both_.c_str(), SL_CREDENTIAL_AUTHORITY, &both, errbuf,
+                                     sizeof(errbuf)),
+                  0);
         node().store.authority = sl_credential_authority(&both);
     }
     void hold_signed(const char *key, uint8_t operation, const std::string &key_file)
@@ -452,8 +453,9 @@ TEST_F(CliPolicies, RevokedMembersAreNotCountedAsAlive)
 
 TEST_F(CliPolicies, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
 {
-    const std::string errbuf = "by the authority (since revision 1798000007: stolen), so all members "
-                            "ignore this node; run `starling unrevoke 'me'` to reinstate it\n";
+    const std::string errbuf =
+        "by the authority (since revision 1798000007: stolen), so all members "
+        "ignore this node; run `starling unrevoke 'me'` to reinstate it\n";
     fake_.add_member("me", SL_ALIVE);
     fake_.members[0].revoked = true;
     fake_.revocation = 1798000007;

@@ -66,8 +66,8 @@ TEST_F(Freshness, AStoreThatWasReadInPartProvesNothing)
 {
     form(cluster, 1);
     const sl_authority_heartbeat partial = {5, false};
-    EXPECT_EQ(sl_policies_heartbeat(cluster.node(1).engine, cluster.now(), &partial, sizeof(partial)),
-              0);
+    EXPECT_EQ(
+        sl_policies_heartbeat(cluster.node(1).engine, cluster.now(), &partial, sizeof(partial)), 0);
     EXPECT_TRUE(all_are(SL_STALE));
     run_with({1}, 1, 5);
     EXPECT_TRUE(all_are(SL_FRESH));

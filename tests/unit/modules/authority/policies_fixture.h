@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "lib/modules/authority/policy.h"
 #include "lib/modules/authority/policies_state.h"
+#include "lib/modules/authority/policy.h"
 #include "lib/wire/input.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
@@ -33,8 +33,8 @@ class PoliciesCluster : public SoftCluster
         return key;
     }
 
-    static sl_policy policy(sl_policy_operation operation, const std::string &key, uint64_t revision,
-                        const std::string &value = "")
+    static sl_policy policy(sl_policy_operation operation, const std::string &key,
+                            uint64_t revision, const std::string &value = "")
     {
         sl_policy f = {};
         f.operation = (uint8_t)operation;
@@ -46,7 +46,8 @@ class PoliciesCluster : public SoftCluster
         return f;
     }
     // Signed with a key in this cluster's name, or another's.
-    static Bytes record_of(sl_policy f, const sl_private_key &key, const char *cluster_name = "test")
+    static Bytes record_of(sl_policy f, const sl_private_key &key,
+                           const char *cluster_name = "test")
     {
         sl_cluster c = sl_cluster_from_name(cluster_name);
         Bytes out(SL_STATE_BYTES_MAX);
@@ -63,7 +64,8 @@ class PoliciesCluster : public SoftCluster
     int put(int number, const Bytes &record)
     {
         ClusterNode &n = cluster.node(number);
-        int error = sl_policies_put(n.engine, cluster.now(), record.data(), (uint32_t)record.size());
+        int error =
+            sl_policies_put(n.engine, cluster.now(), record.data(), (uint32_t)record.size());
         n.step(nullptr);
         return error;
     }

@@ -61,8 +61,8 @@ TEST_F(Policies, AMemberThatWasOutOfReachGetsThemAfterwards)
     cluster.run(20 * kS);
     EXPECT_EQ(status(5).policies, 0u);
     heal();
-    EXPECT_TRUE(
-        cluster.run_until([&] { return status(5).policies == 40 && status(6).policies == 40; }, 10 * kS));
+    EXPECT_TRUE(cluster.run_until(
+        [&] { return status(5).policies == 40 && status(6).policies == 40; }, 10 * kS));
 }
 
 TEST_F(Policies, AJoinerGetsThem)

@@ -52,7 +52,8 @@ class Policy : public testing::Test
         out.resize(sl_policy_write(out.data(), room_bytes, &cluster_, &policy_));
         return out;
     }
-    bool is_good(const sl_policy &policy, const sl_cluster &cluster, const sl_private_key &key) const
+    bool is_good(const sl_policy &policy, const sl_cluster &cluster,
+                 const sl_private_key &key) const
     {
         sl_authority_keys keys = {};
         memcpy(keys.first, sl_ed25519_public(&key), sizeof(keys.first));
@@ -98,7 +99,7 @@ TEST_F(Policy, MalformedOnesAreNeitherWrittenNorSigned)
         [](sl_policy *f) { f->revision = SL_REVISION_MAX + 1; },
         [](sl_policy *f) { f->operation = SL_POLICY_OPERATIONS; },
         [](sl_policy *f) { f->operation = SL_POLICY_SET; }, // of a member's key
-        [](sl_policy *f) { f->key_bytes = 7; },           // a member without a name
+        [](sl_policy *f) { f->key_bytes = 7; },             // a member without a name
         [](sl_policy *f) { f->key_bytes = 0; },
         [](sl_policy *f) { f->key[8] = '\n'; },
         [](sl_policy *f) { f->key_bytes = SL_KEY_BYTES_MAX + 1; },
@@ -173,12 +174,13 @@ TEST_F(Policy, NamesAMemberByAnyNameThatMembersCanHave)
         ASSERT_TRUE(sl_policy_name_member(&policy_, &cluster_, name.data(), bytes));
         EXPECT_EQ(policy_.key_bytes, strlen(policy_.key));
         EXPECT_NE(write().size(), 0u) << bytes;
-        EXPECT_EQ(sl_policy_member_id(&policy_, &cluster_), sl_member_id(&cluster_, name.data(), bytes))
+        EXPECT_EQ(sl_policy_member_id(&policy_, &cluster_),
+                  sl_member_id(&cluster_, name.data(), bytes))
             << policy_.key;
     }
     EXPECT_FALSE(sl_policy_name_member(&policy_, &cluster_, "", 0));
-    EXPECT_FALSE(
-        sl_policy_name_member(&policy_, &cluster_, std::string(64, 'n').data(), SL_NAME_BYTES_MAX + 1));
+    EXPECT_FALSE(sl_policy_name_member(&policy_, &cluster_, std::string(64, 'n').data(),
+                                       SL_NAME_BYTES_MAX + 1));
 }
 
 TEST_F(Policy, AnIdIsWrittenInOneWayOnly)

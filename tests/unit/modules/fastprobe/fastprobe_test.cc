@@ -389,7 +389,8 @@ TEST_F(Fastprobe, NeighborsBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
     fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
-        c.bandwidth_limit = c.join_bandwidth_limit = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
+        c.bandwidth_limit = c.join_bandwidth_limit =
+            (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
     };
     Form();
     EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 2u);
@@ -408,7 +409,8 @@ TEST_F(Fastprobe, ADeadNeighborLeavesItsPlaceToALiveMember)
     fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
-        c.bandwidth_limit = c.join_bandwidth_limit = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
+        c.bandwidth_limit = c.join_bandwidth_limit =
+            (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
     };
     Form();
     ASSERT_EQ(cluster.node(1).stats().fastprobe_skipped, 1u);
@@ -428,7 +430,8 @@ TEST_F(Fastprobe, PlacesThatAreFreedDuringASearchAreGivenOut)
     fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
-        c.bandwidth_limit = c.join_bandwidth_limit = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 1) + 1;
+        c.bandwidth_limit = c.join_bandwidth_limit =
+            (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 1) + 1;
     };
     Form();
     ASSERT_EQ(cluster.node(1).stats().fastprobe_skipped, 2u);
@@ -463,8 +466,9 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     Name("n3");
     EXPECT_NE(sl_config_check(&config, errbuf, sizeof(errbuf)), 0);
     EXPECT_STREQ(
-        errbuf, "bandwidth_limit is 100000, must be at least 351085: PINGs of 2 fast neighbors every "
-             "10ms and their answers take 87771 bytes a second, and may take a quarter");
+        errbuf,
+        "bandwidth_limit is 100000, must be at least 351085: PINGs of 2 fast neighbors every "
+        "10ms and their answers take 87771 bytes a second, and may take a quarter");
     config.bandwidth_limit = config.join_bandwidth_limit = 351085;
     EXPECT_EQ(sl_config_check(&config, errbuf, sizeof(errbuf)), 0) << errbuf;
     fastprobe_.lanes = 2;
@@ -472,9 +476,10 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     fastprobe_.lanes = 4; // each has a quarter of the cap, and one may get all PINGs
     EXPECT_NE(sl_config_check(&config, errbuf, sizeof(errbuf)), 0);
     EXPECT_STREQ(
-        errbuf, "bandwidth_limit is 351085, must be at least 702171: PINGs of 2 fast neighbors every "
-             "10ms and their answers take 87771 bytes a second, and may all come to one of 4 "
-             "workers");
+        errbuf,
+        "bandwidth_limit is 351085, must be at least 702171: PINGs of 2 fast neighbors every "
+        "10ms and their answers take 87771 bytes a second, and may all come to one of 4 "
+        "workers");
 }
 
 } // namespace
