@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Keys and certificates, in files: no node is asked. */
+/* `starling cert`: create and inspect key and certificate files, without the daemon. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 
 #define HEX_BYTES (2 * SL_PUBLIC_KEY_BYTES + 1)
 #define DAY_S     86400u
-#define DAYS_MOST 3650
+#define DAYS_MAX  3650
 
 /* Options of `cert sign`. */
 struct request {
@@ -25,7 +25,8 @@ struct request {
     uint32_t days;
 };
 
-static int save(const struct sl_cli *cli, const char *path, const struct sl_credential *c)
+static int save_credential(const struct sl_cli *cli, const char *path,
+                           const struct sl_credential *c)
 {
     int error = sl_credential_save(path, c);
     if (error == 0)
@@ -37,8 +38,8 @@ static int save(const struct sl_cli *cli, const char *path, const struct sl_cred
             : "");
 }
 
-static int load(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
-                struct sl_credential *out)
+static int load_credential(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
+                           struct sl_credential *out)
 {
     char errbuf[SL_CREDENTIAL_WHY];
     int error = sl_credential_load(path, kind, out, errbuf, sizeof(errbuf));
@@ -46,8 +47,8 @@ static int load(const struct sl_cli *cli, const char *path, enum sl_credential_k
 }
 
 /* Prints the file's name and kind, and its public key. */
-static int report(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
-                  const uint8_t *key)
+static int print_public_key(const struct sl_cli *cli, const char *path,
+                            enum sl_credential_kind kind, const uint8_t *key)
 {
     char hex[HEX_BYTES], clean[SL_TEXT_CLEAN_BYTES];
     sl_hex_write(hex, key, SL_PUBLIC_KEY_BYTES);
@@ -61,10 +62,10 @@ static int report(const struct sl_cli *cli, const char *path, enum sl_credential
     return SL_CLI_OK;
 }
 
-/* ---- keys ---- */
+/* ---- Key generation ---- */
 
-static int make_key(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
-                    uint8_t public_key[SL_PUBLIC_KEY_BYTES])
+static int generate_key(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
+                        uint8_t public_key[SL_PUBLIC_KEY_BYTES])
 {
     struct sl_credential c = {.kind = kind};
     struct sl_private_key key;
@@ -72,43 +73,43 @@ static int make_key(const struct sl_cli *cli, const char *path, enum sl_credenti
         return sl_cli_fail(cli, SL_CLI_REFUSED, "getrandom: %s", strerror(errno));
     sl_ed25519_key(&key, c.seed);
     memcpy(public_key, sl_ed25519_public(&key), SL_PUBLIC_KEY_BYTES);
-    int code = save(cli, path, &c);
+    int code = save_credential(cli, path, &c);
     explicit_bzero(&key, sizeof(key));
     explicit_bzero(&c, sizeof(c));
     return code;
 }
 
-static int run_key(const struct sl_cli *cli, const char *path, const struct request *r)
+static int run_keygen(const struct sl_cli *cli, const char *path, const struct request *r)
 {
     uint8_t key[SL_PUBLIC_KEY_BYTES];
     (void)r;
-    int code = make_key(cli, path, SL_CREDENTIAL_NODE_KEY, key);
-    return code != SL_CLI_OK ? code : report(cli, path, SL_CREDENTIAL_NODE_KEY, key);
+    int code = generate_key(cli, path, SL_CREDENTIAL_NODE_KEY, key);
+    return code != SL_CLI_OK ? code : print_public_key(cli, path, SL_CREDENTIAL_NODE_KEY, key);
 }
 
-static int run_authority(const struct sl_cli *cli, const char *path, const struct request *r)
+static int run_init_authority(const struct sl_cli *cli, const char *path, const struct request *r)
 {
     struct sl_credential public = {.kind = SL_CREDENTIAL_AUTHORITY};
     char public_path[4096];
     (void)r;
     if ((size_t)snprintf(public_path, sizeof(public_path), "%s.pub", path) >= sizeof(public_path))
         return sl_cli_fail(cli, SL_CLI_REFUSED, "the file name is too long");
-    int code = make_key(cli, path, SL_CREDENTIAL_AUTHORITY_KEY, public.key);
+    int code = generate_key(cli, path, SL_CREDENTIAL_AUTHORITY_KEY, public.key);
     if (code == SL_CLI_OK)
-        code = save(cli, public_path, &public);
-    return code != SL_CLI_OK ? code : report(cli, public_path, public.kind, public.key);
+        code = save_credential(cli, public_path, &public);
+    return code != SL_CLI_OK ? code : print_public_key(cli, public_path, public.kind, public.key);
 }
 
-/* ---- certificates ---- */
+/* ---- Certificate signing ---- */
 
-static void demand(const struct sl_cli *cli, const char *value, const char *option)
+static void require_option(const struct sl_cli *cli, const char *value, const char *option)
 {
     if (value == NULL)
         sl_cli_usage(cli, "`cert sign` requires %s", option);
 }
 
-static void take_name(const struct sl_cli *cli, char out[SL_NAME_BYTES_MAX + 1], const char *text,
-                      const char *option)
+static void parse_name(const struct sl_cli *cli, char out[SL_NAME_BYTES_MAX + 1], const char *text,
+                       const char *option)
 {
     if (!sl_name_is_valid(text, strlen(text)))
         sl_cli_usage(
@@ -117,7 +118,8 @@ static void take_name(const struct sl_cli *cli, char out[SL_NAME_BYTES_MAX + 1],
     strcpy(out, text);
 }
 
-static void take_key(const struct sl_cli *cli, uint8_t out[SL_PUBLIC_KEY_BYTES], const char *text)
+static void parse_public_key(const struct sl_cli *cli, uint8_t out[SL_PUBLIC_KEY_BYTES],
+                             const char *text)
 {
     if (!sl_hex_read(text, strlen(text), out, SL_PUBLIC_KEY_BYTES))
         sl_cli_usage(cli,
@@ -130,29 +132,29 @@ static int run_sign(const struct sl_cli *cli, const char *path, const struct req
 {
     struct sl_credential authority, c = {.kind = SL_CREDENTIAL_CERTIFICATE};
     struct sl_private_key key;
-    demand(cli, r->authority, "--authority FILE");
-    demand(cli, r->cluster, "--cluster NAME");
-    demand(cli, r->name, "--name NAME");
-    demand(cli, r->key, "--key HEX");
-    take_name(cli, c.cluster, r->cluster, "--cluster");
-    take_name(cli, c.name, r->name, "--name");
-    take_name(cli, c.zone, r->zone, "--zone");
-    take_key(cli, c.key, r->key);
-    int code = load(cli, r->authority, SL_CREDENTIAL_AUTHORITY_KEY, &authority);
+    require_option(cli, r->authority, "--authority FILE");
+    require_option(cli, r->cluster, "--cluster NAME");
+    require_option(cli, r->name, "--name NAME");
+    require_option(cli, r->key, "--key HEX");
+    parse_name(cli, c.cluster, r->cluster, "--cluster");
+    parse_name(cli, c.name, r->name, "--name");
+    parse_name(cli, c.zone, r->zone, "--zone");
+    parse_public_key(cli, c.key, r->key);
+    int code = load_credential(cli, r->authority, SL_CREDENTIAL_AUTHORITY_KEY, &authority);
     if (code != SL_CLI_OK)
         return code;
     uint32_t now_s = (uint32_t)time(NULL);
-    c.certificate.from_s = now_s - DAY_S; /* for clocks that are late */
+    c.certificate.from_s = now_s - DAY_S; /* backdate to allow for clock skew */
     c.certificate.until_s = now_s + r->days * DAY_S;
     sl_ed25519_key(&key, authority.seed);
     sl_credential_sign(&c, &key);
     explicit_bzero(&key, sizeof(key));
     explicit_bzero(&authority, sizeof(authority));
-    code = save(cli, path, &c);
-    return code != SL_CLI_OK ? code : report(cli, path, c.kind, c.key);
+    code = save_credential(cli, path, &c);
+    return code != SL_CLI_OK ? code : print_public_key(cli, path, c.kind, c.key);
 }
 
-/* ---- show ---- */
+/* ---- `cert show` ---- */
 
 static int show_certificate(const struct sl_cli *cli, const struct sl_credential *c)
 {
@@ -198,26 +200,28 @@ static int run_show(const struct sl_cli *cli, const char *path, const struct req
             explicit_bzero(c.seed, sizeof(c.seed));
         }
         if (sl_public_key_is_set(c.earlier_key))
-            (void)report(cli, path, c.kind, c.earlier_key);
-        return report(cli, path, c.kind, c.key);
+            (void)print_public_key(cli, path, c.kind, c.earlier_key);
+        return print_public_key(cli, path, c.kind, c.key);
     }
     return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
 }
 
-/* ---- the command ---- */
+/* ---- Command ---- */
 
 static const struct {
     const char *word;
     int (*run)(const struct sl_cli *cli, const char *path, const struct request *request);
-} actions[] = {
-    {"keygen", run_key}, {"init-authority", run_authority}, {"sign", run_sign}, {"show", run_show}};
+} actions[] = {{"keygen", run_keygen},
+               {"init-authority", run_init_authority},
+               {"sign", run_sign},
+               {"show", run_show}};
 
-static uint32_t take_days(const struct sl_cli *cli, const char *text)
+static uint32_t parse_days(const struct sl_cli *cli, const char *text)
 {
     char *end;
     unsigned long days = strtoul(text, &end, 10);
-    if (end == text || *end != '\0' || days == 0 || days > DAYS_MOST)
-        sl_cli_usage(cli, "invalid --days '%.80s': expected 1 to %d", text, DAYS_MOST);
+    if (end == text || *end != '\0' || days == 0 || days > DAYS_MAX)
+        sl_cli_usage(cli, "invalid --days '%.80s': expected 1 to %d", text, DAYS_MAX);
     return (uint32_t)days;
 }
 
@@ -229,26 +233,26 @@ static const struct option options[] = {{"authority", required_argument, NULL, '
                                         {"days", required_argument, NULL, 'd'},
                                         SL_CLI_OPTIONS};
 
-static void take_options(struct sl_cli *cli, int argc, char **argv, struct request *r)
+static void parse_options(struct sl_cli *cli, int argc, char **argv, struct request *r)
 {
-    int letter;
-    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
-        const char **text = letter == 'a'   ? &r->authority
-                            : letter == 'N' ? &r->cluster
-                            : letter == 'n' ? &r->name
-                            : letter == 'z' ? &r->zone
-                                            : &r->key;
-        if (letter == 'd')
-            r->days = take_days(cli, optarg);
+    int opt;
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
+        const char **text = opt == 'a'   ? &r->authority
+                            : opt == 'N' ? &r->cluster
+                            : opt == 'n' ? &r->name
+                            : opt == 'z' ? &r->zone
+                                         : &r->key;
+        if (opt == 'd')
+            r->days = parse_days(cli, optarg);
         else
             *text = optarg;
     }
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_cert(struct sl_cli *cli, int argc, char **argv)
 {
     struct request request = {.zone = "default", .days = 365};
-    take_options(cli, argc, argv, &request);
+    parse_options(cli, argc, argv, &request);
     if (argc - optind != 2)
         sl_cli_usage(cli, "expected `cert keygen|init-authority|sign|show FILE`");
     if (!sl_ed25519_start())
@@ -261,7 +265,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
                  argv[optind]);
 }
 
-static const char *word(size_t i)
+static const char *complete_action(size_t i)
 {
     return i < SL_COUNT_OF(actions) ? actions[i].word : NULL;
 }
@@ -290,6 +294,6 @@ const struct sl_cli_command sl_cli_cert = {
                 "  starling cert sign node1.cert --authority ca.key --cluster example --name node1 "
                 "--key HEX\n",
     .options = options,
-    .word = word,
-    .run = run,
+    .word = complete_action,
+    .run = run_cert,
 };

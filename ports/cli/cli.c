@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Option parsing, control requests, and JSON output for the CLI. */
 #include "ports/cli/cli.h"
 
 #include <errno.h>
@@ -51,7 +52,7 @@ uint64_t sl_cli_parse_duration(const struct sl_cli *cli, const char *option, con
         option, text, max);
 }
 
-static void take_timeout(struct sl_cli *cli, const char *text)
+static void parse_timeout(struct sl_cli *cli, const char *text)
 {
     const uint64_t ns = sl_cli_parse_duration(cli, "--timeout", text, SL_CLI_DAY_NS);
     cli->timeout_ms = (uint32_t)((ns + 999999) / 1000000);
@@ -60,22 +61,22 @@ static void take_timeout(struct sl_cli *cli, const char *text)
 const struct option *sl_cli_options(const struct sl_cli_command *command)
 {
     static const struct option common[] = {SL_CLI_OPTIONS};
-    static const struct option first[] = {{"version", no_argument, NULL, 'V'}, SL_CLI_OPTIONS};
+    static const struct option top_level[] = {{"version", no_argument, NULL, 'V'}, SL_CLI_OPTIONS};
     if (command == NULL)
-        return first;
+        return top_level;
     return command->options != NULL ? command->options : common;
 }
 
 int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
 {
-    int letter;
-    char letters[16] = "+:c:hV";
+    int opt;
+    char optstring[16] = "+:c:hV";
     if (cli->command != NULL)
-        snprintf(letters, sizeof(letters), ":c:h%s",
+        snprintf(optstring, sizeof(optstring), ":c:h%s",
                  cli->command->short_options != NULL ? cli->command->short_options : "");
     opterr = 0;
-    while ((letter = getopt_long(argc, argv, letters, sl_cli_options(cli->command), NULL)) != -1) {
-        switch (letter) {
+    while ((opt = getopt_long(argc, argv, optstring, sl_cli_options(cli->command), NULL)) != -1) {
+        switch (opt) {
         case 's':
             cli->socket = optarg;
             cli->has_socket_option = true;
@@ -87,11 +88,11 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
             cli->json = true;
             break;
         case 't':
-            take_timeout(cli, optarg);
+            parse_timeout(cli, optarg);
             break;
         case 'h':
             if (cli->command == NULL)
-                return letter;
+                return opt;
             sl_cli_print_help(cli->command);
             exit(sl_cli_end(cli, SL_CLI_OK));
         case ':':
@@ -101,7 +102,7 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
                 sl_cli_usage(cli, "unexpected option '-%c'", optopt);
             sl_cli_usage(cli, "unexpected option '%s'", argv[optind - 1]);
         default:
-            return letter;
+            return opt;
         }
     }
     if (cli->command != NULL && cli->config != NULL && !cli->has_socket_option)
@@ -123,7 +124,7 @@ int sl_cli_open(struct sl_cli *cli)
     return error ? sl_cli_fail_connection(cli, error) : SL_CLI_OK;
 }
 
-/* error: 0 or -errno of the connection, which is of no use after one. */
+/* If `error` is a negative errno value, close the connection and report it. */
 static int check_connection(struct sl_cli *cli, int error)
 {
     if (error == 0)
@@ -137,8 +138,8 @@ static int check_refusal(const struct sl_cli *cli, int code)
     return code == SL_CLI_OK && cli->client.refusal != 0 ? sl_cli_fail_refused(cli) : code;
 }
 
-static int exchange(struct sl_cli *cli, const char *request, json_t *arguments, json_t *items,
-                    json_t **result)
+static int connect_and_request(struct sl_cli *cli, const char *request, json_t *arguments,
+                               json_t *items, json_t **result)
 {
     const int code = cli->client.fd < 0 ? sl_cli_open(cli) : SL_CLI_OK;
     if (code == SL_CLI_OK)
@@ -150,14 +151,14 @@ static int exchange(struct sl_cli *cli, const char *request, json_t *arguments, 
 
 int sl_cli_ask(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result)
 {
-    return check_refusal(cli, exchange(cli, request, arguments, NULL, result));
+    return check_refusal(cli, connect_and_request(cli, request, arguments, NULL, result));
 }
 
 int sl_cli_try(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
 {
     if (items != NULL)
         *items = json_array();
-    return exchange(cli, request, arguments, items != NULL ? *items : NULL, NULL);
+    return connect_and_request(cli, request, arguments, items != NULL ? *items : NULL, NULL);
 }
 
 int sl_cli_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
@@ -192,16 +193,16 @@ int sl_cli_receive(struct sl_cli *cli, json_t **line, bool *more)
 
 bool sl_cli_await(const struct sl_cli *cli, int timeout_ms)
 {
-    struct pollfd ends[] = {{.fd = cli->client.fd, .events = POLLIN}, {.fd = STDOUT_FILENO}};
+    struct pollfd fds[] = {{.fd = cli->client.fd, .events = POLLIN}, {.fd = STDOUT_FILENO}};
     if (sl_control_has_line(&cli->client))
         return true;
-    int ready = poll(ends, 2, timeout_ms);
-    if (ready > 0 && (ends[1].revents & POLLERR) != 0)
+    int ready = poll(fds, 2, timeout_ms);
+    if (ready > 0 && (fds[1].revents & POLLERR) != 0)
         raise(SIGPIPE);
     return ready != 0;
 }
 
-/* Rounds rates and shares to three decimals. Counts are integers and stay as they are. */
+/* Recursively round floating-point values to three decimal places. */
 static void round_numbers(json_t *value)
 {
     const char *key;
@@ -215,14 +216,14 @@ static void round_numbers(json_t *value)
 
 int sl_cli_print_json(const struct sl_cli *cli, json_t *value, size_t flags)
 {
-    json_t *whole = json_pack("{s:i}", "schema", SL_CLI_SCHEMA);
+    json_t *root = json_pack("{s:i}", "schema", SL_CLI_SCHEMA);
     round_numbers(value);
-    if (json_object_update(whole, value) != 0) {
-        json_decref(whole);
-        whole = NULL;
+    if (json_object_update(root, value) != 0) {
+        json_decref(root);
+        root = NULL;
     }
     json_decref(value);
-    return sl_cli_print_bare_json(cli, whole, flags);
+    return sl_cli_print_bare_json(cli, root, flags);
 }
 
 int sl_cli_print_list(const struct sl_cli *cli, const char *name, json_t *items)
@@ -250,6 +251,6 @@ int sl_cli_flush(const struct sl_cli *cli)
 int sl_cli_end(struct sl_cli *cli, int code)
 {
     sl_control_client_close(&cli->client);
-    /* With any other code, an error was printed before. */
+    /* If the command failed, it has already printed an error. */
     return code == SL_CLI_OK ? sl_cli_flush(cli) : code;
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Shared by the commands of `starling`. One thread; wrong usage and --help end the process. */
+/*
+ * Option parsing, control requests, and JSON output shared by all `starling` commands. A struct
+ * sl_cli must be used by only one thread. Usage errors and --help exit the process.
+ */
 #include <getopt.h>
 #include <jansson.h>
 #include <stdbool.h>
@@ -33,13 +36,13 @@ enum sl_cli_group {
 
 enum sl_cli_exit {
     SL_CLI_OK = 0,
-    SL_CLI_REFUSED = 1,     /* the node refused or failed */
-    SL_CLI_USAGE = 2,       /* wrong flags or arguments */
-    SL_CLI_UNREACHABLE = 3, /* no daemon, or it stopped answering */
+    SL_CLI_REFUSED = 1,     /* the command failed or the daemon rejected it */
+    SL_CLI_USAGE = 2,       /* invalid options or arguments */
+    SL_CLI_UNREACHABLE = 3, /* the daemon is not running or not responding */
 };
 
 struct sl_cli {
-    const struct sl_cli_command *command; /* NULL: not parsed yet */
+    const struct sl_cli_command *command; /* NULL until the command name is parsed */
     const char *socket;
     bool has_socket_option; /* --socket was given, and overrides --config */
     const char *config;     /* the argument of --config, or NULL */
@@ -47,7 +50,8 @@ struct sl_cli {
     void (*load_config)(struct sl_cli *cli);
     bool json;
     uint32_t timeout_ms;
-    char *failure; /* SL_CLI_FAILURE_BYTES for the error message; NULL: print it */
+    /* If not NULL, errors are stored here (SL_CLI_FAILURE_BYTES) instead of being printed. */
+    char *failure;
     struct sl_control_client client;
 };
 
@@ -57,14 +61,19 @@ struct sl_cli_command {
     enum sl_cli_group group;
     const char *help;     /* description, actions, and options; may be empty */
     const char *examples; /* indented command lines */
-    /* Returns why the node refuses this command, and what to do. If the function or its result is
-     * NULL, the general text is used. */
+    /*
+     * Return a command-specific message for an errno value from the daemon. If the callback or its
+     * result is NULL, a generic message is used.
+     */
     const char *(*refusal)(int error);
-    const struct option *options; /* its own, then SL_CLI_OPTIONS; NULL: only these */
-    const char *short_options;    /* in the syntax of getopt(); may be NULL */
-    /* Shell completion of the argument. `word` returns the possible first words, then NULL.
-     * `members` offers names of members with these statuses, such as "dead left", or "any". Both
-     * may be NULL. */
+    /* Long options, ending with SL_CLI_OPTIONS. NULL if the command has only the global options. */
+    const struct option *options;
+    const char *short_options; /* in the syntax of getopt(); may be NULL */
+    /*
+     * Shell completion for the first argument. `complete` returns the candidate with the given
+     * index, or NULL past the end. `members` completes the names of members that have the listed
+     * statuses, such as "dead left" or "any". Both may be NULL.
+     */
     const char *(*word)(size_t number);
     const char *members;
     int (*run)(struct sl_cli *cli, int argc, char **argv); /* returns an sl_cli_exit */
@@ -76,14 +85,14 @@ extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl
     sl_cli_drain, sl_cli_maintenance, sl_cli_resume, sl_cli_keygen, sl_cli_keyring, sl_cli_cert,
     sl_cli_export, sl_cli_capture, sl_cli_reload, sl_cli_top;
 
-/* In dataplane/doctor/, because they read the node's configuration. */
+/* Defined in dataplane/doctor/, because they parse the daemon's configuration. */
 extern const struct sl_cli_command sl_cli_doctor;
 extern void (*const sl_cli_config_loader)(struct sl_cli *cli);
-/* In modules; starling-web serves their output. */
+/* Defined by modules, and declared here because starling-web serves their output. */
 extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbors, sl_cli_vip, sl_cli_bfd,
     sl_cli_authority;
 
-/* Options of all commands, at the end of each command's list. sl_cli_next_option() handles them. */
+/* Global options, handled by sl_cli_next_option(). Every option table must end with them. */
 #define SL_CLI_OPTIONS                                                                       \
     {"socket", required_argument, NULL, 's'}, {"json", no_argument, NULL, 'j'},              \
         {"config", required_argument, NULL, 'c'}, {"timeout", required_argument, NULL, 't'}, \
@@ -92,15 +101,17 @@ extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbors, sl_cli_vip, 
         NULL, 0, NULL, 0                                                                     \
     }
 
-/* Returns the letter of the command's next own option; -1 at the end. An unknown option ends the
-   process as wrong usage. Before the command is known, the caller handles --help. */
+/*
+ * Handle global options and return the next command-specific one, or -1 at the end, like
+ * getopt_long(). Exits on an unknown option. While cli->command is NULL, the caller must handle
+ * --help.
+ */
 int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv);
 
-/* Returns a command's options, including the common ones; for NULL, those before the command. */
+/* Return a command's option table, or the top-level options if `command` is NULL. */
 const struct option *sl_cli_options(const struct sl_cli_command *command);
 
-/* Parses the command line of a command without own options or arguments. Anything else ends the
- * process as wrong usage. */
+/* Parse the global options, and exit with a usage error if there is any other argument. */
 void sl_cli_no_arguments(struct sl_cli *cli, int argc, char **argv);
 
 /* Parses a duration in the syntax of the configuration file. Exits with a usage error unless it is
@@ -113,44 +124,55 @@ void sl_cli_print_common_help(FILE *out);
 
 void sl_cli_print_help(const struct sl_cli_command *command);
 
-/* Flushes standard output. Returns SL_CLI_OK, or an exit code after printing an error. Endless
- * answers call it after each line, so that they stop when the reader has gone. */
+/*
+ * Flush standard output. Returns SL_CLI_OK, or an exit code after printing an error. Streaming
+ * commands call this after each line so that they stop when the pipe is closed.
+ */
 int sl_cli_flush(const struct sl_cli *cli);
 
 /* Closes the socket. Returns the exit code for main(): `code`, or a failure if writing to standard
  * output failed. */
 int sl_cli_end(struct sl_cli *cli, int code);
 
-/* The functions below return SL_CLI_OK, or an exit code after printing an error with advice. Those
- * that send a request open the socket if it is closed, and free `arguments`, which may be NULL. The
- * caller frees the JSON that it gets, also after a failure. */
+/*
+ * The functions below return SL_CLI_OK, or an exit code after printing an error. Those that send a
+ * request connect first if necessary, and free `arguments`, which may be NULL. The caller must free
+ * any returned JSON, even on failure.
+ */
 int sl_cli_open(struct sl_cli *cli);
 
-/* Gets the answer's last line. `result` may be NULL. */
+/* Send a request and store the final line of the reply in *result, unless `result` is NULL. */
 int sl_cli_ask(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result);
 
-/* Gets the answer's items as an array. */
+/* Send a request and collect the items of the reply in a new array. */
 int sl_cli_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
 
-/* Like sl_cli_list(), but a refusal only sets client.refusal. `items` may be NULL. */
+/*
+ * Like sl_cli_list(), but a rejected request is not an error; it only sets client.refusal. `items`
+ * may be NULL.
+ */
 int sl_cli_try(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
 
 int sl_cli_ask_info(struct sl_cli *cli, struct sl_node_info *info);
 
-/* These two take an answer line by line. sl_cli_receive() frees the line that *line had before.
- * *more: the new one is an item. */
+/*
+ * Send a request, then read the reply line by line. sl_cli_receive() frees the previous *line, and
+ * sets *more unless the new line is the final one.
+ */
 int sl_cli_send(struct sl_cli *cli, const char *request, json_t *arguments);
 int sl_cli_receive(struct sl_cli *cli, json_t **line, bool *more);
 
-/* Waits for the next line of an endless answer. Raises SIGPIPE if the reader of standard output
- * has gone. Returns false after `timeout_ms`; -1 waits for ever. */
+/*
+ * Wait for the next line of a streaming reply. Returns false after `timeout_ms`; pass -1 to wait
+ * indefinitely. Raises SIGPIPE if standard output is a closed pipe.
+ */
 bool sl_cli_await(const struct sl_cli *cli, int timeout_ms);
 
 /* Prints an array as the field `name` of an object, as sl_cli_print_json() does. */
 int sl_cli_print_list(const struct sl_cli *cli, const char *name, json_t *items);
 
-/* Prints an object with the schema's version first, and frees it. */
+/* Print an object, preceded by a "schema" version field, and free it. */
 int sl_cli_print_json(const struct sl_cli *cli, json_t *value, size_t flags);
 
-/* Prints an object without the schema's version, for formats that others define, and frees it. */
+/* Print an object without the "schema" field, for externally defined formats, and free it. */
 int sl_cli_print_bare_json(const struct sl_cli *cli, json_t *value, size_t flags);

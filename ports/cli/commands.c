@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Command table of the CLI. */
 #include "ports/cli/commands.h"
 
 #include "ports/control/modules.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* All commands of `starling`, in the order of its help. */
+/* Table of all `starling` commands, in the order that --help lists them within a group. */
 #include "ports/cli/cli.h"
 
-/* Returns NULL after the last. Those of modules (ports/control/modules.h) follow the others. */
+/* Return a command by index, or NULL past the end. Module commands follow the core commands. */
 const struct sl_cli_command *sl_cli_command_at(size_t index);

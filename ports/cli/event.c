@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* `starling send-event` and `starling send`. */
 #include <errno.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -12,7 +13,7 @@
 #include "ports/cli/payload.h"
 #include "ports/cli/text.h"
 
-static const char *refusal(int error)
+static const char *explain_event_refusal(int error)
 {
     switch (error) {
     case EDQUOT:
@@ -36,9 +37,9 @@ static const char *refusal(int error)
 
 static const struct option options[] = {{"file", required_argument, NULL, 'f'}, SL_CLI_OPTIONS};
 
-/* Returns the name of the event or of the member. */
-static const char *take_arguments(struct sl_cli *cli, int argc, char **argv,
-                                  struct sl_payload_source *payload)
+/* Parse the command line, and return the event name or the recipient's name. */
+static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
+                                   struct sl_payload_source *payload)
 {
     const bool is_event = cli->command == &sl_cli_event;
     payload->word = sl_payload_take_negative(&argc, argv);
@@ -58,12 +59,12 @@ static const char *take_arguments(struct sl_cli *cli, int argc, char **argv,
     return name;
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_send_event(struct sl_cli *cli, int argc, char **argv)
 {
     struct sl_payload_source payload = {.what = "payload", .most = SL_USER_EVENT_BYTES_MAX};
     char data[SL_USER_EVENT_BYTES_MAX + 1] = "";
     size_t bytes;
-    const char *name = take_arguments(cli, argc, argv, &payload);
+    const char *name = parse_arguments(cli, argc, argv, &payload);
     int code = sl_payload_take(cli, &payload, data, &bytes);
     if (code != SL_CLI_OK)
         return code;
@@ -92,18 +93,18 @@ const struct sl_cli_command sl_cli_event = {
             "  --file PATH          Read the payload from a file, or from standard input if\n"
             "                       PATH is -.\n",
     .examples = "  starling send-event deploy v1.2\n",
-    .refusal = refusal,
+    .refusal = explain_event_refusal,
     .options = options,
-    .run = run,
+    .run = run_send_event,
 };
 
-/* ---- a message to one member ---- */
+/* ---- Unicast messages ---- */
 
-/* The node first asks an address that has never answered it. */
+/* Retry for 2 s, because the daemon returns EAGAIN while it validates the recipient's address. */
 #define SEND_TRIES    40
 #define SEND_PAUSE_US 50000
 
-static const char *send_refusal(int error)
+static const char *explain_send_refusal(int error)
 {
     if (error == EAGAIN || error == EHOSTUNREACH)
         return "the member is not responding, or protocol.message_bandwidth_limit was reached; "
@@ -116,7 +117,7 @@ static int run_send(struct sl_cli *cli, int argc, char **argv)
     struct sl_payload_source payload = {.what = "payload", .most = SL_MESSAGE_BYTES_MAX};
     char data[SL_MESSAGE_BYTES_MAX + 1] = "";
     size_t bytes;
-    const char *name = take_arguments(cli, argc, argv, &payload);
+    const char *name = parse_arguments(cli, argc, argv, &payload);
     int code = sl_payload_take(cli, &payload, data, &bytes);
     for (int i = 0; code == SL_CLI_OK && i < SEND_TRIES; i++) {
         json_t *message = json_pack("{s:s}", "member", name);
@@ -146,7 +147,7 @@ const struct sl_cli_command sl_cli_message = {
             "  --file PATH          Read the payload from a file, or from standard input if\n"
             "                       PATH is -.\n",
     .examples = "  starling send node2 flush-cache\n",
-    .refusal = send_refusal,
+    .refusal = explain_send_refusal,
     .options = options,
     .run = run_send,
 };

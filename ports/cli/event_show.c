@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Event formatting for `starling events` and `starling top`. */
 #include "ports/cli/event_show.h"
 
 #include <inttypes.h>
 
 #include "ports/cli/text.h"
 
-/* Writes a field behind its label, unless it is empty. Returns whether it did. */
+/* Write a label and a field's value. Returns false and writes nothing if the value is empty. */
 static bool write_field(FILE *out, const char *label, const json_t *e, const char *name)
 {
     char clean[10 * SL_USER_EVENT_BYTES_MAX];
@@ -13,7 +14,7 @@ static bool write_field(FILE *out, const char *label, const json_t *e, const cha
     return clean[0] != '\0' && fprintf(out, "  %s%s", label, clean) > 0;
 }
 
-static void write_user(FILE *out, const json_t *e)
+static void write_user_event(FILE *out, const json_t *e)
 {
     char bytes[SL_USER_EVENT_BYTES_MAX];
     if (write_field(out, "", e, "event"))
@@ -23,16 +24,16 @@ static void write_user(FILE *out, const json_t *e)
     write_field(out, "", e, "payload");
 }
 
-static void write_bfd(FILE *out, const json_t *e)
+static void write_bfd_event(FILE *out, const json_t *e)
 {
-    char lasted[32];
-    sl_text_duration(lasted, sizeof(lasted), sl_json_number(e, "duration_ns"));
+    char duration[32];
+    sl_text_duration(duration, sizeof(duration), sl_json_number(e, "duration_ns"));
     write_field(out, "at ", e, "endpoint");
-    fprintf(out, "  after %s %s", lasted, sl_json_has(e, "cause") ? "up" : "down");
+    fprintf(out, "  after %s %s", duration, sl_json_has(e, "cause") ? "up" : "down");
     write_field(out, "", e, "cause");
 }
 
-static void write_change(FILE *out, const json_t *e)
+static void write_member_event(FILE *out, const json_t *e)
 {
     if (sl_json_has(e, "status"))
         write_field(out, "", e, "incarnation");
@@ -46,14 +47,14 @@ void sl_event_write(FILE *out, const json_t *e)
     if (!write_field(out, "", e, "name"))
         fputs("  -", out);
     if (sl_json_is(e, "type", "user") || sl_json_is(e, "type", "message"))
-        write_user(out, e);
+        write_user_event(out, e);
     else if (sl_json_has(e, "duration_ns"))
-        write_bfd(out, e);
+        write_bfd_event(out, e);
     else if (write_field(out, "", e, "group"))
         write_field(out, "", e, "cause");
     else if (!write_field(out, "plane ", e, "plane") && !write_field(out, "", e, "service") &&
              !write_field(out, "", e, "cause") && !write_field(out, "", e, "detail"))
-        write_change(out, e);
+        write_member_event(out, e);
 }
 
 int sl_event_show(const struct sl_cli *cli, json_t *event)

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Shows one event, as a line of text or of JSON. */
+/* Format an event as one line of text or JSON. */
 #include <stdio.h>
 
 #include "ports/cli/cli.h"
 
-/* Writes the event as text that is safe for a terminal, without the time and a newline. */
+/* Write an event as sanitized text, without a timestamp or newline. */
 void sl_event_write(FILE *out, const json_t *event);
 
-/* SL_CLI_OK, or an exit code after printing why. */
+/* Print an event and flush. Returns SL_CLI_OK, or an exit code after printing an error. */
 int sl_event_show(const struct sl_cli *cli, json_t *event);

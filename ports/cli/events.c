@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `starling events`: shows events, or runs a program for each. */
+/* `starling events`: print events, or run a handler program for each one. */
 #include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
@@ -28,13 +28,15 @@
 #include "ports/os/clocks.h"
 #include "ports/os/plain_text.h"
 
-/* ---- events in order ---- */
+/* ---- Reorder buffer ---- */
 
-/* Sorts users' events by Lamport time. They arrive in any order, so each is held for a while in
- * case earlier ones follow. An event that arrives later than that is shown out of order. */
+/*
+ * Sorts user events by Lamport time. Gossip delivers them in any order, so each one is buffered for
+ * the --reorder delay. An event that arrives later than that is printed out of order.
+ */
 struct event_order {
-    struct held_event **held; /* sorted */
-    size_t count, room;
+    struct held_event **held; /* sorted by Lamport time */
+    size_t count, capacity;
     uint64_t due_ns; /* the earliest deadline of a held event */
 };
 
@@ -44,30 +46,30 @@ struct held_event {
     json_t *event;
 };
 
-/* The senders' ids order events with equal Lamport times. */
+/* Compare by Lamport time, breaking ties by sender ID. */
 static bool is_before(const struct held_event *a, const struct held_event *b)
 {
     return a->lamport_time != b->lamport_time ? a->lamport_time < b->lamport_time
                                               : a->sender_id < b->sender_id;
 }
 
-static bool reserve(struct event_order *o)
+static bool event_order_reserve(struct event_order *o)
 {
-    if (o->count < o->room)
+    if (o->count < o->capacity)
         return true;
-    size_t room = o->room != 0 ? 2 * o->room : 64;
-    struct held_event **grown = realloc(o->held, room * sizeof(struct held_event *));
+    size_t capacity = o->capacity != 0 ? 2 * o->capacity : 64;
+    struct held_event **grown = realloc(o->held, capacity * sizeof(struct held_event *));
     if (grown == NULL)
         return false;
     o->held = grown;
-    o->room = room;
+    o->capacity = capacity;
     return true;
 }
 
-/* false: no memory. */
+/* Insert an event in sorted order. Returns false if out of memory. */
 static bool event_order_add(struct event_order *o, json_t *event, uint64_t due_ns)
 {
-    struct held_event *held = reserve(o) ? malloc(sizeof(*held)) : NULL;
+    struct held_event *held = event_order_reserve(o) ? malloc(sizeof(*held)) : NULL;
     if (held == NULL)
         return false;
     *held = (struct held_event){due_ns, sl_json_number(event, "lamport_time"),
@@ -81,24 +83,24 @@ static bool event_order_add(struct event_order *o, json_t *event, uint64_t due_n
     return true;
 }
 
-/* Closes the gap that the first `gone` events left, and updates the deadline. */
-static void note_rest(struct event_order *o, size_t gone)
+/* Shift the array over its first `removed` entries and recompute the earliest deadline. */
+static void event_order_compact(struct event_order *o, size_t removed)
 {
     o->due_ns = UINT64_MAX;
     for (size_t i = 0; i < o->count; i++) {
-        o->held[i] = o->held[gone + i];
+        o->held[i] = o->held[removed + i];
         if (o->held[i]->due_ns < o->due_ns)
             o->due_ns = o->held[i]->due_ns;
     }
 }
 
-/* When the next event is due; UINT64_MAX: none is held. */
+/* Return the earliest deadline, or UINT64_MAX if the buffer is empty. */
 static uint64_t event_order_due_ns(const struct event_order *o)
 {
     return o->count > 0 ? o->due_ns : UINT64_MAX;
 }
 
-/* Shows each event that is due, and all before it. SL_CLI_OK, or an exit code. */
+/* Print and remove every expired event and all that sort before it. Returns an exit code. */
 static int event_order_show(struct event_order *o, const struct sl_cli *cli, uint64_t now_ns)
 {
     int code = SL_CLI_OK;
@@ -113,7 +115,7 @@ static int event_order_show(struct event_order *o, const struct sl_cli *cli, uin
     }
     o->count -= due;
     if (due > 0)
-        note_rest(o, due);
+        event_order_compact(o, due);
     return code;
 }
 
@@ -126,16 +128,16 @@ static void event_order_free(struct event_order *o)
     free(o->held);
 }
 
-/* ---- a program for each event ---- */
+/* ---- Handler execution (--exec) ---- */
 
 #define EXEC_SECONDS 10 /* the program is killed after this time */
 
 static struct sl_follower own_follower, *follower = &own_follower;
 
-static const int end_signals[] = {SIGTERM, SIGINT, SIGHUP};
+static const int exit_signals[] = {SIGTERM, SIGINT, SIGHUP};
 
-/* Returns a file in memory that holds the event and is positioned at its start; or -errno. */
-static int write_input(const json_t *event)
+/* Return a memfd that contains the event as JSON and is at offset 0, or -ENOMEM. */
+static int create_event_memfd(const json_t *event)
 {
     int fd = memfd_create("event", MFD_CLOEXEC);
     int copy = fd < 0 ? -1 : dup(fd);
@@ -153,8 +155,8 @@ static int write_input(const json_t *event)
     return -ENOMEM;
 }
 
-/* Maps the memory that the node's hook shares with this process, if the hook started it. */
-static void find_shared(void)
+/* If the daemon started this process as an event hook, map the state that it shares with us. */
+static void map_hook_state(void)
 {
     const char *descriptor = getenv(SL_FOLLOWER_VARIABLE);
     if (descriptor == NULL)
@@ -167,8 +169,8 @@ static void find_shared(void)
     unsetenv(SL_FOLLOWER_VARIABLE);
 }
 
-/* Lets the program call `starling`, also one that is not installed. */
-static void set_command(const struct sl_cli *cli)
+/* Set the socket variable and extend PATH so that the handler can run `starling`. */
+static void export_cli_environment(const struct sl_cli *cli)
 {
     const char *path = getenv("PATH");
     char own[PATH_MAX] = "", both[2 * PATH_MAX];
@@ -178,9 +180,9 @@ static void set_command(const struct sl_cli *cli)
         setenv("PATH", both, 1);
 }
 
-/* Asks on a connection of its own, because the first may be following events. */
-static int ask_aside(const struct sl_cli *cli, const char *request, json_t *arguments,
-                     json_t **line)
+/* Send a request on a new connection, because the main one may be streaming events. */
+static int request_on_new_connection(const struct sl_cli *cli, const char *request,
+                                     json_t *arguments, json_t **line)
 {
     struct sl_cli other = *cli;
     bool more;
@@ -192,19 +194,26 @@ static int ask_aside(const struct sl_cli *cli, const char *request, json_t *argu
     return code;
 }
 
-/* Asks the node, because a member that is alive may drain, and an `up` may be long past. */
-static const char *up_text(const struct sl_cli *cli, const json_t *event)
+/*
+ * Return the value of STARLING_UP. Query the daemon, because an alive member may be draining and
+ * the event may be stale.
+ */
+static const char *query_member_up(const struct sl_cli *cli, const json_t *event)
 {
     json_auto_t *member = NULL;
     if (sl_json_is(event, "type", "down"))
         return "no";
     if (!sl_json_has(event, "status") ||
-        ask_aside(cli, "members", json_pack("{s:s}", "id", sl_json_text(event, "id")), &member) !=
-            SL_CLI_OK)
+        request_on_new_connection(cli, "members",
+                                  json_pack("{s:s}", "id", sl_json_text(event, "id")),
+                                  &member) != SL_CLI_OK)
         return "";
     if (sl_json_flag(member, "up"))
         return "yes";
-    /* Only a joining node says this. A "no" would make programs drop members that are well. */
+    /*
+     * A member is alive or suspect but not up only while this node is joining. Reporting "no" would
+     * make handlers drop healthy members.
+     */
     return sl_member_status_of(sl_json_text(member, "status")) <= SL_STATUS_SUSPECT ? "" : "no";
 }
 
@@ -217,88 +226,92 @@ static void set_environment(const struct sl_cli *cli, const json_t *event, uint6
     setenv("STARLING_EVENT", sl_json_text(event, "type"), 1);
     setenv("STARLING_NAME", sl_json_text(event, "name"), 1);
     setenv("STARLING_STATUS", sl_json_text(event, "status"), 1);
-    setenv("STARLING_UP", up_text(cli, event), 1);
+    setenv("STARLING_UP", query_member_up(cli, event), 1);
     setenv("STARLING_ADDRESS", address, 1);
     setenv("STARLING_GROUP", sl_json_text(event, "group"), 1);
     setenv("STARLING_PLANE", sl_json_text(event, "plane"), 1);
     setenv("STARLING_MISSED", count, 1);
 }
 
-static void end_with_program(int signal)
+static void kill_handler_and_exit(int signal)
 {
     pid_t group = __atomic_load_n(&follower->group, __ATOMIC_RELAXED);
     if (group != 0)
         kill(-group, SIGKILL);
-    raise(signal); /* its handler is gone, so this ends the process */
+    raise(signal); /* SA_RESETHAND restored the default action, which terminates */
 }
 
-static void block_ends(sigset_t *before)
+static void block_exit_signals(sigset_t *before)
 {
-    sigset_t ends;
-    sigemptyset(&ends);
-    for (size_t i = 0; i < SL_COUNT_OF(end_signals); i++)
-        sigaddset(&ends, end_signals[i]);
-    sigprocmask(SIG_BLOCK, &ends, before);
+    sigset_t mask;
+    sigemptyset(&mask);
+    for (size_t i = 0; i < SL_COUNT_OF(exit_signals); i++)
+        sigaddset(&mask, exit_signals[i]);
+    sigprocmask(SIG_BLOCK, &mask, before);
 }
 
-/* Call it before the first event. A signal that ends this process then also kills the program and
- * its children. Returns the position that the previous follower reached, if there was one. */
+/*
+ * Prepare to run handlers, and make termination signals also kill the handler's process group.
+ * Returns the follower state, which includes the position of the previous hook process, if any.
+ */
 static struct sl_follower *event_exec_prepare(const struct sl_cli *cli)
 {
-    find_shared();
-    set_command(cli);
-    const struct sigaction action = {.sa_handler = end_with_program, .sa_flags = (int)SA_RESETHAND};
-    for (size_t i = 0; i < SL_COUNT_OF(end_signals); i++) {
+    map_hook_state();
+    export_cli_environment(cli);
+    const struct sigaction action = {.sa_handler = kill_handler_and_exit,
+                                     .sa_flags = (int)SA_RESETHAND};
+    for (size_t i = 0; i < SL_COUNT_OF(exit_signals); i++) {
         struct sigaction before;
-        sigaction(end_signals[i], NULL, &before);
+        sigaction(exit_signals[i], NULL, &before);
         if (before.sa_handler != SIG_IGN) /* respects nohup */
-            sigaction(end_signals[i], &action, NULL);
+            sigaction(exit_signals[i], &action, NULL);
     }
     return follower;
 }
 
 /* Starts the program in its own process group, so that its children can be killed with it. Returns
  * 0 or an error number. */
-static int start(const char *program, int input, pid_t *pid)
+static int spawn_handler(const char *program, int input, pid_t *pid)
 {
     sigset_t before;
     char *const arguments[] = {(char *)(uintptr_t)program, NULL};
     posix_spawn_file_actions_t files;
-    posix_spawnattr_t how;
+    posix_spawnattr_t attr;
     posix_spawn_file_actions_init(&files);
-    posix_spawnattr_init(&how);
+    posix_spawnattr_init(&attr);
     posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
-    posix_spawnattr_setflags(&how, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
-    block_ends(&before); /* until the handler knows which process group to kill */
-    posix_spawnattr_setsigmask(&how, &before);
-    int error = posix_spawnp(pid, program, &files, &how, arguments, environ);
+    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
+    block_exit_signals(&before); /* until the handler knows which process group to kill */
+    posix_spawnattr_setsigmask(&attr, &before);
+    int error = posix_spawnp(pid, program, &files, &attr, arguments, environ);
     __atomic_store_n(&follower->group, error == 0 ? *pid : 0, __ATOMIC_RELAXED);
     __atomic_store_n(&follower->error, error, __ATOMIC_RELAXED);
     sigprocmask(SIG_SETMASK, &before, NULL);
     posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&how);
+    posix_spawnattr_destroy(&attr);
     return error;
 }
 
-/* Returns whether it ended in time; if not, it is killed. */
-static bool await_end(pid_t pid, int *status)
+/* Reap the handler, killing it after EXEC_SECONDS. Returns false if it timed out. */
+static bool wait_for_handler(pid_t pid, int *status)
 {
     struct pollfd ended = {.fd = pidfd_open(pid, 0), .events = POLLIN};
-    bool is_late = ended.fd >= 0 && poll(&ended, 1, EXEC_SECONDS * 1000) == 0;
-    if (is_late)
+    bool timed_out = ended.fd >= 0 && poll(&ended, 1, EXEC_SECONDS * 1000) == 0;
+    if (timed_out)
         kill(-pid, SIGKILL);
     while (waitpid(pid, status, 0) < 0 && errno == EINTR)
         continue;
     __atomic_store_n(&follower->group, 0, __ATOMIC_RELAXED);
     if (ended.fd >= 0)
         close(ended.fd);
-    return !is_late;
+    return !timed_out;
 }
 
-static void report(const char *program, const json_t *event, bool is_late, int status)
+static void report_handler_failure(const char *program, const json_t *event, bool timed_out,
+                                   int status)
 {
     const struct sl_text type = sl_text_field(event, "type");
-    if (is_late)
+    if (timed_out)
         fprintf(stderr, "starling events: %s timed out after %d s on event '%s' and was killed\n",
                 program, EXEC_SECONDS, type.text);
     else if (WIFSIGNALED(status))
@@ -309,30 +322,30 @@ static void report(const char *program, const json_t *event, bool is_late, int s
                 WEXITSTATUS(status), type.text);
 }
 
-/* Runs a program for an event: `starling events --exec PROGRAM`. The program reads the event as a
- * line of JSON on its standard input, as `starling --json events` shows it. Its environment has the
- * parts that scripts need: STARLING_EVENT (the type), STARLING_NAME, STARLING_STATUS,
- * STARLING_ADDRESS, STARLING_UP (yes or no: may traffic go to the member now), and STARLING_MISSED,
- * how many events before this one were lost. What does not apply is empty. A `starling` that it
- * calls asks the same node. Waits until the program has ended. A program that fails is reported.
- * Sets *has_failed if the program ran. SL_CLI_OK, or an exit code after printing why the program
- * cannot be started. */
+/*
+ * Run the handler for one event and wait for it to exit. It receives the event as a line of JSON on
+ * standard input, and the main fields in the environment (see set_environment()). `missed` is the
+ * number of events lost before this one.
+ *
+ * Returns SL_CLI_OK and sets *has_failed if the handler ran. If it could not be started, prints an
+ * error and returns an exit code.
+ */
 static int event_exec(const struct sl_cli *cli, const char *program, const json_t *event,
                       uint64_t missed, bool *has_failed)
 {
     pid_t pid;
-    int status, input = write_input(event);
+    int status, input = create_event_memfd(event);
     if (input < 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     set_environment(cli, event, missed);
-    int error = start(program, input, &pid);
+    int error = spawn_handler(program, input, &pid);
     close(input);
     if (error != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "cannot start %s: %s; --exec expects an executable, not a shell command",
                            program, strerror(error));
-    bool is_late = !await_end(pid, &status);
-    report(program, event, is_late, status);
+    bool timed_out = !wait_for_handler(pid, &status);
+    report_handler_failure(program, event, timed_out, status);
     *has_failed = status != 0;
     return SL_CLI_OK;
 }
@@ -340,10 +353,10 @@ static int event_exec(const struct sl_cli *cli, const char *program, const json_
 /* Runs the program for the synthetic event "resync", which means that the program's list of
  * members may differ from the node's. Does nothing until the node has joined. Uses its own
  * connection, and returns like event_exec(). */
-static int event_exec_compare(const struct sl_cli *cli, const char *program, bool *has_failed)
+static int event_exec_resync(const struct sl_cli *cli, const char *program, bool *has_failed)
 {
     json_auto_t *info = NULL;
-    const int code = ask_aside(cli, "info", NULL, &info);
+    const int code = request_on_new_connection(cli, "info", NULL, &info);
     if (code != SL_CLI_OK || !sl_json_is(info, "phase", "member"))
         return code;
     const struct sl_feed_event blank = {.time_ns = sl_time_ns(CLOCK_REALTIME)};
@@ -352,48 +365,49 @@ static int event_exec_compare(const struct sl_cli *cli, const char *program, boo
     return event_exec(cli, program, event, 0, has_failed);
 }
 
-/* ---- the command ---- */
+/* ---- Command ---- */
 
 #define WAIT_NS_MAX 3600000000000ull
 
-/* A node that has ended may be back after a while. */
-#define RETRY_S         1
-#define RETRIES_NO_WORD 5 /* after this many retries the reason is printed */
+/* Interval between attempts to reconnect to the daemon, in seconds. */
+#define RETRY_S        1
+#define SILENT_RETRIES 5 /* print the error after this many failed attempts */
 
 /* With --up-set, a program that failed runs again after this time, which doubles with each
  * failure. */
 #define RERUN_FIRST_NS      125000000ull
 #define RERUN_DOUBLINGS_MAX 5
 
-/* With --members, a program that is behind by more events gets one "resync" in their place. The
- * backlog is measured once in BACKLOG_EVERY events. */
+/*
+ * With --members, if the handler lags by more than BACKLOG_MAX events, one "resync" event replaces
+ * the backlog. The lag is checked every BACKLOG_EVERY events.
+ */
 #define BACKLOG_MAX   4096
 #define BACKLOG_EVERY 64
 
-/* Messages that may wait for the program. Beyond that, the oldest are dropped. */
+/* Maximum number of messages queued for the handler. On overflow, the oldest is dropped. */
 #define MESSAGES_MAX 1024
 
 struct events {
     struct sl_cli *cli;
-    const char *program;          /* runs for each event; NULL: events are printed */
+    const char *program;          /* handler to run for each event, or NULL to print events */
     struct sl_follower *follower; /* set only if there is a program */
-    bool is_followed, only_users, no_users, only_traffic;
-    bool skips_old;    /* the events that come now are older than this command, and not wanted */
-    bool may_differ;   /* the program's list of members may be outdated */
-    uint64_t wait_ns;  /* 0: each is shown when it comes */
+    bool following, only_users, no_users, only_up_set;
+    bool skip_history; /* --new: discard events until the history has been read */
+    bool needs_resync; /* the program's list of members may be outdated */
+    uint64_t wait_ns;  /* --reorder delay, or 0 to print immediately */
     uint64_t last;     /* sequence number of the last event received */
     uint64_t skips_to; /* sequence number of the last event of a backlog that is skipped */
-    uint64_t missed;   /* since the last event that was taken */
-    uint64_t done_ns;  /* when the last event that is held is due */
-    uint64_t rerun_ns; /* when the program runs again because it failed; 0: it did not */
+    uint64_t missed;   /* events lost or skipped since the last delivered one */
+    uint64_t done_ns;  /* latest deadline in the reorder buffer */
+    uint64_t rerun_ns; /* when to retry a failed handler, or 0 if no retry is pending */
     struct event_order order;
-    json_t *traffic;  /* an event that has not been passed to the program yet, or NULL */
-    json_t *messages; /* array of deferred messages; NULL if messages are not deferred */
+    json_t *up_set_event; /* undelivered "up-set-changed" event, or NULL */
+    json_t *messages;     /* array of deferred messages; NULL if messages are not deferred */
 };
 
-/* Holds the event until wait_ns after the node received it. An older event need not wait: its
- * predecessors have arrived. */
-static bool hold(struct events *e, json_t *event)
+/* Buffer an event until wait_ns after the daemon received it. Returns false if out of memory. */
+static bool buffer_event(struct events *e, json_t *event)
 {
     uint64_t wall_ns = sl_time_ns(CLOCK_REALTIME);
     uint64_t time_ns = sl_json_number(event, "time_ns");
@@ -403,11 +417,14 @@ static bool hold(struct events *e, json_t *event)
     return event_order_add(&e->order, event, due_ns);
 }
 
-/* The next traffic event may be days away, and until then a dead member would keep its traffic. A
- * program that gets other events may end with any status for those that it does not want. */
-static void note_result(struct events *e, bool has_failed)
+/*
+ * With --up-set, retry a failed handler with exponential backoff; otherwise a dead member could
+ * keep receiving traffic until the next event. Other handlers are not retried, because they may
+ * exit nonzero for events that they ignore.
+ */
+static void update_retry_backoff(struct events *e, bool has_failed)
 {
-    if (!e->only_traffic || !e->is_followed)
+    if (!e->only_up_set || !e->following)
         return;
     const uint32_t before = __atomic_load_n(&e->follower->failures, __ATOMIC_RELAXED);
     const uint32_t doublings = before < RERUN_DOUBLINGS_MAX ? before : RERUN_DOUBLINGS_MAX;
@@ -415,62 +432,68 @@ static void note_result(struct events *e, bool has_failed)
     __atomic_store_n(&e->follower->failures, has_failed ? before + 1 : 0, __ATOMIC_RELAXED);
 }
 
-/* A program that cannot be started may be there again at the next event. */
-static int run_program(struct events *e, json_t *event)
+/* Run the handler and record progress. When following, a failure to start it is not fatal. */
+static int run_handler(struct events *e, json_t *event)
 {
     bool has_failed = true;
     int code = event_exec(e->cli, e->program, event, e->missed, &has_failed);
-    note_result(e, has_failed);
+    update_retry_backoff(e, has_failed);
     /* A deferred message runs only after all other events so far have finished. */
     const uint64_t finished =
         sl_json_is(event, "type", "message") ? e->last : sl_json_number(event, "sequence");
     __atomic_store_n(&e->follower->last, finished, __ATOMIC_RELAXED);
     e->missed = code == SL_CLI_OK ? 0 : e->missed + 1;
-    e->may_differ |= code != SL_CLI_OK;
-    return e->is_followed ? SL_CLI_OK : code;
+    e->needs_resync |= code != SL_CLI_OK;
+    return e->following ? SL_CLI_OK : code;
 }
 
-/* Runs the program for the event "resync" if it may have missed something. A node that has not
- * joined knows too few members; its joining triggers the comparison. */
-static void settle(struct events *e)
+/*
+ * Deliver a "resync" event if the handler may have missed events or a retry is due. Before the node
+ * has joined, its member list is incomplete, so the "joined" event triggers the resync instead.
+ */
+static void resync_if_needed(struct events *e)
 {
     const bool is_rerun = e->rerun_ns != 0 && sl_time_ns(CLOCK_MONOTONIC) >= e->rerun_ns;
     bool has_failed = false;
-    if (e->program == NULL || !(e->may_differ || is_rerun) || e->only_users)
+    if (e->program == NULL || !(e->needs_resync || is_rerun) || e->only_users)
         return;
-    e->may_differ = event_exec_compare(e->cli, e->program, &has_failed) != SL_CLI_OK;
-    note_result(e, has_failed || e->may_differ);
+    e->needs_resync = event_exec_resync(e->cli, e->program, &has_failed) != SL_CLI_OK;
+    update_retry_backoff(e, has_failed || e->needs_resync);
 }
 
-/* Traffic events only report that something has changed, so the program gets only the last of
- * several consecutive ones. */
-static int run_for_traffic(struct events *e)
+/*
+ * Deliver the pending "up-set-changed" event. Consecutive ones are coalesced, because they only
+ * signal that something changed.
+ */
+static int flush_up_set_event(struct events *e)
 {
-    json_auto_t *event = e->traffic;
-    e->traffic = NULL;
-    return event != NULL ? run_program(e, event) : SL_CLI_OK;
+    json_auto_t *event = e->up_set_event;
+    e->up_set_event = NULL;
+    return event != NULL ? run_handler(e, event) : SL_CLI_OK;
 }
 
-static bool is_wanted(const struct events *e, json_t *event)
+static bool matches_filter(const struct events *e, json_t *event)
 {
-    if (e->skips_old)
+    if (e->skip_history)
         return false;
-    if (e->only_traffic)
+    if (e->only_up_set)
         return sl_json_is(event, "type", "up-set-changed");
-    const bool is_of_user =
+    const bool is_user_event =
         sl_json_is(event, "type", "user") || sl_json_is(event, "type", "message");
-    return is_of_user ? !e->no_users : !e->only_users;
+    return is_user_event ? !e->no_users : !e->only_users;
 }
 
-/* Returns the sequence number of the node's newest event; 0: it has none, or does not answer. */
-static uint64_t ask_newest(const struct sl_cli *cli)
+/* Return the sequence number of the newest event, or 0 if there is none or the request fails. */
+static uint64_t fetch_newest_sequence(const struct sl_cli *cli)
 {
     json_auto_t *info = NULL;
-    return ask_aside(cli, "info", NULL, &info) == SL_CLI_OK ? sl_json_number(info, "sequence") : 0;
+    return request_on_new_connection(cli, "info", NULL, &info) == SL_CLI_OK
+               ? sl_json_number(info, "sequence")
+               : 0;
 }
 
-/* The list of members shows the outcome of these events, but not of one such as `vip-released`. */
-static bool is_in_list(const json_t *event)
+/* Return true if the member list reflects the event's outcome, so that a resync can replace it. */
+static bool is_covered_by_resync(const json_t *event)
 {
     static const char *const types[] = {"alive",   "suspect",   "dead",          "left", "updated",
                                         "reaped",  "removed",   "drain-changed", "up",   "down",
@@ -482,18 +505,21 @@ static bool is_in_list(const json_t *event)
     return false;
 }
 
-/* Returns whether the last event is skipped. A large join would keep a program busy for minutes. */
+/*
+ * Return true if the event is part of a backlog that a resync will replace. A mass join would
+ * otherwise keep the handler busy for minutes.
+ */
 static bool skip_backlog(struct events *e, const json_t *event)
 {
-    if (e->program == NULL || !e->is_followed || !e->no_users)
+    if (e->program == NULL || !e->following || !e->no_users)
         return false;
     if (e->last > e->skips_to && e->last % BACKLOG_EVERY == 0) {
-        const uint64_t newest = ask_newest(e->cli);
+        const uint64_t newest = fetch_newest_sequence(e->cli);
         e->skips_to = newest > e->last + BACKLOG_MAX ? newest : 0;
     }
-    const bool skips = e->last <= e->skips_to && is_in_list(event);
+    const bool skips = e->last <= e->skips_to && is_covered_by_resync(event);
     e->missed += skips;
-    e->may_differ |= e->last == e->skips_to;
+    e->needs_resync |= e->last == e->skips_to;
     return skips;
 }
 
@@ -508,63 +534,65 @@ static void defer_message(struct events *e, json_t *message)
 
 /* Runs the program for deferred messages while no other event is pending. An empty socket does
  * not prove that, because the node may still be sending a backlog. */
-static void run_for_messages(struct events *e)
+static void deliver_deferred_messages(struct events *e)
 {
     while (json_array_size(e->messages) > 0 && !sl_cli_await(e->cli, 0) &&
-           ask_newest(e->cli) <= e->last) {
-        run_program(e, json_array_get(e->messages, 0));
+           fetch_newest_sequence(e->cli) <= e->last) {
+        run_handler(e, json_array_get(e->messages, 0));
         json_array_remove(e->messages, 0);
     }
 }
 
-/* Shows the event, or holds it to be shown in order. */
-static int take(struct events *e, json_t *event)
+/* Filter a received event, then print it, buffer it, or pass it to the handler. */
+static int handle_event(struct events *e, json_t *event)
 {
     const uint64_t sequence = sl_json_number(event, "sequence");
     uint64_t missed = e->last != 0 ? sequence - e->last - 1 : 0;
     if (missed != 0)
         fprintf(stderr, "starling events: missed %" PRIu64 " events\n", missed);
     e->missed += missed;
-    e->may_differ |= missed != 0 || sl_json_is(event, "type", "joined");
+    e->needs_resync |= missed != 0 || sl_json_is(event, "type", "joined");
     e->last = sequence;
-    if ((!e->skips_old && skip_backlog(e, event)) || !is_wanted(e, event))
+    if ((!e->skip_history && skip_backlog(e, event)) || !matches_filter(e, event))
         return SL_CLI_OK;
     if (e->messages != NULL && sl_json_is(event, "type", "message")) {
         defer_message(e, event);
         return SL_CLI_OK;
     }
     if (e->program != NULL && sl_json_is(event, "type", "up-set-changed")) {
-        json_decref(e->traffic);
-        e->traffic = json_incref(event);
+        json_decref(e->up_set_event);
+        e->up_set_event = json_incref(event);
         return SL_CLI_OK;
     }
     if (e->program != NULL) {
-        int code = run_for_traffic(e);
-        return code == SL_CLI_OK ? run_program(e, event) : code;
+        int code = flush_up_set_event(e);
+        return code == SL_CLI_OK ? run_handler(e, event) : code;
     }
     e->missed = 0;
     if (e->wait_ns == 0)
         return sl_event_show(e->cli, event);
-    return hold(e, event) ? SL_CLI_OK
-                          : sl_cli_fail(e->cli, SL_CLI_REFUSED, "out of memory for %zu events",
-                                        e->order.count);
+    return buffer_event(e, event) ? SL_CLI_OK
+                                  : sl_cli_fail(e->cli, SL_CLI_REFUSED,
+                                                "out of memory for %zu events", e->order.count);
 }
 
-/* Waits until an answer comes, or a held event or another run of the program is due. */
-static bool has_come(const struct events *e)
+/* Wait for the next event. Returns false if a reorder or retry deadline expires first. */
+static bool wait_for_event(const struct events *e)
 {
-    uint64_t due_ns = event_order_due_ns(&e->order), at_ns = sl_time_ns(CLOCK_MONOTONIC);
+    uint64_t due_ns = event_order_due_ns(&e->order), now_ns = sl_time_ns(CLOCK_MONOTONIC);
     int timeout_ms = -1;
     if (e->rerun_ns != 0 && e->rerun_ns < due_ns)
         due_ns = e->rerun_ns;
     if (due_ns != UINT64_MAX)
-        timeout_ms = due_ns > at_ns ? (int)((due_ns - at_ns) / 1000000) + 1 : 0;
+        timeout_ms = due_ns > now_ns ? (int)((due_ns - now_ns) / 1000000) + 1 : 0;
     return sl_cli_await(e->cli, timeout_ms);
 }
 
-/* Receives the events that the node remembers and, with `follow`, new ones. Held events are shown
- * meanwhile only with `follow`, because remembered ones are not sent in order. */
-static int receive(struct events *e, bool follow)
+/*
+ * Receive the event history and, with `follow`, new events. The reorder buffer is not drained while
+ * reading only the history, because its deadlines may all have passed already.
+ */
+static int receive_events(struct events *e, bool follow)
 {
     json_auto_t *event = NULL;
     bool more = true;
@@ -576,18 +604,18 @@ static int receive(struct events *e, bool follow)
         if (code != SL_CLI_OK)
             break;
         if (follow)
-            run_for_messages(e);
-        if (follow && !has_come(e)) {
-            settle(e);
+            deliver_deferred_messages(e);
+        if (follow && !wait_for_event(e)) {
+            resync_if_needed(e);
             continue;
         }
         code = sl_cli_receive(e->cli, &event, &more);
         if (code == SL_CLI_OK && more)
-            code = take(e, event);
+            code = handle_event(e, event);
         if (code == SL_CLI_OK && (!more || (follow && !sl_cli_await(e->cli, 0))))
-            code = run_for_traffic(e);
+            code = flush_up_set_event(e);
         if (code == SL_CLI_OK && follow)
-            settle(e);
+            resync_if_needed(e);
     }
     return code;
 }
@@ -599,25 +627,24 @@ static void sleep_until(uint64_t until_ns)
     clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL);
 }
 
-static int receive_all(struct events *e)
+static int receive_history_and_follow(struct events *e)
 {
-    int code = receive(e, false);
-    if (code == SL_CLI_OK && e->is_followed) {
-        e->skips_old = false;
-        e->may_differ = true;
-        settle(e);
-        code = receive(e, true);
+    int code = receive_events(e, false);
+    if (code == SL_CLI_OK && e->following) {
+        e->skip_history = false;
+        e->needs_resync = true;
+        resync_if_needed(e);
+        code = receive_events(e, true);
     } else if (code == SL_CLI_OK && e->done_ns > sl_time_ns(CLOCK_MONOTONIC)) {
         sleep_until(e->done_ns);
-        code = receive(e, false);
+        code = receive_events(e, false);
     }
     int shown = event_order_show(&e->order, e->cli, UINT64_MAX);
     return code != SL_CLI_OK ? code : shown;
 }
 
-/* Reconnects, so that a program keeps following events after the node restarts. The new process
- * numbers its events from the start. */
-static int receive_for_ever(struct events *e)
+/* Follow events across daemon restarts. A new daemon instance restarts the sequence numbers. */
+static int follow_with_reconnect(struct events *e)
 {
     struct sl_control_client *client = &e->cli->client;
     struct sl_follower *shared = e->follower;
@@ -626,8 +653,8 @@ static int receive_for_ever(struct events *e)
     for (;; sleep(RETRY_S)) {
         int error = sl_control_client_open(client, e->cli->socket, e->cli->timeout_ms);
         if (error == -ENOENT || error == -ECONNREFUSED)
-            e->skips_old = false; /* a node that starts later has only new events */
-        if (error != 0 && ++failures == RETRIES_NO_WORD)
+            e->skip_history = false; /* a node that starts later has only new events */
+        if (error != 0 && ++failures == SILENT_RETRIES)
             sl_cli_fail_connection(e->cli, error);
         if (error != 0)
             continue;
@@ -636,7 +663,7 @@ static int receive_for_ever(struct events *e)
             e->last = e->skips_to = shared->last = 0;
         shared->life = client->life;
         __atomic_store_n(&shared->is_gone, 0, __ATOMIC_RELAXED);
-        int code = receive_all(e);
+        int code = receive_history_and_follow(e);
         sl_control_client_close(client);
         if (code != SL_CLI_UNREACHABLE)
             return code;
@@ -653,40 +680,41 @@ static const struct option options[] = {{"follow", no_argument, NULL, 'f'},
                                         {"recent", no_argument, NULL, 'r'},
                                         SL_CLI_OPTIONS};
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_events(struct sl_cli *cli, int argc, char **argv)
 {
     struct events events = {.cli = cli};
     bool is_recent = false;
-    int letter;
-    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
-        events.is_followed |= letter == 'f' || letter == 'n';
-        events.skips_old |= letter == 'n';
-        events.only_users |= letter == 'u' || letter == 'w';
-        events.no_users |= letter == 'm';
-        events.only_traffic |= letter == 'T';
-        is_recent |= letter == 'r';
-        if (letter == 'w')
+    int opt;
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
+        events.following |= opt == 'f' || opt == 'n';
+        events.skip_history |= opt == 'n';
+        events.only_users |= opt == 'u' || opt == 'w';
+        events.no_users |= opt == 'm';
+        events.only_up_set |= opt == 'T';
+        is_recent |= opt == 'r';
+        if (opt == 'w')
             events.wait_ns = sl_cli_parse_duration(cli, "--reorder", optarg, WAIT_NS_MAX);
-        if (letter == 'x')
+        if (opt == 'x')
             events.program = optarg;
     }
-    if (events.only_users + events.no_users + events.only_traffic > 1)
+    if (events.only_users + events.no_users + events.only_up_set > 1)
         sl_cli_usage(
             cli, "--members, --up-set, and --user (implied by --reorder) are mutually exclusive");
     if (events.program != NULL && (events.wait_ns != 0 || is_recent))
         sl_cli_usage(cli, "--exec cannot be combined with --reorder or --recent");
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
-    const uint64_t newest = is_recent ? ask_newest(cli) : 0;
+    const uint64_t newest = is_recent ? fetch_newest_sequence(cli) : 0;
     events.last = newest > BACKLOG_MAX ? newest - BACKLOG_MAX : 0;
-    setvbuf(stdout, NULL, _IOLBF, 0); /* so that the reader of a pipe gets each event at once */
+    setvbuf(stdout, NULL, _IOLBF, 0); /* line-buffer output to pipes too */
     if (events.program != NULL)
         events.follower = event_exec_prepare(cli);
-    if (events.program != NULL && events.is_followed && !events.only_users)
+    if (events.program != NULL && events.following && !events.only_users)
         events.messages = json_array();
-    const int code = events.program != NULL && events.is_followed ? receive_for_ever(&events)
-                                                                  : receive_all(&events);
-    json_decref(events.traffic);
+    const int code = events.program != NULL && events.following
+                         ? follow_with_reconnect(&events)
+                         : receive_history_and_follow(&events);
+    json_decref(events.up_set_event);
     json_decref(events.messages);
     event_order_free(&events.order);
     return code;
@@ -721,5 +749,5 @@ const struct sl_cli_command sl_cli_events = {
     .examples = "  starling events --follow\n"
                 "  starling events --follow --up-set --exec /usr/local/bin/next-hops\n",
     .options = options,
-    .run = run,
+    .run = run_events,
 };

@@ -15,8 +15,8 @@
 
 #define LINE_BYTES SL_CLI_FAILURE_BYTES
 
-/* Names the command, or only the program if no command is known yet. */
-static void print_line(const struct sl_cli *cli, enum sl_cli_exit code, const char *text)
+/* Print an error prefixed with the command name, or store it in cli->failure if that is set. */
+static void print_error(const struct sl_cli *cli, enum sl_cli_exit code, const char *text)
 {
     const char *command = cli->command != NULL ? cli->command->name : "";
     if (cli->failure != NULL) {
@@ -45,7 +45,7 @@ void sl_cli_usage(const struct sl_cli *cli, const char *format, ...)
     sl_text_sanitize(clean, sizeof(clean), text);
     snprintf(line, sizeof(line), "%s; see `starling%s%s --help`", clean,
              cli->command != NULL ? " " : "", cli->command != NULL ? cli->command->name : "");
-    print_line(cli, SL_CLI_USAGE, line);
+    print_error(cli, SL_CLI_USAGE, line);
     exit(SL_CLI_USAGE);
 }
 
@@ -57,12 +57,12 @@ int sl_cli_fail(const struct sl_cli *cli, enum sl_cli_exit code, const char *for
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     sl_text_sanitize(clean, sizeof(clean), text);
-    print_line(cli, code, clean);
+    print_error(cli, code, clean);
     return (int)code;
 }
 
-/* A user's or group's name, or its number. */
-static void name_of(char out[64], const char *name, unsigned number)
+/* Format a user or group name, falling back to the numeric ID. */
+static void format_name_or_id(char out[64], const char *name, unsigned number)
 {
     if (name != NULL)
         snprintf(out, 64, "%s", name);
@@ -80,9 +80,9 @@ static int fail_permission(const struct sl_cli *cli)
                            "as root, or change the directory's permissions",
                            cli->socket);
     const struct passwd *owner = getpwuid(file.st_uid);
-    name_of(user, owner != NULL ? owner->pw_name : NULL, file.st_uid);
-    const struct group *its = getgrgid(file.st_gid);
-    name_of(group, its != NULL ? its->gr_name : NULL, file.st_gid);
+    format_name_or_id(user, owner != NULL ? owner->pw_name : NULL, file.st_uid);
+    const struct group *file_group = getgrgid(file.st_gid);
+    format_name_or_id(group, file_group != NULL ? file_group->gr_name : NULL, file.st_gid);
     if ((file.st_mode & 0020) != 0 && file.st_gid != 0)
         return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
                            "cannot reach the daemon at %s: permission denied; run as user %s or as "
@@ -94,8 +94,8 @@ static int fail_permission(const struct sl_cli *cli)
                        cli->socket, user);
 }
 
-/* connect() gives the same error for a dead socket, a directory and a plain file. */
-static const char *refused_because(const char *path)
+/* connect() returns ECONNREFUSED for a stale socket, a directory, and a regular file alike. */
+static const char *explain_connection_refused(const char *path)
 {
     struct stat file;
     if (stat(path, &file) == 0 && S_ISDIR(file.st_mode))
@@ -113,7 +113,7 @@ int sl_cli_fail_connection(const struct sl_cli *cli, int error)
         advice = "no such socket; start starlingd, see `starling doctor`, or use --socket";
         break;
     case ECONNREFUSED:
-        advice = refused_because(cli->socket);
+        advice = explain_connection_refused(cli->socket);
         break;
     case EACCES:
     case EPERM:
@@ -152,7 +152,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "no such member; run `starling members` to list members");
     case EINVAL:
-    case ENOTCONN: /* the node's text stands alone */
+    case ENOTCONN: /* the daemon's message is self-explanatory */
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", cli->client.why);
     case EACCES:
         reason = "permission denied: you have read-only access; run as root or as a member of "

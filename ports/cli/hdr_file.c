@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* HdrHistogram file writer. */
 #include "ports/cli/hdr_file.h"
 
 #include <errno.h>
@@ -12,7 +13,7 @@
 #include "lib/base/bytes.h"
 #include "ports/os/clocks.h"
 
-/* ---- the percentile distribution ---- */
+/* ---- Percentile distribution (.hgrm) ---- */
 
 #define US 1e3
 
@@ -34,7 +35,7 @@ static void write_summary(FILE *out, const struct sl_histogram *h, uint64_t tota
             (unsigned long long)total, (h->slots >> h->half_shift) - 1, 2u << h->half_shift);
 }
 
-/* One line for each slot that is not empty. */
+/* Write one line per nonempty histogram slot. */
 static void write_percentiles(FILE *out, const struct sl_histogram *h)
 {
     const uint64_t total = sl_histogram_total(h);
@@ -53,16 +54,16 @@ static void write_percentiles(FILE *out, const struct sl_histogram *h)
     write_summary(out, h, total);
 }
 
-/* ---- the interval log ---- */
+/* ---- Interval log (.hlog) ---- */
 
-/* The "V2" encoding: a header and the counts, and around them a header and zlib's format. */
+/* HdrHistogram V2 encoding: a header and the counts, zlib-compressed behind an outer header. */
 #define COOKIE            0x1c849313
 #define COOKIE_COMPRESSED 0x1c849314
 #define HEADER_BYTES      40
 #define NUMBER_BYTES_MAX  9
 
-/* ZigZag, then LEB128, whose ninth byte has eight bits. */
-static uint8_t *put_number(uint8_t *at, int64_t number)
+/* Append a ZigZag LEB128 varint. In this variant, the ninth byte carries eight data bits. */
+static uint8_t *append_varint(uint8_t *at, int64_t number)
 {
     uint64_t bits = (uint64_t)number << 1 ^ (uint64_t)(number >> 63);
     for (int i = 1; i < NUMBER_BYTES_MAX && bits > 0x7f; i++, bits >>= 7)
@@ -71,8 +72,8 @@ static uint8_t *put_number(uint8_t *at, int64_t number)
     return at;
 }
 
-/* Returns the length. A negative number stands for that many empty slots. */
-static size_t encode(const struct sl_histogram *h, uint8_t *out)
+/* Encode a histogram and return its length. A run of N empty slots is encoded as -N. */
+static size_t encode_histogram(const struct sl_histogram *h, uint8_t *out)
 {
     uint8_t *at = out + HEADER_BYTES;
     int64_t empty = 0;
@@ -82,37 +83,37 @@ static size_t encode(const struct sl_histogram *h, uint8_t *out)
             continue;
         }
         if (empty > 0)
-            at = put_number(at, -empty);
-        at = put_number(at, (int64_t)h->counts[slot]);
+            at = append_varint(at, -empty);
+        at = append_varint(at, (int64_t)h->counts[slot]);
         empty = 0;
     }
     sl_be32_store(out, COOKIE);
     sl_be32_store(out + 4, (uint32_t)(at - out - HEADER_BYTES));
-    sl_be32_store(out + 8, 0); /* the counts are not rotated */
+    sl_be32_store(out + 8, 0); /* normalizing index offset */
     sl_be32_store(out + 12, h->config.decimal_digits);
     sl_be64_store(out + 16, h->config.lowest);
     sl_be64_store(out + 24, h->config.highest);
-    sl_be64_store(out + 32, 0x3ff0000000000000); /* 1.0: the values are not scaled */
+    sl_be64_store(out + 32, 0x3ff0000000000000); /* value conversion ratio: 1.0 as a double */
     return (size_t)(at - out);
 }
 
 static int write_interval(FILE *out, const struct sl_hdr_entry *entry, double seconds)
 {
-    const size_t room =
+    const size_t capacity =
         8 + compressBound(HEADER_BYTES + NUMBER_BYTES_MAX * entry->histogram->slots);
-    uint8_t *plain = malloc(4 * room); /* then the compressed bytes, and their text */
+    uint8_t *plain = malloc(4 * capacity); /* also holds the compressed and base64 forms */
     if (plain == NULL)
         return -ENOMEM;
-    uint8_t *packed = plain + room;
-    uLongf bytes = room - 8;
-    const int rc = compress(packed + 8, &bytes, plain, encode(entry->histogram, plain));
+    uint8_t *packed = plain + capacity;
+    uLongf bytes = capacity - 8;
+    const int rc = compress(packed + 8, &bytes, plain, encode_histogram(entry->histogram, plain));
     sl_be32_store(packed, COOKIE_COMPRESSED);
     sl_be32_store(packed + 4, (uint32_t)bytes);
-    if (rc == Z_OK) /* readers take the maximum as milliseconds */
+    if (rc == Z_OK) /* the Interval_Max column is in milliseconds */
         fprintf(out, "%.3f,%.3f,%.3f,%s\n", entry->start_s,
                 entry->length_s > 0 ? entry->length_s : seconds,
                 (double)sl_histogram_max(entry->histogram) / 1e6,
-                sodium_bin2base64((char *)packed + room, 2 * room, packed, 8 + bytes,
+                sodium_bin2base64((char *)packed + capacity, 2 * capacity, packed, 8 + bytes,
                                   sodium_base64_VARIANT_ORIGINAL));
     free(plain);
     return rc == Z_OK ? 0 : -ENOMEM;
@@ -135,22 +136,22 @@ static int write_log(FILE *out, const struct sl_hdr_entry *entries, uint32_t cou
     return error;
 }
 
-/* ---- the file ---- */
+/* ---- File output ---- */
 
-static bool ends_with(const char *path, const char *ending)
+static bool has_extension(const char *path, const char *extension)
 {
     const char *dot = strrchr(path, '.');
-    return dot != NULL && strcmp(dot, ending) == 0;
+    return dot != NULL && strcmp(dot, extension) == 0;
 }
 
 bool sl_hdr_path_is_log(const char *path)
 {
-    return ends_with(path, ".hlog");
+    return has_extension(path, ".hlog");
 }
 
 bool sl_hdr_path_is_good(const char *path)
 {
-    return ends_with(path, ".hgrm") || sl_hdr_path_is_log(path);
+    return has_extension(path, ".hgrm") || sl_hdr_path_is_log(path);
 }
 
 int sl_hdr_save(const char *path, const struct sl_hdr_entry *entries, uint32_t count,
@@ -160,7 +161,7 @@ int sl_hdr_save(const char *path, const struct sl_hdr_entry *entries, uint32_t c
     FILE *out = fopen(path, "we");
     if (out == NULL)
         return -errno;
-    if (ends_with(path, ".hgrm"))
+    if (has_extension(path, ".hgrm"))
         write_percentiles(out, entries[0].histogram);
     else
         error = write_log(out, entries, count, seconds);

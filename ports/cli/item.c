@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Helpers for the `starling kv` commands. */
 #include "ports/cli/item.h"
 
 #include <errno.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The commands for the keys that seal frames: `keygen` and `keyring`. `starling keyring` asks a
- * node whether all members have its keys. Its actions edit a key file, and ask no node. */
+/*
+ * `starling keygen` and `starling keyring`: manage encryption keys. Without an action, `keyring`
+ * queries the daemon for the keys of all members. The actions only edit a key file.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,7 +31,7 @@ static enum sl_suite parse_suite(const struct sl_cli *cli, const char *text)
         text);
 }
 
-static int fail(const struct sl_cli *cli, const char *path, int error)
+static int report_keygen_error(const struct sl_cli *cli, const char *path, int error)
 {
     if (error == -EEXIST)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
@@ -55,13 +57,13 @@ static int run_keygen(struct sl_cli *cli, int argc, char **argv)
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
     const char *path = optind < argc ? argv[optind] : SL_KEY_FILE;
-    if (optind == argc) /* systemd creates the same folder for the daemon */
+    if (optind == argc) /* systemd creates the same directory for the daemon */
         (void)mkdir(SL_KEY_FOLDER, 0700);
     int error = sl_key_file_create(path, suite, &key);
     snprintf(id, sizeof(id), "%04x", key.id);
     explicit_bzero(&key, sizeof(key));
     if (error != 0)
-        return fail(cli, path, error);
+        return report_keygen_error(cli, path, error);
     if (cli->json)
         return sl_cli_print_json(cli,
                                  json_pack("{s:o, s:s}", "file", sl_text_json(path), "key", id), 0);
@@ -87,7 +89,7 @@ const struct sl_cli_command sl_cli_keygen = {
     .run = run_keygen,
 };
 
-/* ---- keyring: the members' keys ---- */
+/* ---- keyring: cluster status ---- */
 
 static void print_keys(const json_t *keys, uint64_t members)
 {
@@ -108,7 +110,7 @@ static void print_keys(const json_t *keys, uint64_t members)
     putchar('\n');
 }
 
-static void print_behind(const json_t *first, uint64_t count)
+static void print_out_of_sync_members(const json_t *first, uint64_t count)
 {
     static const char *const headings[] = {"MEMBER", "STATUS", "KEYS", "MISSING", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0);
@@ -116,10 +118,10 @@ static void print_behind(const json_t *first, uint64_t count)
         return;
     for (size_t i = 0; i < json_array_size(first); i++) {
         const json_t *member = json_array_get(first, i);
-        const char *had = sl_json_text(member, "keys");
+        const char *key_ids = sl_json_text(member, "keys");
         sl_cli_table_add_field(table, member, "name");
         sl_cli_table_add_field(table, member, "status");
-        sl_cli_table_add(table, NULL, "%s", had[0] != '\0' ? had : "unknown");
+        sl_cli_table_add(table, NULL, "%s", key_ids[0] != '\0' ? key_ids : "unknown");
         sl_cli_table_add_field(table, member, "missing_keys");
     }
     sl_cli_table_print(table);
@@ -128,14 +130,14 @@ static void print_behind(const json_t *first, uint64_t count)
     putchar('\n');
 }
 
-static void print_text(const json_t *ring)
+static void print_keyring(const json_t *ring)
 {
     const json_t *keys = json_object_get(ring, "keys");
     if (json_array_size(keys) > 0)
         print_keys(keys, sl_json_number(ring, "members"));
     if (sl_json_number(ring, "out_of_sync") > 0)
-        print_behind(json_object_get(ring, "out_of_sync_members"),
-                     sl_json_number(ring, "out_of_sync"));
+        print_out_of_sync_members(json_object_get(ring, "out_of_sync_members"),
+                                  sl_json_number(ring, "out_of_sync"));
     if (sl_json_number(ring, "left") > 0)
         printf("Members that have left are not counted (%" PRIu64
                "). Update their key files before they rejoin.\n",
@@ -147,25 +149,25 @@ static void print_text(const json_t *ring)
                json_array_size(keys) > 1 ? ", so the next step is safe" : "");
 }
 
-static int show(struct sl_cli *cli, const char *expected)
+static int show_keyring(struct sl_cli *cli, const char *expected)
 {
     json_auto_t *ring = NULL;
-    json_t *wish = expected != NULL ? json_pack("{s:o}", "expect", sl_text_json(expected)) : NULL;
-    int code = sl_cli_ask(cli, "keyring", wish, &ring);
+    json_t *arguments =
+        expected != NULL ? json_pack("{s:o}", "expect", sl_text_json(expected)) : NULL;
+    int code = sl_cli_ask(cli, "keyring", arguments, &ring);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         code = sl_cli_print_json(cli, json_incref(ring), 0);
     else
-        print_text(ring);
+        print_keyring(ring);
     return sl_json_flag(ring, "safe") ? code : SL_CLI_REFUSED;
 }
 
-/* ---- keyring: a key file ---- */
+/* ---- keyring: key file editing ---- */
 
-/* install(), use() and retire() change the ring, and return an exit code. A change that is made
- * already is no error. */
-static int install(const struct sl_cli *cli, struct sl_key_ring *ring, const char *path)
+/* Add the keys in the file at `path` to the ring, skipping those already present. */
+static int install_keys(const struct sl_cli *cli, struct sl_key_ring *ring, const char *path)
 {
     const struct sl_key_user user = sl_key_user_of_process();
     struct sl_key_ring added;
@@ -188,14 +190,14 @@ static int install(const struct sl_cli *cli, struct sl_key_ring *ring, const cha
     return SL_CLI_OK;
 }
 
-static uint16_t parse_id(const struct sl_cli *cli, const char *word)
+static uint16_t parse_key_id(const struct sl_cli *cli, const char *word)
 {
     if (strlen(word) != 4 || strspn(word, "0123456789abcdefABCDEF") != 4)
         sl_cli_usage(cli, "invalid key ID '%.80s': expected four hex digits, such as 52e2", word);
     return (uint16_t)strtoul(word, NULL, 16);
 }
 
-static int explain(const struct sl_cli *cli, int error, const char *id)
+static int report_keyring_error(const struct sl_cli *cli, int error, const char *id)
 {
     if (error == -ENOENT)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
@@ -210,28 +212,28 @@ static int explain(const struct sl_cli *cli, int error, const char *id)
     return SL_CLI_OK;
 }
 
-static int use(const struct sl_cli *cli, struct sl_key_ring *ring, const char *id)
+static int set_primary_key(const struct sl_cli *cli, struct sl_key_ring *ring, const char *id)
 {
-    return explain(cli, sl_key_ring_use(ring, parse_id(cli, id)), id);
+    return report_keyring_error(cli, sl_key_ring_use(ring, parse_key_id(cli, id)), id);
 }
 
-static int retire(const struct sl_cli *cli, struct sl_key_ring *ring, const char *id)
+static int remove_key(const struct sl_cli *cli, struct sl_key_ring *ring, const char *id)
 {
-    return explain(cli, sl_key_ring_retire(ring, parse_id(cli, id)), id);
+    return report_keyring_error(cli, sl_key_ring_retire(ring, parse_key_id(cli, id)), id);
 }
 
 static const struct action {
     const char *name;
-    const char *question; /* shown if the argument is missing */
+    const char *missing_message; /* shown if the argument is missing */
     int (*change)(const struct sl_cli *cli, struct sl_key_ring *ring, const char *argument);
 } actions[] = {
-    {"install", "missing key file; create one with `starling keygen FILE`", install},
-    {"use", "missing key ID; run `starling keyring` to list keys", use},
-    {"remove", "missing key ID; run `starling keyring` to list keys", retire},
+    {"install", "missing key file; create one with `starling keygen FILE`", install_keys},
+    {"use", "missing key ID; run `starling keyring` to list keys", set_primary_key},
+    {"remove", "missing key ID; run `starling keyring` to list keys", remove_key},
 };
 #define ACTIONS SL_COUNT_OF(actions)
 
-static int save(const struct sl_cli *cli, const char *path, const struct sl_key_ring *ring)
+static int save_keyring(const struct sl_cli *cli, const char *path, const struct sl_key_ring *ring)
 {
     struct sl_key_ids ids = {""};
     const int error = sl_key_file_replace(path, ring);
@@ -251,8 +253,8 @@ static int save(const struct sl_cli *cli, const char *path, const struct sl_key_
     return SL_CLI_OK;
 }
 
-static int edit(const struct sl_cli *cli, const char *path, const struct action *action,
-                const char *argument)
+static int edit_key_file(const struct sl_cli *cli, const char *path, const struct action *action,
+                         const char *argument)
 {
     struct sl_key_ring ring;
     char errbuf[SL_KEY_FILE_WHY];
@@ -260,12 +262,12 @@ static int edit(const struct sl_cli *cli, const char *path, const struct action 
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
     int code = action->change(cli, &ring, argument);
     if (code == SL_CLI_OK)
-        code = save(cli, path, &ring);
+        code = save_keyring(cli, path, &ring);
     explicit_bzero(&ring, sizeof(ring));
     return code;
 }
 
-/* ---- keyring: the command ---- */
+/* ---- keyring: command ---- */
 
 static const struct option keyring_options[] = {{"expect", required_argument, NULL, 'e'},
                                                 {"key-file", required_argument, NULL, 'k'},
@@ -279,20 +281,20 @@ static int run_keyring(struct sl_cli *cli, int argc, char **argv)
     if (optind == argc ? path != NULL : expected != NULL)
         sl_cli_usage(cli, "--key-file requires an action, and --expect cannot be used with one");
     if (optind == argc)
-        return show(cli, expected);
+        return show_keyring(cli, expected);
     size_t i = 0;
     while (i < ACTIONS && strcmp(argv[optind], actions[i].name) != 0)
         i++;
     if (i == ACTIONS)
         sl_cli_usage(cli, "unknown action '%.80s': expected install, use, or remove", argv[optind]);
     if (argc - optind < 2)
-        sl_cli_usage(cli, "%s", actions[i].question);
+        sl_cli_usage(cli, "%s", actions[i].missing_message);
     if (argc - optind > 2)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 2]);
-    return edit(cli, path != NULL ? path : SL_KEY_FILE, &actions[i], argv[optind + 1]);
+    return edit_key_file(cli, path != NULL ? path : SL_KEY_FILE, &actions[i], argv[optind + 1]);
 }
 
-static const char *word(size_t i)
+static const char *complete_action(size_t i)
 {
     return i < ACTIONS ? actions[i].name : NULL;
 }
@@ -318,6 +320,6 @@ const struct sl_cli_command sl_cli_keyring = {
     .examples = "  starling keyring install new.keys\n"
                 "  starling keyring --expect 52e2,00a1\n",
     .options = keyring_options,
-    .word = word,
+    .word = complete_action,
     .run = run_keyring,
 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Entry point of the `starling` CLI: command lookup and top-level help. */
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,22 +102,22 @@ static const struct sl_cli_command *find_command(const struct sl_cli *cli, int a
     reject_command(cli, name);
 }
 
-/* Parses the options before the command. Returns -1 to go on, else the exit code. */
-static int take_options(struct sl_cli *cli, int argc, char **argv)
+/* Parse the options before the command name. Returns -1 to continue, or an exit code. */
+static int parse_global_options(struct sl_cli *cli, int argc, char **argv)
 {
-    int letter = sl_cli_next_option(cli, argc, argv);
-    if (letter == 'h')
+    int opt = sl_cli_next_option(cli, argc, argv);
+    if (opt == 'h')
         print_help(stdout);
-    if (letter == 'V')
+    if (opt == 'V')
         printf("starling %s\n", sl_build_version);
-    return letter == -1 ? -1 : SL_CLI_OK;
+    return opt == -1 ? -1 : SL_CLI_OK;
 }
 
 /* Handles `starling help`. `help --help` prints the general help. */
-static int help(struct sl_cli *cli, int argc, char **argv)
+static int run_help(struct sl_cli *cli, int argc, char **argv)
 {
     optind++;
-    int code = take_options(cli, argc, argv);
+    int code = parse_global_options(cli, argc, argv);
     if (code >= 0)
         return code;
     const struct sl_cli_command *command = optind < argc ? find_command(cli, argc, argv) : NULL;
@@ -129,9 +130,9 @@ static int help(struct sl_cli *cli, int argc, char **argv)
     return SL_CLI_OK;
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int dispatch_command(struct sl_cli *cli, int argc, char **argv)
 {
-    int code = take_options(cli, argc, argv);
+    int code = parse_global_options(cli, argc, argv);
     if (code >= 0)
         return code;
     if (optind == argc && cli->json)
@@ -141,16 +142,16 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         return SL_CLI_USAGE;
     }
     if (strcmp(argv[optind], "help") == 0)
-        return help(cli, argc, argv);
+        return run_help(cli, argc, argv);
     cli->command = find_command(cli, argc, argv);
     const int used = optind++;
     if (cli->command == NULL) {
-        code = take_options(cli, argc, argv);
+        code = parse_global_options(cli, argc, argv);
         if (code < 0)
             sl_cli_usage(cli, "expected a subcommand after '%s'", argv[used]);
         return code;
     }
-    optind = 0; /* getopt starts anew */
+    optind = 0; /* reset getopt */
     return cli->command->run(cli, argc - used, argv + used);
 }
 
@@ -164,8 +165,8 @@ int main(int argc, char **argv)
     sl_standard_files_fill();
     /* Text from other nodes is UTF-8, whatever the user's locale is. */
     setlocale(LC_CTYPE, "C.UTF-8");
-    /* Looks for --json first, so that an error about another option is JSON too. */
+    /* Scan for --json first, so that errors in earlier options are also printed as JSON. */
     for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
         cli.json |= strcmp(argv[i], "--json") == 0;
-    return sl_cli_end(&cli, run(&cli, argc, argv));
+    return sl_cli_end(&cli, dispatch_command(&cli, argc, argv));
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Member list helpers for the CLI. */
 #include "ports/cli/member.h"
 
 #include <stdio.h>
@@ -44,55 +45,58 @@ const char *sl_member_status_word(size_t index)
     return index < SL_STATUS_COUNT ? sl_member_status_name((uint32_t)index) : NULL;
 }
 
-/* ---- orders ---- */
+/* ---- Sorting ---- */
 
-static int by_number(uint64_t a, uint64_t b)
+static int compare_u64(uint64_t a, uint64_t b)
 {
     return (a > b) - (a < b);
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_by_name(const void *a, const void *b)
 {
     const struct sl_member_info *x = a, *y = b;
     int order = strcmp(x->name, y->name);
-    return order != 0 ? order : by_number(x->id, y->id);
+    return order != 0 ? order : compare_u64(x->id, y->id);
 }
 
-static int by_status(const void *a, const void *b)
+static int compare_by_status(const void *a, const void *b)
 {
     const struct sl_member_info *x = a, *y = b;
-    int order = by_number(x->status, y->status);
-    return order != 0 ? order : by_name(a, b);
+    int order = compare_u64(x->status, y->status);
+    return order != 0 ? order : compare_by_name(a, b);
 }
 
-static int by_zone(const void *a, const void *b)
+static int compare_by_zone(const void *a, const void *b)
 {
     const struct sl_member_info *x = a, *y = b;
     int order = strcmp(x->zone, y->zone);
-    return order != 0 ? order : by_name(a, b);
+    return order != 0 ? order : compare_by_name(a, b);
 }
 
-static int by_address(const void *a, const void *b)
+static int compare_by_address(const void *a, const void *b)
 {
     const struct sl_endpoint *x = sl_member_endpoint(a), *y = sl_member_endpoint(b);
     int order = memcmp(x->ip, y->ip, sizeof(x->ip));
-    order = order != 0 ? order : by_number(x->port, y->port);
-    return order != 0 ? order : by_name(a, b);
+    order = order != 0 ? order : compare_u64(x->port, y->port);
+    return order != 0 ? order : compare_by_name(a, b);
 }
 
-static int by_incarnation(const void *a, const void *b)
+static int compare_by_incarnation(const void *a, const void *b)
 {
     const struct sl_member_info *x = a, *y = b;
-    int order = by_number(sl_word_incarnation(x->word), sl_word_incarnation(y->word));
-    return order != 0 ? order : by_name(a, b);
+    int order = compare_u64(sl_word_incarnation(x->word), sl_word_incarnation(y->word));
+    return order != 0 ? order : compare_by_name(a, b);
 }
 
 static const struct {
     const char *word;
     sl_member_order order;
 } orders[] = {
-    {"name", by_name},       {"status", by_status},           {"zone", by_zone},
-    {"address", by_address}, {"incarnation", by_incarnation},
+    {"name", compare_by_name},
+    {"status", compare_by_status},
+    {"zone", compare_by_zone},
+    {"address", compare_by_address},
+    {"incarnation", compare_by_incarnation},
 };
 #define ORDERS SL_COUNT_OF(orders)
 
@@ -110,17 +114,17 @@ sl_member_order sl_member_order_of(const char *word)
     return NULL;
 }
 
-/* ---- the node's list ---- */
+/* ---- Fetching ---- */
 
-static bool add(struct sl_member_list *members, const json_t *member, const char *line)
+static bool append_member(struct sl_member_list *members, const json_t *member, const char *line)
 {
     if (members->count == members->room) {
-        const size_t room = members->room != 0 ? 2 * members->room : 64;
-        struct sl_member_info *grown = realloc(members->all, room * sizeof(*grown));
+        const size_t capacity = members->room != 0 ? 2 * members->room : 64;
+        struct sl_member_info *grown = realloc(members->all, capacity * sizeof(*grown));
         if (grown == NULL)
             return false;
         members->all = grown;
-        members->room = room;
+        members->room = capacity;
     }
     sl_member_read(member, &members->all[members->count++]);
     return members->lines == NULL ||
@@ -133,7 +137,7 @@ int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_li
     bool more = true;
     int code = sl_cli_send(cli, "members", filter);
     while (code == SL_CLI_OK && (code = sl_cli_receive(cli, &line, &more)) == SL_CLI_OK && more) {
-        if (!add(members, line, cli->client.line))
+        if (!append_member(members, line, cli->client.line))
             code =
                 sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory for %zu members", members->count);
     }
@@ -146,10 +150,10 @@ int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_li
     return code;
 }
 
-static void compare(const char *name, const struct sl_member_list *members,
-                    struct sl_member_match *out)
+static void find_closest_name(const char *name, const struct sl_member_list *members,
+                              struct sl_member_match *out)
 {
-    uint32_t least = sl_typo_tolerance(name) + 1;
+    uint32_t min_distance = sl_typo_tolerance(name) + 1;
     for (size_t i = 0; i < members->count; i++) {
         const struct sl_member_info *member = &members->all[i];
         uint32_t distance = sl_typo_distance(name, member->name);
@@ -157,8 +161,8 @@ static void compare(const char *name, const struct sl_member_list *members,
             *out = (struct sl_member_match){.is_known = true, .is_self = member->self};
             return;
         }
-        if (distance < least) {
-            least = distance;
+        if (distance < min_distance) {
+            min_distance = distance;
             strcpy(out->closest, member->name);
         }
     }
@@ -172,7 +176,7 @@ int sl_member_match(struct sl_cli *cli, const char *name, struct sl_member_match
         code = sl_member_list_fetch(cli, json_pack("{s:s}", "form", "name"), &members);
     *out = (struct sl_member_match){0};
     if (code == SL_CLI_OK)
-        compare(name, &members, out);
+        find_closest_name(name, &members, out);
     free(members.all);
     return code;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* `starling members`: list, filter, and sort members. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,43 +11,42 @@
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 
-/* A list and its order, for sorting the places of its members. */
-struct sorting {
+/* qsort_r() context for sorting an array of member indices. */
+struct sort_context {
     const struct sl_member_info *all;
     sl_member_order order;
 };
 
-static int by_member(const void *a, const void *b, void *context)
+static int compare_member_indices(const void *a, const void *b, void *context)
 {
-    const struct sorting *s = context;
+    const struct sort_context *s = context;
     return s->order(&s->all[*(const size_t *)a], &s->all[*(const size_t *)b]);
 }
 
-/* Prints the node's own lines, which is cheaper than writing them anew. */
+/* Print the daemon's JSON lines verbatim, which is cheaper than serializing them again. */
 static int print_json(const struct sl_cli *cli, const struct sl_member_list *members,
                       sl_member_order order)
 {
-    size_t *places = calloc(members->count + 1, sizeof(*places));
-    if (places == NULL)
+    size_t *indices = calloc(members->count + 1, sizeof(*indices));
+    if (indices == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory for %zu members", members->count);
     for (size_t i = 0; i < members->count; i++)
-        places[i] = i;
-    qsort_r(places, members->count, sizeof(*places), by_member,
-            &(struct sorting){members->all, order});
+        indices[i] = i;
+    qsort_r(indices, members->count, sizeof(*indices), compare_member_indices,
+            &(struct sort_context){members->all, order});
     printf("{\"schema\": %d, \"instance_id\": %" PRIu32 ", \"sequence\": %" PRIu64
            ", \"members\": [",
            SL_CLI_SCHEMA, cli->client.life, members->sequence);
     for (size_t i = 0; i < members->count; i++) {
         fputs(i > 0 ? ",\n  " : "\n  ", stdout);
-        sl_text_json_put(json_string_value(json_array_get(members->lines, places[i])), stdout);
+        sl_text_json_put(json_string_value(json_array_get(members->lines, indices[i])), stdout);
     }
     puts(members->count > 0 ? "\n]}" : "]}");
-    free(places);
+    free(indices);
     return SL_CLI_OK;
 }
 
-/* Prints names unchanged, for shells and other programs. Omits a name that could harm a
- * terminal. */
+/* Print names verbatim for scripts, omitting any that would need escaping on a terminal. */
 static int print_names(const struct sl_member_list *members)
 {
     for (size_t i = 0; i < members->count; i++) {
@@ -60,7 +60,7 @@ static int print_names(const struct sl_member_list *members)
 
 #define JOINED_BYTES (SL_TAGS_BYTES_MAX + 5)
 
-/* Writes a member's tags into one line, as in the configuration. */
+/* Format a member's tags as a comma-separated list. */
 static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
 {
     snprintf(out, JOINED_BYTES, "%s%s", m->tags, m->tags_truncated ? "\n..." : "");
@@ -69,11 +69,11 @@ static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
 }
 
 /* Columns that are shown only if they have content. */
-struct rare {
+struct extra_columns {
     bool versions, accusers, refusals, checks, tags, paths;
 };
 
-static void add_path(struct sl_cli_table *table, const struct sl_endpoint *at, uint8_t state)
+static void add_path_cell(struct sl_cli_table *table, const struct sl_endpoint *at, uint8_t state)
 {
     char endpoint[SL_ENDPOINT_TEXT_BYTES];
     const char *color = state == SL_PATH_DOWN ? sl_text_escape(SL_TEXT_RED) : NULL;
@@ -85,7 +85,7 @@ static void add_path(struct sl_cli_table *table, const struct sl_endpoint *at, u
 }
 
 static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
-                    const struct rare *rare)
+                    const struct extra_columns *extra_columns)
 {
     char endpoint[SL_ENDPOINT_TEXT_BYTES], incarnation[SL_INCARNATION_TEXT_BYTES];
     char joined[JOINED_BYTES];
@@ -94,25 +94,25 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
     sl_cli_table_add(table, NULL, "%s%s", m->name, m->self ? " *" : "");
     sl_cli_table_add(table, sl_text_escape(sl_member_color(m)), "%s", sl_member_status(m));
     sl_cli_table_add(table, NULL, "%s", incarnation);
-    if (rare->paths) {
-        add_path(table, sl_member_endpoint_in(m, 0), m->paths[0]);
-        add_path(table, &m->second, m->paths[1]);
+    if (extra_columns->paths) {
+        add_path_cell(table, sl_member_endpoint_in(m, 0), m->paths[0]);
+        add_path_cell(table, &m->second, m->paths[1]);
     } else {
         sl_cli_table_add(table, NULL, "%s", endpoint);
     }
     sl_cli_table_add(table, NULL, "%s", m->zone);
-    if (rare->versions)
+    if (extra_columns->versions)
         sl_cli_table_add(table, NULL, "%s", m->version);
-    if (rare->accusers && m->accuser_id != 0 && m->accuser[0] == '\0')
+    if (extra_columns->accusers && m->accuser_id != 0 && m->accuser[0] == '\0')
         sl_cli_table_add(table, NULL, "%016" PRIx64, m->accuser_id);
-    else if (rare->accusers)
+    else if (extra_columns->accusers)
         sl_cli_table_add(table, NULL, "%s", m->accuser);
-    if (rare->refusals)
+    if (extra_columns->refusals)
         sl_cli_table_add(table, NULL, "%" PRIu32, m->refused);
-    if (rare->checks)
+    if (extra_columns->checks)
         sl_cli_table_add(table, NULL, "%s", m->failed_checks);
     join_tags(joined, m);
-    if (rare->tags)
+    if (extra_columns->tags)
         sl_cli_table_add(table, NULL, "%s", joined);
 }
 
@@ -120,25 +120,25 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
                        bool paths)
 {
     const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"NAME", "STATUS", "INCARNATION"};
-    struct rare rare = {.tags = tags, .paths = paths};
+    struct extra_columns extra_columns = {.tags = tags, .paths = paths};
     int columns = 3;
     headings[columns++] = paths ? "PLANE A" : "ADDRESS";
     if (paths)
         headings[columns++] = "PLANE B";
     headings[columns++] = "ZONE";
     for (size_t i = 0; i < members->count; i++) {
-        rare.versions |= strcmp(members->all[i].version, members->all[0].version) != 0;
-        rare.accusers |= members->all[i].accuser_id != 0;
-        rare.refusals |= members->all[i].refused > 0;
-        rare.checks |= members->all[i].failed_checks[0] != '\0';
+        extra_columns.versions |= strcmp(members->all[i].version, members->all[0].version) != 0;
+        extra_columns.accusers |= members->all[i].accuser_id != 0;
+        extra_columns.refusals |= members->all[i].refused > 0;
+        extra_columns.checks |= members->all[i].failed_checks[0] != '\0';
     }
-    if (rare.versions)
+    if (extra_columns.versions)
         headings[columns++] = "VERSION";
-    if (rare.accusers)
+    if (extra_columns.accusers)
         headings[columns++] = "ACCUSED BY";
-    if (rare.refusals)
+    if (extra_columns.refusals)
         headings[columns++] = "REFUSED";
-    if (rare.checks)
+    if (extra_columns.checks)
         headings[columns++] = "FAILED CHECKS";
     if (tags)
         headings[columns] = "TAGS";
@@ -146,21 +146,21 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     for (size_t i = 0; i < members->count; i++)
-        add_row(table, &members->all[i], &rare);
+        add_row(table, &members->all[i], &extra_columns);
     sl_cli_table_print(table);
     return SL_CLI_OK;
 }
 
-struct wishes {
+struct list_options {
     json_t *filter;
     sl_member_order order;
     bool tags, names, paths, fallback;
 };
 
-static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
+static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_options)
 {
-    json_t *filter = wishes->filter, *tags = json_object_get(filter, "tags");
-    switch (letter) {
+    json_t *filter = list_options->filter, *tags = json_object_get(filter, "tags");
+    switch (opt) {
     case 'S':
         if (sl_member_status_of(optarg) == SL_STATUS_COUNT)
             sl_cli_usage(
@@ -178,7 +178,7 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
         break;
     case 'F':
         json_object_set_new(filter, "or_unhealthy", json_true());
-        wishes->fallback = true;
+        list_options->fallback = true;
         break;
     case 'z':
         json_object_set_new(filter, "zone", sl_text_json(optarg));
@@ -192,20 +192,20 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
         json_array_append_new(tags, sl_text_json(optarg));
         break;
     case 'o':
-        wishes->order = sl_member_order_of(optarg);
-        if (wishes->order == NULL)
+        list_options->order = sl_member_order_of(optarg);
+        if (list_options->order == NULL)
             sl_cli_usage(
                 cli, "invalid --sort '%s': expected name, status, zone, address, or incarnation",
                 optarg);
         break;
     case 'P':
-        wishes->paths = true;
+        list_options->paths = true;
         break;
     case 'N':
-        wishes->names = true;
+        list_options->names = true;
         break;
     default:
-        wishes->tags = true;
+        list_options->tags = true;
     }
 }
 
@@ -217,21 +217,24 @@ static const struct option options[] = {
     {"paths", no_argument, NULL, 'P'},        {"names", no_argument, NULL, 'N'},
     {"unresponsive", no_argument, NULL, 'L'}, SL_CLI_OPTIONS};
 
-static struct wishes take_options(struct sl_cli *cli, int argc, char **argv)
+static struct list_options parse_options(struct sl_cli *cli, int argc, char **argv)
 {
-    struct wishes wishes = {.filter = json_pack("{s:[]}", "tags"),
-                            .order = sl_member_order_of("name")};
-    int letter;
-    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1)
-        take_option(cli, letter, &wishes);
+    struct list_options list_options = {.filter = json_pack("{s:[]}", "tags"),
+                                        .order = sl_member_order_of("name")};
+    int opt;
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1)
+        parse_option(cli, opt, &list_options);
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
-    if (wishes.fallback && !sl_json_flag(wishes.filter, "up"))
+    if (list_options.fallback && !sl_json_flag(list_options.filter, "up"))
         sl_cli_usage(cli, "--fallback requires --up");
-    return wishes;
+    return list_options;
 }
 
-/* Both kinds of member come in one reply, because two queries could both miss one that recovers. */
+/*
+ * Implement --fallback. Up and unhealthy members are fetched in one request, because a member that
+ * recovers between two requests could be missing from both.
+ */
 static void drop_unhealthy_if_any_up(struct sl_member_list *members)
 {
     size_t count = 0;
@@ -245,22 +248,23 @@ static void drop_unhealthy_if_any_up(struct sl_member_list *members)
         members->count = count;
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_members(struct sl_cli *cli, int argc, char **argv)
 {
-    const struct wishes wishes = take_options(cli, argc, argv);
+    const struct list_options list_options = parse_options(cli, argc, argv);
     struct sl_member_list members = {.lines = cli->json ? json_array() : NULL};
-    if (wishes.names && !cli->json && !wishes.fallback &&
-        wishes.order == sl_member_order_of("name"))
-        json_object_set_new(wishes.filter, "form", json_string("name"));
-    int code = sl_member_list_fetch(cli, wishes.filter, &members);
-    if (wishes.fallback)
+    if (list_options.names && !cli->json && !list_options.fallback &&
+        list_options.order == sl_member_order_of("name"))
+        json_object_set_new(list_options.filter, "form", json_string("name"));
+    int code = sl_member_list_fetch(cli, list_options.filter, &members);
+    if (list_options.fallback)
         drop_unhealthy_if_any_up(&members);
     if (code == SL_CLI_OK && !cli->json && members.count > 0)
-        qsort(members.all, members.count, sizeof(*members.all), wishes.order);
+        qsort(members.all, members.count, sizeof(*members.all), list_options.order);
     if (code == SL_CLI_OK)
-        code = cli->json      ? print_json(cli, &members, wishes.order)
-               : wishes.names ? print_names(&members)
-                              : print_table(cli, &members, wishes.tags, wishes.paths);
+        code = cli->json ? print_json(cli, &members, list_options.order)
+               : list_options.names
+                   ? print_names(&members)
+                   : print_table(cli, &members, list_options.tags, list_options.paths);
     free(members.all);
     json_decref(members.lines);
     return code;
@@ -294,5 +298,5 @@ const struct sl_cli_command sl_cli_members = {
     .examples = "  starling members --up --tag role=cache\n"
                 "  starling members --name 'edge-*' --sort zone\n",
     .options = options,
-    .run = run,
+    .run = run_members,
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The commands that change who is a member: `join`, `leave` and `remove`. */
+/* `starling join`, `starling leave`, and `starling remove`. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,9 +14,9 @@
 
 /* ---- join ---- */
 
-#define LOOK_EVERY_MS 50
+#define POLL_INTERVAL_MS 50
 
-/* Checks the seeds as the node does, because only here a message can name the wrong argument. */
+/* Validate the seeds locally so that the error message can name the invalid argument. */
 static void check_seeds(const struct sl_cli *cli, int count, char **seeds)
 {
     if (count == 0)
@@ -31,7 +31,7 @@ static void check_seeds(const struct sl_cli *cli, int count, char **seeds)
     }
 }
 
-static bool has_seed(const json_t *seeds, const char *state)
+static bool has_seed_in_state(const json_t *seeds, const char *state)
 {
     bool has = false;
     for (size_t i = 0; i < json_array_size(seeds); i++)
@@ -39,20 +39,20 @@ static bool has_seed(const json_t *seeds, const char *state)
     return has;
 }
 
-/* Sends the seeds, and waits until their names have been looked up or the time is over. */
-static int hand_over(struct sl_cli *cli, int count, char **words, json_t **seeds)
+/* Send the seeds to the daemon, then poll until their names resolve or --timeout expires. */
+static int submit_seeds(struct sl_cli *cli, int count, char **words, json_t **seeds)
 {
-    const struct timespec pause = {.tv_nsec = LOOK_EVERY_MS * 1000000l};
+    const struct timespec pause = {.tv_nsec = POLL_INTERVAL_MS * 1000000l};
     json_t *texts = json_array();
     for (int i = 0; i < count; i++)
         json_array_append_new(texts, sl_text_json(words[i]));
     int code = sl_cli_ask(cli, "join", json_pack("{s:o}", "seeds", texts), NULL);
-    for (uint32_t waited_ms = 0; code == SL_CLI_OK; waited_ms += LOOK_EVERY_MS) {
+    for (uint32_t waited_ms = 0; code == SL_CLI_OK; waited_ms += POLL_INTERVAL_MS) {
         json_decref(*seeds);
         code = sl_cli_list(cli, "seeds", NULL, seeds);
-        while (json_array_size(*seeds) > (size_t)count) /* the node's other seeds follow */
+        while (json_array_size(*seeds) > (size_t)count) /* drop the daemon's other seeds */
             json_array_remove(*seeds, (size_t)count);
-        if (!has_seed(*seeds, "resolving") || waited_ms >= cli->timeout_ms)
+        if (!has_seed_in_state(*seeds, "resolving") || waited_ms >= cli->timeout_ms)
             break;
         nanosleep(&pause, NULL);
     }
@@ -77,12 +77,12 @@ static int run_join(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
     check_seeds(cli, argc - optind, argv + optind);
-    int code = hand_over(cli, argc - optind, argv + optind, &seeds);
+    int code = submit_seeds(cli, argc - optind, argv + optind, &seeds);
     if (code == SL_CLI_OK && cli->json)
         code = sl_cli_print_list(cli, "seeds", seeds);
     for (size_t i = 0; code == SL_CLI_OK && !cli->json && i < json_array_size(seeds); i++)
         print_seed(json_array_get(seeds, i));
-    if (code == SL_CLI_OK && !has_seed(seeds, "resolved"))
+    if (code == SL_CLI_OK && !has_seed_in_state(seeds, "resolved"))
         return sl_cli_fail(
             cli, SL_CLI_REFUSED,
             "no seed is usable yet; check the names, which the node will keep trying to resolve");
@@ -128,7 +128,7 @@ const struct sl_cli_command sl_cli_leave = {
 
 /* ---- remove ---- */
 
-static int fail(const struct sl_cli *cli, const char *name)
+static int report_remove_error(const struct sl_cli *cli, const char *name)
 {
     switch (cli->client.refusal) {
     case ENOENT:
@@ -151,24 +151,24 @@ static int fail(const struct sl_cli *cli, const char *name)
     }
 }
 
-/* An error with one name does not stop the others. */
-static int remove_one(struct sl_cli *cli, const char *name, json_t *removed)
+/* Remove one member and, on success, append its name to `removed`. */
+static int remove_member(struct sl_cli *cli, const char *name, json_t *removed)
 {
     const int code =
         sl_cli_try(cli, "remove", json_pack("{s:o}", "name", sl_text_json(name)), NULL);
     if (code != SL_CLI_OK || cli->client.refusal != 0)
-        return code != SL_CLI_OK ? code : fail(cli, name);
+        return code != SL_CLI_OK ? code : report_remove_error(cli, name);
     json_array_append_new(removed, sl_text_json(name));
     if (!cli->json)
         printf("Removed member '%s'.\n", sl_text_safe(name).text);
     return SL_CLI_OK;
 }
 
-static int remove_all(struct sl_cli *cli, int count, char **names, json_t *removed)
+static int remove_members(struct sl_cli *cli, int count, char **names, json_t *removed)
 {
     int worst = SL_CLI_OK;
     for (int i = 0; i < count && worst != SL_CLI_UNREACHABLE; i++) {
-        int code = remove_one(cli, names[i], removed);
+        int code = remove_member(cli, names[i], removed);
         worst = code > worst ? code : worst;
     }
     return worst;
@@ -186,7 +186,7 @@ static int run_remove(struct sl_cli *cli, int argc, char **argv)
                          SL_NAME_BYTES_MAX);
     }
     json_t *removed = json_array();
-    int code = remove_all(cli, argc - optind, argv + optind, removed);
+    int code = remove_members(cli, argc - optind, argv + optind, removed);
     if (!cli->json)
         json_decref(removed);
     else if (sl_cli_print_json(cli, json_pack("{s:o}", "removed", removed), 0) != SL_CLI_OK)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The commands about the node itself: `info`, `health`, `tags` and `reload`. */
+/* `starling info`, `starling tags`, and `starling reload`. */
 #include "ports/cli/node.h"
 
 #include <errno.h>
@@ -63,7 +63,7 @@ static void print_members(const struct sl_node_info *info)
     printf("%-12s %s; limit %u\n", "members", counts, info->max_members);
 }
 
-static void print_state(const struct sl_stats_read *stats)
+static void print_kv_stats(const struct sl_stats_read *stats)
 {
     char text[SL_STATS_LINE_BYTES];
     sl_stats_state_text(text, stats);
@@ -74,7 +74,7 @@ static void print_state(const struct sl_stats_read *stats)
         print_line("propagation", text);
 }
 
-static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
+static int print_info(const struct sl_cli *cli, const struct sl_node_info *info,
                       const struct sl_stats_read *stats)
 {
     const struct sl_member_info *self = &info->self;
@@ -107,7 +107,7 @@ static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
     }
     print_line("security", info->security);
     print_members(info);
-    print_state(stats);
+    print_kv_stats(stats);
     printf("%-12s %016" PRIx64 "\n", "view hash", info->view_hash);
     printf("%-12s %u\n", "workers", info->workers);
     printf("%-12s %s, process %u\n", "uptime", uptime, cli->client.pid);
@@ -119,20 +119,20 @@ static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
 
 static int run_info(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct sl_stats_read stats; /* larger than a stack should hold */
+    static struct sl_stats_read stats; /* too large for the stack */
     struct sl_node_info info;
     sl_cli_no_arguments(cli, argc, argv);
-    json_auto_t *answer = NULL;
-    int code = sl_cli_ask(cli, "info", NULL, &answer);
+    json_auto_t *reply = NULL;
+    int code = sl_cli_ask(cli, "info", NULL, &reply);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &stats);
     if (code != SL_CLI_OK)
         return code;
-    sl_info_read(answer, &info);
+    sl_info_read(reply, &info);
     if (!cli->json)
-        return print_text(cli, &info, &stats);
-    json_object_set_new(answer, "kv", sl_stats_state_json(&stats));
-    return sl_cli_print_json(cli, json_incref(answer), JSON_INDENT(2));
+        return print_info(cli, &info, &stats);
+    json_object_set_new(reply, "kv", sl_stats_state_json(&stats));
+    return sl_cli_print_json(cli, json_incref(reply), JSON_INDENT(2));
 }
 
 const struct sl_cli_command sl_cli_info = {
@@ -147,7 +147,7 @@ const struct sl_cli_command sl_cli_info = {
 
 /* ---- tags ---- */
 
-static int print(const struct sl_cli *cli, char *tags)
+static int print_tags(const struct sl_cli *cli, char *tags)
 {
     char clean[SL_TEXT_CLEAN_BYTES];
     if (cli->json)
@@ -164,13 +164,13 @@ static int print(const struct sl_cli *cli, char *tags)
     return SL_CLI_OK;
 }
 
-static int show(struct sl_cli *cli)
+static int show_tags(struct sl_cli *cli)
 {
     struct sl_node_info info;
     int code = sl_cli_ask_info(cli, &info);
     if (code != SL_CLI_OK)
         return code;
-    code = print(cli, info.self.tags);
+    code = print_tags(cli, info.self.tags);
     if (info.self.tags_truncated)
         fprintf(stderr,
                 "starling tags: output truncated; run `starling kv list --prefix %s` to list all "
@@ -179,8 +179,8 @@ static int show(struct sl_cli *cli)
     return code;
 }
 
-/* A single empty word removes all tags. */
-static void join_words(const struct sl_cli *cli, int count, char **words,
+/* Parse KEY=VALUE arguments into `tags`. A single empty argument yields no tags. */
+static void parse_tags(const struct sl_cli *cli, int count, char **words,
                        char tags[SL_TAGS_BYTES_MAX + 1])
 {
     char errbuf[2 * SL_TEXT_BYTES];
@@ -197,14 +197,14 @@ static void join_words(const struct sl_cli *cli, int count, char **words,
         sl_cli_usage(cli, "no tags found: expected KEY=VALUE, or '' to remove all tags");
 }
 
-static int set(struct sl_cli *cli, int count, char **words)
+static int replace_tags(struct sl_cli *cli, int count, char **words)
 {
     char tags[SL_TAGS_BYTES_MAX + 1];
-    join_words(cli, count, words, tags);
+    parse_tags(cli, count, words, tags);
     int code =
         sl_cli_ask(cli, "replace-tags", json_pack("{s:o}", "tags_text", sl_text_json(tags)), NULL);
     if (code != SL_CLI_OK || cli->json)
-        return code != SL_CLI_OK ? code : print(cli, tags);
+        return code != SL_CLI_OK ? code : print_tags(cli, tags);
     puts(tags[0] != '\0' ? "Replaced all tags." : "Removed all tags.");
     return SL_CLI_OK;
 }
@@ -214,10 +214,10 @@ static int run_tags(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
     if (optind == argc)
-        return show(cli);
+        return show_tags(cli);
     if (strcmp(argv[optind], "replace") != 0)
         sl_cli_usage(cli, "unknown action '%s': expected replace", argv[optind]);
-    return set(cli, argc - optind - 1, argv + optind + 1);
+    return replace_tags(cli, argc - optind - 1, argv + optind + 1);
 }
 
 const struct sl_cli_command sl_cli_tags = {
@@ -238,7 +238,7 @@ const struct sl_cli_command sl_cli_tags = {
 
 /* ---- reload ---- */
 
-static void print_keys(const char *label, const json_t *keys)
+static void print_option_names(const char *label, const json_t *keys)
 {
     printf("%-17s%s", label, json_array_size(keys) == 0 ? "nothing" : "");
     for (size_t i = 0; json_is_string(json_array_get(keys, i)); i++)
@@ -256,12 +256,12 @@ static int run_reload(struct sl_cli *cli, int argc, char **argv)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_incref(result), 0);
-    print_keys("applied:", json_object_get(result, "applied"));
-    print_keys("needs a restart:", json_object_get(result, "needs_restart"));
+    print_option_names("applied:", json_object_get(result, "applied"));
+    print_option_names("needs a restart:", json_object_get(result, "needs_restart"));
     return SL_CLI_OK;
 }
 
-static const char *refusal(int error)
+static const char *explain_reload_refusal(int error)
 {
     return error == EINPROGRESS ? "a reload is already in progress; try again" : NULL;
 }
@@ -274,6 +274,6 @@ const struct sl_cli_command sl_cli_reload = {
     .help = "Changes to the log level, seeds, tags, and BFD peers apply immediately. Options\n"
             "that need a restart are listed. If the file is invalid, nothing changes.\n",
     .examples = "  starling reload\n",
-    .refusal = refusal,
+    .refusal = explain_reload_refusal,
     .run = run_reload,
 };

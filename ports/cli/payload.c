@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Payload input from arguments and files. */
 #include "ports/cli/payload.h"
 
 #include <ctype.h>
@@ -12,19 +13,19 @@
 bool sl_payload_is_visible(const void *bytes, size_t count)
 {
     uint32_t code;
-    for (size_t at = 0, taken; at < count; at += taken) {
-        taken = sl_character((const char *)bytes + at, &code);
-        if (taken == 0 || (code != '\t' && code != '\n' && sl_character_is_unsafe(code)))
+    for (size_t at = 0, consumed; at < count; at += consumed) {
+        consumed = sl_character((const char *)bytes + at, &code);
+        if (consumed == 0 || (code != '\t' && code != '\n' && sl_character_is_unsafe(code)))
             return false;
     }
     return true;
 }
 
-static int read_file(const struct sl_cli *cli, const char *path, char *out, size_t room,
+static int read_file(const struct sl_cli *cli, const char *path, char *out, size_t capacity,
                      size_t *count)
 {
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    *count = file != NULL ? fread(out, 1, room, file) : 0;
+    *count = file != NULL ? fread(out, 1, capacity, file) : 0;
     bool failed = file == NULL || ferror(file);
     int error = errno;
     if (file != NULL)

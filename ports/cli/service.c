@@ -15,29 +15,29 @@
 
 #define DEFAULT_MAINTENANCE_NS (30ull * 60 * SL_SECOND_NS)
 
-/* for_ns 0: without an end. */
-static int print_service(const struct sl_cli *cli, const char *name, uint64_t for_ns)
+/* Print the service state and, unless duration_ns is 0, the time at which it ends. */
+static int print_service(const struct sl_cli *cli, const char *name, uint64_t duration_ns)
 {
     struct tm local;
     char until[32];
-    uint64_t until_ns = sl_time_ns(CLOCK_REALTIME) + for_ns;
+    uint64_t until_ns = sl_time_ns(CLOCK_REALTIME) + duration_ns;
     if (cli->json)
         return sl_cli_print_json(
             cli,
             json_pack("{s:s, s:o}", "service", name, "until_ns",
-                      for_ns != 0 ? json_integer((json_int_t)until_ns) : json_null()),
+                      duration_ns != 0 ? json_integer((json_int_t)until_ns) : json_null()),
             0);
     time_t seconds = (time_t)(until_ns / SL_SECOND_NS);
     localtime_r(&seconds, &local);
     strftime(until, sizeof(until), "%F %T", &local);
-    if (for_ns != 0)
+    if (duration_ns != 0)
         printf("State: %s until %s, then serving\n", name, until);
     else
         printf("State: %s\n", name);
     return SL_CLI_OK;
 }
 
-/* Only warns, because the announcement is in effect until the node restarts. */
+/* Warn if the state could not be saved to disk. It still applies until the node restarts. */
 static void warn_if_unsaved(struct sl_cli *cli)
 {
     struct sl_node_info info;

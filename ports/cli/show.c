@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The node's state as an instance of starling.yang. Numbers of 64 bits are strings there (RFC 7951,
- * 6.1). */
+/*
+ * `starling export --yang`: print the node's state as JSON instance data for starling.yang. 64-bit
+ * integers are encoded as strings (RFC 7951, section 6.1).
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,14 +15,14 @@
 #include "ports/cli/stats.h"
 #include "ports/cli/text.h"
 
-static json_t *number_json(uint64_t number)
+static json_t *u64_to_json(uint64_t number)
 {
     char text[24];
     snprintf(text, sizeof(text), "%" PRIu64, number);
     return json_string(text);
 }
 
-/* ---- members ---- */
+/* ---- Members ---- */
 
 static void add_address(json_t *addresses, const struct sl_endpoint *endpoint)
 {
@@ -37,13 +39,13 @@ static json_t *member_json(const struct sl_member_info *m)
     add_address(addresses, sl_member_endpoint_of(m, true));
     return json_pack("{s:o, s:o, s:s, s:o, s:o, s:I, s:s, s:o, s:i}", "name", sl_text_json(m->name),
                      "id", sl_text_json_id(m->id), "status", sl_member_status(m), "zone",
-                     sl_text_json(m->zone), "generation", number_json(sl_word_generation(m->word)),
+                     sl_text_json(m->zone), "generation", u64_to_json(sl_word_generation(m->word)),
                      "refutations", (json_int_t)sl_word_refutations(m->word), "service",
                      sl_service_name((enum sl_service)m->service), "address", addresses, "port",
                      sl_member_endpoint(m)->port);
 }
 
-static int by_zone(const void *a, const void *b)
+static int compare_by_zone(const void *a, const void *b)
 {
     return strcmp(((const struct sl_member_info *)a)->zone,
                   ((const struct sl_member_info *)b)->zone);
@@ -55,7 +57,8 @@ static json_t *zones_json(const struct sl_member_list *members)
     json_t *zones = json_array();
     for (size_t first = 0, next = 0; first < members->count; first = next) {
         json_int_t alive = 0;
-        for (; next < members->count && by_zone(&members->all[first], &members->all[next]) == 0;
+        for (; next < members->count &&
+               compare_by_zone(&members->all[first], &members->all[next]) == 0;
              next++)
             alive += strcmp(sl_member_status(&members->all[next]), "alive") == 0;
         json_array_append_new(zones, json_pack("{s:o, s:I, s:I}", "name",
@@ -87,13 +90,13 @@ static json_t *sessions_json(const json_t *sessions)
                       (json_int_t)sl_json_number(json_object_get(b, "local"), "discriminator"),
                       "peer", address, "port", remote.port, "state", sl_json_text(b, "state"),
                       "provider", sl_json_text(b, "provider"), "up-count",
-                      number_json(sl_json_number(b, "ups")), "down-count",
-                      number_json(sl_json_number(b, "downs"))));
+                      u64_to_json(sl_json_number(b, "ups")), "down-count",
+                      u64_to_json(sl_json_number(b, "downs"))));
     }
     return list;
 }
 
-/* ---- the node ---- */
+/* ---- Node ---- */
 
 static json_t *counters_json(const struct sl_stats_read *stats)
 {
@@ -102,7 +105,7 @@ static json_t *counters_json(const struct sl_stats_read *stats)
         const struct sl_control_metric *m = &stats->metrics[i];
         json_array_append_new(list, json_pack("{s:o, s:o, s:o, s:o, s:b}", "name",
                                               sl_text_json(m->name), "item", sl_text_json(m->item),
-                                              "value", number_json(m->value), "unit",
+                                              "value", u64_to_json(m->value), "unit",
                                               sl_text_json(m->unit), "gauge", m->is_gauge));
     }
     return list;
@@ -121,19 +124,19 @@ static json_t *alarms_json(const struct sl_node_info *info)
     return list;
 }
 
-struct shown {
+struct snapshot {
     struct sl_node_info info;
     struct sl_stats_read stats;
     struct sl_member_list members;
     json_t *sessions;
 };
 
-static int print(const struct sl_cli *cli, const struct shown *s)
+static int print_snapshot(const struct sl_cli *cli, const struct snapshot *s)
 {
     json_t *node = json_pack(
         "{s:o, s:o, s:o, s:o, s:o}", "name", sl_text_json(s->info.self.name), "cluster",
         sl_text_json(s->info.cluster), "phase", json_string(sl_phase_name(s->info.phase)),
-        "version", sl_text_json(s->info.version), "uptime", number_json(s->info.uptime_ns));
+        "version", sl_text_json(s->info.version), "uptime", u64_to_json(s->info.uptime_ns));
     json_object_set_new(node, "member", members_json(&s->members));
     json_object_set_new(node, "zone", zones_json(&s->members));
     json_object_set_new(node, "bfd-session", sessions_json(s->sessions));
@@ -142,34 +145,35 @@ static int print(const struct sl_cli *cli, const struct shown *s)
     return sl_cli_print_bare_json(cli, json_pack("{s:o}", "starling:node", node), JSON_INDENT(1));
 }
 
-static int fetch(struct sl_cli *cli, struct shown *s)
+static int fetch_snapshot(struct sl_cli *cli, struct snapshot *s)
 {
     int code = sl_cli_ask_info(cli, &s->info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &s->stats);
     if (code == SL_CLI_OK)
         code = sl_member_list_fetch(cli, NULL, &s->members);
-    /* A refusal means no sessions. */
+    /* If the daemon rejects the BFD request, export an empty session list. */
     return code == SL_CLI_OK ? sl_cli_try(cli, "bfd", NULL, &s->sessions) : code;
 }
 
 static const struct option options[] = {{"yang", no_argument, NULL, 'y'}, SL_CLI_OPTIONS};
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_export(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct shown shown; /* larger than a stack should hold */
+    static struct snapshot snapshot; /* too large for the stack */
     bool is_yang = false;
     while (sl_cli_next_option(cli, argc, argv) != -1)
         is_yang = true;
     if (!is_yang || optind < argc)
         sl_cli_usage(cli, "expected `export --yang`");
-    int code = fetch(cli, &shown);
-    if (code == SL_CLI_OK && shown.members.count > 0)
-        qsort(shown.members.all, shown.members.count, sizeof(*shown.members.all), by_zone);
+    int code = fetch_snapshot(cli, &snapshot);
+    if (code == SL_CLI_OK && snapshot.members.count > 0)
+        qsort(snapshot.members.all, snapshot.members.count, sizeof(*snapshot.members.all),
+              compare_by_zone);
     if (code == SL_CLI_OK)
-        code = print(cli, &shown);
-    free(shown.members.all);
-    json_decref(shown.sessions);
+        code = print_snapshot(cli, &snapshot);
+    free(snapshot.members.all);
+    json_decref(snapshot.sessions);
     return code;
 }
 
@@ -183,5 +187,5 @@ const struct sl_cli_command sl_cli_export = {
             "                       7951).\n",
     .examples = "  starling export --yang\n",
     .options = options,
-    .run = run,
+    .run = run_export,
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The commands for soft state: `get`, `set`, `del`, `state` and `watch`. */
+/* The `starling kv` commands: get, set, del, list, and watch. */
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -22,13 +22,13 @@
 
 /* ---- get ---- */
 
-/* A value's bytes, with a zero behind them; a number's are its digits. */
+/* A NUL-terminated value. Numbers are in decimal. */
 struct value {
     size_t count;
     char bytes[SL_ITEM_VALUE_BYTES];
 };
 
-static struct value value_of(const json_t *item)
+static struct value decode_value(const json_t *item)
 {
     struct value v = {0};
     const ssize_t count = sl_json_bytes(item, "value", v.bytes, SL_VALUE_BYTES_MAX);
@@ -38,8 +38,8 @@ static struct value value_of(const json_t *item)
     return v;
 }
 
-/* SL_CLI_OK if standard output takes the value as it is. */
-static int check_output(const struct sl_cli *cli, const struct value *value)
+/* Fail if standard output is a terminal and the value is not printable. */
+static int check_printable(const struct sl_cli *cli, const struct value *value)
 {
     if (!isatty(STDOUT_FILENO) || sl_payload_is_visible(value->bytes, value->count))
         return SL_CLI_OK;
@@ -52,7 +52,7 @@ static int check_output(const struct sl_cli *cli, const struct value *value)
 static int write_file(const struct sl_cli *cli, const struct value *value, const char *path)
 {
     if (strcmp(path, "-") == 0) {
-        int code = check_output(cli, value);
+        int code = check_printable(cli, value);
         if (code == SL_CLI_OK)
             fwrite(value->bytes, 1, value->count, stdout);
         return code;
@@ -68,7 +68,7 @@ static int write_file(const struct sl_cli *cli, const struct value *value, const
 
 static int print_value(const struct sl_cli *cli, const struct value *value)
 {
-    int code = check_output(cli, value);
+    int code = check_printable(cli, value);
     if (code != SL_CLI_OK)
         return code;
     fwrite(value->bytes, 1, value->count, stdout);
@@ -95,7 +95,7 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
     int code = sl_cli_ask(cli, "get", wanted, &item);
     if (code != SL_CLI_OK)
         return code;
-    const struct value value = value_of(item);
+    const struct value value = decode_value(item);
     if (sl_json_flag(item, "orphan") && !cli->json) /* only the value goes to stdout */
         fprintf(stderr, "starling kv get: %s is dead or has left; this is its last known value\n",
                 sl_text_field(item, "member").text);
@@ -125,7 +125,7 @@ const struct sl_cli_command sl_cli_kv_get = {
 
 /* ---- set ---- */
 
-struct wishes {
+struct set_args {
     const char *key, *value;
     const char *path; /* the file with the value, if `value` is NULL */
     uint64_t ttl_ns;
@@ -133,21 +133,20 @@ struct wishes {
     bool from_stdin;
 };
 
-/* A whole number as `starling kv get` prints it; "007" or "+1" would not come back as written. */
-static bool is_number(const char *text, int64_t *number)
+/* Parse an integer in canonical form. Reject "007" and "+1", which would not round-trip. */
+static bool parse_canonical_integer(const char *text, int64_t *number)
 {
-    char again[24];
+    char canonical[24];
     int64_t value = strtoll(text, NULL, 10);
-    snprintf(again, sizeof(again), "%" PRId64, value);
-    bool is_same = strcmp(again, text) == 0;
+    snprintf(canonical, sizeof(canonical), "%" PRId64, value);
+    bool is_same = strcmp(canonical, text) == 0;
     if (is_same)
         *number = value;
     return is_same;
 }
 
-/* Detects text such as "0.75" or "007", so that the user can be warned that it cannot be summed
- * up. */
-static bool looks_like_number(const char *text)
+/* Detect text such as "0.75" or "007", to warn the user that it is not stored as a number. */
+static bool resembles_number(const char *text)
 {
     char *end;
     size_t bytes = strlen(text);
@@ -161,50 +160,50 @@ static const struct option set_options[] = {{"ttl", required_argument, NULL, 'l'
                                             {"file", required_argument, NULL, 'f'},
                                             SL_CLI_OPTIONS};
 
-static void take_options(struct sl_cli *cli, int argc, char **argv, struct wishes *wishes)
+static void parse_set_options(struct sl_cli *cli, int argc, char **argv, struct set_args *set_args)
 {
-    int letter;
-    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
-        if (letter == 'l')
-            wishes->ttl_ns = sl_cli_parse_duration(cli, "--ttl", optarg, SL_SOFT_TTL_NS_MAX);
-        else if (letter == 'f')
-            wishes->path = optarg;
-        else if (letter == 'i')
-            wishes->from_stdin = true;
+    int opt;
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
+        if (opt == 'l')
+            set_args->ttl_ns = sl_cli_parse_duration(cli, "--ttl", optarg, SL_SOFT_TTL_NS_MAX);
+        else if (opt == 'f')
+            set_args->path = optarg;
+        else if (opt == 'i')
+            set_args->from_stdin = true;
         else
-            wishes->is_text = true;
+            set_args->is_text = true;
     }
 }
 
-static struct wishes take_write(struct sl_cli *cli, int argc, char **argv)
+static struct set_args parse_set_arguments(struct sl_cli *cli, int argc, char **argv)
 {
-    struct wishes wishes = {.value = sl_payload_take_negative(&argc, argv)};
-    take_options(cli, argc, argv, &wishes);
-    if (wishes.from_stdin) {
-        if (optind < argc || wishes.value != NULL || wishes.path != NULL)
+    struct set_args set_args = {.value = sl_payload_take_negative(&argc, argv)};
+    parse_set_options(cli, argc, argv, &set_args);
+    if (set_args.from_stdin) {
+        if (optind < argc || set_args.value != NULL || set_args.path != NULL)
             sl_cli_usage(cli, "--stdin cannot be combined with a key, a value, or --file");
-        return wishes;
+        return set_args;
     }
     if (optind == argc)
         sl_cli_usage(cli, "missing key");
-    wishes.key = argv[optind++];
-    sl_item_check_key(cli, wishes.key);
-    if (wishes.value == NULL && optind < argc)
-        wishes.value = argv[optind++];
+    set_args.key = argv[optind++];
+    sl_item_check_key(cli, set_args.key);
+    if (set_args.value == NULL && optind < argc)
+        set_args.value = argv[optind++];
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
-    if (wishes.value == NULL && wishes.path == NULL)
+    if (set_args.value == NULL && set_args.path == NULL)
         sl_cli_usage(cli, "missing value: pass '' for an empty value, or use --file PATH");
-    return wishes;
+    return set_args;
 }
 
-static json_t *build_write(const struct wishes *wishes, const char *key, const char *value,
-                           size_t bytes)
+static json_t *build_set_request(const struct set_args *set_args, const char *key,
+                                 const char *value, size_t bytes)
 {
     int64_t number;
-    json_t *write = json_pack("{s:s, s:I}", "key", key, "ttl_ns", (json_int_t)wishes->ttl_ns);
-    if (wishes->path == NULL && !wishes->is_text && strlen(value) == bytes &&
-        is_number(value, &number))
+    json_t *write = json_pack("{s:s, s:I}", "key", key, "ttl_ns", (json_int_t)set_args->ttl_ns);
+    if (set_args->path == NULL && !set_args->is_text && strlen(value) == bytes &&
+        parse_canonical_integer(value, &number))
         json_object_set_new(write, "value", json_integer(number));
     else
         sl_json_set_bytes(write, "value", value, bytes);
@@ -216,7 +215,7 @@ static json_t *build_write(const struct wishes *wishes, const char *key, const c
 #define WRITE_WINDOW 128
 
 /* Parse "KEY VALUE". Returns NULL if the line is invalid. */
-static json_t *parse_line(const struct wishes *wishes, char *line, size_t bytes)
+static json_t *parse_line(const struct set_args *set_args, char *line, size_t bytes)
 {
     if (line[bytes - 1] == '\n')
         line[--bytes] = '\0';
@@ -225,7 +224,7 @@ static json_t *parse_line(const struct wishes *wishes, char *line, size_t bytes)
         bytes - key_bytes - 1 > SL_VALUE_BYTES_MAX)
         return NULL;
     line[key_bytes] = '\0';
-    return build_write(wishes, line, line + key_bytes + 1, bytes - key_bytes - 1);
+    return build_set_request(set_args, line, line + key_bytes + 1, bytes - key_bytes - 1);
 }
 
 /* Read replies until the first `count` lines are confirmed. */
@@ -244,7 +243,7 @@ static int confirm_lines(struct sl_cli *cli, size_t *confirmed, size_t count)
     return SL_CLI_OK;
 }
 
-static int set_from_stdin(struct sl_cli *cli, const struct wishes *wishes)
+static int set_from_stdin(struct sl_cli *cli, const struct set_args *set_args)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
     char *line = NULL;
@@ -252,7 +251,7 @@ static int set_from_stdin(struct sl_cli *cli, const struct wishes *wishes)
     ssize_t bytes = 0;
     int code = SL_CLI_OK;
     while (code == SL_CLI_OK && (bytes = getline(&line, &capacity, stdin)) > 0) {
-        json_t *write = parse_line(wishes, line, (size_t)bytes);
+        json_t *write = parse_line(set_args, line, (size_t)bytes);
         if (write == NULL)
             break;
         code = sl_cli_send(cli, "set", write);
@@ -283,27 +282,27 @@ static int set_from_stdin(struct sl_cli *cli, const struct wishes *wishes)
 
 static int run_set(struct sl_cli *cli, int argc, char **argv)
 {
-    const struct wishes wishes = take_write(cli, argc, argv);
-    if (wishes.from_stdin)
-        return set_from_stdin(cli, &wishes);
+    const struct set_args set_args = parse_set_arguments(cli, argc, argv);
+    if (set_args.from_stdin)
+        return set_from_stdin(cli, &set_args);
     const struct sl_payload_source source = {
-        .what = "value", .word = wishes.value, .path = wishes.path, .most = SL_VALUE_BYTES_MAX};
+        .what = "value", .word = set_args.value, .path = set_args.path, .most = SL_VALUE_BYTES_MAX};
     char value[SL_ITEM_VALUE_BYTES] = "";
     size_t bytes;
     int64_t number;
     int code = sl_payload_take(cli, &source, value, &bytes);
     if (code != SL_CLI_OK)
         return code;
-    const bool may_be_number = wishes.value != NULL && !wishes.is_text;
-    const bool is_whole = may_be_number && is_number(value, &number);
-    code = sl_cli_ask(cli, "set", build_write(&wishes, wishes.key, value, bytes), NULL);
+    const bool may_be_number = set_args.value != NULL && !set_args.is_text;
+    const bool is_integer = may_be_number && parse_canonical_integer(value, &number);
+    code = sl_cli_ask(cli, "set", build_set_request(&set_args, set_args.key, value, bytes), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:s}", "set", wishes.key), 0);
-    const bool is_odd = may_be_number && !is_whole && looks_like_number(value);
-    printf("Set '%s'%s.\n", sl_text_safe(wishes.key).text,
-           is_odd ? " as text, because only integers such as 75 are stored as numbers" : "");
+        return sl_cli_print_json(cli, json_pack("{s:s}", "set", set_args.key), 0);
+    const bool needs_warning = may_be_number && !is_integer && resembles_number(value);
+    printf("Set '%s'%s.\n", sl_text_safe(set_args.key).text,
+           needs_warning ? " as text, because only integers such as 75 are stored as numbers" : "");
     return SL_CLI_OK;
 }
 
@@ -363,12 +362,12 @@ const struct sl_cli_command sl_cli_kv_del = {
     .run = run_del,
 };
 
-/* ---- state: the items of all members ---- */
+/* ---- list ---- */
 
-/* A value's greatest width in columns, so that a long one does not tear the table apart. */
+/* Maximum display width of a value, so that long values do not distort the table. */
 #define VALUE_COLUMNS 64
 
-/* Prints one line per key, like `starling members` per member. */
+/* Print the items as JSON, one per line. */
 static int print_json(const json_t *items)
 {
     printf("{\"schema\": %d, \"items\": [", SL_CLI_SCHEMA);
@@ -380,7 +379,7 @@ static int print_json(const json_t *items)
     return SL_CLI_OK;
 }
 
-static void add_row(struct sl_cli_table *table, const json_t *item, bool expire)
+static void add_row(struct sl_cli_table *table, const json_t *item, bool show_ttl)
 {
     char member[SL_ITEM_MEMBER_BYTES], value[SL_ITEM_VALUE_BYTES], time[SL_ITEM_TIME_BYTES];
     sl_item_member(member, item);
@@ -390,7 +389,7 @@ static void add_row(struct sl_cli_table *table, const json_t *item, bool expire)
     sl_item_time(time, sl_json_number(item, "age_ns"));
     sl_cli_table_add(table, NULL, "%s", time);
     sl_item_time(time, sl_json_number(item, "ttl_ns"));
-    if (expire)
+    if (show_ttl)
         sl_cli_table_add(table, NULL, "%s", sl_json_has(item, "ttl_ns") ? time : "");
     sl_cli_table_add(table, NULL, "%s", value);
 }
@@ -399,10 +398,10 @@ static int print_table(const struct sl_cli *cli, const json_t *items)
 {
     /* Values come last, because a long one would widen all lines. */
     const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"MEMBER", "KEY", "AGE", "VALUE"};
-    bool expire = false;
+    bool show_ttl = false;
     for (size_t i = 0; i < json_array_size(items); i++)
-        expire |= sl_json_has(json_array_get(items, i), "ttl_ns");
-    if (expire) {
+        show_ttl |= sl_json_has(json_array_get(items, i), "ttl_ns");
+    if (show_ttl) {
         headings[3] = "TTL";
         headings[4] = "VALUE";
     }
@@ -410,26 +409,26 @@ static int print_table(const struct sl_cli *cli, const json_t *items)
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     for (size_t i = 0; i < json_array_size(items); i++)
-        add_row(table, json_array_get(items, i), expire);
-    sl_cli_table_limit(table, expire ? 4 : 3, VALUE_COLUMNS);
+        add_row(table, json_array_get(items, i), show_ttl);
+    sl_cli_table_limit(table, show_ttl ? 4 : 3, VALUE_COLUMNS);
     sl_cli_table_print(table);
     return SL_CLI_OK;
 }
 
-static const struct option state_options[] = {{"member", required_argument, NULL, 'o'},
-                                              {"prefix", required_argument, NULL, 'p'},
-                                              {"all", no_argument, NULL, 'a'},
-                                              SL_CLI_OPTIONS};
+static const struct option list_options[] = {{"member", required_argument, NULL, 'o'},
+                                             {"prefix", required_argument, NULL, 'p'},
+                                             {"all", no_argument, NULL, 'a'},
+                                             SL_CLI_OPTIONS};
 
-static json_t *take_selection(struct sl_cli *cli, int argc, char **argv, bool *all)
+static json_t *parse_list_filter(struct sl_cli *cli, int argc, char **argv, bool *all)
 {
     const char *member = NULL, *prefix = NULL;
-    int letter;
-    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
-        if (letter == 'a')
+    int opt;
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
+        if (opt == 'a')
             *all = true;
         else
-            *(letter == 'o' ? &member : &prefix) = optarg;
+            *(opt == 'o' ? &member : &prefix) = optarg;
     }
     if (prefix == NULL && optind < argc)
         prefix = argv[optind++];
@@ -439,11 +438,11 @@ static json_t *take_selection(struct sl_cli *cli, int argc, char **argv, bool *a
     return sl_item_select(cli, member, prefix != NULL ? prefix : "");
 }
 
-static int run_state(struct sl_cli *cli, int argc, char **argv)
+static int run_list(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *items = NULL, *shown = json_array();
     bool all = false;
-    const int code = sl_cli_list(cli, "list", take_selection(cli, argc, argv, &all), &items);
+    const int code = sl_cli_list(cli, "list", parse_list_filter(cli, argc, argv, &all), &items);
     if (code != SL_CLI_OK)
         return code;
     for (size_t i = 0; i < json_array_size(items); i++) {
@@ -467,13 +466,13 @@ const struct sl_cli_command sl_cli_kv_list = {
             "  --member NAME        Filter by member.\n"
             "  --all                Include internal keys, which start with starling/.\n",
     .examples = "  starling kv list --member node2 tag/\n",
-    .options = state_options,
-    .run = run_state,
+    .options = list_options,
+    .run = run_list,
 };
 
 /* ---- watch ---- */
 
-static int print_text(const struct sl_cli *cli, const json_t *change)
+static int print_change_text(const struct sl_cli *cli, const json_t *change)
 {
     const bool has_value =
         sl_json_is(change, "change", "present") || sl_json_is(change, "change", "set");
@@ -499,12 +498,12 @@ static int print_change(const struct sl_cli *cli, json_t *change)
     if (cli->json)
         return sl_cli_print_json(cli, json_incref(change), JSON_COMPACT);
     if (!sl_json_is(change, "change", "lost"))
-        return print_text(cli, change);
+        return print_change_text(cli, change);
     fputs("starling kv watch: fell behind and missed changes; listing all keys again\n", stderr);
     return SL_CLI_OK;
 }
 
-static int print_all(struct sl_cli *cli, bool all)
+static int stream_changes(struct sl_cli *cli, bool all)
 {
     json_auto_t *change = NULL;
     bool more = true;
@@ -525,17 +524,17 @@ static int run_watch(struct sl_cli *cli, int argc, char **argv)
 {
     const char *member = NULL;
     bool all = false;
-    int letter;
-    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
-        all |= letter == 'a';
-        member = letter == 'o' ? optarg : member;
+    int opt;
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
+        all |= opt == 'a';
+        member = opt == 'o' ? optarg : member;
     }
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     const char *prefix = optind < argc ? argv[optind] : "";
-    setvbuf(stdout, NULL, _IOLBF, 0); /* so that the reader of a pipe gets each change at once */
+    setvbuf(stdout, NULL, _IOLBF, 0); /* line-buffer output to pipes too */
     const int code = sl_cli_send(cli, "watch", sl_item_select(cli, member, prefix));
-    return code != SL_CLI_OK ? code : print_all(cli, all || sl_item_is_internal(prefix));
+    return code != SL_CLI_OK ? code : stream_changes(cli, all || sl_item_is_internal(prefix));
 }
 
 const struct sl_cli_command sl_cli_kv_watch = {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* `starling stats`, and the metric helpers that `info` and `top` share. */
 #include "ports/cli/stats.h"
 
 #include <errno.h>
@@ -16,18 +17,18 @@
 #include "ports/cli/text.h"
 #include "ports/control/times.h"
 
-uint64_t sl_stats_value(const struct sl_stats_read *read, const char *name, const char *item)
+uint64_t sl_stats_value(const struct sl_stats_read *snapshot, const char *name, const char *item)
 {
-    for (uint32_t i = 0; read != NULL && i < read->count; i++) {
-        const struct sl_control_metric *metric = &read->metrics[i];
+    for (uint32_t i = 0; snapshot != NULL && i < snapshot->count; i++) {
+        const struct sl_control_metric *metric = &snapshot->metrics[i];
         if (strcmp(metric->name, name) == 0 && strcmp(metric->item, item) == 0)
             return metric->value;
     }
     return 0;
 }
 
-static uint64_t growth(const struct sl_stats_read *from, const struct sl_stats_read *to,
-                       const char *name, const char *item)
+static uint64_t counter_delta(const struct sl_stats_read *from, const struct sl_stats_read *to,
+                              const char *name, const char *item)
 {
     uint64_t before = sl_stats_value(from, name, item), after = sl_stats_value(to, name, item);
     return after > before ? after - before : 0;
@@ -35,46 +36,49 @@ static uint64_t growth(const struct sl_stats_read *from, const struct sl_stats_r
 
 double sl_stats_rate(const struct sl_stats_view *view, const char *name, const char *item)
 {
-    return (double)growth(view->before, view->after, name, item) / view->seconds;
+    return (double)counter_delta(view->before, view->after, name, item) / view->seconds;
 }
 
-static double share(uint64_t part, uint64_t whole)
+static double ratio(uint64_t part, uint64_t whole)
 {
     return whole != 0 ? (double)part / (double)whole : -1;
 }
 
 /* Fraction of time that a worker was busy. Poll counts would overstate the load of an idle worker,
  * which sleeps instead of polling an empty queue. */
-static double stats_load(const struct sl_stats_view *view, const char *worker)
+static double worker_load(const struct sl_stats_view *view, const char *worker)
 {
     return sl_stats_rate(view, "workers.busy_ns", worker) / 1e9;
 }
 
-/* Share of settled frames whose sender's view differed; -1: there was no such frame. from: NULL =
-   the node's start. */
-static double stats_unequal(const struct sl_stats_read *from, const struct sl_stats_read *to)
+/*
+ * Return the fraction of membership view comparisons that found a mismatch, or -1 if there were
+ * none. If `from` is NULL, count from startup.
+ */
+static double view_mismatch_ratio(const struct sl_stats_read *from, const struct sl_stats_read *to)
 {
-    return share(growth(from, to, "view.mismatches", ""), growth(from, to, "view.comparisons", ""));
+    return ratio(counter_delta(from, to, "view.mismatches", ""),
+                 counter_delta(from, to, "view.comparisons", ""));
 }
 
-int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *read)
+int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *snapshot)
 {
     json_auto_t *line = NULL;
     bool more = true;
     int code = sl_cli_send(cli, "stats", NULL);
-    read->count = 0;
+    snapshot->count = 0;
     while (code == SL_CLI_OK && (code = sl_cli_receive(cli, &line, &more)) == SL_CLI_OK && more) {
-        if (read->count == SL_STATS_METRICS ||
-            sl_metric_read(line, &read->metrics[read->count]) != 0)
+        if (snapshot->count == SL_STATS_METRICS ||
+            sl_metric_read(line, &snapshot->metrics[snapshot->count]) != 0)
             return sl_cli_fail_connection(cli, -EPROTO);
-        read->count++;
+        snapshot->count++;
     }
-    read->time_ns = sl_json_number(line, "time_ns");
+    snapshot->time_ns = sl_json_number(line, "time_ns");
     return code;
 }
 
-static int read_twice(struct sl_cli *cli, double interval_s, struct sl_stats_read *before,
-                      struct sl_stats_read *after)
+static int fetch_two_snapshots(struct sl_cli *cli, double interval_s, struct sl_stats_read *before,
+                               struct sl_stats_read *after)
 {
     struct timespec pause = {.tv_sec = (time_t)interval_s};
     pause.tv_nsec = (long)((interval_s - (double)pause.tv_sec) * 1e9);
@@ -89,7 +93,7 @@ static int read_twice(struct sl_cli *cli, double interval_s, struct sl_stats_rea
     return code;
 }
 
-/* ---- histograms ---- */
+/* ---- Histograms ---- */
 
 static int fetch_histogram(struct sl_cli *cli, const char *name, struct sl_histogram *into)
 {
@@ -127,22 +131,22 @@ static int save_histograms(struct sl_cli *cli, const char *path)
 
 /* ---- JSON ---- */
 
-static json_t *share_json(double share)
+static json_t *ratio_json(double ratio)
 {
-    return share < 0 ? json_null() : json_real(share);
+    return ratio < 0 ? json_null() : json_real(ratio);
 }
 
 /* Finds or adds a value of this name and type. A value of another type is replaced. */
-static json_t *place_of(json_t *object, const char *name, json_type type)
+static json_t *get_or_add_child(json_t *object, const char *name, json_type type)
 {
-    json_t *place = json_object_get(object, name);
-    if (place != NULL && json_typeof(place) == type)
-        return place;
+    json_t *child = json_object_get(object, name);
+    if (child != NULL && json_typeof(child) == type)
+        return child;
     json_object_set_new(object, name, type == JSON_ARRAY ? json_array() : json_object());
     return json_object_get(object, name);
 }
 
-/* Workers are numbered, other items have names. */
+/* Convert a label value to JSON: an integer if it is numeric (a worker index), else a string. */
 static json_t *item_json(const char *item)
 {
     char *end;
@@ -151,7 +155,7 @@ static json_t *item_json(const char *item)
 }
 
 /* Returns the array's last object if it belongs to the metric's item; otherwise appends one. */
-static json_t *item_of(json_t *array, const struct sl_control_metric *metric)
+static json_t *get_or_append_item(json_t *array, const struct sl_control_metric *metric)
 {
     json_t *item = item_json(metric->item);
     json_t *last = json_array_get(array, json_array_size(array) - 1);
@@ -164,7 +168,7 @@ static json_t *item_of(json_t *array, const struct sl_control_metric *metric)
     return last;
 }
 
-/* The rate of a counter in nanoseconds is shown as a share of time. */
+/* Add a counter's per-second rate. A nanosecond counter yields a fraction of elapsed time. */
 static void add_rate(json_t *item, const struct sl_stats_view *view,
                      const struct sl_control_metric *metric, const char *key)
 {
@@ -183,8 +187,10 @@ static void add_rate(json_t *item, const struct sl_stats_view *view,
     }
 }
 
-/* "probes.started" becomes `started` in the object `probes`. Figures with items become an array of
- * objects, one per item. */
+/*
+ * Add a metric to the JSON tree. For example, "probes.started" becomes the field `started` of the
+ * object `probes`. Labeled metrics become an array with one object per label value.
+ */
 static void add_metric(json_t *object, const struct sl_stats_view *view,
                        const struct sl_control_metric *metric)
 {
@@ -192,18 +198,18 @@ static void add_metric(json_t *object, const struct sl_stats_view *view,
     const char *dot = strchr(metric->name, '.');
     const char *key = dot != NULL ? dot + 1 : metric->name;
     bool is_item = metric->label[0] != '\0';
-    json_t *place = object;
+    json_t *child = object;
     if (dot != NULL) {
         snprintf(group, sizeof(group), "%.*s", (int)(dot - metric->name), metric->name);
-        place = place_of(object, group, is_item ? JSON_ARRAY : JSON_OBJECT);
+        child = get_or_add_child(object, group, is_item ? JSON_ARRAY : JSON_OBJECT);
     }
     if (is_item)
-        place = item_of(place, metric);
-    json_object_set_new(place, key, json_integer((json_int_t)metric->value));
+        child = get_or_append_item(child, metric);
+    json_object_set_new(child, key, json_integer((json_int_t)metric->value));
     if (is_item && !metric->is_gauge)
-        add_rate(place, view, metric, key);
+        add_rate(child, view, metric, key);
     if (strcmp(metric->name, "workers.polls") == 0)
-        json_object_set_new(place, "load", share_json(stats_load(view, metric->item)));
+        json_object_set_new(child, "load", ratio_json(worker_load(view, metric->item)));
 }
 
 static json_t *stats_json(const struct sl_stats_view *v)
@@ -211,72 +217,76 @@ static json_t *stats_json(const struct sl_stats_view *v)
     json_t *object = json_pack("{s:f}", "interval_s", v->seconds);
     for (uint32_t i = 0; i < v->after->count; i++)
         add_metric(object, v, &v->after->metrics[i]);
-    json_t *view = place_of(object, "view", JSON_OBJECT);
-    json_object_set_new(view, "mismatch_ratio", share_json(stats_unequal(v->before, v->after)));
+    json_t *view = get_or_add_child(object, "view", JSON_OBJECT);
+    json_object_set_new(view, "mismatch_ratio",
+                        ratio_json(view_mismatch_ratio(v->before, v->after)));
     json_object_set_new(view, "mismatch_ratio_since_start",
-                        share_json(stats_unequal(NULL, v->after)));
+                        ratio_json(view_mismatch_ratio(NULL, v->after)));
     return object;
 }
 
-/* ---- soft state ---- */
+/* ---- Key-value statistics ---- */
 
-static uint64_t refused(const struct sl_stats_read *read)
+static uint64_t rejected_value_count(const struct sl_stats_read *snapshot)
 {
-    return sl_stats_value(read, "drops.count", "STATE_FULL");
+    return sl_stats_value(snapshot, "drops.count", "STATE_FULL");
 }
 
-json_t *sl_stats_state_json(const struct sl_stats_read *read)
+json_t *sl_stats_state_json(const struct sl_stats_read *snapshot)
 {
     return json_pack(
         "{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
-        (json_int_t)sl_stats_value(read, "state.keys", ""), "bytes",
-        (json_int_t)sl_stats_value(read, "state.bytes", ""), "refused", (json_int_t)refused(read),
-        "age_samples", (json_int_t)sl_stats_value(read, "state_age_ns.count", ""), "age_p50_ns",
-        (json_int_t)sl_stats_value(read, "state_age_ns.p50", ""), "age_p99_ns",
-        (json_int_t)sl_stats_value(read, "state_age_ns.p99", ""), "future_timestamps",
-        (json_int_t)sl_stats_value(read, "state.future_timestamps", ""), "propagation_ns",
-        (json_int_t)sl_stats_value(read, "state.propagation_ns", ""), "throttle_delay_ns",
-        (json_int_t)sl_stats_value(read, "state.throttle_delay_ns", ""));
+        (json_int_t)sl_stats_value(snapshot, "state.keys", ""), "bytes",
+        (json_int_t)sl_stats_value(snapshot, "state.bytes", ""), "refused",
+        (json_int_t)rejected_value_count(snapshot), "age_samples",
+        (json_int_t)sl_stats_value(snapshot, "state_age_ns.count", ""), "age_p50_ns",
+        (json_int_t)sl_stats_value(snapshot, "state_age_ns.p50", ""), "age_p99_ns",
+        (json_int_t)sl_stats_value(snapshot, "state_age_ns.p99", ""), "future_timestamps",
+        (json_int_t)sl_stats_value(snapshot, "state.future_timestamps", ""), "propagation_ns",
+        (json_int_t)sl_stats_value(snapshot, "state.propagation_ns", ""), "throttle_delay_ns",
+        (json_int_t)sl_stats_value(snapshot, "state.throttle_delay_ns", ""));
 }
 
-void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
+void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *snapshot)
 {
     snprintf(out, SL_STATS_LINE_BYTES,
              "%" PRIu64 " keys, %" PRIu64 " bytes; %" PRIu64 " remote values rejected",
-             sl_stats_value(read, "state.keys", ""), sl_stats_value(read, "state.bytes", ""),
-             refused(read));
+             sl_stats_value(snapshot, "state.keys", ""),
+             sl_stats_value(snapshot, "state.bytes", ""), rejected_value_count(snapshot));
 }
 
-bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
+bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *snapshot)
 {
-    char half[24], most[24];
-    uint64_t count = sl_stats_value(read, "state_age_ns.count", "");
-    uint64_t ahead = sl_stats_value(read, "state.future_timestamps", "");
-    sl_text_duration(half, sizeof(half), sl_stats_value(read, "state_age_ns.p50", ""));
-    sl_text_duration(most, sizeof(most), sl_stats_value(read, "state_age_ns.p99", ""));
+    char p50[24], p99[24];
+    uint64_t count = sl_stats_value(snapshot, "state_age_ns.count", "");
+    uint64_t ahead = sl_stats_value(snapshot, "state.future_timestamps", "");
+    sl_text_duration(p50, sizeof(p50), sl_stats_value(snapshot, "state_age_ns.p50", ""));
+    sl_text_duration(p99, sizeof(p99), sl_stats_value(snapshot, "state_age_ns.p99", ""));
     snprintf(out, SL_STATS_LINE_BYTES,
-             "p50 %s, p99 %s by wall clock; %" PRIu64 " of %" PRIu64 " had a future timestamp",
-             half, most, ahead, count + ahead);
+             "p50 %s, p99 %s by wall clock; %" PRIu64 " of %" PRIu64 " had a future timestamp", p50,
+             p99, ahead, count + ahead);
     return count + ahead > 0;
 }
 
-bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
+bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *snapshot)
 {
-    char spread[24], gap[24];
-    const uint64_t spread_ns = sl_stats_value(read, "state.propagation_ns", "");
-    const uint64_t gap_ns = sl_stats_value(read, "state.throttle_delay_ns", "");
-    sl_text_duration(spread, sizeof(spread), spread_ns);
+    char propagation[24], gap[24];
+    const uint64_t propagation_ns = sl_stats_value(snapshot, "state.propagation_ns", "");
+    const uint64_t gap_ns = sl_stats_value(snapshot, "state.throttle_delay_ns", "");
+    sl_text_duration(propagation, sizeof(propagation), propagation_ns);
     sl_text_duration(gap, sizeof(gap), gap_ns);
-    snprintf(out, SL_STATS_LINE_BYTES, "updates reach 99%% of members in about %s%s%s", spread,
+    snprintf(out, SL_STATS_LINE_BYTES, "updates reach 99%% of members in about %s%s%s", propagation,
              gap_ns == 0 ? "" : "; the bandwidth limit delays updates by up to ",
              gap_ns == 0 ? "" : gap);
-    return spread_ns > 0;
+    return propagation_ns > 0;
 }
 
-/* ---- text ---- */
+/* ---- Text output ---- */
 
-/* Figures that have tables of their own; the last table shows all others. The first CLASS_COLUMNS
- * are the columns of classes. */
+/*
+ * Metrics that appear in dedicated tables, and are therefore omitted from the general one. The
+ * first CLASS_COLUMNS entries are the columns of the traffic class table.
+ */
 #define CLASS_COLUMNS 4
 static const char *const in_tables[] = {
     "classes.rx_packets", "classes.rx_bytes",    "classes.tx_packets", "classes.tx_bytes",
@@ -289,7 +299,7 @@ static bool is_bucket(const struct sl_control_metric *m)
     return strcmp(m->label, "up_to_ns") == 0;
 }
 
-static bool has_table(const char *name)
+static bool has_dedicated_table(const char *name)
 {
     for (size_t i = 0; i < SL_COUNT_OF(in_tables); i++) {
         if (strcmp(in_tables[i], name) == 0)
@@ -298,19 +308,19 @@ static bool has_table(const char *name)
     return false;
 }
 
-/* The next figure of this name; NULL: none is left. */
-static const struct sl_control_metric *next(const struct sl_stats_read *read, const char *name,
-                                            uint32_t *at)
+/* Return the next metric with this name, starting at index *at, or NULL at the end. */
+static const struct sl_control_metric *next_metric(const struct sl_stats_read *snapshot,
+                                                   const char *name, uint32_t *at)
 {
-    while (*at < read->count) {
-        const struct sl_control_metric *metric = &read->metrics[(*at)++];
+    while (*at < snapshot->count) {
+        const struct sl_control_metric *metric = &snapshot->metrics[(*at)++];
         if (strcmp(metric->name, name) == 0)
             return metric;
     }
     return NULL;
 }
 
-/* A table is left out if there is no memory for it, because the rest is still worth reading. */
+/* Print rates per traffic class. If out of memory, skip the table and continue. */
 static void print_classes(const struct sl_stats_view *v)
 {
     static const char *const headings[] = {"CLASS",        "RX PACKETS/S", "RX BYTES/S",
@@ -318,7 +328,7 @@ static void print_classes(const struct sl_stats_view *v)
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x1e);
     const struct sl_control_metric *class;
     uint32_t at = 0;
-    while (table != NULL && (class = next(v->after, in_tables[0], &at)) != NULL) {
+    while (table != NULL && (class = next_metric(v->after, in_tables[0], &at)) != NULL) {
         sl_cli_table_add(table, NULL, "%s", class->item);
         for (size_t i = 0; i < CLASS_COLUMNS; i++)
             sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, in_tables[i], class->item));
@@ -333,7 +343,7 @@ static void print_drops(const struct sl_stats_view *v)
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
     const struct sl_control_metric *drop;
     uint32_t at = 0, shown = 0;
-    while (table != NULL && (drop = next(v->after, "drops.count", &at)) != NULL) {
+    while (table != NULL && (drop = next_metric(v->after, "drops.count", &at)) != NULL) {
         if (drop->value == 0)
             continue;
         shown++;
@@ -353,13 +363,13 @@ static void print_workers(const struct sl_stats_view *v)
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x1f);
     const struct sl_control_metric *polls;
     uint32_t at = 0;
-    while (table != NULL && (polls = next(v->after, "workers.polls", &at)) != NULL) {
+    while (table != NULL && (polls = next_metric(v->after, "workers.polls", &at)) != NULL) {
         const char *worker = polls->item;
         sl_cli_table_add(table, NULL, "%s", worker);
         sl_cli_table_add(table, NULL, "%" PRIu64, sl_stats_value(v->after, "workers.cpu", worker));
         sl_cli_table_add(table, NULL, "%" PRIu64,
                          sl_stats_value(v->after, "workers.lcore", worker));
-        sl_cli_table_add(table, NULL, "%.1f", 100 * stats_load(v, worker));
+        sl_cli_table_add(table, NULL, "%.1f", 100 * worker_load(v, worker));
         sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.asleep_ns", worker) / 1e7);
     }
     if (table != NULL)
@@ -374,20 +384,20 @@ static void add_value(struct sl_cli_table *table, const struct sl_control_metric
         sl_cli_table_add(table, NULL, "%s", text);
     } else if (strcmp(metric->unit, "permille") == 0) {
         sl_cli_table_add(table, NULL, "%.1f %%", (double)metric->value / 10);
-    } else if (strcmp(metric->name, "keys.primary_id") == 0) { /* as `keyring` shows a key's id */
+    } else if (strcmp(metric->name, "keys.primary_id") == 0) { /* key IDs are shown in hex */
         sl_cli_table_add(table, NULL, "%04" PRIx64, metric->value);
     } else {
         sl_cli_table_add(table, NULL, "%" PRIu64, metric->value);
     }
 }
 
-static void print_figures(const struct sl_stats_view *v)
+static void print_other_metrics(const struct sl_stats_view *v)
 {
     static const char *const headings[] = {"VALUE", "PER SECOND", "METRIC", "DESCRIPTION", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
     for (uint32_t i = 0; table != NULL && i < v->after->count; i++) {
         const struct sl_control_metric *m = &v->after->metrics[i];
-        if (m->value == 0 || has_table(m->name) || is_bucket(m))
+        if (m->value == 0 || has_dedicated_table(m->name) || is_bucket(m))
             continue;
         add_value(table, m);
         if (m->is_gauge)
@@ -401,12 +411,12 @@ static void print_figures(const struct sl_stats_view *v)
         sl_cli_table_print(table);
 }
 
-static void print_share(double share)
+static void print_percentage(double ratio)
 {
-    if (share < 0)
+    if (ratio < 0)
         printf("-");
     else
-        printf("%.3f %%", 100 * share);
+        printf("%.3f %%", 100 * ratio);
 }
 
 static void stats_print(const struct sl_stats_view *v)
@@ -421,27 +431,27 @@ static void stats_print(const struct sl_stats_view *v)
     putchar('\n');
     print_workers(v);
     putchar('\n');
-    print_figures(v);
+    print_other_metrics(v);
     if (sl_stats_ages_text(ages, v->after))
         printf("\nValue age on arrival: %s.", ages);
     if (sl_stats_spread_text(ages, v->after))
         printf("\nPropagation: %s.", ages);
     printf("\nView mismatches: ");
-    print_share(stats_unequal(v->before, v->after));
+    print_percentage(view_mismatch_ratio(v->before, v->after));
     printf(" of comparisons; since startup ");
-    print_share(stats_unequal(NULL, v->after));
+    print_percentage(view_mismatch_ratio(NULL, v->after));
     putchar('\n');
 }
 
-/* ---- the command ---- */
+/* ---- Command ---- */
 
 static const struct option options[] = {{"interval", required_argument, NULL, 'i'},
                                         {"hdr", required_argument, NULL, 'H'},
                                         SL_CLI_OPTIONS};
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_stats(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct sl_stats_read before, after; /* larger than a stack should hold */
+    static struct sl_stats_read before, after; /* too large for the stack */
     double interval_s = 1;
     const char *hdr = NULL;
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
@@ -457,7 +467,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "--hdr '%s' must end in " SL_HDR_ENDINGS, hdr);
     if (hdr != NULL)
         return save_histograms(cli, hdr);
-    int code = read_twice(cli, interval_s, &before, &after);
+    int code = fetch_two_snapshots(cli, interval_s, &before, &after);
     if (code != SL_CLI_OK)
         return code;
     struct sl_stats_view view = {.before = &before,
@@ -481,5 +491,5 @@ const struct sl_cli_command sl_cli_stats = {
             "                       FILE.hlog.\n",
     .examples = "  starling stats --interval 10s\n",
     .options = options,
-    .run = run,
+    .run = run_stats,
 };

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Compares two reads of the node's figures: rates and shares. All figures are shown, even unknown
- * ones; the code names only those that it combines or puts in tables of their own. */
+/*
+ * Metric snapshots, and rates computed from two of them. Metrics are self-describing, so the CLI
+ * also displays those that it does not know by name.
+ */
 #include <jansson.h>
 
 #include "ports/cli/cli.h"
 
 #define SL_STATS_LINE_BYTES 200
-#define SL_STATS_METRICS    2048 /* most figures of a node; this leaves room for later releases */
+#define SL_STATS_METRICS    2048 /* maximum metrics per snapshot, with headroom */
 
 struct sl_stats_read {
     uint64_t time_ns; /* monotonic */
@@ -17,21 +19,26 @@ struct sl_stats_read {
 
 struct sl_stats_view {
     const struct sl_stats_read *before, *after;
-    double seconds; /* time between the two reads; > 0 */
+    double seconds; /* time between the two snapshots; must be positive */
 };
 
-/* Asks the node. SL_CLI_OK, or an exit code after printing why. */
-int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *read);
-/* item: "" if the figure has no items. 0 if the node has no such figure, or `read` is NULL. */
-uint64_t sl_stats_value(const struct sl_stats_read *read, const char *name, const char *item);
+/* Fetch a snapshot. Returns SL_CLI_OK, or an exit code after printing an error. */
+int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *snapshot);
+/*
+ * Return a metric's value, or 0 if it is missing or the snapshot is NULL. `item` is the label
+ * value, or "" for a metric without a label.
+ */
+uint64_t sl_stats_value(const struct sl_stats_read *snapshot, const char *name, const char *item);
 
-/* Growth of a counter per second. */
+/* Return the per-second rate of a counter. */
 double sl_stats_rate(const struct sl_stats_view *view, const char *name, const char *item);
 
-/* These describe the node's soft state: its size, and the age of values when they arrived.
- * sl_stats_ages_text() returns false if no value has arrived. */
-json_t *sl_stats_state_json(const struct sl_stats_read *read);
-void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read);
-bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read);
-/* Describes how long a change takes now. false: the node has no estimate. */
-bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read);
+/*
+ * Format key-value statistics: the store's size, and the age of values on arrival.
+ * sl_stats_ages_text() returns false if no value has been received.
+ */
+json_t *sl_stats_state_json(const struct sl_stats_read *snapshot);
+void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *snapshot);
+bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *snapshot);
+/* Format the estimated propagation time of an update. Returns false if there is no estimate. */
+bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *snapshot);

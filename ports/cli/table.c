@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Text tables, rendered with libsmartcols. */
 #include "ports/cli/table.h"
 
 #include <inttypes.h>
@@ -12,8 +13,8 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 
-#define TEXT_BYTES 1088 /* room for the longest value of soft state, and more */
-#define CELL_BYTES 8192 /* a sanitized text, even if all of it is escaped */
+#define TEXT_BYTES 1088 /* fits the longest key-value item */
+#define CELL_BYTES 8192 /* fits TEXT_BYTES of fully escaped text */
 #define SEPARATOR  "  "
 #define WIDTH_MIN  4 /* columns are never truncated below this width */
 
@@ -75,7 +76,7 @@ void sl_cli_table_add_field(struct sl_cli_table *table, const json_t *object, co
         sl_cli_table_add(table, NULL, "%s", sl_json_text(object, name));
 }
 
-static void fit(struct sl_cli_table *table, uint32_t room)
+static void shrink_columns(struct sl_cli_table *table, uint32_t max_width)
 {
     for (;;) {
         uint32_t total = (uint32_t)strlen(SEPARATOR) * (table->columns - 1), widest = 0;
@@ -84,7 +85,7 @@ static void fit(struct sl_cli_table *table, uint32_t room)
             if (table->width[i] > table->width[widest])
                 widest = i;
         }
-        if (room == 0 || total <= room || table->width[widest] <= WIDTH_MIN)
+        if (max_width == 0 || total <= max_width || table->width[widest] <= WIDTH_MIN)
             return;
         table->width[widest]--;
     }
@@ -111,7 +112,7 @@ void sl_cli_table_print(struct sl_cli_table *table)
 {
     struct libscols_iter *rows = scols_new_iter(SCOLS_ITER_FORWARD);
     struct libscols_line *line;
-    fit(table, sl_text_columns());
+    shrink_columns(table, sl_text_columns());
     while (scols_table_next_line(table->scols, rows, &line) == 0) {
         for (uint32_t i = 0; i < table->columns; i++)
             truncate_cell(scols_line_get_cell(line, i), table->width[i]);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Escaping and formatting of text. */
 #include "ports/cli/text.h"
 
 #include <arpa/inet.h>
@@ -14,11 +15,11 @@
 #include "ports/os/plain_text.h"
 
 /* Writes a character unchanged, or as an escape that is harmless to a terminal. */
-static size_t write_character(char out[16], const char *text, size_t *taken)
+static size_t escape_character(char out[16], const char *text, size_t *consumed)
 {
     uint32_t code;
     size_t bytes = sl_character(text, &code);
-    *taken = bytes != 0 ? bytes : 1;
+    *consumed = bytes != 0 ? bytes : 1;
     if (bytes == 0)
         return (size_t)snprintf(out, 16, "\\x%02x", (unsigned char)*text);
     if (code == '\\')
@@ -31,20 +32,20 @@ static size_t write_character(char out[16], const char *text, size_t *taken)
 
 void sl_text_sanitize(char *out, size_t out_bytes, const char *text)
 {
-    static const char cut[] = "\xe2\x80\xa6"; /* … */
+    static const char ellipsis[] = "\xe2\x80\xa6";
     size_t at = 0, fits = 0;
     while (*text != '\0') {
         char character[16];
-        size_t taken, bytes = write_character(character, text, &taken);
+        size_t consumed, bytes = escape_character(character, text, &consumed);
         if (at + bytes >= out_bytes) {
-            memcpy(out + fits, cut, sizeof(cut));
+            memcpy(out + fits, ellipsis, sizeof(ellipsis));
             return;
         }
         memcpy(out + at, character, bytes);
         at += bytes;
-        if (at + sizeof(cut) <= out_bytes)
+        if (at + sizeof(ellipsis) <= out_bytes)
             fits = at;
-        text += taken;
+        text += consumed;
     }
     out[at] = '\0';
 }
@@ -61,7 +62,7 @@ struct sl_text sl_text_field(const json_t *object, const char *name)
     return sl_text_safe(sl_json_text(object, name));
 }
 
-static void write_parts(FILE *out, const char *before, const json_t *parts)
+static void write_message_parts(FILE *out, const char *before, const json_t *parts)
 {
     for (size_t i = 0; i < json_array_size(parts); i++) {
         const json_t *part = json_array_get(parts, i);
@@ -79,8 +80,9 @@ void sl_text_problem(char *line, size_t line_bytes, const json_t *problem)
     if (out == NULL)
         return;
     fputs(sl_json_text(problem, "kind"), out);
-    write_parts(out, sl_json_has(problem, "kind") ? ": " : "", json_object_get(problem, "text"));
-    write_parts(out, "; ", json_object_get(problem, "advice"));
+    write_message_parts(out, sl_json_has(problem, "kind") ? ": " : "",
+                        json_object_get(problem, "text"));
+    write_message_parts(out, "; ", json_object_get(problem, "advice"));
     fclose(out);
 }
 
@@ -115,16 +117,16 @@ static int write_json(const char *text, size_t bytes, void *out)
     const char *end = text + bytes, *written = text;
     while (text < end) {
         uint32_t code = (uint8_t)*text;
-        size_t taken = code < 0x80 ? 1 : sl_character(text, &code);
-        if ((taken > 1 || code == 0x7f) && sl_character_is_unsafe(code)) {
+        size_t consumed = code < 0x80 ? 1 : sl_character(text, &code);
+        if ((consumed > 1 || code == 0x7f) && sl_character_is_unsafe(code)) {
             fwrite(written, 1, (size_t)(text - written), out);
             if (code > 0xffff)
                 fprintf(out, "\\u%04x\\u%04x", 0xd7c0 + (code >> 10), 0xdc00 + (code & 0x3ff));
             else
                 fprintf(out, "\\u%04x", code);
-            written = text + taken;
+            written = text + consumed;
         }
-        text += taken != 0 ? taken : 1;
+        text += consumed != 0 ? consumed : 1;
     }
     fwrite(written, 1, (size_t)(text - written), out);
     return ferror((FILE *)out) ? -1 : 0;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Text for terminals and JSON. Strings of members come from the network, so they must neither
- * control a terminal nor break JSON. */
+/*
+ * Text formatting for terminals and JSON. Strings from other members are untrusted, so they are
+ * escaped to prevent terminal control sequences and malformed JSON.
+ */
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,48 +16,51 @@
 #define SL_TIME_TEXT_BYTES     48
 
 #define SL_TEXT_BYTES       272                  /* longest name or message of a node */
-#define SL_TEXT_CLEAN_BYTES (10 * SL_TEXT_BYTES) /* even if all of it is escaped */
+#define SL_TEXT_CLEAN_BYTES (10 * SL_TEXT_BYTES) /* fits SL_TEXT_BYTES fully escaped */
 
-/* Copies `text` with escapes: unsafe characters (plain_text.h) such as \u009b, bytes that are not
-   UTF-8 such as \xff, backslashes as \\. Text that does not fit ends in an ellipsis. out_bytes >=
-   16. */
+/*
+ * Copy `text`, escaping unsafe characters (see plain_text.h) as \u009b, invalid UTF-8 as \xff, and
+ * backslashes as \\. Truncated output ends in an ellipsis. out_bytes must be at least 16.
+ */
 void sl_text_sanitize(char *out, size_t out_bytes, const char *text);
 
 struct sl_text {
     char text[SL_TEXT_CLEAN_BYTES];
 };
 
-/* Returns what sl_text_sanitize() writes. */
+/* Like sl_text_sanitize(), but return the result by value. */
 struct sl_text sl_text_safe(const char *text);
 
 /* Returns the field of an object, sanitized. */
 struct sl_text sl_text_field(const json_t *object, const char *name);
 
-/* Writes one of the node's problems (ports/control/problems.c) with its advice; not sanitized. */
+/* Format an entry of the "problems" reply, including its advice. The result is not sanitized. */
 void sl_text_problem(char *line, size_t line_bytes, const json_t *problem);
 
-/* Columns of a sanitized text. */
+/* Return the display width of sanitized text, in columns. */
 uint32_t sl_text_width(const char *text);
 
-/* Bytes of the longest beginning that fits into `columns`. *width: the columns that it takes,
-   because a wide character may not fit into the last one. */
+/*
+ * Return the length in bytes of the longest prefix that fits in `columns`, and store its display
+ * width in *width.
+ */
 size_t sl_text_head(const char *text, uint32_t columns, uint32_t *width);
 
-/* Writes JSON whose strings have unsafe characters escaped. 0 or -1. */
+/* Write JSON, escaping characters that are unsafe for terminals. Returns 0, or -1 on error. */
 int sl_text_json_write(const json_t *value, size_t flags, FILE *out);
-/* Like sl_text_json_write(), for valid JSON that is text already. */
+/* Like sl_text_json_write(), for JSON that is already serialized. */
 void sl_text_json_put(const char *json, FILE *out);
 
 /* Both write an empty string if the endpoint is not set. */
 void sl_text_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
 void sl_text_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
-void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns); /* local, to the millisecond */
+void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns); /* local time, in ms precision */
 void sl_text_duration(char *out, size_t out_bytes, uint64_t ns);   /* "1.25 ms" */
 
 enum sl_text_color { SL_TEXT_GREEN, SL_TEXT_YELLOW, SL_TEXT_RED, SL_TEXT_FAINT };
 
-/* Escape sequence for a color; NULL: no colors are wanted. */
+/* Return the ANSI sequence for a color, or NULL if stdout is not a terminal or NO_COLOR is set. */
 const char *sl_text_escape(enum sl_text_color color);
 
-/* Columns of the terminal; 0: stdout is not a terminal, so lines may be of any length. */
+/* Return the terminal width, or 0 if stdout is not a terminal. */
 uint32_t sl_text_columns(void);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Screen layout: problems, metrics, members, and events, from top to bottom. */
 #include "ports/cli/top/draw.h"
 
 #include <inttypes.h>
@@ -17,9 +18,9 @@
 #define LABEL_COLUMNS    9
 #define NAME_COLUMNS_MAX 64
 
-/* ---- what is wrong ---- */
+/* ---- Problems ---- */
 
-/* Returns the rows that were taken, which are at least one. */
+/* Draw the problem list in at most `rows` rows. Returns the number of rows used. */
 static int draw_problems(const struct sl_top_node *node, int rows)
 {
     char text[SL_CLI_FAILURE_BYTES + 64], when[16];
@@ -41,18 +42,18 @@ static int draw_problems(const struct sl_top_node *node, int rows)
                      count - i);
             return row + sl_screen_wrap(row, 1, SL_LOOK_STRONG, text);
         }
-        /* One row stays free to say that there are more. */
-        const int room = is_last || rows == 1 ? rows - row : rows - row - 1;
-        const bool is_grave = json_array_size(json_object_get(problem, "advice")) > 0;
+        /* Reserve one row for the "more problems" line. */
+        const int max_rows = is_last || rows == 1 ? rows - row : rows - row - 1;
+        const bool is_severe = json_array_size(json_object_get(problem, "advice")) > 0;
         sl_text_problem(text, sizeof(text), problem);
-        row += sl_screen_wrap(row, room, is_grave ? SL_LOOK_BAD : SL_LOOK_DOUBT, text);
+        row += sl_screen_wrap(row, max_rows, is_severe ? SL_LOOK_BAD : SL_LOOK_DOUBT, text);
     }
     return row;
 }
 
-/* ---- the node ---- */
+/* ---- Node summary ---- */
 
-/* The numbers stand first, because a narrow screen cuts the end. */
+/* The member counts come first, because a narrow terminal truncates the line. */
 static int draw_node(const struct sl_node_info *info, int row)
 {
     char counts[SL_MEMBER_COUNTS_BYTES], text[768];
@@ -63,27 +64,27 @@ static int draw_node(const struct sl_node_info *info, int row)
     return 1;
 }
 
-static int draw_figures(const struct sl_top_node *node, int row)
+static int draw_metrics(const struct sl_top_node *node, int row)
 {
-    int taken = 0;
+    int used = 0;
     for (size_t i = 0; i < SL_TOP_FIGURES; i++) {
         char text[SL_TOP_LINE_BYTES];
         const char *label = sl_top_figure(node, i, text);
         if (label == NULL)
             continue;
-        sl_screen_put(row + taken, 0, LABEL_COLUMNS, SL_LOOK_STRONG, label);
-        sl_screen_put(row + taken, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS,
-                      SL_LOOK_PLAIN, text);
-        taken++;
+        sl_screen_put(row + used, 0, LABEL_COLUMNS, SL_LOOK_STRONG, label);
+        sl_screen_put(row + used, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS, SL_LOOK_PLAIN,
+                      text);
+        used++;
     }
-    return taken;
+    return used;
 }
 
-/* ---- members ---- */
+/* ---- Members ---- */
 
 static const struct {
     const char *heading;
-    int least; /* columns; what is left goes to names and zones */
+    int min_width; /* in terminal columns */
 } columns[SL_TOP_COLUMNS] = {
     {"STATUS", 12}, {"NAME", 18}, {"ZONE", 12}, {"SINCE", 11}, {"ADDRESS", 22},
 };
@@ -92,7 +93,7 @@ static void set_widths(int widths[SL_TOP_COLUMNS])
 {
     int left = sl_screen_columns();
     for (int i = 0; i < SL_TOP_COLUMNS; i++) {
-        widths[i] = columns[i].least;
+        widths[i] = columns[i].min_width;
         left -= widths[i];
     }
     if (left <= 0)
@@ -100,7 +101,7 @@ static void set_widths(int widths[SL_TOP_COLUMNS])
     int for_names = left * 2 / 3 < NAME_COLUMNS_MAX ? left * 2 / 3 : NAME_COLUMNS_MAX;
     widths[SL_TOP_NAME] += for_names;
     widths[SL_TOP_ZONE] += (left - for_names) / 2;
-    widths[SL_TOP_ADDRESS] += left; /* cut at the edge */
+    widths[SL_TOP_ADDRESS] += left; /* clipped at the edge of the screen */
 }
 
 static void draw_headings(int row, enum sl_top_column order, const int widths[SL_TOP_COLUMNS])
@@ -112,17 +113,17 @@ static void draw_headings(int row, enum sl_top_column order, const int widths[SL
     }
 }
 
-static enum sl_look look_of(const struct sl_member_info *m)
+static enum sl_look member_style(const struct sl_member_info *m)
 {
-    static const enum sl_look looks[] = {[SL_TEXT_GREEN] = SL_LOOK_GOOD,
-                                         [SL_TEXT_YELLOW] = SL_LOOK_DOUBT,
-                                         [SL_TEXT_RED] = SL_LOOK_BAD,
-                                         [SL_TEXT_FAINT] = SL_LOOK_PLAIN};
-    return looks[sl_member_color(m)];
+    static const enum sl_look styles[] = {[SL_TEXT_GREEN] = SL_LOOK_GOOD,
+                                          [SL_TEXT_YELLOW] = SL_LOOK_DOUBT,
+                                          [SL_TEXT_RED] = SL_LOOK_BAD,
+                                          [SL_TEXT_FAINT] = SL_LOOK_PLAIN};
+    return styles[sl_member_color(m)];
 }
 
 static void draw_member(int row, const struct sl_top_row *r, const int widths[SL_TOP_COLUMNS],
-                        bool is_chosen, uint64_t now_ns)
+                        bool is_selected, uint64_t now_ns)
 {
     const struct sl_member_info *m = r->member;
     char since[16], endpoint[SL_ENDPOINT_TEXT_BYTES], name[SL_NAME_BYTES_MAX + 3];
@@ -131,14 +132,14 @@ static void draw_member(int row, const struct sl_top_row *r, const int widths[SL
     snprintf(name, sizeof(name), "%s%s", m->name, m->self ? " *" : "");
     const char *texts[SL_TOP_COLUMNS] = {sl_member_status(m), name, m->zone, since, endpoint};
     for (int i = 0, at = 0; i < SL_TOP_COLUMNS; at += widths[i++]) {
-        enum sl_look look = i == SL_TOP_STATUS ? look_of(m) : SL_LOOK_PLAIN;
-        sl_screen_put(row, at, widths[i] - 1, is_chosen ? SL_LOOK_BAR : look, texts[i]);
+        enum sl_look style = i == SL_TOP_STATUS ? member_style(m) : SL_LOOK_PLAIN;
+        sl_screen_put(row, at, widths[i] - 1, is_selected ? SL_LOOK_BAR : style, texts[i]);
     }
 }
 
 /* Keeps the selection on its member, and scrolls it into view. */
-static void choose(struct sl_top_view *view, const struct sl_top_row *rows, size_t count,
-                   size_t page)
+static void update_selection(struct sl_top_view *view, const struct sl_top_row *rows, size_t count,
+                             size_t page)
 {
     for (size_t i = 0; view->chosen > 0 && view->id != 0 && i < count; i++) {
         if (rows[i].member->id == view->id) {
@@ -158,8 +159,8 @@ static void choose(struct sl_top_view *view, const struct sl_top_row *rows, size
         view->first = count > view->page ? count - view->page : 0;
 }
 
-/* More about the member that is chosen. */
-static void draw_chosen(int row, const struct sl_top_row *r)
+/* Draw the detail line for the selected member. */
+static void draw_member_details(int row, const struct sl_top_row *r)
 {
     const struct sl_member_info *m = r->member;
     char text[640], incarnation[SL_INCARNATION_TEXT_BYTES];
@@ -184,10 +185,10 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
     const size_t wanted = view->chosen + 2 * (size_t)lines;
     size_t count = sl_top_roster_rows(&node->roster, view->filter, view->order, wanted, rows);
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
-    choose(view, rows, count, (size_t)lines - 2);
-    if (view->first + view->page > wanted) { /* the chosen member has moved far down */
+    update_selection(view, rows, count, (size_t)lines - 2);
+    if (view->first + view->page > wanted) { /* the selection moved beyond the sorted rows */
         sl_top_roster_rows(&node->roster, view->filter, view->order, count, rows);
-        choose(view, rows, count, (size_t)lines - 2);
+        update_selection(view, rows, count, (size_t)lines - 2);
     }
     set_widths(widths);
     draw_headings(row, view->order, widths);
@@ -195,14 +196,14 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
         draw_member(row + 1 + (int)i, &rows[view->first + i], widths,
                     view->first + i == view->chosen, now_ns);
     if (count > 0)
-        draw_chosen(row + lines - 1, &rows[view->chosen]);
+        draw_member_details(row + lines - 1, &rows[view->chosen]);
     else
         sl_screen_put(row + 1, 0, sl_screen_columns(), SL_LOOK_PLAIN,
                       "No member matches the filter.");
     free(rows);
 }
 
-/* ---- events and keys ---- */
+/* ---- Events and help ---- */
 
 static void draw_events(const struct sl_top_events *events, int row, int lines)
 {
@@ -231,7 +232,7 @@ static void draw_footer(const struct sl_top_view *view, int row)
     sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_STRONG, text);
 }
 
-static void draw_keys(void)
+static void draw_help(void)
 {
     static const char *const lines[] = {
         "up, down, page up, page down   select a member and show its details",
@@ -253,14 +254,14 @@ void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)
     int rows = sl_screen_rows(), events = rows / 5 > 2 ? rows / 5 + 1 : 0;
     sl_screen_clear();
     if (view->shows_keys) {
-        draw_keys();
+        draw_help();
     } else {
-        /* Before the first answer, nobody knows whether something is wrong. */
+        /* Do not claim "No problems" before the first poll has finished. */
         bool is_known = node->read_ns != 0 || node->failure[0] != '\0';
         int row = is_known ? draw_problems(node, rows / 6 > 1 ? rows / 6 : 1) : 0;
         if (node->read_ns != 0) {
             row += draw_node(&node->info, row);
-            row += draw_figures(node, row);
+            row += draw_metrics(node, row);
             draw_members(node, view, row, rows - row - events - 1);
             if (events > 0)
                 draw_events(&node->events, rows - events - 1, events);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The whole screen. */
+/* Screen layout of `starling top`. */
 #include "ports/cli/top/reader.h"
 #include "ports/cli/top/view.h"
 
-/* Draws it; only what changed is sent to the terminal. Keeps the user's choice within what there
- * is. */
+/* Redraw the screen, and clamp the selection in `view` to the existing rows. */
 void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view);

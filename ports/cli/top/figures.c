@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Metric summary lines of `starling top`. */
 #include "ports/cli/top/figures.h"
 
 #include <inttypes.h>
@@ -11,7 +12,7 @@
 
 #define DAY_S 86400
 
-/* "12.3 k" */
+/* Write a rate with an SI prefix, such as "12.3 kB/s". */
 static void write_rate(FILE *out, double rate, const char *unit)
 {
     static const char *const prefixes[] = {"", "k", "M", "G"};
@@ -22,7 +23,7 @@ static void write_rate(FILE *out, double rate, const char *unit)
     fprintf(out, "%.*f%s%s%s/s", i > 0, rate, blank, prefixes[i], unit);
 }
 
-static double rate_of_all(const struct sl_stats_view *v, const char *name)
+static double total_rate(const struct sl_stats_view *v, const char *name)
 {
     double sum = 0;
     for (uint32_t i = 0; i < v->after->count; i++) {
@@ -37,19 +38,19 @@ static void write_traffic(FILE *out, const struct sl_top_node *node, const struc
 {
     (void)node;
     fputs("received ", out);
-    write_rate(out, rate_of_all(v, "classes.rx_packets"), "packets");
+    write_rate(out, total_rate(v, "classes.rx_packets"), "packets");
     fputs(", ", out);
-    write_rate(out, rate_of_all(v, "classes.rx_bytes"), "B");
+    write_rate(out, total_rate(v, "classes.rx_bytes"), "B");
     fputs("; sent ", out);
-    write_rate(out, rate_of_all(v, "classes.tx_packets"), "packets");
+    write_rate(out, total_rate(v, "classes.tx_packets"), "packets");
     fputs(", ", out);
-    write_rate(out, rate_of_all(v, "classes.tx_bytes"), "B");
+    write_rate(out, total_rate(v, "classes.tx_bytes"), "B");
 }
 
 /* Returns the drop reason with the next lower rate after `last`, or the highest if `last` is NULL.
  * Returns NULL if none is left. */
-static const struct sl_control_metric *next_drop(const struct sl_stats_view *v,
-                                                 const struct sl_control_metric *last)
+static const struct sl_control_metric *next_drop_reason(const struct sl_stats_view *v,
+                                                        const struct sl_control_metric *last)
 {
     const struct sl_control_metric *best = NULL;
     double last_rate = last != NULL ? sl_stats_rate(v, last->name, last->item) : 0, best_rate = 0;
@@ -67,11 +68,11 @@ static const struct sl_control_metric *next_drop(const struct sl_stats_view *v,
 
 static void write_drops(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
 {
-    const struct sl_control_metric *drop = next_drop(v, NULL);
+    const struct sl_control_metric *drop = next_drop_reason(v, NULL);
     (void)node;
     if (drop == NULL)
         fputs("none", out);
-    for (const char *comma = ""; drop != NULL; drop = next_drop(v, drop), comma = ", ") {
+    for (const char *comma = ""; drop != NULL; drop = next_drop_reason(v, drop), comma = ", ") {
         fprintf(out, "%s%s ", comma, drop->help);
         write_rate(out, sl_stats_rate(v, drop->name, drop->item), "");
     }
@@ -93,21 +94,21 @@ static void write_workers(FILE *out, const struct sl_top_node *node, const struc
 static void write_latency(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
 {
     static const struct {
-        const char *label, *half, *most;
+        const char *label, *p50, *p99;
     } times[] = {
         {"RTT", "probe_rtt_ns.p50", "probe_rtt_ns.p99"},
         {"; convergence", "convergence_lag_ns.p50", "convergence_lag_ns.p99"},
     };
     (void)node;
     for (size_t i = 0; i < SL_COUNT_OF(times); i++) {
-        char half[32], most[32];
-        sl_text_duration(half, sizeof(half), sl_stats_value(v->after, times[i].half, ""));
-        sl_text_duration(most, sizeof(most), sl_stats_value(v->after, times[i].most, ""));
-        fprintf(out, "%s %s (p99 %s)", times[i].label, half, most);
+        char p50[32], p99[32];
+        sl_text_duration(p50, sizeof(p50), sl_stats_value(v->after, times[i].p50, ""));
+        sl_text_duration(p99, sizeof(p99), sl_stats_value(v->after, times[i].p99, ""));
+        fprintf(out, "%s %s (p99 %s)", times[i].label, p50, p99);
     }
 }
 
-/* Writes the entries of a list with commas between them. Those that are not up come first. */
+/* Write a comma-separated list, starting with the entries that are not up. */
 static void write_list(FILE *out, const json_t *list, void (*write)(FILE *out, const json_t *entry))
 {
     const char *comma = "";
@@ -139,10 +140,10 @@ static void write_neighbors(FILE *out, const struct sl_top_node *node,
 static void write_session(FILE *out, const json_t *s)
 {
     const struct sl_endpoint remote = sl_json_endpoint(s, "peer");
-    char address[SL_ENDPOINT_TEXT_BYTES], lasted[32];
+    char address[SL_ENDPOINT_TEXT_BYTES], duration[32];
     sl_text_address(address, &remote);
-    sl_text_duration(lasted, sizeof(lasted), sl_json_number(s, "state_ns"));
-    fprintf(out, "%s %s for %s", address, sl_json_text(s, "state"), lasted);
+    sl_text_duration(duration, sizeof(duration), sl_json_number(s, "state_ns"));
+    fprintf(out, "%s %s for %s", address, sl_json_text(s, "state"), duration);
 }
 
 static void write_sessions(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
@@ -153,9 +154,9 @@ static void write_sessions(FILE *out, const struct sl_top_node *node, const stru
 
 static const struct {
     const char *label;
-    bool has_rates; /* needs two reads */
+    bool has_rates; /* needs two snapshots */
     void (*write)(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *view);
-} figures[SL_TOP_FIGURES] = {
+} summaries[SL_TOP_FIGURES] = {
     {"traffic", true, write_traffic}, {"drops", true, write_drops},
     {"workers", true, write_workers}, {"latency", false, write_latency},
     {"fast", false, write_neighbors}, {"BFD", false, write_sessions},
@@ -170,16 +171,16 @@ const char *sl_top_figure(const struct sl_top_node *node, size_t number,
         .seconds = (double)(node->after.time_ns - node->before.time_ns) / 1e9,
     };
     memset(text, 0, SL_TOP_LINE_BYTES);
-    if (figures[number].has_rates && node->before.count == 0) {
+    if (summaries[number].has_rates && node->before.count == 0) {
         snprintf(text, SL_TOP_LINE_BYTES, "...");
-        return figures[number].label;
+        return summaries[number].label;
     }
     FILE *out = fmemopen(text, SL_TOP_LINE_BYTES - 1, "w");
     if (out == NULL)
         return NULL;
-    figures[number].write(out, node, &view);
+    summaries[number].write(out, node, &view);
     fclose(out);
-    return text[0] != '\0' ? figures[number].label : NULL;
+    return text[0] != '\0' ? summaries[number].label : NULL;
 }
 
 void sl_top_moment(char out[16], uint64_t time_ns, uint64_t now_ns)

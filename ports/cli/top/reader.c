@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Polling thread of `starling top`. */
 #include "ports/cli/top/reader.h"
 
 #include <errno.h>
@@ -12,21 +13,21 @@
 #include "ports/os/clocks.h"
 
 /* State that only the reader's thread uses. */
-struct work {
+struct poller {
     struct sl_top_reader *reader;
     struct sl_cli cli;
     char failure[SL_CLI_FAILURE_BYTES];
-    uint32_t life;       /* identifies the daemon that was read last */
-    uint64_t last_event; /* its sequence number */
-    uint64_t revision;   /* of the members in the roster; 0: all are to be read */
+    uint32_t instance_id; /* identifies the daemon process that was polled last */
+    uint64_t last_event;  /* sequence number of the last event received */
+    uint64_t revision;    /* revision of the cached member list, or 0 to fetch it in full */
     struct sl_node_info info;
     struct sl_stats_read stats;
     struct sl_member_list members;
     struct sl_top_events events;
-    json_t *verdict, *neighbors, *sessions;
+    json_t *problems, *neighbors, *sessions;
 };
 
-static int ask_events(struct work *w)
+static int fetch_events(struct poller *w)
 {
     json_auto_t *event = NULL;
     bool more = true;
@@ -42,21 +43,21 @@ static int ask_events(struct work *w)
     return code;
 }
 
-/* The answer is dear after a mass failure, so it is asked for only after a change. */
-static int ask_verdict(struct work *w)
+/* This request is expensive after a mass failure, so send it only if something changed. */
+static int fetch_problems(struct poller *w)
 {
     const struct sl_node_info *before = &w->reader->node.info;
     if (w->revision != 0 && w->revision == w->members.revision &&
         before->members_by_status[SL_STATUS_ALIVE] == w->info.members_by_status[SL_STATUS_ALIVE] &&
         memcmp(before->alarms, w->info.alarms, sizeof(before->alarms)) == 0)
         return SL_CLI_OK;
-    json_decref(w->verdict);
-    w->verdict = NULL;
-    return sl_cli_ask(&w->cli, "problems", NULL, &w->verdict);
+    json_decref(w->problems);
+    w->problems = NULL;
+    return sl_cli_ask(&w->cli, "problems", NULL, &w->problems);
 }
 
-/* A node that has none refuses, which is no error. */
-static int ask_neighbors(struct work *w)
+/* Fetch fast-probe neighbors and BFD sessions. The daemon may reject either if it has none. */
+static int fetch_neighbors_and_bfd(struct poller *w)
 {
     json_decref(w->neighbors);
     json_decref(w->sessions);
@@ -65,38 +66,38 @@ static int ask_neighbors(struct work *w)
     return code == SL_CLI_OK ? sl_cli_try(&w->cli, "bfd", NULL, &w->sessions) : code;
 }
 
-/* A new process counts events and figures anew. */
-static void greet(struct work *w)
+/* A restarted daemon numbers its events from the beginning. */
+static void detect_daemon_restart(struct poller *w)
 {
-    if (w->life == w->cli.client.life)
+    if (w->instance_id == w->cli.client.life)
         return;
-    w->life = w->cli.client.life;
+    w->instance_id = w->cli.client.life;
     w->last_event = 0;
 }
 
-static int ask(struct work *w)
+static int fetch_all(struct poller *w)
 {
     int code = SL_CLI_OK;
     if (w->cli.client.fd < 0) {
         code = sl_cli_open(&w->cli);
         if (code != SL_CLI_OK)
             return code;
-        greet(w);
+        detect_daemon_restart(w);
     }
     code = sl_cli_ask_info(&w->cli, &w->info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(&w->cli, &w->stats);
     if (code == SL_CLI_OK)
-        code = ask_events(w);
+        code = fetch_events(w);
     if (code == SL_CLI_OK)
         code = sl_member_list_fetch(&w->cli, json_pack("{s:I}", "since", (json_int_t)w->revision),
                                     &w->members);
     if (code == SL_CLI_OK)
-        code = ask_verdict(w);
-    return code == SL_CLI_OK ? ask_neighbors(w) : code;
+        code = fetch_problems(w);
+    return code == SL_CLI_OK ? fetch_neighbors_and_bfd(w) : code;
 }
 
-static int publish(struct work *w, bool is_same_process)
+static int publish_snapshot(struct poller *w, bool is_same_process)
 {
     struct sl_top_node *node = &w->reader->node;
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
@@ -114,22 +115,22 @@ static int publish(struct work *w, bool is_same_process)
     w->neighbors = neighbors;
     node->sessions = w->sessions;
     w->sessions = sessions;
-    if (w->verdict != NULL) {
+    if (w->problems != NULL) {
         json_decref(node->verdict);
-        node->verdict = w->verdict;
-        w->verdict = NULL;
+        node->verdict = w->problems;
+        w->problems = NULL;
     }
     const int error = sl_top_roster_update(&node->roster, &w->members, &w->events, now_ns);
     pthread_mutex_unlock(&w->reader->lock);
     return error == 0 ? SL_CLI_OK : sl_cli_fail(&w->cli, SL_CLI_REFUSED, "out of memory");
 }
 
-static void read_once(struct work *w)
+static void poll_daemon(struct poller *w)
 {
-    uint32_t life = w->life;
-    int code = ask(w);
+    uint32_t instance_id = w->instance_id;
+    int code = fetch_all(w);
     if (code == SL_CLI_OK)
-        code = publish(w, life == w->life);
+        code = publish_snapshot(w, instance_id == w->instance_id);
     w->revision = code == SL_CLI_OK ? w->members.revision : 0;
     free(w->members.all);
     w->members = (struct sl_member_list){0};
@@ -142,16 +143,16 @@ static void read_once(struct work *w)
     eventfd_write(w->reader->news_fd, 1);
 }
 
-static void *read_for_ever(void *context)
+static void *reader_main(void *context)
 {
-    struct work *w = context;
+    struct poller *w = context;
     struct timespec next;
     clock_gettime(CLOCK_MONOTONIC, &next);
     for (;;) {
-        read_once(w);
+        poll_daemon(w);
         struct timespec now;
         clock_gettime(CLOCK_MONOTONIC, &now);
-        /* After a long wait for the daemon, seconds that have passed are not made up for. */
+        /* After a slow poll, skip the missed intervals instead of catching up. */
         next.tv_sec = now.tv_sec > next.tv_sec ? now.tv_sec + 1 : next.tv_sec + 1;
         clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &next, NULL);
     }
@@ -160,14 +161,14 @@ static void *read_for_ever(void *context)
 
 int sl_top_reader_start(struct sl_top_reader *reader, const struct sl_cli *cli)
 {
-    static struct work work; /* larger than a stack should hold */
+    static struct poller poller; /* too large for the stack */
     pthread_t thread;
-    work.reader = reader;
-    work.cli = *cli;
-    work.cli.failure = work.failure;
+    poller.reader = reader;
+    poller.cli = *cli;
+    poller.cli.failure = poller.failure;
     pthread_mutex_init(&reader->lock, NULL);
     reader->news_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (reader->news_fd < 0)
         return -errno;
-    return -pthread_create(&thread, NULL, read_for_ever, &work);
+    return -pthread_create(&thread, NULL, reader_main, &poller);
 }

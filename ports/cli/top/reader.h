@@ -1,29 +1,31 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Reads the node once a second, in a thread of its own, so that keys work while a daemon does not
- * answer. When the daemon goes away, it tries again every second. */
+/*
+ * Background thread that polls the daemon once per second, so that the UI stays responsive when the
+ * daemon is not. It reconnects after any failure.
+ */
 #include <pthread.h>
 
 #include "ports/cli/stats.h"
 #include "ports/cli/top/roster.h"
 
-/* The node's latest answers. The reader writes them; others read them under the reader's lock. */
+/* Latest data from the daemon, written by the reader thread. Protected by sl_top_reader.lock. */
 struct sl_top_node {
-    char failure[SL_CLI_FAILURE_BYTES]; /* why it does not answer now; empty: it does */
-    uint64_t read_ns;                   /* when it answered last; CLOCK_REALTIME; 0: never */
+    char failure[SL_CLI_FAILURE_BYTES]; /* error of the last poll; empty on success */
+    uint64_t read_ns;                   /* CLOCK_REALTIME of the last successful poll, or 0 */
     struct sl_node_info info;
-    struct sl_stats_read before, after; /* `before` is empty until there are rates */
+    struct sl_stats_read before, after; /* `before` is empty until the second poll */
     struct sl_top_roster roster;
     struct sl_top_events events;
-    json_t *verdict;              /* the answer to `problems` */
-    json_t *neighbors, *sessions; /* arrays of fast neighbors and of BFD sessions */
+    json_t *verdict;              /* reply to the "problems" request */
+    json_t *neighbors, *sessions; /* arrays of fast-probe neighbors and BFD sessions */
 };
 
 struct sl_top_reader {
     pthread_mutex_t lock;
-    int news_fd; /* can be read when the node was read again */
+    int news_fd; /* eventfd, signaled after each poll */
     struct sl_top_node node;
 };
 
-/* Begins to read over cli's socket. The reader lasts until the process ends. 0 or -errno. */
+/* Start the reader thread, which runs until exit. Returns 0 or a negative errno value. */
 int sl_top_reader_start(struct sl_top_reader *reader, const struct sl_cli *cli);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Member cache of `starling top`. */
 #include "ports/cli/top/roster.h"
 
 #include <errno.h>
@@ -35,8 +36,8 @@ const struct sl_top_event *sl_top_events_back(const struct sl_top_events *events
 }
 
 /* Returns when the member got its status, if an event after `after_ns` shows it; otherwise 0. */
-static uint64_t changed_ns(const struct sl_top_events *events, const struct sl_member_info *m,
-                           uint64_t after_ns)
+static uint64_t find_status_change_ns(const struct sl_top_events *events,
+                                      const struct sl_member_info *m, uint64_t after_ns)
 {
     const struct sl_top_event *e;
     for (size_t back = 0; (e = sl_top_events_back(events, back)) != NULL; back++) {
@@ -46,11 +47,11 @@ static uint64_t changed_ns(const struct sl_top_events *events, const struct sl_m
     return 0;
 }
 
-/* old: the member as it was; NULL: it is new. */
-static uint64_t since_ns(const struct sl_top_events *events, const struct sl_member_info *m,
-                         const struct sl_member_info *old, uint64_t old_ns, uint64_t now_ns)
+/* Estimate when a member entered its status. `old` is its previous entry, or NULL if it is new. */
+static uint64_t status_since_ns(const struct sl_top_events *events, const struct sl_member_info *m,
+                                const struct sl_member_info *old, uint64_t old_ns, uint64_t now_ns)
 {
-    uint64_t by_event_ns = changed_ns(events, m, old_ns);
+    uint64_t by_event_ns = find_status_change_ns(events, m, old_ns);
     if (by_event_ns != 0)
         return by_event_ns;
     if (old != NULL)
@@ -59,8 +60,8 @@ static uint64_t since_ns(const struct sl_top_events *events, const struct sl_mem
     return m->status == SL_STATUS_ALIVE ? sl_word_generation(m->word) * SL_SECOND_NS : 0;
 }
 
-static int replace(struct sl_top_slice *slice, const struct sl_member_info *members, size_t count,
-                   const struct sl_top_events *events, uint64_t now_ns)
+static int replace_slice(struct sl_top_slice *slice, const struct sl_member_info *members,
+                         size_t count, const struct sl_top_events *events, uint64_t now_ns)
 {
     struct sl_top_entry *old = slice->entries, *entries = calloc(count + 1, sizeof(*entries));
     if (entries == NULL)
@@ -71,8 +72,8 @@ static int replace(struct sl_top_slice *slice, const struct sl_member_info *memb
             at++;
         bool was_known = at < slice->count && old[at].member.id == m->id;
         entries[i].member = *m;
-        entries[i].since_ns = since_ns(events, m, was_known ? &old[at].member : NULL,
-                                       was_known ? old[at].since_ns : 0, now_ns);
+        entries[i].since_ns = status_since_ns(events, m, was_known ? &old[at].member : NULL,
+                                              was_known ? old[at].since_ns : 0, now_ns);
     }
     free(old);
     *slice = (struct sl_top_slice){entries, count};
@@ -88,14 +89,14 @@ int sl_top_roster_update(struct sl_top_roster *roster, const struct sl_member_li
         while (end < members->count && members->all[end].id / SL_SLICE_IDS == i)
             end++;
         if (members->slices[i] && error == 0)
-            error = replace(&roster->slices[i], end > first ? &members->all[first] : NULL,
-                            end - first, events, now_ns);
+            error = replace_slice(&roster->slices[i], end > first ? &members->all[first] : NULL,
+                                  end - first, events, now_ns);
         roster->count += roster->slices[i].count;
     }
     return error;
 }
 
-static bool matches(const struct sl_member_info *m, const char *filter)
+static bool matches_filter(const struct sl_member_info *m, const char *filter)
 {
     char endpoint[SL_ENDPOINT_TEXT_BYTES];
     if (filter[0] == '\0' || strcasestr(m->name, filter) != NULL ||
@@ -106,8 +107,8 @@ static bool matches(const struct sl_member_info *m, const char *filter)
     return strcasestr(endpoint, filter) != NULL;
 }
 
-/* 0: most in need of attention. */
-static int rank(const struct sl_member_info *m)
+/* Return the sort rank of a member's status; 0 is the most urgent. */
+static int urgency_rank(const struct sl_member_info *m)
 {
     static const uint8_t ranks[SL_STATUS_COUNT] = {
         [SL_STATUS_SUSPECT] = 0, [SL_STATUS_UNREACHABLE] = 1, [SL_STATUS_DEAD] = 2,
@@ -117,40 +118,42 @@ static int rank(const struct sl_member_info *m)
     return ranks[m->status];
 }
 
-static int by_since(const struct sl_top_row *a, const struct sl_top_row *b)
+static int compare_by_change_time(const struct sl_top_row *a, const struct sl_top_row *b)
 {
     return (a->since_ns < b->since_ns) - (a->since_ns > b->since_ns);
 }
 
-static int compare(const void *one, const void *other, void *context)
+static int compare_rows(const void *one, const void *other, void *context)
 {
     static const char *const words[SL_TOP_COLUMNS] = {"name", "name", "zone", "name", "address"};
     const struct sl_top_row *a = one, *b = other;
     enum sl_top_column column = *(const enum sl_top_column *)context;
-    int order = column == SL_TOP_STATUS ? rank(a->member) - rank(b->member) : 0;
+    int order = column == SL_TOP_STATUS ? urgency_rank(a->member) - urgency_rank(b->member) : 0;
     if (order == 0 && (column == SL_TOP_STATUS || column == SL_TOP_SINCE))
-        order = by_since(a, b);
+        order = compare_by_change_time(a, b);
     return order != 0 ? order : sl_member_order_of(words[column])(a->member, b->member);
 }
 
-/* Gathers candidates for the first `wanted` rows at the front, and drops the worse half whenever
- * there are twice as many. So most rows take one comparison. */
-static void sort_first(struct sl_top_row *rows, size_t count, size_t wanted,
-                       enum sl_top_column order)
+/*
+ * Partial sort: collect candidates for the first `wanted` rows at the front, and discard the worse
+ * half whenever there are twice that many. Most rows then need only one comparison.
+ */
+static void partial_sort(struct sl_top_row *rows, size_t count, size_t wanted,
+                         enum sl_top_column order)
 {
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) {
         const struct sl_top_row row = rows[i];
-        if (kept < i && compare(&row, &rows[wanted - 1], &order) > 0)
+        if (kept < i && compare_rows(&row, &rows[wanted - 1], &order) > 0)
             continue;
         rows[i] = rows[kept];
         rows[kept++] = row;
         if (kept == 2 * wanted) {
-            qsort_r(rows, kept, sizeof(*rows), compare, &order);
+            qsort_r(rows, kept, sizeof(*rows), compare_rows, &order);
             kept = wanted;
         }
     }
-    qsort_r(rows, kept, sizeof(*rows), compare, &order);
+    qsort_r(rows, kept, sizeof(*rows), compare_rows, &order);
 }
 
 size_t sl_top_roster_rows(const struct sl_top_roster *roster, const char *filter,
@@ -159,10 +162,10 @@ size_t sl_top_roster_rows(const struct sl_top_roster *roster, const char *filter
     size_t count = 0;
     for (const struct sl_top_slice *s = roster->slices; s < roster->slices + SL_SLICES; s++) {
         for (size_t i = 0; i < s->count; i++) {
-            if (matches(&s->entries[i].member, filter))
+            if (matches_filter(&s->entries[i].member, filter))
                 rows[count++] = (struct sl_top_row){&s->entries[i].member, s->entries[i].since_ns};
         }
     }
-    sort_first(rows, count, wanted, order);
+    partial_sort(rows, count, wanted, order);
     return count;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* All members with the time since which each has its status, and which of them are shown in what
- * order. No clock, no terminal. */
+/*
+ * Member cache of `starling top`: tracks when each member's status last changed, and filters and
+ * sorts the rows. It performs no I/O.
+ */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -15,11 +17,11 @@ __BEGIN_DECLS
 
 struct sl_top_event {
     uint64_t id, time_ns;
-    uint32_t status; /* the member's, if the event has changed it; else SL_STATUS_COUNT */
+    uint32_t status; /* the member's new status, or SL_STATUS_COUNT if unchanged */
     char text[512];  /* sanitized */
 };
 
-/* The latest events; number N since the start is at N modulo the room. */
+/* Ring buffer of the most recent events. */
 struct sl_top_events {
     uint64_t count;
     struct sl_top_event latest[SL_TOP_EVENTS];
@@ -27,26 +29,28 @@ struct sl_top_events {
 
 void sl_top_events_add(struct sl_top_events *events, const json_t *event);
 
-/* back: 0 is the latest. NULL: it is not there. */
+/* Return the event `back` positions before the newest, or NULL if the ring does not hold it. */
 const struct sl_top_event *sl_top_events_back(const struct sl_top_events *events, size_t back);
 
 struct sl_top_entry {
-    uint64_t since_ns; /* CLOCK_REALTIME; 0: unknown */
+    uint64_t since_ns; /* CLOCK_REALTIME of the last status change, or 0 if unknown */
     struct sl_member_info member;
 };
 
 struct sl_top_slice {
-    struct sl_top_entry *entries; /* in the order of ids */
+    struct sl_top_entry *entries; /* sorted by ID */
     size_t count;
 };
 
 struct sl_top_roster {
     struct sl_top_slice slices[SL_SLICES];
-    size_t count; /* of members */
+    size_t count; /* total number of members */
 };
 
-/* Replaces the slices that `members` covers. Times come from events, and from what the roster had
- * before. 0 or -ENOMEM. */
+/*
+ * Replace the ID ranges that `members` covers. Status change times are derived from `events` and
+ * the previous entries. Returns 0 or -ENOMEM.
+ */
 int sl_top_roster_update(struct sl_top_roster *roster, const struct sl_member_list *members,
                          const struct sl_top_events *events, uint64_t now_ns);
 
@@ -64,9 +68,11 @@ struct sl_top_row {
     uint64_t since_ns;
 };
 
-/* Writes the rows that have the filter's text in name, zone, status, address or tags, in whatever
- * case; `rows` has room for all members. Returns how many. Only the first `wanted` rows, at least
- * 1, are in order. */
+/*
+ * Fill `rows` with the members whose name, zone, status, address, or tags contain `filter`,
+ * ignoring case, and return their count. `rows` must be large enough for all members. Only the
+ * first `wanted` rows are sorted; `wanted` must be at least 1.
+ */
 size_t sl_top_roster_rows(const struct sl_top_roster *roster, const char *filter,
                           enum sl_top_column order, size_t wanted, struct sl_top_row *rows);
 

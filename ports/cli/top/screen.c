@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* ncurses output. */
 #include "ports/cli/top/screen.h"
 
 #include <curses.h>
@@ -11,25 +12,25 @@
 #include "ports/cli/text.h"
 #include "ports/cli/top/terminal.h"
 
-#define ESCAPE_MS 100 /* an arrow's bytes come together, even over a slow line */
+#define ESCAPE_MS 100 /* time to wait for the rest of an escape sequence after ESC */
 
 static SCREEN *terminal;
-static chtype looks[SL_LOOKS];
+static chtype styles[SL_LOOKS];
 
-static void choose_looks(void)
+static void init_styles(void)
 {
     const char *no_color = getenv("NO_COLOR");
-    looks[SL_LOOK_STRONG] = A_BOLD;
-    looks[SL_LOOK_BAR] = A_REVERSE;
+    styles[SL_LOOK_STRONG] = A_BOLD;
+    styles[SL_LOOK_BAR] = A_REVERSE;
     if (!has_colors() || (no_color != NULL && no_color[0] != '\0'))
         return;
     static const short colors[SL_LOOKS] = {
         [SL_LOOK_GOOD] = COLOR_GREEN, [SL_LOOK_DOUBT] = COLOR_YELLOW, [SL_LOOK_BAD] = COLOR_RED};
     start_color();
     use_default_colors();
-    for (short look = SL_LOOK_GOOD; look < SL_LOOKS; look++) {
-        init_pair(look, colors[look], -1);
-        looks[look] = (chtype)COLOR_PAIR(look);
+    for (short style = SL_LOOK_GOOD; style < SL_LOOKS; style++) {
+        init_pair(style, colors[style], -1);
+        styles[style] = (chtype)COLOR_PAIR(style);
     }
 }
 
@@ -46,7 +47,7 @@ int sl_screen_open(void)
     curs_set(0);
     keypad(stdscr, TRUE);
     nodelay(stdscr, TRUE);
-    choose_looks();
+    init_styles();
     return 0;
 }
 
@@ -76,30 +77,30 @@ void sl_screen_show(void)
     refresh();
 }
 
-void sl_screen_put_safe(int row, int column, int width, enum sl_look look, const char *text)
+void sl_screen_put_safe(int row, int column, int width, enum sl_look style, const char *text)
 {
-    int room = sl_screen_columns() - column;
-    uint32_t taken = 0;
-    width = width < room ? width : room;
+    int available = sl_screen_columns() - column;
+    uint32_t used = 0;
+    width = width < available ? width : available;
     if (row < 0 || row >= sl_screen_rows() || width <= 0)
         return;
-    size_t bytes = sl_text_head(text, (uint32_t)width, &taken);
-    attrset((int)looks[look]);
+    size_t bytes = sl_text_head(text, (uint32_t)width, &used);
+    attrset((int)styles[style]);
     mvaddnstr(row, column, text, (int)bytes);
-    for (int at = (int)taken; at < width; at++)
+    for (int at = (int)used; at < width; at++)
         addch(' ');
     attrset(A_NORMAL);
 }
 
-void sl_screen_put(int row, int column, int width, enum sl_look look, const char *text)
+void sl_screen_put(int row, int column, int width, enum sl_look style, const char *text)
 {
     char safe[SL_TEXT_CLEAN_BYTES];
     sl_text_sanitize(safe, sizeof(safe), text);
-    sl_screen_put_safe(row, column, width, look, safe);
+    sl_screen_put_safe(row, column, width, style, safe);
 }
 
 /* Returns how many bytes of the text fit into one line. */
-static size_t line_bytes(const char *text, int columns)
+static size_t find_line_break(const char *text, int columns)
 {
     uint32_t width;
     size_t bytes = sl_text_head(text, (uint32_t)columns, &width), end = bytes;
@@ -110,19 +111,19 @@ static size_t line_bytes(const char *text, int columns)
     return end > 0 ? end : bytes;
 }
 
-int sl_screen_wrap(int row, int rows, enum sl_look look, const char *text)
+int sl_screen_wrap(int row, int rows, enum sl_look style, const char *text)
 {
     char safe[SL_TEXT_CLEAN_BYTES], line[SL_TEXT_CLEAN_BYTES];
     const char *at = safe;
-    int taken = 0;
+    int used = 0;
     sl_text_sanitize(safe, sizeof(safe), text);
-    while (taken < rows && *at != '\0') {
-        size_t bytes = line_bytes(at, sl_screen_columns());
+    while (used < rows && *at != '\0') {
+        size_t bytes = find_line_break(at, sl_screen_columns());
         bytes = bytes > 0 ? bytes : strlen(at);
         snprintf(line, sizeof(line), "%.*s", (int)bytes, at);
-        sl_screen_put_safe(row + taken++, 0, sl_screen_columns(), look, line);
+        sl_screen_put_safe(row + used++, 0, sl_screen_columns(), style, line);
         at += bytes;
         at += strspn(at, " ");
     }
-    return taken;
+    return used;
 }

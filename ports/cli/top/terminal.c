@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A file of its own, because <term.h> has macros with names such as `columns`. */
+/* This is a separate file because <term.h> defines macros with common names, such as `columns`. */
 #include "ports/cli/top/terminal.h"
 
 #include <curses.h>

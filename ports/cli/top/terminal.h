@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The terminal's capabilities. */
+/* Terminal capability check (terminfo). */
 #include <stdbool.h>
 
-/* Returns whether the cursor can be moved: not with TERM=dumb or an unknown type. Call it before
- * newterm(), which leaks memory when it fails. */
+/*
+ * Return true if the terminal supports cursor addressing, unlike TERM=dumb or an unknown type. Call
+ * this before newterm(), which leaks memory on failure.
+ */
 bool sl_terminal_has_cursor(void);

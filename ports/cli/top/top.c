@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `starling top`: the cluster in a terminal. */
+/* `starling top`: a live terminal view of the cluster. */
 #include <curses.h>
 #include <errno.h>
 #include <poll.h>
@@ -11,21 +11,21 @@
 #include "ports/cli/top/draw.h"
 #include "ports/cli/top/screen.h"
 
-/* Returns when the user wants to end, or the terminal has gone. */
-static void watch(struct sl_top_reader *reader)
+/* Handle keys and redraw until the user quits or the terminal hangs up. */
+static void run_ui_loop(struct sl_top_reader *reader)
 {
     struct pollfd sources[] = {{.fd = STDIN_FILENO, .events = POLLIN},
                                {.fd = reader->news_fd, .events = POLLIN}};
     struct sl_top_view view = {.order = SL_TOP_STATUS};
     for (;;) {
-        eventfd_t news;
+        eventfd_t updates;
         int key;
         /* A resize interrupts poll(); ncurses then reports it as a key. */
         if (poll(sources, 2, -1) < 0 && errno != EINTR)
             return;
         if ((sources[0].revents & (POLLHUP | POLLERR | POLLNVAL)) != 0)
             return;
-        eventfd_read(reader->news_fd, &news);
+        eventfd_read(reader->news_fd, &updates);
         while ((key = getch()) != ERR) {
             if (!sl_top_key(&view, key))
                 return;
@@ -36,13 +36,13 @@ static void watch(struct sl_top_reader *reader)
     }
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_top(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct sl_top_reader reader; /* its thread lasts until the process ends */
+    static struct sl_top_reader reader; /* the reader thread outlives this function */
     sl_cli_no_arguments(cli, argc, argv);
     if (cli->json)
         sl_cli_usage(cli, "--json is not supported; use `starling --json info` instead");
-    /* A mistyped socket is an error at once; later the daemon may go and come back. */
+    /* Fail immediately on a wrong socket path. Later connection failures are retried. */
     int code = sl_cli_open(cli);
     sl_control_client_close(&cli->client);
     if (code != SL_CLI_OK)
@@ -56,7 +56,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
                            "unknown terminal type; try `TERM=vt100 starling top`");
     error = sl_top_reader_start(&reader, cli);
     if (error == 0)
-        watch(&reader);
+        run_ui_loop(&reader);
     sl_screen_close();
     return error == 0 ? SL_CLI_OK
                       : sl_cli_fail(cli, SL_CLI_REFUSED, "cannot start: %s", strerror(-error));
@@ -69,5 +69,5 @@ const struct sl_cli_command sl_cli_top = {
     .summary = "Show a live view of problems, members, and events",
     .help = "Press ? for help or q to quit. Set NO_COLOR=1 to disable colors.\n",
     .examples = "  starling top\n",
-    .run = run,
+    .run = run_top,
 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Keyboard handling of `starling top`. */
 #include "ports/cli/top/view.h"
 
 #include <curses.h>
@@ -9,7 +10,7 @@
 #define CONTROL_H 8
 #define CONTROL_U 21
 
-static void type(struct sl_top_view *view, int key)
+static void edit_filter(struct sl_top_view *view, int key)
 {
     size_t length = strlen(view->filter);
     if (key == '\r' || key == '\n' || key == KEY_ENTER) {
@@ -28,8 +29,8 @@ static void type(struct sl_top_view *view, int key)
     }
 }
 
-/* Rows are numbered from 0; drawing keeps the choice within those that there are. */
-static void move_by(struct sl_top_view *view, size_t rows, bool is_up)
+/* Move the selection up or down. sl_top_draw() clamps it to the last row. */
+static void move_selection(struct sl_top_view *view, size_t rows, bool is_up)
 {
     if (is_up)
         view->chosen = view->chosen > rows ? view->chosen - rows : 0;
@@ -43,11 +44,11 @@ bool sl_top_key(struct sl_top_view *view, int key)
     bool moves = key == KEY_UP || key == KEY_DOWN || key == KEY_PPAGE || key == KEY_NPAGE;
     if (moves) {
         bool is_page = key == KEY_PPAGE || key == KEY_NPAGE;
-        move_by(view, is_page ? view->page : 1, key == KEY_UP || key == KEY_PPAGE);
+        move_selection(view, is_page ? view->page : 1, key == KEY_UP || key == KEY_PPAGE);
         return true;
     }
     if (view->is_typing) {
-        type(view, key);
+        edit_filter(view, key);
         return true;
     }
     if (view->shows_keys && key != KEY_RESIZE) {
@@ -59,7 +60,7 @@ bool sl_top_key(struct sl_top_view *view, int key)
     else if (key == KEY_LEFT)
         view->order = (view->order + SL_TOP_COLUMNS - 1) % SL_TOP_COLUMNS;
     else if (key == KEY_HOME)
-        move_by(view, view->chosen, true);
+        move_selection(view, view->chosen, true);
     else if (key == ESCAPE)
         view->filter[0] = '\0';
     view->is_typing = key == '/';

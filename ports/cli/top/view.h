@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The user's choice of what to show, and the keys that change it. */
+/* UI state of `starling top`: sort order, filter, and selection. */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -12,15 +12,15 @@ __BEGIN_DECLS
 struct sl_top_view {
     enum sl_top_column order;
     char filter[SL_TOP_FILTER_BYTES];
-    bool is_typing;  /* keys change the filter */
-    bool shows_keys; /* a text about keys hides the rest */
-    size_t chosen;   /* row of a member */
-    uint64_t id;     /* the chosen member; the choice follows it, except in the first row */
-    size_t first;    /* row that is shown first */
-    size_t page;     /* rows that are shown */
+    bool is_typing;  /* the filter is being edited */
+    bool shows_keys; /* the help screen is displayed */
+    size_t chosen;   /* index of the selected row */
+    uint64_t id;     /* selected member; the selection follows it, except in the first row */
+    size_t first;    /* index of the first visible row */
+    size_t page;     /* number of visible rows */
 };
 
-/* Takes a key of ncurses. false: the user wants to end. */
+/* Handle an ncurses key code. Returns false if the user wants to quit. */
 bool sl_top_key(struct sl_top_view *view, int key);
 
 __END_DECLS
