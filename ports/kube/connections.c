@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Connection table of the metrics server. */
 #include "ports/kube/connections.h"
 
 #include <netinet/in.h>

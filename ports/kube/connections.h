@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Keeps the HTTP server open to new clients. A limit per address would not do, because the kubelet
- * shares the Node's address with the host network and with clients behind source NAT.
+ * Connection eviction, which keeps the HTTP server available to new clients. A per-address limit
+ * would not work, because the kubelet shares the Node's address with host-network pods and with
+ * clients behind source NAT.
  */
 #include <microhttpd.h>
 

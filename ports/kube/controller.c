@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Control loop of starling-kube. */
 #include "ports/kube/controller.h"
 
 #include <errno.h>
@@ -10,17 +11,17 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define REASON         "StarlingNodeDead"
-#define CONTROL_TRIES  3 /* R3 */
+#define REASON          "StarlingNodeDead"
+#define REFERENCE_TRIES 3 /* reference hosts to try before assuming isolation */
 /* Members that have left get a case only below this count, which reserves slots for failures. */
-#define LEFT_CASES_MAX (SL_KUBE_MACHINES_MAX / 2)
+#define LEFT_CASES_MAX  (SL_KUBE_MACHINES_MAX / 2)
 
 #define LOCAL_SERVICE      "starling-local"
 #define SERVICE_RETRY_NS   (2 * SL_SECOND_NS)  /* between lookups while a server does not respond */
 #define SERVICE_REFRESH_NS (60 * SL_SECOND_NS) /* otherwise; rare, because a lookup can block */
 
 /* Returns the first entry of status.LIST with this type, or NULL. */
-static const json_t *status_entry(const json_t *object, const char *list, const char *type)
+static const json_t *find_status_entry(const json_t *object, const char *list, const char *type)
 {
     const json_t *entries = json_object_get(json_object_get(object, "status"), list);
     for (size_t i = 0; i < json_array_size(entries); i++) {
@@ -30,12 +31,13 @@ static const json_t *status_entry(const json_t *object, const char *list, const 
     return NULL;
 }
 
-static bool may_request(struct sl_kube_controller *k)
+static bool acquire_request_slot(struct sl_kube_controller *k)
 {
     return sl_kube_limit_take(&k->api.limit, sl_loop_now_ns());
 }
 
-static void report(struct sl_kube_controller *k, const char *name, enum sl_kube_outcome outcome)
+static void report_outcome(struct sl_kube_controller *k, const char *name,
+                           enum sl_kube_outcome outcome)
 {
 #define TEXT(name, label, text) text,
     static const char *const texts[] = {SL_KUBE_OUTCOMES(TEXT)};
@@ -46,14 +48,14 @@ static void report(struct sl_kube_controller *k, const char *name, enum sl_kube_
            outcome != SL_KUBE_CONFIRMED ? "left to Kubernetes, because " : "", texts[outcome]);
 }
 
-/* ---- probes of kubelets ---- */
+/* ---- Kubelet probes ---- */
 
-static void look_up_kubelet(struct sl_kube_controller *k, struct sl_kube_machine *m)
+static void resolve_kubelet(struct sl_kube_controller *k, struct sl_kube_machine *m)
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
     char service[16];
     int port = 0;
-    if (m->kubelet != NULL || !may_request(k))
+    if (m->kubelet != NULL || !acquire_request_slot(k))
         return;
     json_auto_t *node = sl_kube_request(&k->api, "GET", NULL, "/api/v1/nodes/%s", m->name);
     if (node == NULL && k->api.status != 404)
@@ -61,18 +63,22 @@ static void look_up_kubelet(struct sl_kube_controller *k, struct sl_kube_machine
     json_unpack(node, "{s:{s:{s:{s:i}}}}", "status", "daemonEndpoints", "kubeletEndpoint", "Port",
                 &port);
     snprintf(service, sizeof(service), "%d", port);
-    const char *address = sl_json_text(status_entry(node, "addresses", "InternalIP"), "address");
+    const char *address =
+        sl_json_text(find_status_entry(node, "addresses", "InternalIP"), "address");
     if (port != 0 && getaddrinfo(address, service, &hints, &m->kubelet) == 0)
         return;
     m->kubelet = NULL;
     sl_kube_case_close(&m->state);
     if (m != &k->control)
-        report(k, m->name, SL_KUBE_NODE_NOT_FOUND);
+        report_outcome(k, m->name, SL_KUBE_NODE_NOT_FOUND);
 }
 
-/* A refusal is an answer, because the machine's kernel runs. An unreachable host or network is
- * silence only if it ends a pending connection (ICMP, or failed neighbor resolution). From the
- * first connect(), it means that this pod has no route, and local errors prove nothing. */
+/*
+ * Start or poll a nonblocking connect(). A TCP reset counts as a response, because the host's
+ * kernel is running. An unreachable error counts as no response only if it ends a pending
+ * connection (ICMP, or failed neighbor resolution). From the first connect(), it means that this
+ * pod has no route, which says nothing about the host.
+ */
 static enum sl_kube_probe try_connection(const struct sl_kube_machine *m, bool is_pending)
 {
     if (connect(m->probe_fd, m->kubelet->ai_addr, m->kubelet->ai_addrlen) == 0 ||
@@ -84,7 +90,7 @@ static enum sl_kube_probe try_connection(const struct sl_kube_machine *m, bool i
     return is_silent ? SL_KUBE_UNANSWERED : SL_KUBE_NOT_PROBED;
 }
 
-static void begin_probe(struct sl_kube_machine *m)
+static void start_probe(struct sl_kube_machine *m)
 {
     const int fd =
         m->kubelet != NULL ? socket(m->kubelet->ai_family, SOCK_STREAM | SOCK_NONBLOCK, 0) : -1;
@@ -94,8 +100,8 @@ static void begin_probe(struct sl_kube_machine *m)
     m->evidence.probe = try_connection(m, false);
 }
 
-/* Begins a round's evidence with the probe's result, which a second connect() reports. */
-static void end_probe(struct sl_kube_machine *m)
+/* Reset the evidence for a new round, and collect the probe's result with a second connect(). */
+static void finish_probe(struct sl_kube_machine *m)
 {
     const enum sl_kube_probe first = m->evidence.probe;
     m->evidence = (struct sl_kube_evidence){.probe = SL_KUBE_NOT_PROBED};
@@ -106,8 +112,8 @@ static void end_probe(struct sl_kube_machine *m)
     m->probe_fd = 0;
 }
 
-/* The next case looks everything up anew, because the machine may have changed. */
-static void forget_lookups(struct sl_kube_machine *m)
+/* Drop the cached kubelet address and pod list, which may be stale by the next failure. */
+static void clear_cached_lookups(struct sl_kube_machine *m)
 {
     if (m->kubelet != NULL)
         freeaddrinfo(m->kubelet);
@@ -116,11 +122,11 @@ static void forget_lookups(struct sl_kube_machine *m)
     m->pods = NULL;
 }
 
-/* ---- members ---- */
+/* ---- Members ---- */
 
 /* Returns NULL if the name is new and the table already has max_count entries. */
-static struct sl_kube_machine *find_or_add(struct sl_kube_controller *k, const char *name,
-                                           size_t max_count)
+static struct sl_kube_machine *find_or_add_host(struct sl_kube_controller *k, const char *name,
+                                                size_t max_count)
 {
     for (size_t i = 0; i < k->count; i++) {
         if (strcmp(k->machines[i].name, name) == 0)
@@ -141,7 +147,7 @@ static void refresh_service(struct sl_kube_controller *k, uint64_t now_ns)
         k->follows_node && k->reaches_api ? SERVICE_REFRESH_NS : SERVICE_RETRY_NS;
     const char *address = NULL;
     int port = 0;
-    if (now_ns - k->service_lookup_ns < interval_ns || !may_request(k))
+    if (now_ns - k->service_lookup_ns < interval_ns || !acquire_request_slot(k))
         return;
     json_auto_t *service = sl_kube_request(
         &k->api, "GET", NULL, "/api/v1/namespaces/%s/services/" LOCAL_SERVICE, k->own_namespace);
@@ -152,7 +158,7 @@ static void refresh_service(struct sl_kube_controller *k, uint64_t now_ns)
         sl_kube_client_set_server(&k->starling, address, port);
 }
 
-/* Returns an array of the members that are silent or have left, or NULL if a request fails. */
+/* Return an array of the members that are unresponsive or have left, or NULL on failure. */
 static json_t *fetch_down_members(struct sl_kube_controller *k)
 {
     if (k->starling.origin[0] == '\0')
@@ -167,7 +173,7 @@ static json_t *fetch_down_members(struct sl_kube_controller *k)
     return json_incref(members);
 }
 
-/* Adds the members' status to the evidence. Returns how many of them fell silent recently. */
+/* Record the members' status. Returns how many of them became unresponsive recently. */
 static size_t record_members(struct sl_kube_controller *k, const json_t *members, uint64_t now_ns)
 {
     size_t recent = 0;
@@ -179,7 +185,7 @@ static size_t record_members(struct sl_kube_controller *k, const json_t *members
             continue;
         json_object_del(k->live, name);
         struct sl_kube_machine *m =
-            find_or_add(k, name, has_left ? LEFT_CASES_MAX : SL_KUBE_MACHINES_MAX);
+            find_or_add_host(k, name, has_left ? LEFT_CASES_MAX : SL_KUBE_MACHINES_MAX);
         if (m == NULL) {
             recent += !has_left;
             continue;
@@ -192,11 +198,11 @@ static size_t record_members(struct sl_kube_controller *k, const json_t *members
     return recent;
 }
 
-/* The whole list is long, so it is fetched only while a case lacks a third machine. */
-static void choose_control(struct sl_kube_controller *k)
+/* Pick a random alive member as the reference host. This fetches the full list, which is costly. */
+static void choose_reference_host(struct sl_kube_controller *k)
 {
-    json_auto_t *answer = sl_kube_request(&k->starling, "GET", NULL, "/v1/members");
-    const json_t *members = json_object_get(answer, "members");
+    json_auto_t *reply = sl_kube_request(&k->starling, "GET", NULL, "/v1/members");
+    const json_t *members = json_object_get(reply, "members");
     uint32_t candidates = 0;
     for (size_t i = 0; i < json_array_size(members); i++) {
         const char *name = sl_json_text(json_array_get(members, i), "name");
@@ -209,31 +215,33 @@ static void choose_control(struct sl_kube_controller *k)
     }
 }
 
-/* Keeps the third machine for as long as it is needed, lives and answers. The search for
- * another is short, because a copy in a cut-off rack would find a neighbor in the end. */
-static void keep_control(struct sl_kube_controller *k, bool is_needed)
+/*
+ * Keep the reference host while it is needed, alive, and responding; otherwise pick another. Limit
+ * the attempts, or a replica in a partitioned rack would eventually find a host in the same rack.
+ */
+static void update_reference_host(struct sl_kube_controller *k, bool is_needed)
 {
     struct sl_kube_machine *m = &k->control;
     const bool has_failed = m->kubelet != NULL && m->evidence.probe != SL_KUBE_ANSWERED;
     k->control_failures = is_needed ? k->control_failures + has_failed : 0;
-    if (k->control_failures >= CONTROL_TRIES)
+    if (k->control_failures >= REFERENCE_TRIES)
         return;
     if (!is_needed || has_failed || m->state.stage == SL_KUBE_CLOSED ||
         json_object_get(k->live, m->name) == NULL) {
-        forget_lookups(m);
+        clear_cached_lookups(m);
         memset(m, 0, sizeof(*m));
         json_decref(k->live);
         k->live = is_needed ? json_object() : NULL;
         if (is_needed)
-            choose_control(k);
+            choose_reference_host(k);
     }
     if (m->name[0] != '\0')
-        look_up_kubelet(k, m);
+        resolve_kubelet(k, m);
 }
 
-/* ---- writes ---- */
+/* ---- API writes ---- */
 
-static json_t *timestamp(void)
+static json_t *timestamp_json(void)
 {
     char text[32];
     strftime(text, sizeof(text), "%FT%TZ", gmtime_r(&(time_t){time(NULL)}, &(struct tm){0}));
@@ -253,8 +261,8 @@ static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_machine
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *pod = json_array_get(items, i);
         json_t *metadata = json_object_get(pod, "metadata");
-        json_object_del(metadata, "managedFields"); /* most of its bytes */
-        if (sl_json_is(status_entry(pod, "conditions", "Ready"), "status", "True"))
+        json_object_del(metadata, "managedFields"); /* large and unused */
+        if (sl_json_is(find_status_entry(pod, "conditions", "Ready"), "status", "True"))
             json_array_append(m->pods, metadata);
     }
     SL_LOG(SL_LOG_NOTICE, "%s: %s %zu pods as not ready", m->name,
@@ -262,15 +270,15 @@ static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_machine
     m->event = !k->acts && json_array_size(m->pods) > 0 ? SL_KUBE_EVENT_DUE : SL_KUBE_EVENT_NONE;
 }
 
-/* R5. The order is random, so that the copies share the work. */
-static void mark_pod(struct sl_kube_controller *k, struct sl_kube_machine *m)
+/* Mark one pod as not ready (R5). Pick it at random so that the replicas share the work. */
+static void mark_pod_not_ready(struct sl_kube_controller *k, struct sl_kube_machine *m)
 {
     const size_t index = arc4random_uniform((uint32_t)json_array_size(m->pods));
     const json_t *pod = json_array_get(m->pods, index);
     json_t *patch =
         json_pack("{s:{s:O}, s:{s:[{s:s, s:s, s:s, s:o}]}}", "metadata", "resourceVersion",
                   json_object_get(pod, "resourceVersion"), "status", "conditions", "type", "Ready",
-                  "status", "False", "reason", REASON, "lastTransitionTime", timestamp());
+                  "status", "False", "reason", REASON, "lastTransitionTime", timestamp_json());
     json_auto_t *marked =
         sl_kube_request(&k->api, "PATCH", patch, "/api/v1/namespaces/%s/pods/%s/status",
                         sl_json_text(pod, "namespace"), sl_json_text(pod, "name"));
@@ -290,27 +298,27 @@ static void send_event(struct sl_kube_controller *k, struct sl_kube_machine *m)
         m->name, "source", "component", "starling-kube", "host", k->own_name, "type", "Warning",
         "reason", REASON, "message", "The machine does not answer; its pods ",
         k->acts ? "are marked as not ready" : "would be marked as not ready", "firstTimestamp",
-        timestamp(), "lastTimestamp", timestamp());
+        timestamp_json(), "lastTimestamp", timestamp_json());
     json_decref(sl_kube_request(&k->api, "POST", event, "/api/v1/namespaces/default/events"));
     if (k->api.status != 429)
         m->event = SL_KUBE_EVENT_SENT;
 }
 
-static void carry_out(struct sl_kube_controller *k, struct sl_kube_machine *m)
+static void apply_decision(struct sl_kube_controller *k, struct sl_kube_machine *m)
 {
-    if (m->state.may_write && m->pods == NULL && may_request(k))
+    if (m->state.may_write && m->pods == NULL && acquire_request_slot(k))
         list_ready_pods(k, m);
-    while (m->state.may_write && k->acts && json_array_size(m->pods) > 0 && may_request(k))
-        mark_pod(k, m);
+    while (m->state.may_write && k->acts && json_array_size(m->pods) > 0 && acquire_request_slot(k))
+        mark_pod_not_ready(k, m);
     if (m->pods != NULL && (!k->acts || json_array_size(m->pods) == 0))
         sl_kube_case_close(&m->state);
-    if (m->event == SL_KUBE_EVENT_DUE && may_request(k))
+    if (m->event == SL_KUBE_EVENT_DUE && acquire_request_slot(k))
         send_event(k, m);
 }
 
-/* ---- a round ---- */
+/* ---- Round ---- */
 
-/* Returns whether any case is open. */
+/* Advance every host's state machine. Returns true if any case is open. */
 static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_t now_ns)
 {
     const size_t recent = record_members(k, down, now_ns);
@@ -320,26 +328,26 @@ static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_
         m->evidence.control_answers = k->control.evidence.probe == SL_KUBE_ANSWERED;
         m->evidence.live = json_object_size(k->live);
         m->evidence.recent = recent;
-        report(k, m->name, sl_kube_case_step(&m->state, &m->evidence, now_ns));
+        report_outcome(k, m->name, sl_kube_case_step(&m->state, &m->evidence, now_ns));
         has_open |= m->state.stage == SL_KUBE_OPEN;
-        /* A watched machine that falls silent may only have a new address. */
+        /* Refetch the address when a case opens, because the host may just have been renumbered. */
         if (m->state.stage == SL_KUBE_IDLE || m->state.stage == SL_KUBE_CLOSED ||
             m->state.opened_ns == now_ns || (m->pods != NULL && !m->state.was_confirmed))
-            forget_lookups(m);
+            clear_cached_lookups(m);
         if (m->state.stage == SL_KUBE_IDLE && now_ns >= m->state.rest_until_ns)
             *m = k->machines[--k->count];
     }
     return has_open;
 }
 
-static void begin_probes(struct sl_kube_controller *k, enum sl_kube_stage stage, uint64_t now_ns)
+static void start_probes(struct sl_kube_controller *k, enum sl_kube_stage stage, uint64_t now_ns)
 {
     for (size_t i = 0; i < k->count; i++) {
         struct sl_kube_machine *m = &k->machines[i];
         if (m->state.stage != stage || !sl_kube_case_wants_probe(&m->state, now_ns))
             continue;
-        look_up_kubelet(k, m);
-        begin_probe(m);
+        resolve_kubelet(k, m);
+        start_probe(m);
     }
 }
 
@@ -347,9 +355,9 @@ uint64_t sl_kube_controller_round(struct sl_kube_controller *k)
 {
     json_auto_t *down = fetch_down_members(k);
     const uint64_t now_ns = sl_loop_now_ns();
-    end_probe(&k->control);
+    finish_probe(&k->control);
     for (size_t i = 0; i < k->count; i++)
-        end_probe(&k->machines[i]);
+        finish_probe(&k->machines[i]);
     __atomic_store_n(&k->follows_node, down != NULL, __ATOMIC_RELAXED);
     __atomic_store_n(&k->last_round_ns, now_ns, __ATOMIC_RELAXED);
     sl_kube_limit_begin_round(&k->api.limit, now_ns);
@@ -359,15 +367,15 @@ uint64_t sl_kube_controller_round(struct sl_kube_controller *k)
     }
 
     const bool has_open = step_cases(k, down, now_ns);
-    keep_control(k, has_open);
-    begin_probes(k, SL_KUBE_OPEN, now_ns);
-    begin_probes(k, SL_KUBE_WATCHING, now_ns);
-    begin_probe(&k->control);
+    update_reference_host(k, has_open);
+    start_probes(k, SL_KUBE_OPEN, now_ns);
+    start_probes(k, SL_KUBE_WATCHING, now_ns);
+    start_probe(&k->control);
     const uint64_t next_ns = sl_loop_now_ns() + SL_KUBE_ROUND_NS;
     for (size_t i = 0; i < k->count; i++)
-        carry_out(k, &k->machines[i]);
-    /* Last, so that the lookups after a scale-down cannot use up the requests for a failure. */
-    begin_probes(k, SL_KUBE_LEFT, now_ns);
+        apply_decision(k, &k->machines[i]);
+    /* Do this last, so that lookups after a scale-down cannot exhaust the request budget. */
+    start_probes(k, SL_KUBE_LEFT, now_ns);
     if (!has_open)
         refresh_service(k, now_ns);
     return next_ns;

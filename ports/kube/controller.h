@@ -1,20 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Gathers the evidence for rules.h, and carries out its verdicts. One thread. */
+/*
+ * The starling-kube control loop: collects evidence about unresponsive hosts, evaluates it with
+ * rules.h, and marks the pods of failed hosts as not ready. Runs on the main thread. R1 to R7 refer
+ * to the safety rules in starling-kube(8).
+ */
 #include <netdb.h>
 
 #include "lib/starling/sizes.h"
 #include "ports/kube/http_client.h"
 
-#define SL_KUBE_MACHINES_MAX 1000 /* further silent members get no case, but count for R4 */
+/* Maximum hosts tracked. Any further ones still count toward the mass failure limit (R4). */
+#define SL_KUBE_MACHINES_MAX 1000
 
 struct sl_kube_machine {
     char name[SL_NAME_BYTES_MAX + 1];
-    struct addrinfo *kubelet; /* NULL: not looked up yet */
-    int probe_fd;             /* 0: no probe is under way */
+    struct addrinfo *kubelet; /* NULL until the Node has been fetched */
+    int probe_fd;             /* socket of the probe in progress, or 0 */
     struct sl_kube_evidence evidence;
     struct sl_kube_case state;
-    json_t *pods; /* those that are still to be marked; NULL: not listed yet */
+    json_t *pods; /* pods that remain to be marked, or NULL if not listed yet */
     enum { SL_KUBE_EVENT_NONE, SL_KUBE_EVENT_DUE, SL_KUBE_EVENT_SENT } event;
 };
 
@@ -22,21 +27,22 @@ struct sl_kube_machine {
 struct sl_kube_controller {
     struct sl_kube_client api, starling;
     const char *own_name, *own_namespace;
-    bool acts; /* false: it only reports */
+    bool acts; /* false with --dry-run */
 
-    /* Written by the controller's thread, read by that of the metrics. */
+    /* Written by the main thread and read by the metrics thread. */
     uint64_t outcomes[SL_KUBE_NO_OUTCOME], pods_marked;
     uint64_t last_round_ns;
     bool follows_node, reaches_api;
 
     uint64_t service_lookup_ns; /* when the local Service was last requested from the API server */
 
-    json_t *live; /* its keys are the names of live members; NULL while no case is open */
-    struct sl_kube_machine control; /* the third machine of R3 */
-    uint32_t control_failures;      /* its failed probes, since no case was open */
+    json_t *live; /* set of the names of alive members; NULL while no case is open */
+    /* A healthy reference host, probed to verify this pod's own connectivity (R3). */
+    struct sl_kube_machine control;
+    uint32_t control_failures; /* failed reference probes; reset when no case is open */
     size_t count;
     struct sl_kube_machine machines[SL_KUBE_MACHINES_MAX];
 };
 
-/* Runs one round. Returns the time of sl_loop_now_ns() before which the next one must not begin. */
+/* Run one round. Returns the earliest start time of the next, on the sl_loop_now_ns() clock. */
 uint64_t sl_kube_controller_round(struct sl_kube_controller *controller);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* JSON over HTTP, using libcurl. */
 #include "ports/kube/http_client.h"
 
 #include <errno.h>
@@ -10,13 +11,13 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define TIMEOUT_MS       2000l
-#define IDLE_S           5l /* an older connection may lead to an API server on the dead machine */
-#define ANSWER_BYTES_MAX (16l << 20)
+#define TIMEOUT_MS         2000l
+#define IDLE_S             5l /* do not reuse older connections: their server may have failed */
+#define RESPONSE_BYTES_MAX (16l << 20)
 
-static size_t take_data(char *bytes, size_t size, size_t count, void *stream)
+static size_t append_response_data(char *bytes, size_t size, size_t count, void *stream)
 {
-    return ftell(stream) < ANSWER_BYTES_MAX ? fwrite(bytes, size, count, stream) : 0;
+    return ftell(stream) < RESPONSE_BYTES_MAX ? fwrite(bytes, size, count, stream) : 0;
 }
 
 void sl_kube_client_set_server(struct sl_kube_client *c, const char *host, int port)
@@ -56,12 +57,12 @@ int sl_kube_client_open(struct sl_kube_client *c, const char *account)
     curl_easy_setopt(c->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, TIMEOUT_MS);
     curl_easy_setopt(c->curl, CURLOPT_MAXAGE_CONN, IDLE_S);
-    curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, take_data);
+    curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, append_response_data);
     return account != NULL ? configure_api_access(c, account) : 0;
 }
 
 /* Reads the token for each request, because the kubelet renews it. */
-static void set_token(const struct sl_kube_client *c)
+static void load_bearer_token(const struct sl_kube_client *c)
 {
     char token[8192];
     FILE *file = fopen(c->token_path, "re");
@@ -72,7 +73,8 @@ static void set_token(const struct sl_kube_client *c)
     fclose(file);
 }
 
-static CURLcode transfer(CURL *curl, const char *method, const json_t *body, json_t **answer)
+static CURLcode perform_request(CURL *curl, const char *method, const json_t *body,
+                                json_t **response)
 {
     static struct curl_slist plain = {.data = "Content-Type: application/json"};
     static struct curl_slist patch = {.data =
@@ -90,7 +92,7 @@ static CURLcode transfer(CURL *curl, const char *method, const json_t *body, jso
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, stream);
     const CURLcode result = curl_easy_perform(curl);
     fclose(stream);
-    *answer = json_loadb(received, bytes, JSON_ALLOW_NUL, NULL);
+    *response = json_loadb(received, bytes, JSON_ALLOW_NUL, NULL);
     free(received);
     free(sent);
     return result;
@@ -101,22 +103,22 @@ json_t *sl_kube_request(struct sl_kube_client *c, const char *method, json_t *bo
 {
     char url[1024], *path = stpcpy(url, c->origin);
     const long status_before = c->status;
-    json_auto_t *answer = NULL;
+    json_auto_t *response = NULL;
     curl_off_t retry_after_s = 0;
     va_list arguments;
     va_start(arguments, path_format);
     vsnprintf(path, sizeof(url) - sizeof(c->origin), path_format, arguments);
     va_end(arguments);
     curl_easy_setopt(c->curl, CURLOPT_URL, url);
-    set_token(c);
-    const CURLcode result = transfer(c->curl, method, body, &answer);
+    load_bearer_token(c);
+    const CURLcode result = perform_request(c->curl, method, body, &response);
     json_decref(body);
     c->status = 0;
     if (result == CURLE_OK)
         curl_easy_getinfo(c->curl, CURLINFO_RESPONSE_CODE, &c->status);
     if (c->status / 100 == 2)
-        return json_incref(answer);
-    if (c->status == 409) /* another copy has written first, which is normal */
+        return json_incref(response);
+    if (c->status == 409) /* conflict: another replica wrote first, which is normal */
         return NULL;
     if (c->status == 404 && strstr(path, "/v1/nodes/") != NULL) /* routine with an autoscaler */
         return NULL;
@@ -128,7 +130,7 @@ json_t *sl_kube_request(struct sl_kube_client *c, const char *method, json_t *bo
         SL_LOG(SL_LOG_WARNING,
                "%s %s: status %ld (%s); if this lasts, see FAILED REQUESTS in starling-kube(8)",
                method, url, c->status,
-               result != CURLE_OK ? curl_easy_strerror(result) : sl_json_text(answer, "message"));
+               result != CURLE_OK ? curl_easy_strerror(result) : sl_json_text(response, "message"));
     return NULL;
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* JSON over HTTP, with the API server or starling-web. A request blocks for up to 2 s. One thread.
+/*
+ * Blocking JSON client for the Kubernetes API server and starling-web. Requests time out after 2 s.
+ * Not thread-safe.
  */
 #include <curl/curl.h>
 #include <jansson.h>
@@ -11,10 +13,10 @@
 struct sl_kube_client {
     CURL *curl;
     char origin[128];
-    char token_path[PATH_MAX];  /* empty: no token is sent */
-    struct sl_kube_limit limit; /* the client pauses it; the caller takes from it */
-    long status;                /* of the last request; 0: there was no complete answer */
-    uint64_t failures;          /* written by the client's thread, read by that of the metrics */
+    char token_path[PATH_MAX];  /* bearer token file; empty to send no token */
+    struct sl_kube_limit limit; /* callers check it; the client pauses it on 429 and 5xx */
+    long status;                /* HTTP status of the last request, or 0 if the transfer failed */
+    uint64_t failures;          /* also read by the metrics thread */
 };
 
 /**
@@ -44,8 +46,11 @@ int sl_kube_client_open(struct sl_kube_client *client, const char *account);
  */
 void sl_kube_client_set_server(struct sl_kube_client *client, const char *host, int port);
 
-/* Returns the answer, which the caller frees, or NULL unless the status is 2xx. Logs a failure
- * unless the last one was alike. Frees `body`, which is NULL for GET. */
+/*
+ * Send a request and free `body`, which is NULL for GET. Returns the response, which the caller
+ * must free, or NULL if the status is not 2xx. Consecutive failures with the same status are logged
+ * once.
+ */
 json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_t *body,
                         const char *path_format, ...) __attribute__((format(printf, 4, 5)));
 

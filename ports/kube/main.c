@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Entry point of starling-kube: the controller, the init container, and the pruning sidecar. */
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -42,10 +43,13 @@ static const char help[] =
 
 static struct sl_kube_controller controller;
 
-/* ---- the init container ---- */
+/* ---- Init container ---- */
 
-/* Returns the exit code. Waits for the API server, because kube-proxy may not run yet. */
-static int configure(const char *path)
+/*
+ * Write starlingd's configuration file and return an exit code. Retry until the API server
+ * responds, because kube-proxy may not be running yet.
+ */
+static int write_daemon_config(const char *path)
 {
     const char *zone = "", *common = getenv("STARLINGD_CONFIG");
     json_auto_t *node = NULL;
@@ -63,14 +67,14 @@ static int configure(const char *path)
         SL_LOG(SL_LOG_ERROR, "%s: %s; mount a writable volume there", path, strerror(errno));
         return 1;
     }
-    /* The first pods run before the DNS lists them, and their nodes would raise an alarm. */
+    /* Wait until the seed name resolves. Otherwise the first pods would raise a DNS alarm. */
     const uint64_t until_ns = sl_loop_now_ns() + SEED_WAIT_NS;
     while (sl_lookup(SEED, 1, &seed, 1) <= 0 && sl_loop_now_ns() < until_ns)
         sleep(1);
     return 0;
 }
 
-/* ---- metrics, in a thread of libmicrohttpd ---- */
+/* ---- Metrics and health endpoints (libmicrohttpd thread) ---- */
 
 #define COUNTER(name, text) \
     "# HELP starling_kube_" name " " text "\n# TYPE starling_kube_" name " counter\n"
@@ -80,7 +84,9 @@ static void print_value(FILE *out, const char *name, const uint64_t *value)
     fprintf(out, "starling_kube_%s %" PRIu64 "\n", name, __atomic_load_n(value, __ATOMIC_RELAXED));
 }
 
-/* Independent of the servers: a restart would not fix them, and its backoff would delay recovery.
+/*
+ * Liveness ignores whether the servers are reachable: a restart would not fix that, and the restart
+ * backoff would delay recovery.
  */
 static bool is_live(void)
 {
@@ -113,12 +119,13 @@ static void print_metrics(FILE *out)
             is_ready() && __atomic_load_n(&controller.reaches_api, __ATOMIC_RELAXED));
 }
 
-static enum MHD_Result answer(void *context, struct MHD_Connection *connection, const char *path,
-                              const char *method, const char *version, const char *body,
-                              size_t *body_bytes, void **own)
+static enum MHD_Result handle_http_request(void *context, struct MHD_Connection *connection,
+                                           const char *path, const char *method,
+                                           const char *version, const char *body,
+                                           size_t *body_bytes, void **request_context)
 {
     char text[4096];
-    (void)context, (void)method, (void)version, (void)body, (void)body_bytes, (void)own;
+    (void)context, (void)method, (void)version, (void)body, (void)body_bytes, (void)request_context;
     FILE *out = fmemopen(text, sizeof(text), "w");
     if (out == NULL)
         return MHD_NO;
@@ -128,33 +135,34 @@ static enum MHD_Result answer(void *context, struct MHD_Connection *connection, 
         MHD_create_response_from_buffer(strlen(text), text, MHD_RESPMEM_MUST_COPY);
     if (reply == NULL)
         return MHD_NO;
-    const bool is_good =
+    const bool is_ok =
         (strcmp(path, "/ready") != 0 || is_ready()) && (strcmp(path, "/live") != 0 || is_live());
     MHD_add_response_header(reply, "Content-Type", "text/plain; version=0.0.4");
-    const enum MHD_Result result = MHD_queue_response(connection, is_good ? 200 : 503, reply);
+    const enum MHD_Result result = MHD_queue_response(connection, is_ok ? 200 : 503, reply);
     MHD_destroy_response(reply);
     return result;
 }
 
 static bool serve_metrics(unsigned flags)
 {
-    return MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD | flags, METRICS_PORT, NULL, NULL, answer,
-                            NULL, MHD_OPTION_CONNECTION_LIMIT, 2 * SL_KUBE_CONNECTIONS_MAX,
-                            MHD_OPTION_NOTIFY_CONNECTION, sl_kube_track_connection, NULL,
-                            MHD_OPTION_CONNECTION_TIMEOUT, 5u, MHD_OPTION_END) != NULL;
+    return MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD | flags, METRICS_PORT, NULL, NULL,
+                            handle_http_request, NULL, MHD_OPTION_CONNECTION_LIMIT,
+                            2 * SL_KUBE_CONNECTIONS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
+                            sl_kube_track_connection, NULL, MHD_OPTION_CONNECTION_TIMEOUT, 5u,
+                            MHD_OPTION_END) != NULL;
 }
 
-/* ---- the program ---- */
+/* ---- Startup ---- */
 
-/* The usual lines have the daemon's name. Kubernetes adds the time and the container's name. */
+/* Log without the daemon's usual prefix. Kubernetes adds the timestamp and container name. */
 static void print_log_line(void *context, enum sl_log_level level, const char *text)
 {
     (void)context;
     fprintf(stderr, "%s: %s\n", sl_log_level_name(level), text);
 }
 
-/* Returns an exit code if it cannot start. */
-static int run(void)
+/* Run the control loop. Returns an exit code only if startup fails. */
+static int run_controller(void)
 {
     controller.own_namespace = getenv("POD_NAMESPACE");
     if (controller.own_namespace == NULL) {
@@ -188,28 +196,28 @@ int main(int argc, char **argv)
                                             {NULL, 0, NULL, 0}};
     const char *account = ACCOUNT, *config_path = NULL, *socket_path = sl_control_default_socket();
     bool should_prune = false;
-    int letter;
+    int opt;
     controller.acts = true;
     sl_standard_files_fill();
-    while ((letter = getopt_long(argc, argv, "hV", options, NULL)) != -1 && letter != '?') {
-        if (letter == 'n')
+    while ((opt = getopt_long(argc, argv, "hV", options, NULL)) != -1 && opt != '?') {
+        if (opt == 'n')
             controller.own_name = optarg;
-        else if (letter == 'd')
+        else if (opt == 'd')
             controller.acts = false;
-        else if (letter == 'c')
+        else if (opt == 'c')
             config_path = optarg;
-        else if (letter == 'p')
+        else if (opt == 'p')
             should_prune = true;
-        else if (letter == 's')
+        else if (opt == 's')
             socket_path = optarg;
-        else if (letter == 'A')
+        else if (opt == 'A')
             account = optarg;
-        else if (letter == 'V')
+        else if (opt == 'V')
             return printf("starling-kube %s\n", sl_build_version) < 0;
         else
             return fputs(help, stdout) < 0;
     }
-    if (letter == '?' || optind < argc || controller.own_name == NULL) {
+    if (opt == '?' || optind < argc || controller.own_name == NULL) {
         fputs(help, stderr);
         return 2;
     }
@@ -220,5 +228,5 @@ int main(int argc, char **argv)
         return 1;
     if (should_prune)
         sl_kube_prune_run(&controller.api, socket_path);
-    return config_path != NULL ? configure(config_path) : run();
+    return config_path != NULL ? write_daemon_config(config_path) : run_controller();
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* `starling-kube --prune`. */
 #include "ports/kube/prune.h"
 
 #include <errno.h>
@@ -22,7 +23,10 @@ static bool should_scan(const json_t *info)
            arc4random_uniform((uint32_t)sl_json_number(counts, "alive")) < SCANS_PER_INTERVAL;
 }
 
-/* Returns 0, or -errno of the control connection. The daemon refuses if the member is up again. */
+/*
+ * Remove a member if its Node no longer exists. The daemon refuses if the member has recovered.
+ * Returns 0, or a negative errno value if the control connection failed.
+ */
 static int prune_member(struct sl_kube_client *api, struct sl_control_client *control,
                         const char *name)
 {
@@ -44,7 +48,7 @@ static int prune_member(struct sl_kube_client *api, struct sl_control_client *co
 }
 
 /* The order is random, so that dead members that still have a Node cannot starve the others. */
-static int scan(struct sl_kube_client *api, struct sl_control_client *control)
+static int scan_dead_members(struct sl_kube_client *api, struct sl_control_client *control)
 {
     json_auto_t *info = NULL;
     json_auto_t *dead = json_array();
@@ -70,7 +74,7 @@ void sl_kube_prune_run(struct sl_kube_client *api, const char *socket_path)
         struct sl_control_client control;
         int error = sl_control_client_open(&control, socket_path, CONTROL_TIMEOUT_MS);
         if (error == 0)
-            error = scan(api, &control);
+            error = scan_dead_members(api, &control);
         sl_control_client_close(&control);
         if (error != 0 && error != last_error)
             SL_LOG(SL_LOG_WARNING,

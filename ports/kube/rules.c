@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Safety rules R1 to R7 of starling-kube(8). */
 #include "ports/kube/rules.h"
 
 #include <sys/param.h>
 
-#define LEFT_WATCH_NS  (300 * SL_SECOND_NS)   /* R1: covers several 90 s stop timeouts of systemd */
-#define UNANSWERED_MIN 3                      /* R2 */
-#define WATCH_NS       (3 * SL_KUBE_ROUND_NS) /* R2: with the probe's own round, one probe a second */
-#define RECENT_NS      (60 * SL_SECOND_NS)    /* R4 */
-#define REST_NS        (30 * SL_SECOND_NS)    /* R6 */
-#define CASE_NS        (20 * SL_SECOND_NS)    /* R7 */
-#define PAUSE_S_MAX    300
+#define LEFT_WATCH_NS     (300 * SL_SECOND_NS) /* R1: covers several 90 s stop timeouts of systemd */
+#define FAILED_PROBES_MIN 3                    /* R2: consecutive failures needed */
+#define WATCH_NS          (3 * SL_KUBE_ROUND_NS) /* R2: yields one probe per second */
+#define RECENT_NS         (60 * SL_SECOND_NS)    /* R4: window for counting mass failures */
+#define COOLDOWN_NS       (30 * SL_SECOND_NS)    /* R6: minimum time between actions on a host */
+#define CASE_NS           (20 * SL_SECOND_NS)    /* R7: maximum time that a case stays open */
+#define PAUSE_S_MAX       300
 
-/* Returns the first rule that objects, or SL_KUBE_CONFIRMED. */
-static enum sl_kube_outcome judge(const struct sl_kube_case *c, const struct sl_kube_evidence *e,
-                                  uint64_t now_ns)
+/* Return the outcome of the first rule that blocks action, or SL_KUBE_CONFIRMED. */
+static enum sl_kube_outcome evaluate_rules(const struct sl_kube_case *c,
+                                           const struct sl_kube_evidence *e, uint64_t now_ns)
 {
     if (!e->is_dead && !e->has_left)
         return SL_KUBE_NOT_DEAD;
@@ -21,23 +22,23 @@ static enum sl_kube_outcome judge(const struct sl_kube_case *c, const struct sl_
         return SL_KUBE_MASS_FAILURE;
     if (e->probe == SL_KUBE_UNANSWERED && !e->control_answers)
         return SL_KUBE_CONTROLLER_ISOLATED;
-    if (c->unanswered < UNANSWERED_MIN)
+    if (c->unanswered < FAILED_PROBES_MIN)
         return SL_KUBE_ERROR;
     if (!c->was_confirmed && now_ns < c->rest_until_ns)
         return SL_KUBE_COOLDOWN;
     return SL_KUBE_CONFIRMED;
 }
 
-/* All rules apply again in each round, so an objection also stops writes that have begun. */
-static enum sl_kube_outcome step_open(struct sl_kube_case *c, const struct sl_kube_evidence *e,
-                                      uint64_t now_ns)
+/* Reevaluate all rules in each round, so that a violation also stops marking that has begun. */
+static enum sl_kube_outcome step_open_case(struct sl_kube_case *c, const struct sl_kube_evidence *e,
+                                           uint64_t now_ns)
 {
     if (e->probe == SL_KUBE_ANSWERED) {
         c->stage = c->was_confirmed ? SL_KUBE_CLOSED : SL_KUBE_WATCHING;
         return SL_KUBE_KUBELET_REACHABLE;
     }
     c->unanswered = e->probe == SL_KUBE_UNANSWERED && e->control_answers ? c->unanswered + 1 : 0;
-    const enum sl_kube_outcome verdict = judge(c, e, now_ns);
+    const enum sl_kube_outcome verdict = evaluate_rules(c, e, now_ns);
     if (now_ns - c->opened_ns >= CASE_NS) {
         sl_kube_case_close(c);
         return verdict == SL_KUBE_CONFIRMED ? SL_KUBE_ERROR : verdict;
@@ -46,7 +47,7 @@ static enum sl_kube_outcome step_open(struct sl_kube_case *c, const struct sl_ku
     if (!c->may_write || c->was_confirmed)
         return SL_KUBE_NO_OUTCOME;
     c->was_confirmed = true;
-    c->rest_until_ns = now_ns + REST_NS;
+    c->rest_until_ns = now_ns + COOLDOWN_NS;
     return SL_KUBE_CONFIRMED;
 }
 
@@ -61,8 +62,8 @@ static bool is_new_case(const struct sl_kube_case *c, const struct sl_kube_evide
     return c->stage == SL_KUBE_IDLE || c->has_left != e->has_left;
 }
 
-/* Leaving is no evidence of a failure: only a kubelet that answered and then fell silent is. */
-static bool should_open(const struct sl_kube_case *c, const struct sl_kube_evidence *e)
+/* A graceful leave opens a case only if the kubelet then responds and later stops responding. */
+static bool should_open_case(const struct sl_kube_case *c, const struct sl_kube_evidence *e)
 {
     if (is_new_case(c, e))
         return !e->has_left;
@@ -71,7 +72,7 @@ static bool should_open(const struct sl_kube_case *c, const struct sl_kube_evide
 
 static void update_stage(struct sl_kube_case *c, const struct sl_kube_evidence *e, uint64_t now_ns)
 {
-    const bool opens = should_open(c, e);
+    const bool opens = should_open_case(c, e);
     if (is_new_case(c, e))
         *c = (struct sl_kube_case){.stage = SL_KUBE_LEFT,
                                    .has_left = e->has_left,
@@ -101,7 +102,7 @@ enum sl_kube_outcome sl_kube_case_step(struct sl_kube_case *c, const struct sl_k
     update_stage(c, e, now_ns);
     if (e->probe != SL_KUBE_NOT_PROBED)
         c->next_probe_ns = now_ns + WATCH_NS;
-    return c->stage == SL_KUBE_OPEN ? step_open(c, e, now_ns) : SL_KUBE_NO_OUTCOME;
+    return c->stage == SL_KUBE_OPEN ? step_open_case(c, e, now_ns) : SL_KUBE_NO_OUTCOME;
 }
 
 void sl_kube_case_close(struct sl_kube_case *c)
@@ -118,7 +119,7 @@ bool sl_kube_case_wants_probe(const struct sl_kube_case *c, uint64_t now_ns)
 bool sl_kube_case_is_recent(const struct sl_kube_case *c, const struct sl_kube_evidence *e,
                             uint64_t now_ns)
 {
-    if (should_open(c, e))
+    if (should_open_case(c, e))
         return true;
     return !is_new_case(c, e) && c->was_opened && now_ns - c->opened_ns < RECENT_NS;
 }

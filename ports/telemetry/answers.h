@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The answers of telemetry.h. DPDK 22.11 writes at most 16 KB, 256 entries of a dictionary, 512 of
- * a list, and names of letters, digits, '_' and '/'. Control thread. */
+/*
+ * Handlers for the DPDK telemetry commands. They run on the control thread. Replies are paginated,
+ * because DPDK 22.11 limits them to 16 KB, 256 dictionary entries, and 512 array elements. Names
+ * may contain only letters, digits, '_', and '/'.
+ */
 #include <rte_telemetry.h>
 
 #include "lib/api/node_access.h"
@@ -10,15 +13,15 @@
 #define SL_TELEMETRY_PAGE_MEMBERS 40
 #define SL_TELEMETRY_PAGE_FIGURES 200
 
-/* page: as the user wrote it; 0: none, or the first. 0 or -errno. */
+/* `page` is the `next` field of the previous reply, or 0 to start. Returns 0 or -errno. */
 typedef int (*sl_telemetry_answer_fn)(const struct sl_node_access *node, uint64_t page,
                                       struct rte_tel_data *out);
 
 int sl_telemetry_info(const struct sl_node_access *node, uint64_t page, struct rte_tel_data *out);
 
-/* Lists of equal length, in the order of ids; `next` is the page that follows, 0: none. */
+/* Report members as parallel arrays, sorted by ID. `next` is 0 on the last page. */
 int sl_telemetry_members(const struct sl_node_access *node, uint64_t page,
                          struct rte_tel_data *out);
 
-/* Figures by their names in `starling stats`, with '_' instead of other marks, and `next`. */
+/* Report metrics under their `starling stats` names, with punctuation replaced by '_'. */
 int sl_telemetry_stats(const struct sl_node_access *node, uint64_t page, struct rte_tel_data *out);

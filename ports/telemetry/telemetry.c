@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Handoff of telemetry requests to the control thread. */
 #include "ports/telemetry/telemetry.h"
 
 #include <errno.h>
@@ -11,120 +12,125 @@
 #include "ports/os/log.h"
 #include "ports/telemetry/answers.h"
 
-/* The control thread may be busy for a moment, such as with a port that is opened anew. */
-#define PATIENCE_S 2
+/* Time to wait for the control thread, which may be busy, for example reopening a port. */
+#define TIMEOUT_S 2
 
-struct question {
-    sl_telemetry_answer_fn answer;
+struct request {
+    sl_telemetry_answer_fn handler;
     uint64_t page;
     struct rte_tel_data *out;
     int result;
-    bool is_answered;
+    bool is_done;
 };
 
-/* Both sides use it under `lock`; the control thread holds that while it answers. */
+/* Protected by `lock`, which the control thread holds while it runs a handler. */
 static struct {
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct question *question; /* waits for the control thread; NULL: none */
+    struct request *request; /* pending request, or NULL */
     const struct sl_node_access *node;
-    struct sl_source source; /* the control thread's; EAL's threads write to its descriptor */
+    struct sl_source source; /* eventfd that wakes the control thread */
     bool is_open;
-    bool has_commands; /* DPDK never removes a command */
-} desk = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+    bool has_commands; /* DPDK cannot unregister commands */
+} mailbox = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
 /* Runs on the control thread. */
-static void answer(struct sl_source *source, short ready)
+static void serve_request(struct sl_source *source, short ready)
 {
     eventfd_t count;
     (void)ready;
-    pthread_mutex_lock(&desk.lock);
+    pthread_mutex_lock(&mailbox.lock);
     eventfd_read(source->fd, &count);
-    if (desk.question != NULL) {
-        struct question *q = desk.question;
-        q->result = q->answer(desk.node, q->page, q->out);
-        q->is_answered = true;
-        desk.question = NULL;
-        pthread_cond_broadcast(&desk.changed);
+    if (mailbox.request != NULL) {
+        struct request *q = mailbox.request;
+        q->result = q->handler(mailbox.node, q->page, q->out);
+        q->is_done = true;
+        mailbox.request = NULL;
+        pthread_cond_broadcast(&mailbox.changed);
     }
-    pthread_mutex_unlock(&desk.lock);
+    pthread_mutex_unlock(&mailbox.lock);
 }
 
-static void close_desk(struct sl_source *source)
+static void close_mailbox(struct sl_source *source)
 {
-    pthread_mutex_lock(&desk.lock);
-    desk.is_open = false;
+    pthread_mutex_lock(&mailbox.lock);
+    mailbox.is_open = false;
     close(source->fd);
-    pthread_cond_broadcast(&desk.changed);
-    pthread_mutex_unlock(&desk.lock);
+    pthread_cond_broadcast(&mailbox.changed);
+    pthread_mutex_unlock(&mailbox.lock);
 }
 
-/* Runs on one of EAL's threads. Requests of several clients are served one at a time. */
-static int ask(sl_telemetry_answer_fn function, const char *page, struct rte_tel_data *out)
+/* Pass a request to the control thread and wait for the result. Runs on a telemetry thread. */
+static int call_on_control_thread(sl_telemetry_answer_fn function, const char *page,
+                                  struct rte_tel_data *out)
 {
-    struct question q = {.answer = function,
-                         .page = page != NULL ? strtoull(page, NULL, 10) : 0,
-                         .out = out,
-                         .result = -ETIMEDOUT};
+    struct request q = {.handler = function,
+                        .page = page != NULL ? strtoull(page, NULL, 10) : 0,
+                        .out = out,
+                        .result = -ETIMEDOUT};
     struct timespec until;
     int error = 0;
     clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += PATIENCE_S;
-    pthread_mutex_lock(&desk.lock);
-    while (desk.is_open && desk.question != NULL && error == 0)
-        error = pthread_cond_timedwait(&desk.changed, &desk.lock, &until);
-    if (desk.is_open && desk.question == NULL) {
-        desk.question = &q;
-        eventfd_write(desk.source.fd, 1);
+    until.tv_sec += TIMEOUT_S;
+    pthread_mutex_lock(&mailbox.lock);
+    while (mailbox.is_open && mailbox.request != NULL && error == 0)
+        error = pthread_cond_timedwait(&mailbox.changed, &mailbox.lock, &until);
+    if (mailbox.is_open && mailbox.request == NULL) {
+        mailbox.request = &q;
+        eventfd_write(mailbox.source.fd, 1);
     }
-    while (desk.is_open && desk.question == &q && error == 0)
-        error = pthread_cond_timedwait(&desk.changed, &desk.lock, &until);
-    if (desk.question == &q)
-        desk.question = NULL;
-    pthread_mutex_unlock(&desk.lock);
+    while (mailbox.is_open && mailbox.request == &q && error == 0)
+        error = pthread_cond_timedwait(&mailbox.changed, &mailbox.lock, &until);
+    if (mailbox.request == &q)
+        mailbox.request = NULL;
+    pthread_mutex_unlock(&mailbox.lock);
     return q.result;
 }
 
-static int show_info(const char *command, const char *page, struct rte_tel_data *out)
+static int handle_info_command(const char *command, const char *page, struct rte_tel_data *out)
 {
     (void)command;
-    return ask(sl_telemetry_info, page, out);
+    return call_on_control_thread(sl_telemetry_info, page, out);
 }
 
-static int show_members(const char *command, const char *page, struct rte_tel_data *out)
+static int handle_members_command(const char *command, const char *page, struct rte_tel_data *out)
 {
     (void)command;
-    return ask(sl_telemetry_members, page, out);
+    return call_on_control_thread(sl_telemetry_members, page, out);
 }
 
-static int show_stats(const char *command, const char *page, struct rte_tel_data *out)
+static int handle_stats_command(const char *command, const char *page, struct rte_tel_data *out)
 {
     (void)command;
-    return ask(sl_telemetry_stats, page, out);
+    return call_on_control_thread(sl_telemetry_stats, page, out);
 }
 
-static int add_commands(void)
+static int register_commands(void)
 {
-    int rc = rte_telemetry_register_cmd("/starling/info", show_info, "This node. No parameters");
+    int rc = rte_telemetry_register_cmd("/starling/info", handle_info_command,
+                                        "This node. No parameters");
     if (rc == 0)
-        rc = rte_telemetry_register_cmd("/starling/members", show_members,
+        rc = rte_telemetry_register_cmd("/starling/members", handle_members_command,
                                         "Members. Parameter: `next` of the last answer");
     if (rc == 0)
-        rc = rte_telemetry_register_cmd("/starling/stats", show_stats,
+        rc = rte_telemetry_register_cmd("/starling/stats", handle_stats_command,
                                         "Figures. Parameter: `next` of the last answer");
     return rc;
 }
 
-static int open_desk(struct sl_loop *loop, const struct sl_node_access *node)
+static int open_mailbox(struct sl_loop *loop, const struct sl_node_access *node)
 {
     int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    int rc = fd < 0 ? -errno : desk.has_commands ? 0 : add_commands();
+    int rc = fd < 0 ? -errno : mailbox.has_commands ? 0 : register_commands();
     if (rc == 0) {
-        desk.has_commands = true;
-        desk.source = (struct sl_source){
-            .fd = fd, .events = POLLIN, .due_ns = UINT64_MAX, .run = answer, .close = close_desk};
-        desk.node = node;
-        rc = sl_loop_add(loop, &desk.source);
+        mailbox.has_commands = true;
+        mailbox.source = (struct sl_source){.fd = fd,
+                                            .events = POLLIN,
+                                            .due_ns = UINT64_MAX,
+                                            .run = serve_request,
+                                            .close = close_mailbox};
+        mailbox.node = node;
+        rc = sl_loop_add(loop, &mailbox.source);
     }
     if (rc != 0 && fd >= 0)
         close(fd);
@@ -133,10 +139,10 @@ static int open_desk(struct sl_loop *loop, const struct sl_node_access *node)
 
 int sl_telemetry_open(struct sl_loop *loop, const struct sl_node_access *node)
 {
-    pthread_mutex_lock(&desk.lock);
-    const int rc = desk.is_open ? -EBUSY : open_desk(loop, node);
-    desk.is_open |= rc == 0;
-    pthread_mutex_unlock(&desk.lock);
+    pthread_mutex_lock(&mailbox.lock);
+    const int rc = mailbox.is_open ? -EBUSY : open_mailbox(loop, node);
+    mailbox.is_open |= rc == 0;
+    pthread_mutex_unlock(&mailbox.lock);
     if (rc == -EBUSY)
         SL_LOG(SL_LOG_ERROR, "telemetry: another node of this process has it; only one node can");
     else if (rc != 0)

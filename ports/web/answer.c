@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Response cache of starling-web. */
 #include "ports/web/answer.h"
 
 #include <errno.h>
@@ -9,134 +10,137 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Fresh answers for different values of `since`. The next answer is the whole list, which serves
- * every client, so no choice of `since` can start more readers. */
-#define PARTIAL_ANSWERS_MAX 3
+/*
+ * Maximum fresh responses for different values of `since`. The next one is the full list, which
+ * satisfies every client, so varying `since` cannot start more readers.
+ */
+#define PARTIAL_RESPONSES_MAX 3
 
-static void destroy(struct sl_http_answer *a)
+static void destroy_response(struct sl_http_answer *r)
 {
-    struct sl_http_answer **at = &a->owner->newest;
+    struct sl_http_answer **at = &r->owner->newest;
     int error_fd;
-    while (*at != a)
+    while (*at != r)
         at = &(*at)->older;
-    *at = a->older;
-    if (a->reader.pid != 0) {
-        sl_http_reader_finish(&a->reader, &error_fd);
+    *at = r->older;
+    if (r->reader.pid != 0) {
+        sl_http_reader_finish(&r->reader, &error_fd);
         close(error_fd);
     }
-    sl_loop_remove(a->owner->loop, &a->source);
-    close(a->fd);
-    free(a);
+    sl_loop_remove(r->owner->loop, &r->source);
+    close(r->fd);
+    free(r);
 }
 
-/* Gives up the oldest answers, and the clients that still read them. */
-static void keep_bound(struct sl_http_answers *answers, const struct sl_http_answer *newest)
+/* Evict the oldest responses beyond the size limit, disconnecting clients that still read them. */
+static void enforce_size_limit(struct sl_http_answers *cache, const struct sl_http_answer *newest)
 {
     uint64_t bytes = newest->bytes;
-    struct sl_http_answer *a = answers->newest, *older;
-    for (; a != NULL; a = older) {
-        older = a->older;
-        if (a == newest || a->status == 0)
+    struct sl_http_answer *r = cache->newest, *older;
+    for (; r != NULL; r = older) {
+        older = r->older;
+        if (r == newest || r->status == 0)
             continue;
-        bytes += a->bytes;
+        bytes += r->bytes;
         if (bytes <= SL_HTTP_ANSWER_BYTES)
             continue;
-        bytes -= a->bytes;
-        a->status = 0;
-        a->clients++; /* it must outlast the call */
-        answers->changed(answers->context, a);
-        destroy(a);
+        bytes -= r->bytes;
+        r->status = 0;
+        r->clients++; /* hold a reference across the callback */
+        cache->changed(cache->context, r);
+        destroy_response(r);
     }
 }
 
-static void complete(struct sl_http_answer *a)
+static void complete_response(struct sl_http_answer *r)
 {
     struct stat file;
     int error_fd;
-    a->status = sl_http_reader_finish(&a->reader, &error_fd);
-    int unused_fd = a->status == 200 ? error_fd : a->fd;
-    a->fd = a->status == 200 ? a->fd : error_fd;
+    r->status = sl_http_reader_finish(&r->reader, &error_fd);
+    int unused_fd = r->status == 200 ? error_fd : r->fd;
+    r->fd = r->status == 200 ? r->fd : error_fd;
     close(unused_fd);
-    a->bytes = fstat(a->fd, &file) == 0 ? (uint64_t)file.st_size : 0;
-    a->source.fd = -1;
-    a->source.due_ns = a->fresh_until_ns;
-    keep_bound(a->owner, a);
-    a->clients++; /* it must outlast the call */
-    a->owner->changed(a->owner->context, a);
-    sl_http_answer_leave(a);
+    r->bytes = fstat(r->fd, &file) == 0 ? (uint64_t)file.st_size : 0;
+    r->source.fd = -1;
+    r->source.due_ns = r->fresh_until_ns;
+    enforce_size_limit(r->owner, r);
+    r->clients++; /* hold a reference across the callback */
+    r->owner->changed(r->owner->context, r);
+    sl_http_answer_leave(r);
 }
 
-static void run(struct sl_source *source, short ready)
+static void handle_completion_or_expiry(struct sl_source *source, short ready)
 {
-    struct sl_http_answer *a = source->context;
+    struct sl_http_answer *r = source->context;
     (void)ready;
-    if (a->reader.pid != 0) {
-        complete(a);
+    if (r->reader.pid != 0) {
+        complete_response(r);
         return;
     }
-    sl_loop_remove(a->owner->loop, source); /* its last client ends it */
-    if (a->clients == 0)
-        destroy(a);
+    sl_loop_remove(r->owner->loop, source); /* expired; the last client frees it */
+    if (r->clients == 0)
+        destroy_response(r);
 }
 
-static struct sl_http_answer *begin(struct sl_http_answers *answers,
-                                    const struct sl_http_resource *resource, uint64_t since)
+static struct sl_http_answer *create_response(struct sl_http_answers *cache,
+                                              const struct sl_http_resource *resource,
+                                              uint64_t since)
 {
     uint64_t now_ns = sl_loop_now_ns();
-    struct sl_http_answer *a = calloc(1, sizeof(*a));
-    if (a == NULL)
+    struct sl_http_answer *r = calloc(1, sizeof(*r));
+    if (r == NULL)
         return NULL;
-    *a = (struct sl_http_answer){.owner = answers, .resource = resource, .since = since};
-    struct sl_http_resource asked = *resource;
+    *r = (struct sl_http_answer){.owner = cache, .resource = resource, .since = since};
+    struct sl_http_resource requested = *resource;
     char number[24];
     snprintf(number, sizeof(number), "%" PRIu64, since);
     if (resource->takes_since)
-        asked.arguments[0] = number;
-    a->fresh_until_ns = now_ns + (resource->is_urgent ? SL_HTTP_URGENT_NS : SL_HTTP_FRESH_NS);
-    a->fd = memfd_create("answer", MFD_CLOEXEC);
-    if (a->fd < 0 || sl_http_reader_start(&a->reader, answers->cli, &asked, a->fd) != 0) {
-        if (a->fd >= 0)
-            close(a->fd);
-        free(a);
+        requested.arguments[0] = number;
+    r->fresh_until_ns = now_ns + (resource->is_urgent ? SL_HTTP_URGENT_NS : SL_HTTP_FRESH_NS);
+    r->fd = memfd_create("answer", MFD_CLOEXEC);
+    if (r->fd < 0 || sl_http_reader_start(&r->reader, cache->cli, &requested, r->fd) != 0) {
+        if (r->fd >= 0)
+            close(r->fd);
+        free(r);
         return NULL;
     }
-    a->source = (struct sl_source){.fd = a->reader.end_fd,
+    r->source = (struct sl_source){.fd = r->reader.end_fd,
                                    .events = POLLIN,
                                    .due_ns = now_ns + SL_HTTP_ANSWER_NS,
-                                   .run = run,
-                                   .context = a};
-    a->older = answers->newest;
-    answers->newest = a;
-    if (sl_loop_add(answers->loop, &a->source) == 0)
-        return a;
-    destroy(a);
+                                   .run = handle_completion_or_expiry,
+                                   .context = r};
+    r->older = cache->newest;
+    cache->newest = r;
+    if (sl_loop_add(cache->loop, &r->source) == 0)
+        return r;
+    destroy_response(r);
     return NULL;
 }
 
-struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *answers,
+struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *cache,
                                            const struct sl_http_resource *resource, uint64_t since)
 {
     const uint64_t now_ns = sl_loop_now_ns();
-    struct sl_http_answer *a = NULL;
+    struct sl_http_answer *r = NULL;
     uint32_t fresh_count = 0;
-    for (struct sl_http_answer *cached = answers->newest; cached != NULL; cached = cached->older) {
+    for (struct sl_http_answer *cached = cache->newest; cached != NULL; cached = cached->older) {
         if (cached->resource != resource ||
             (cached->reader.pid == 0 && now_ns >= cached->fresh_until_ns))
             continue;
         fresh_count++;
-        if (cached->since <= since && a == NULL)
-            a = cached;
+        if (cached->since <= since && r == NULL)
+            r = cached;
     }
-    if (a == NULL)
-        a = begin(answers, resource, fresh_count < PARTIAL_ANSWERS_MAX ? since : 0);
-    if (a != NULL)
-        a->clients++;
-    return a;
+    if (r == NULL)
+        r = create_response(cache, resource, fresh_count < PARTIAL_RESPONSES_MAX ? since : 0);
+    if (r != NULL)
+        r->clients++;
+    return r;
 }
 
-void sl_http_answer_leave(struct sl_http_answer *a)
+void sl_http_answer_leave(struct sl_http_answer *r)
 {
-    a->clients--;
-    if (a->clients == 0 && a->reader.pid == 0 && sl_loop_now_ns() >= a->fresh_until_ns)
-        destroy(a);
+    r->clients--;
+    if (r->clients == 0 && r->reader.pid == 0 && sl_loop_now_ns() >= r->fresh_until_ns)
+        destroy_response(r);
 }

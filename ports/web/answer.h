@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Answers, each a file in memory that one reader (reader.h) writes for any number of clients.
- * Clients that ask within a second, or while the reader runs, share one answer. So the daemon's
- * load does not depend on the number of clients, and a slow client costs only its connection. */
+/*
+ * Response cache. Each response is a memfd written by one reader process (reader.h). Requests that
+ * arrive while it is being generated or is still fresh share it, so the load on the daemon does not
+ * depend on the number of clients. Runs on the server's only thread.
+ */
 #include <stdint.h>
 
 #include "lib/api/macros.h"
@@ -11,8 +13,8 @@
 
 #define SL_HTTP_FRESH_NS     SL_SECOND_NS
 #define SL_HTTP_URGENT_NS    (SL_SECOND_NS / 10)
-#define SL_HTTP_ANSWER_NS    30000000000ull /* a reader that takes longer is ended */
-#define SL_HTTP_ANSWER_BYTES (64u << 20)    /* total size; beyond it, the oldest are dropped */
+#define SL_HTTP_ANSWER_NS    30000000000ull /* a reader that runs longer is killed */
+#define SL_HTTP_ANSWER_BYTES (64u << 20)    /* cache size; the oldest entries are evicted */
 
 struct sl_http_answers;
 
@@ -21,9 +23,9 @@ struct sl_http_answer {
     struct sl_http_answers *owner;
     struct sl_http_answer *older;
     const struct sl_http_resource *resource;
-    uint64_t since; /* for a resource that takes it; else 0 */
+    uint64_t since; /* the ?since= revision, or 0 for a full response */
     struct sl_http_reader reader;
-    int status; /* the HTTP status; 0: not complete */
+    int status; /* HTTP status, or 0 while incomplete */
     int fd;
     uint64_t bytes;
     uint64_t fresh_until_ns;
@@ -34,13 +36,15 @@ struct sl_http_answers {
     struct sl_loop *loop;
     const struct sl_cli *cli;
     struct sl_http_answer *newest;
-    /* Called when an answer is complete, or is dropped (status 0). */
-    void (*changed)(void *context, struct sl_http_answer *answer);
+    /* Called when a response is complete, or when it is evicted (with status 0). */
+    void (*changed)(void *context, struct sl_http_answer *response);
     void *context;
 };
 
-/* The client gives it back by sl_http_answer_leave(). NULL: no process or memory for it.
- * Answers are shared, so this one may be for a smaller `since`. */
-struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *answers,
+/*
+ * Return a reference to a cached or new response, which may be for a smaller `since`. Release it
+ * with sl_http_answer_leave(). Returns NULL if a reader process cannot be started.
+ */
+struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *cache,
                                            const struct sl_http_resource *resource, uint64_t since);
-void sl_http_answer_leave(struct sl_http_answer *answer);
+void sl_http_answer_leave(struct sl_http_answer *response);

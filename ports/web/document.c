@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Command that prints an embedded file. */
 #include "ports/web/document.h"
 
 #include <stdio.h>
@@ -7,7 +8,7 @@
 #include "ports/cli/fail.h"
 #include "ports/web/resource.h"
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int print_embedded_file(struct sl_cli *cli, int argc, char **argv)
 {
     const struct sl_http_file *file = sl_http_files;
     while (file->name != NULL && argc > 1 && strcmp(file->name, argv[1]) != 0)
@@ -18,4 +19,4 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     return SL_CLI_OK;
 }
 
-const struct sl_cli_command sl_http_document = {.name = "document", .run = run};
+const struct sl_cli_command sl_http_document = {.name = "document", .run = print_embedded_file};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Files that the build puts into the program (embed.py), so that it needs none beside it. */
+/* Static files, embedded in the executable by embed.py. */
 #include <stddef.h>
 
 #define SL_HTTP_PAGE    "page"
@@ -12,7 +12,7 @@ struct sl_http_file {
     size_t count;
 };
 
-extern const struct sl_http_file sl_http_files[]; /* ended by one without a name */
+extern const struct sl_http_file sl_http_files[]; /* terminated by an entry with a NULL name */
 
-/* The page's Content-Security-Policy: it may run its own scripts, and ask this server alone. */
+/* Content-Security-Policy of the dashboard: only its own scripts and same-origin requests. */
 extern const char sl_http_page_policy[];

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Server-Sent Events stream of starling-web. */
 #include "ports/web/follow.h"
 
 #include <errno.h>
@@ -12,7 +13,7 @@
 
 #include "ports/control/reports.h"
 
-static void forget(struct sl_http_follow *f)
+static void clear_events(struct sl_http_follow *f)
 {
     for (uint32_t i = 0; i < SL_HTTP_EVENTS_MAX; i++)
         free(f->events[i].text);
@@ -22,15 +23,15 @@ static void forget(struct sl_http_follow *f)
     f->is_connected = false;
 }
 
-static void end(struct sl_http_follow *f, int *status, int *error_fd)
+static void stop_reader(struct sl_http_follow *f, int *status, int *error_fd)
 {
     sl_loop_remove(f->loop, &f->source);
     close(f->source.fd);
     *status = sl_http_reader_finish(&f->reader, error_fd);
 }
 
-/* Keeps a line of JSON as clients are to get it. */
-static void keep(struct sl_http_follow *f, const char *line)
+/* Format a line of JSON as an SSE message and append it to the ring. */
+static void append_event(struct sl_http_follow *f, const char *line)
 {
     json_t *json = json_loads(line, 0, NULL);
     struct sl_http_event event = {
@@ -49,19 +50,19 @@ static void keep(struct sl_http_follow *f, const char *line)
     if (bytes < 0)
         return;
     event.bytes = (size_t)bytes;
-    struct sl_http_event *place = &f->events[f->count++ % SL_HTTP_EVENTS_MAX];
-    free(place->text);
-    *place = event;
+    struct sl_http_event *slot = &f->events[f->count++ % SL_HTTP_EVENTS_MAX];
+    free(slot->text);
+    *slot = event;
 }
 
-static void take_lines(struct sl_http_follow *f)
+static void parse_lines(struct sl_http_follow *f)
 {
     char *line = f->line, *end_of_line;
     size_t left = f->line_bytes;
     while ((end_of_line = memchr(line, '\n', left)) != NULL) {
         *end_of_line = '\0';
         if (end_of_line > line)
-            keep(f, line);
+            append_event(f, line);
         f->is_connected = true;
         left -= (size_t)(end_of_line + 1 - line);
         line = end_of_line + 1;
@@ -70,7 +71,7 @@ static void take_lines(struct sl_http_follow *f)
     f->line_bytes = left;
 }
 
-static void run(struct sl_source *source, short ready)
+static void handle_reader_output(struct sl_source *source, short ready)
 {
     struct sl_http_follow *f = source->context;
     (void)ready;
@@ -79,35 +80,38 @@ static void run(struct sl_source *source, short ready)
         return;
     if (got > 0) {
         f->line_bytes += (size_t)got;
-        take_lines(f);
+        parse_lines(f);
         f->changed(f->context, 0, -1);
         return;
     }
     int status, error_fd;
-    end(f, &status, &error_fd);
-    forget(f);
+    stop_reader(f, &status, &error_fd);
+    clear_events(f);
     f->changed(f->context, status, error_fd);
     close(error_fd);
 }
 
-static int begin(struct sl_http_follow *f, const struct sl_http_resource *resource)
+static int start_reader(struct sl_http_follow *f, const struct sl_http_resource *resource)
 {
-    int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    int pipe_fds[2];
+    if (pipe2(pipe_fds, O_CLOEXEC) != 0)
         return -errno;
-    int error = sl_http_reader_start(&f->reader, f->cli, resource, ends[1]);
-    close(ends[1]);
+    int error = sl_http_reader_start(&f->reader, f->cli, resource, pipe_fds[1]);
+    close(pipe_fds[1]);
     if (error != 0) {
-        close(ends[0]);
+        close(pipe_fds[0]);
         return error;
     }
-    fcntl(ends[0], F_SETFL, O_NONBLOCK);
-    f->source = (struct sl_source){
-        .fd = ends[0], .events = POLLIN, .due_ns = UINT64_MAX, .run = run, .context = f};
+    fcntl(pipe_fds[0], F_SETFL, O_NONBLOCK);
+    f->source = (struct sl_source){.fd = pipe_fds[0],
+                                   .events = POLLIN,
+                                   .due_ns = UINT64_MAX,
+                                   .run = handle_reader_output,
+                                   .context = f};
     error = sl_loop_add(f->loop, &f->source);
     if (error != 0) {
         int status, error_fd;
-        end(f, &status, &error_fd);
+        stop_reader(f, &status, &error_fd);
         close(error_fd);
     }
     return error;
@@ -115,7 +119,7 @@ static int begin(struct sl_http_follow *f, const struct sl_http_resource *resour
 
 int sl_http_follow_join(struct sl_http_follow *f, const struct sl_http_resource *resource)
 {
-    int error = f->reader.pid == 0 ? begin(f, resource) : 0;
+    int error = f->reader.pid == 0 ? start_reader(f, resource) : 0;
     f->clients += error == 0;
     return error;
 }
@@ -125,25 +129,25 @@ void sl_http_follow_leave(struct sl_http_follow *f)
     int status, error_fd;
     if (--f->clients > 0 || f->reader.pid == 0)
         return;
-    end(f, &status, &error_fd);
+    stop_reader(f, &status, &error_fd);
     close(error_fd);
-    forget(f);
+    clear_events(f);
 }
 
-static uint64_t oldest(const struct sl_http_follow *f)
+static uint64_t oldest_event_index(const struct sl_http_follow *f)
 {
     return f->count > SL_HTTP_EVENTS_MAX ? f->count - SL_HTTP_EVENTS_MAX : 0;
 }
 
 struct sl_http_cursor sl_http_follow_from(const struct sl_http_follow *f, const char *id)
 {
-    struct sl_http_cursor cursor = {.number = oldest(f)};
+    struct sl_http_cursor cursor = {.number = oldest_event_index(f)};
     if (sscanf(id, "%" SCNu64 "-%" SCNu64, &cursor.life, &cursor.sequence) != 2)
         cursor.life = cursor.sequence = 0;
     return cursor;
 }
 
-static bool is_known(const struct sl_http_cursor *cursor, const struct sl_http_event *event)
+static bool was_delivered(const struct sl_http_cursor *cursor, const struct sl_http_event *event)
 {
     return event->life == cursor->life && event->sequence <= cursor->sequence;
 }
@@ -151,10 +155,10 @@ static bool is_known(const struct sl_http_cursor *cursor, const struct sl_http_e
 const struct sl_http_event *sl_http_follow_event(const struct sl_http_follow *f,
                                                  struct sl_http_cursor *cursor, bool *is_lost)
 {
-    *is_lost = cursor->number < oldest(f);
+    *is_lost = cursor->number < oldest_event_index(f);
     for (; !*is_lost && cursor->number < f->count; cursor->number++) {
         const struct sl_http_event *event = &f->events[cursor->number % SL_HTTP_EVENTS_MAX];
-        if (!is_known(cursor, event))
+        if (!was_delivered(cursor, event))
             return event;
     }
     return NULL;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The node's events for any number of clients, as Server-Sent Events (WHATWG HTML, 9.2). One reader
- * follows them while there is a client, and the latest are kept: a client that falls behind them is
- * disconnected, and can come back with the id of the last event that it got.
+ * Fan-out of the node's events as Server-Sent Events (WHATWG HTML, section 9.2). While there are
+ * subscribers, one reader process feeds a ring buffer. A client that falls behind the ring is
+ * disconnected, and can reconnect with Last-Event-ID. Runs on the server's only thread.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -15,15 +15,15 @@
 #define SL_HTTP_EVENT_LINE_BYTES 16384u
 
 struct sl_http_event {
-    uint64_t life, sequence; /* the event's id; each node process counts anew */
-    char *text;              /* in the format that clients get */
+    uint64_t life, sequence; /* together, the SSE event ID */
+    char *text;              /* formatted as an SSE message */
     size_t bytes;
 };
 
-/* A client's place among the events. */
+/* A client's position in the event stream. */
 struct sl_http_cursor {
-    uint64_t number;         /* the event that the client gets next */
-    uint64_t life, sequence; /* the last event that it had when it connected */
+    uint64_t number;         /* index of the next event to send */
+    uint64_t life, sequence; /* from the Last-Event-ID header */
 };
 
 struct sl_http_follow {
@@ -31,28 +31,31 @@ struct sl_http_follow {
     struct sl_loop *loop;
     const struct sl_cli *cli;
     struct sl_http_reader reader;
-    bool is_connected; /* the daemon has answered */
+    bool is_connected; /* the reader has connected to the daemon */
     uint32_t clients;
-    uint64_t count; /* events so far; the latest are kept, each at its number modulo the maximum */
+    uint64_t count; /* total events received; the ring's write index before wrapping */
     struct sl_http_event events[SL_HTTP_EVENTS_MAX];
     size_t line_bytes;
     char line[SL_HTTP_EVENT_LINE_BYTES];
-    /* Called when events arrive or the daemon has answered. error_fd is -1, unless the reader has
-     * ended: then the file has the reason, `status` is its HTTP status, and all clients must
-     * leave. */
+    /*
+     * Called when the reader connects, delivers events, or exits. error_fd is -1 unless it has
+     * exited. In that case, the file contains the error, `status` is the HTTP status, and the
+     * callback must unsubscribe all clients.
+     */
     void (*changed)(void *context, int status, int error_fd);
     void *context;
 };
 
-/* 0 or -errno. */
-int sl_http_follow_join(struct sl_http_follow *follow, const struct sl_http_resource *resource);
-void sl_http_follow_leave(struct sl_http_follow *follow);
+/* Add a subscriber, starting the reader if necessary. Returns 0 or a negative errno value. */
+int sl_http_follow_join(struct sl_http_follow *stream, const struct sl_http_resource *resource);
+void sl_http_follow_leave(struct sl_http_follow *stream);
 
-/* Returns the cursor for `id`, the header Last-Event-ID. An empty id selects all remembered
- * events. */
-struct sl_http_cursor sl_http_follow_from(const struct sl_http_follow *follow, const char *id);
+/* Return a cursor that resumes after Last-Event-ID `id`, or at the oldest event if it is empty. */
+struct sl_http_cursor sl_http_follow_from(const struct sl_http_follow *stream, const char *id);
 
-/* Returns the next event that the client lacks. Returns NULL if it has not arrived yet, or, with
- * *is_lost set, if the client was too slow. */
-const struct sl_http_event *sl_http_follow_event(const struct sl_http_follow *follow,
+/*
+ * Return the next event to send, without consuming it, or NULL if there is none. Sets *is_lost if
+ * it has already been overwritten.
+ */
+const struct sl_http_event *sl_http_follow_event(const struct sl_http_follow *stream,
                                                  struct sl_http_cursor *cursor, bool *is_lost);

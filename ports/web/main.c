@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Entry point of starling-web, a single-threaded, read-only HTTP gateway to the daemon. */
 #include <errno.h>
 #include <getopt.h>
 #include <locale.h>
@@ -26,19 +27,19 @@ static const char help[] =
     "  -h, --help           Print this help\n\n"
     "Exit status: 1 cannot listen, 2 usage error.\n";
 
-struct wishes {
+struct web_options {
     const char *listen;
-    const char *names[SL_HTTP_NAMES_MAX + 1]; /* ended by NULL */
+    const char *names[SL_HTTP_NAMES_MAX + 1]; /* allowed host names; NULL-terminated */
     struct sl_cli cli;
 };
 
-static int refuse(const char *what, const char *word)
+static int usage_error(const char *what, const char *word)
 {
     fprintf(stderr, "starling-web: %s '%.80s'; `starling-web --help` shows how\n", what, word);
     return SL_CLI_USAGE;
 }
 
-static bool add_name(struct wishes *w, const char *name)
+static bool add_allowed_host(struct web_options *w, const char *name)
 {
     size_t i = 0;
     while (w->names[i] != NULL)
@@ -48,69 +49,69 @@ static bool add_name(struct wishes *w, const char *name)
     return i < SL_HTTP_NAMES_MAX;
 }
 
-/* Returns -1 to go on, else the exit code. */
-static int take_options(struct wishes *w, int argc, char **argv)
+/* Parse the command line. Returns -1 to continue, or an exit code. */
+static int parse_options(struct web_options *w, int argc, char **argv)
 {
     static const struct option options[] = {
         {"listen", required_argument, NULL, 'l'}, {"allowed-host", required_argument, NULL, 'n'},
         {"socket", required_argument, NULL, 's'}, {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},         {NULL, 0, NULL, 0}};
-    int letter;
+    int opt;
     opterr = 0;
-    while ((letter = getopt_long(argc, argv, ":hV", options, NULL)) != -1) {
-        if (letter == 'l')
+    while ((opt = getopt_long(argc, argv, ":hV", options, NULL)) != -1) {
+        if (opt == 'l')
             w->listen = optarg;
-        else if (letter == 'n' && !add_name(w, optarg))
-            return refuse("at most 8 names are allowed; cannot add", optarg);
-        else if (letter == 's')
+        else if (opt == 'n' && !add_allowed_host(w, optarg))
+            return usage_error("at most 8 names are allowed; cannot add", optarg);
+        else if (opt == 's')
             w->cli.socket = optarg;
-        else if (letter == 'V')
+        else if (opt == 'V')
             return printf("starling-web %s\n", sl_build_version) < 0;
-        else if (letter == 'h')
+        else if (opt == 'h')
             return fputs(help, stdout) < 0;
-        else if (letter == ':')
-            return refuse("a value is missing after", argv[optind - 1]);
-        else if (letter == '?')
-            return refuse("unexpected option", argv[optind - 1]);
+        else if (opt == ':')
+            return usage_error("a value is missing after", argv[optind - 1]);
+        else if (opt == '?')
+            return usage_error("unexpected option", argv[optind - 1]);
     }
-    return optind < argc ? refuse("unexpected argument", argv[optind]) : -1;
+    return optind < argc ? usage_error("unexpected argument", argv[optind]) : -1;
 }
 
-static int fail_listen(const char *place, const char *why)
+static int fail_listen(const char *address, const char *reason)
 {
     fprintf(stderr,
             "starling-web: cannot listen at %.108s: %s; choose another place with --listen\n",
-            place, why);
+            address, reason);
     return SL_CLI_REFUSED;
 }
 
 int main(int argc, char **argv)
 {
-    static struct wishes wishes = {.listen = SL_HTTP_LISTEN,
-                                   .cli = {.timeout_ms = SL_CLI_TIMEOUT_MS, .client = {.fd = -1}}};
+    static struct web_options web_options = {
+        .listen = SL_HTTP_LISTEN, .cli = {.timeout_ms = SL_CLI_TIMEOUT_MS, .client = {.fd = -1}}};
     static struct sl_loop loop;
-    char why[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_WHY];
     bool is_local;
     sl_standard_files_fill();
     /* Text from other nodes is UTF-8, whatever the user's locale is. */
     setlocale(LC_CTYPE, "C.UTF-8");
-    wishes.cli.socket = sl_control_default_socket();
-    int code = take_options(&wishes, argc, argv);
+    web_options.cli.socket = sl_control_default_socket();
+    int code = parse_options(&web_options, argc, argv);
     if (code >= 0)
         return code;
     signal(SIGPIPE, SIG_IGN);
     sl_process_end_on_signals();
-    int fd = sl_http_listen(wishes.listen, &is_local, why);
+    int fd = sl_http_listen(web_options.listen, &is_local, errbuf);
     if (fd == -EINVAL)
-        return refuse("--listen needs ADDRESS:PORT or the path of a UNIX socket, and not",
-                      wishes.listen);
+        return usage_error("--listen needs ADDRESS:PORT or the path of a UNIX socket, and not",
+                           web_options.listen);
     if (fd < 0)
-        return fail_listen(wishes.listen, why);
+        return fail_listen(web_options.listen, errbuf);
     int error = sl_loop_open(&loop);
     if (error == 0)
-        error = sl_http_serve(&loop, fd, &wishes.cli, is_local ? NULL : wishes.names);
+        error = sl_http_serve(&loop, fd, &web_options.cli, is_local ? NULL : web_options.names);
     if (error != 0)
-        return fail_listen(wishes.listen, strerror(-error));
+        return fail_listen(web_options.listen, strerror(-error));
     for (;;)
         sl_loop_turn(&loop, -1);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Prometheus metric naming. */
 #include "ports/web/metric_name.h"
 
 #include <ctype.h>
@@ -8,7 +9,7 @@
 #include "lib/api/macros.h"
 
 static const struct {
-    const char *unit, *suffix; /* the node's unit, and the suffix of the figure's name */
+    const char *unit, *suffix; /* the daemon's unit, and the name suffix to strip */
     const char *base;
     double factor;
 } units[] = {
@@ -19,15 +20,17 @@ static const struct {
 };
 #define UNITS SL_COUNT_OF(units)
 
-static void cut_suffix(char *name, const char *suffix)
+static void strip_suffix(char *name, const char *suffix)
 {
-    size_t bytes = strlen(name), cut = strlen(suffix);
-    if (bytes > cut && strcmp(name + bytes - cut, suffix) == 0)
-        name[bytes - cut] = '\0';
+    size_t bytes = strlen(name), suffix_bytes = strlen(suffix);
+    if (bytes > suffix_bytes && strcmp(name + bytes - suffix_bytes, suffix) == 0)
+        name[bytes - suffix_bytes] = '\0';
 }
 
-/* A figure with items is named after its label instead of its group. */
-static void put_words(char *out, size_t out_bytes, const struct sl_control_metric *m)
+/*
+ * Build the name without its unit. Labeled metrics other than ".count" are named after the label.
+ */
+static void format_base_name(char *out, size_t out_bytes, const struct sl_control_metric *m)
 {
     const char *dot = strchr(m->name, '.');
     if (dot != NULL && m->label[0] != '\0' && strcmp(dot, ".count") == 0)
@@ -45,15 +48,15 @@ static void put_words(char *out, size_t out_bytes, const struct sl_control_metri
 struct sl_metric_name sl_metric_name(const struct sl_control_metric *m)
 {
     struct sl_metric_name name;
-    char words[SL_METRIC_NAME_BYTES - 10];
+    char base_name[SL_METRIC_NAME_BYTES - 10];
     size_t i = 0;
     while (i < UNITS - 1 && strcmp(units[i].unit, m->unit) != 0)
         i++;
-    put_words(words, sizeof(words), m);
-    cut_suffix(words, units[i].suffix);
+    format_base_name(base_name, sizeof(base_name), m);
+    strip_suffix(base_name, units[i].suffix);
     name.unit = units[i].base;
     name.factor = units[i].factor;
-    snprintf(name.family, sizeof(name.family), "%s%s%s", words, name.unit[0] != '\0' ? "_" : "",
+    snprintf(name.family, sizeof(name.family), "%s%s%s", base_name, name.unit[0] != '\0' ? "_" : "",
              name.unit);
     return name;
 }

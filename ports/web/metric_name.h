@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Names a figure of the node (lib/api/metrics.h) by Prometheus' conventions: base units, which are
- * part of the name. A new figure needs no change here.
+ * Derives Prometheus names from the node's metrics (lib/api/metrics.h). By convention, values are
+ * in base units, and the unit is a suffix of the name. New metrics need no change here.
  *
- *   probes.started                -> starling_probes_started_total
- *   path.rtt_ns                   -> starling_path_rtt_seconds
- *   drops.count, reason CHECKSUM  -> starling_drops_total{reason="CHECKSUM"}
- *   classes.tx_bytes, class probe -> starling_class_tx_bytes_total{class="probe"}
+ *   probes.started                 ->  starling_probes_started_total
+ *   path.rtt_ns                    ->  starling_path_rtt_seconds
+ *   drops.count, reason CHECKSUM   ->  starling_drops_total{reason="CHECKSUM"}
+ *   classes.tx_bytes, class probe  ->  starling_class_tx_bytes_total{class="probe"}
  */
 #include "ports/control/reports.h"
 
@@ -17,8 +17,8 @@ __BEGIN_DECLS
 
 struct sl_metric_name {
     char family[SL_METRIC_NAME_BYTES]; /* without _total */
-    const char *unit;                  /* the unit with which `family` ends; empty: none */
-    double factor;                     /* from the node's unit to the base unit */
+    const char *unit;                  /* unit suffix of `family`; may be empty */
+    double factor;                     /* converts a value to the base unit */
 };
 
 struct sl_metric_name sl_metric_name(const struct sl_control_metric *metric);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Child processes that generate responses. */
 #include "ports/web/reader.h"
 
 #include <errno.h>
@@ -10,9 +11,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* An endless resource first connects to the daemon and writes an empty line, so that the server can
- * answer its clients at once. */
-static int run(struct sl_cli *cli, const struct sl_http_resource *resource)
+/*
+ * Run the resource's command. For a stream, first check the connection to the daemon and write an
+ * empty line, so that the server can send its headers before the first event.
+ */
+static int run_command(struct sl_cli *cli, const struct sl_http_resource *resource)
 {
     char *argv[SL_HTTP_ARGUMENTS_MAX + 2] = {(char *)(uintptr_t)cli->command->name};
     int argc = 1;
@@ -25,16 +28,16 @@ static int run(struct sl_cli *cli, const struct sl_http_resource *resource)
         if (code != SL_CLI_OK)
             return code;
         sl_control_client_close(&cli->client);
-        /* Avoids stdio, because the command still has to choose its buffering. */
+        /* Bypass stdio, because the command's setvbuf() must precede any output. */
         if (write(STDOUT_FILENO, "\n", 1) != 1)
             return SL_CLI_REFUSED;
     }
-    optind = 0; /* getopt starts anew */
+    optind = 0; /* reset getopt */
     return cli->command->run(cli, argc, argv);
 }
 
-static void be_reader(const struct sl_cli *from, const struct sl_http_resource *resource,
-                      int out_fd, int error_fd)
+static void reader_main(const struct sl_cli *from, const struct sl_http_resource *resource,
+                        int out_fd, int error_fd)
 {
     struct sl_cli cli = *from;
     cli.command = resource->command;
@@ -43,7 +46,7 @@ static void be_reader(const struct sl_cli *from, const struct sl_http_resource *
     if (dup2(out_fd, STDOUT_FILENO) < 0 || dup2(error_fd, STDERR_FILENO) < 0 ||
         close_range(STDERR_FILENO + 1, ~0u, 0) != 0)
         _exit(SL_CLI_REFUSED);
-    exit(sl_cli_end(&cli, run(&cli, resource)));
+    exit(sl_cli_end(&cli, run_command(&cli, resource)));
 }
 
 int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli,
@@ -54,10 +57,10 @@ int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli
         return -errno;
     pid_t pid = fork();
     if (pid == 0)
-        be_reader(cli, resource, out_fd, error_fd);
-    int end_fd = pid > 0 ? pidfd_open(pid, 0) : -1;
-    int error = end_fd < 0 ? -errno : 0;
-    *reader = (struct sl_http_reader){.pid = pid, .end_fd = end_fd, .error_fd = error_fd};
+        reader_main(cli, resource, out_fd, error_fd);
+    int pidfd = pid > 0 ? pidfd_open(pid, 0) : -1;
+    int error = pidfd < 0 ? -errno : 0;
+    *reader = (struct sl_http_reader){.pid = pid, .end_fd = pidfd, .error_fd = error_fd};
     if (error != 0 && pid > 0)
         sl_http_reader_finish(reader, &error_fd);
     if (error != 0)
@@ -66,12 +69,12 @@ int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli
 }
 
 /* Maps an enum sl_cli_exit to an HTTP status. `code` is -1 if the reader was killed. */
-static int status_of(int code)
+static int exit_code_to_http_status(int code)
 {
     switch (code) {
     case SL_CLI_OK:
         return 200;
-    case SL_CLI_REFUSED: /* the node has no such thing, and its text says how to get it */
+    case SL_CLI_REFUSED: /* usually a disabled feature; the error body explains it */
         return 404;
     case SL_CLI_UNREACHABLE:
         return 503;
@@ -90,5 +93,5 @@ int sl_http_reader_finish(struct sl_http_reader *reader, int *error_fd)
         close(reader->end_fd);
     *error_fd = reader->error_fd;
     *reader = (struct sl_http_reader){.pid = 0};
-    return status_of(WIFEXITED(status) ? WEXITSTATUS(status) : -1);
+    return exit_code_to_http_status(WIFEXITED(status) ? WEXITSTATUS(status) : -1);
 }

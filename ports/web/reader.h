@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A child process that runs a command of `starling`, and writes what it prints into a file.
+ * A reader is a forked child that runs a `starling` command with its output redirected.
  *
- * So answers are what `starling --json` prints, by the same code; a command may wait for the
- * daemon, and take the memory that a large cluster needs, while the server goes on; and when it
- * ends, nothing is left.
+ * Responses therefore come from the same code as `starling --json`. The command can block on the
+ * daemon without stalling the server, and the memory that it needs for a large cluster is released
+ * when it exits.
  */
 #include <stdbool.h>
 #include <sys/types.h>
@@ -13,13 +13,15 @@
 #include "ports/web/resource.h"
 
 struct sl_http_reader {
-    pid_t pid;    /* 0: none */
-    int end_fd;   /* readable when it has ended */
-    int error_fd; /* a file: a line of JSON, if it fails */
+    pid_t pid;    /* 0 if not running */
+    int end_fd;   /* readable once the process has exited */
+    int error_fd; /* memfd for stderr; holds a JSON error on failure */
 };
 
-/* The reader's output goes to out_fd, which the caller keeps. cli: where the daemon is. 0 or
- * -errno. */
+/*
+ * Fork a reader that writes to out_fd, which the caller still owns. `cli` supplies the socket path
+ * and timeout. Returns 0 or a negative errno value.
+ */
 int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli,
                          const struct sl_http_resource *resource, int out_fd);
 

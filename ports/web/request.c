@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* HTTP request parsing. */
 #include "ports/web/request.h"
 
 #include <arpa/inet.h>
@@ -20,8 +21,8 @@ const char *sl_http_target_split(const char *target, char host[SL_HTTP_HOST_BYTE
     return path[0] != '\0' ? path : "/";
 }
 
-/* How much a client wants this type, up to 1; 0: not at all (RFC 9110, 12.4.2). */
-static double quality_of(const char *accept, const char *type)
+/* Return a media type's q-value in an Accept header, or 0 if absent (RFC 9110, section 12.4.2). */
+static double parse_accept_quality(const char *accept, const char *type)
 {
     char copy[1024], *entries = copy, *entry, *rest;
     double best = 0;
@@ -42,13 +43,11 @@ static double quality_of(const char *accept, const char *type)
 
 bool sl_http_wants_openmetrics(const char *accept)
 {
-    const double quality = quality_of(accept, "application/openmetrics-text");
-    return quality > 0 && quality >= quality_of(accept, "text/plain");
+    const double quality = parse_accept_quality(accept, "application/openmetrics-text");
+    return quality > 0 && quality >= parse_accept_quality(accept, "text/plain");
 }
 
-/* ---- host ---- */
-
-static bool is_address(const char *name)
+static bool is_ip_address(const char *name)
 {
     struct in6_addr address;
     return inet_pton(AF_INET, name, &address) == 1 || inet_pton(AF_INET6, name, &address) == 1;
@@ -63,8 +62,8 @@ bool sl_http_host_is_known(const char *host, const char *const *names)
         return false;
     memcpy(name, host, bytes);
     name[bytes] = '\0';
-    if (is_bracketed || is_address(name))
-        return is_address(name);
+    if (is_bracketed || is_ip_address(name))
+        return is_ip_address(name);
     for (; *names != NULL; names++) {
         if (strcasecmp(name, *names) == 0)
             return true;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Route table of starling-web, and the commands that exist only over HTTP. */
 #include "ports/web/resource.h"
 
 #include <stdlib.h>
@@ -11,15 +12,15 @@
 
 static int print_problems(struct sl_cli *cli, int argc, char **argv)
 {
-    json_auto_t *verdict = NULL;
+    json_auto_t *reply = NULL;
     sl_cli_no_arguments(cli, argc, argv);
-    const int code = sl_cli_ask(cli, "problems", NULL, &verdict);
-    return code != SL_CLI_OK ? code : sl_cli_print_json(cli, json_incref(verdict), 0);
+    const int code = sl_cli_ask(cli, "problems", NULL, &reply);
+    return code != SL_CLI_OK ? code : sl_cli_print_json(cli, json_incref(reply), 0);
 }
 
 static const struct sl_cli_command problems = {.name = "problems", .run = print_problems};
 
-/* Passes on the node's lines as they come, so that a long list takes no memory here. */
+/* Forward changed members line by line, so that a long list is never parsed into memory at once. */
 static int print_changes(struct sl_cli *cli, int argc, char **argv)
 {
     const json_int_t since = atoll(argv[argc - 1]);
@@ -41,9 +42,12 @@ static int print_changes(struct sl_cli *cli, int argc, char **argv)
 
 static const struct sl_cli_command changes = {.name = "changes", .run = print_changes};
 
-/* A seed with a wrong key begins a cluster of its own, perhaps with a few others like it. Dead
- * members count, so that a node stays ready when the others fail. */
-static int check_seeds_are_met(struct sl_cli *cli)
+/*
+ * Fail if this node knows fewer peers than half the number of seed addresses. This detects a seed
+ * that formed its own cluster, for example because of a wrong key. Dead members count, so that a
+ * node stays ready when others fail.
+ */
+static int check_enough_peers(struct sl_cli *cli)
 {
     json_auto_t *seeds = NULL;
     struct sl_node_info info;
@@ -69,7 +73,7 @@ static int print_readiness(struct sl_cli *cli, int argc, char **argv)
 {
     cli->command = &sl_cli_health;
     const bool is_ready =
-        sl_cli_health.run(cli, argc, argv) == SL_CLI_OK && check_seeds_are_met(cli) == SL_CLI_OK;
+        sl_cli_health.run(cli, argc, argv) == SL_CLI_OK && check_enough_peers(cli) == SL_CLI_OK;
     return is_ready ? SL_CLI_OK : SL_CLI_UNREACHABLE;
 }
 

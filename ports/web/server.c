@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* HTTP server of starling-web. MHD is libmicrohttpd. */
 #include "ports/web/server.h"
 
 #include <arpa/inet.h>
@@ -22,7 +23,7 @@
 #include "ports/web/follow.h"
 #include "ports/web/request.h"
 
-/* ---- listening ---- */
+/* ---- Listening socket ---- */
 
 #define BACKLOG 1024
 
@@ -41,20 +42,20 @@ static bool parse_port(const char *text, in_port_t *port)
     return text[0] >= '0' && text[0] <= '9' && *end == '\0' && number <= UINT16_MAX;
 }
 
-static socklen_t parse(const char *place, union address *out)
+static socklen_t parse_listen_address(const char *spec, union address *out)
 {
     char host[INET6_ADDRSTRLEN + 2];
-    const char *colon = strrchr(place, ':');
+    const char *colon = strrchr(spec, ':');
     *out = (union address){.any = {.sa_family = AF_UNSPEC}};
-    if (place[0] == '/' && strlen(place) < sizeof(out->local.sun_path)) {
+    if (spec[0] == '/' && strlen(spec) < sizeof(out->local.sun_path)) {
         out->local.sun_family = AF_UNIX;
-        strcpy(out->local.sun_path, place);
+        strcpy(out->local.sun_path, spec);
         return sizeof(out->local);
     }
-    size_t bytes = colon != NULL ? (size_t)(colon - place) : sizeof(host);
+    size_t bytes = colon != NULL ? (size_t)(colon - spec) : sizeof(host);
     if (bytes >= sizeof(host))
         return 0;
-    memcpy(host, place, bytes);
+    memcpy(host, spec, bytes);
     host[bytes] = '\0';
     /* IPv4 may have brackets, too, so that one template serves both families. */
     bool has_brackets = bytes >= 2 && host[0] == '[' && host[bytes - 1] == ']';
@@ -87,14 +88,14 @@ static int bind_and_listen(const union address *address, socklen_t bytes)
     return error;
 }
 
-int sl_http_listen(const char *place, bool *is_local, char errbuf[SL_SOCKET_FILE_WHY])
+int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_WHY])
 {
     union address address;
-    socklen_t bytes = parse(place, &address);
+    socklen_t bytes = parse_listen_address(spec, &address);
     if (bytes == 0)
         return -EINVAL;
     *is_local = address.any.sa_family == AF_UNIX;
-    int error = *is_local ? sl_socket_file_clear(place, errbuf) : 0;
+    int error = *is_local ? sl_socket_file_clear(spec, errbuf) : 0;
     if (error != 0)
         return error;
     int fd = bind_and_listen(&address, bytes);
@@ -108,77 +109,77 @@ int sl_http_listen(const char *place, bool *is_local, char errbuf[SL_SOCKET_FILE
     return fd;
 }
 
-/* ---- limits and state ---- */
+/* ---- Limits and state ---- */
 
-#define CLIENTS_MAX     96  /* beyond it, the slowest clients are disconnected */
-#define FOLLOWERS_MAX   64  /* clients of events; other requests keep the rest */
-#define CONNECTIONS_MAX 128 /* beyond it, new clients wait in the listening socket's queue */
+#define CLIENTS_MAX     96  /* above this, slow clients are disconnected */
+#define FOLLOWERS_MAX   64  /* event stream clients; leaves slots for other requests */
+#define CONNECTIONS_MAX 128 /* above this, new clients wait in the listen backlog */
 
-#define FIRST_NS  (10 * SL_SECOND_NS) /* time to send the first request */
-#define IDLE_NS   90000000000ull      /* time to send each further request */
-#define UNREAD_NS 60000000000ull      /* time to read an answer */
-#define BEAT_NS   15000000000ull      /* between heartbeats, which detect lost clients */
-#define SLOW_NS   5000000ull          /* a client counts as slow only after this time */
+#define FIRST_REQUEST_NS (10 * SL_SECOND_NS) /* time to send the first request */
+#define IDLE_NS          90000000000ull      /* time to send each further request */
+#define SEND_TIMEOUT_NS  60000000000ull      /* time allowed to read a response */
+#define HEARTBEAT_NS     15000000000ull      /* between heartbeats, which detect lost clients */
+#define SLOW_NS          5000000ull          /* a client counts as slow only after this time */
 
 #define ERROR_TYPE "application/json"
 #define RETRY      "retry: 1000\n\n" /* a browser reconnects after 1,000 ms */
-#define BEAT       ":\n\n"
+#define HEARTBEAT  ":\n\n"
 
 enum state {
     READING,
-    WAITING, /* for an answer, or for the daemon's first response */
+    WAITING, /* for a reader process to finish or to connect */
     SENDING,
     FOLLOWING,
-    DROPPED, /* the library has yet to close the connection */
+    DROPPED, /* shut down, but not yet closed by MHD */
 };
 
 struct client {
-    struct sl_source source; /* its deadline, and a hang-up while the connection is suspended */
+    struct sl_source source; /* detects timeouts, and hangups while suspended */
     LIST_ENTRY(client) link;
     struct MHD_Connection *connection;
     struct in6_addr peer; /* see identify_peer() */
     enum state state;
     uint64_t since_ns; /* when it entered this state */
     bool is_suspended;
-    bool has_body;              /* the request has one */
-    struct MHD_Response *reply; /* ready, but not yet passed to the library */
+    bool has_body;              /* the request included a body */
+    struct MHD_Response *reply; /* built but not yet queued */
     unsigned status;
-    struct sl_http_answer *answer;
+    struct sl_http_answer *response;
     bool is_follower;
     struct sl_http_cursor cursor;
     size_t event_at;    /* bytes already sent of the event at the cursor */
-    const char *notice; /* RETRY or BEAT, to be sent before the next event; NULL: none */
+    const char *notice; /* RETRY or HEARTBEAT to send before the next event, or NULL */
 };
 
 static struct {
-    struct sl_source source; /* the library's epoll descriptor */
+    struct sl_source source; /* MHD's epoll descriptor */
     struct sl_loop *loop;
-    struct MHD_Daemon *library;
-    int family; /* of the listening socket */
+    struct MHD_Daemon *mhd;
+    int family; /* address family of the listening socket */
     const char *const *names;
-    struct sl_http_answers answers;
+    struct sl_http_answers cache;
     struct sl_http_follow follow;
     LIST_HEAD(, client) clients;
     uint32_t count; /* clients that are not DROPPED */
 } server;
 
-/* ---- clients ---- */
+/* ---- Clients ---- */
 
-static void enter(struct client *c, enum state state, uint64_t patience_ns)
+static void set_client_state(struct client *c, enum state state, uint64_t timeout_ns)
 {
     c->state = state;
     c->since_ns = sl_loop_now_ns();
     c->source.events = state == FOLLOWING ? POLLRDHUP : 0;
-    c->source.due_ns = patience_ns != UINT64_MAX ? c->since_ns + patience_ns : UINT64_MAX;
+    c->source.due_ns = timeout_ns != UINT64_MAX ? c->since_ns + timeout_ns : UINT64_MAX;
 }
 
-static void suspend(struct client *c)
+static void suspend_client(struct client *c)
 {
     c->is_suspended = true;
     MHD_suspend_connection(c->connection);
 }
 
-static void resume(struct client *c)
+static void resume_client(struct client *c)
 {
     if (!c->is_suspended)
         return;
@@ -187,48 +188,49 @@ static void resume(struct client *c)
     server.source.due_ns = 0;
 }
 
-/* Releases all that the client's request holds. */
-static void leave(struct client *c)
+/* Release the resources of the client's current request. */
+static void release_request(struct client *c)
 {
     if (c->reply != NULL)
         MHD_destroy_response(c->reply);
-    if (c->answer != NULL)
-        sl_http_answer_leave(c->answer);
+    if (c->response != NULL)
+        sl_http_answer_leave(c->response);
     if (c->is_follower)
         sl_http_follow_leave(&server.follow);
     c->reply = NULL;
-    c->answer = NULL;
+    c->response = NULL;
     c->is_follower = c->has_body = false;
 }
 
-static void forget(struct client *c)
+static void detach_client(struct client *c)
 {
     server.count -= c->state != DROPPED;
     c->state = DROPPED;
     sl_loop_remove(server.loop, &c->source);
-    leave(c);
+    release_request(c);
 }
 
-/* The library has no call that closes a connection, but closes one that has been shut down. It
- * frees a stream that ends with an error only in its next run, and only if the connection has a
- * timeout of its own. */
-static void drop(struct client *c)
+/*
+ * MHD has no call to close a connection, but it closes one that has been shut down. It frees a
+ * failed stream only on its next run, and only if the connection has its own timeout.
+ */
+static void drop_client(struct client *c)
 {
-    forget(c);
+    detach_client(c);
     shutdown(c->source.fd, SHUT_RDWR);
     MHD_set_connection_option(c->connection, MHD_CONNECTION_OPTION_TIMEOUT, 1u);
-    resume(c);
+    resume_client(c);
     server.source.due_ns = 0;
 }
 
-/* An honest client needs only milliseconds to send or to read. */
+/* A well-behaved client needs only milliseconds to send a request or read a response. */
 static bool is_slow(const struct client *c)
 {
     return (c->state == READING || c->state == SENDING) && sl_loop_now_ns() - c->since_ns > SLOW_NS;
 }
 
-/* Counts the connections of the same peer and kind. */
-static uint32_t count_siblings(const struct client *c)
+/* Count the peer's connections of the same kind (event stream or not), including this one. */
+static uint32_t count_peer_connections(const struct client *c)
 {
     const struct client *other;
     uint32_t count = 0;
@@ -242,7 +244,7 @@ static uint32_t count_siblings(const struct client *c)
 
 /* Drops the oldest follower, or the oldest slow client, of the peer that has the most connections
  * of that kind. A greedy peer thus displaces only itself. Returns false if there is none. */
-static bool drop_oldest(bool of_followers)
+static bool drop_oldest_client(bool of_followers)
 {
     struct client *oldest = NULL, *c;
     uint32_t max_siblings = 0;
@@ -250,7 +252,7 @@ static bool drop_oldest(bool of_followers)
     {
         if (c->state == DROPPED || c->is_follower != of_followers)
             continue;
-        const uint32_t siblings = count_siblings(c);
+        const uint32_t siblings = count_peer_connections(c);
         if (siblings > max_siblings) {
             max_siblings = siblings;
             oldest = NULL;
@@ -260,21 +262,21 @@ static bool drop_oldest(bool of_followers)
             oldest = c;
     }
     if (oldest != NULL)
-        drop(oldest);
+        drop_client(oldest);
     return oldest != NULL;
 }
 
-static void run_client(struct sl_source *source, short ready)
+static void handle_client_timer_or_hangup(struct sl_source *source, short ready)
 {
     struct client *c = source->context;
     if (ready != 0 || c->state != FOLLOWING) {
-        drop(c);
+        drop_client(c);
         return;
     }
-    source->due_ns += BEAT_NS;
+    source->due_ns += HEARTBEAT_NS;
     if (c->is_suspended)
-        c->notice = BEAT;
-    resume(c);
+        c->notice = HEARTBEAT;
+    resume_client(c);
 }
 
 /* Returns the peer's IP address, or its user ID on a UNIX socket. */
@@ -301,58 +303,58 @@ static struct client *add_client(struct MHD_Connection *connection)
         shutdown(fd, SHUT_RDWR);
         return NULL;
     }
-    c->source = (struct sl_source){.fd = fd, .run = run_client, .context = c};
+    c->source = (struct sl_source){.fd = fd, .run = handle_client_timer_or_hangup, .context = c};
     c->connection = connection;
     c->peer = identify_peer(fd);
-    enter(c, READING, FIRST_NS);
+    set_client_state(c, READING, FIRST_REQUEST_NS);
     LIST_INSERT_HEAD(&server.clients, c, link);
     server.count++;
     return c;
 }
 
-static void note_connection(void *context, struct MHD_Connection *connection, void **own,
-                            enum MHD_ConnectionNotificationCode code)
+static void handle_connection_change(void *context, struct MHD_Connection *connection,
+                                     void **user_data, enum MHD_ConnectionNotificationCode code)
 {
-    struct client *c = *own;
+    struct client *c = *user_data;
     (void)context;
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
-        *own = add_client(connection);
+        *user_data = add_client(connection);
     } else if (c != NULL) {
-        forget(c);
+        detach_client(c);
         LIST_REMOVE(c, link);
         free(c);
     }
 }
 
-/* ---- replies ---- */
+/* ---- Responses ---- */
 
-static void add_field(struct client *c, const char *name, const char *value)
+static void add_header(struct client *c, const char *name, const char *value)
 {
     if (c->reply != NULL)
         MHD_add_response_header(c->reply, name, value);
 }
 
-/* reply: NULL if there was no memory for it; the connection is then closed. */
+/* Set the response. If `reply` is NULL (out of memory), the connection will be closed. */
 static void set_reply(struct client *c, int status, const char *type, const char *policy,
                       struct MHD_Response *reply)
 {
     c->reply = reply;
     c->status = (unsigned)status;
-    add_field(c, "Content-Type", type);
-    add_field(c, "Cache-Control", "no-store");
-    add_field(c, "Content-Security-Policy", policy);
-    add_field(c, "Cross-Origin-Resource-Policy", "same-origin");
-    add_field(c, "Referrer-Policy", "no-referrer");
-    add_field(c, "X-Content-Type-Options", "nosniff");
+    add_header(c, "Content-Type", type);
+    add_header(c, "Cache-Control", "no-store");
+    add_header(c, "Content-Security-Policy", policy);
+    add_header(c, "Cross-Origin-Resource-Policy", "same-origin");
+    add_header(c, "Referrer-Policy", "no-referrer");
+    add_header(c, "X-Content-Type-Options", "nosniff");
     /* Busy keep-alive connections are never slow, and could hold every slot. */
     if (server.count > CLIENTS_MAX)
-        add_field(c, "Connection", "close");
-    enter(c, SENDING, UNREAD_NS);
-    resume(c);
+        add_header(c, "Connection", "close");
+    set_client_state(c, SENDING, SEND_TIMEOUT_NS);
+    resume_client(c);
 }
 
-/* Replies with an error in the JSON of `starling`. advice must need no escaping. */
-static void refuse(struct client *c, int status, const char *advice)
+/* Respond with an error in the CLI's JSON format. `advice` must not need JSON escaping. */
+static void send_error(struct client *c, int status, const char *advice)
 {
     char body[256];
     snprintf(body, sizeof(body),
@@ -361,56 +363,58 @@ static void refuse(struct client *c, int status, const char *advice)
     set_reply(c, status, ERROR_TYPE, SL_HTTP_POLICY,
               MHD_create_response_from_buffer(strlen(body), body, MHD_RESPMEM_MUST_COPY));
     if (status == MHD_HTTP_METHOD_NOT_ALLOWED)
-        add_field(c, "Allow", "GET, HEAD");
+        add_header(c, "Allow", "GET, HEAD");
     if (status == MHD_HTTP_METHOD_NOT_ALLOWED || status == MHD_HTTP_BAD_REQUEST || c->has_body)
-        add_field(c, "Connection", "close");
+        add_header(c, "Connection", "close");
 }
 
-/* NULL: no descriptor or memory is left. */
-static struct MHD_Response *reply_of_file(int fd, uint64_t bytes)
+/* Create a response from a file. Returns NULL if out of descriptors or memory. */
+static struct MHD_Response *create_file_response(int fd, uint64_t bytes)
 {
-    const int own_fd = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* the reply closes it */
+    const int own_fd = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* MHD closes it */
     struct MHD_Response *reply = own_fd >= 0 ? MHD_create_response_from_fd64(bytes, own_fd) : NULL;
     if (reply == NULL && own_fd >= 0)
         close(own_fd);
     return reply;
 }
 
-/* Replies with what a reader that failed has written into the file `fd`. */
-static void pass_error(struct client *c, int status, int fd)
+/* Respond with the error that a failed reader process wrote to `fd`. */
+static void send_reader_error(struct client *c, int status, int fd)
 {
     struct stat file;
     if (fstat(fd, &file) != 0 || file.st_size == 0)
-        refuse(c, 500, "the command for this answer has crashed; try again");
+        send_error(c, 500, "the command for this answer has crashed; try again");
     else
-        set_reply(c, status, ERROR_TYPE, SL_HTTP_POLICY, reply_of_file(fd, (uint64_t)file.st_size));
+        set_reply(c, status, ERROR_TYPE, SL_HTTP_POLICY,
+                  create_file_response(fd, (uint64_t)file.st_size));
 }
 
-static void pass_answer(struct client *c)
+static void send_cached_response(struct client *c)
 {
-    const struct sl_http_answer *a = c->answer;
+    const struct sl_http_answer *a = c->response;
     if (a->status == 200)
-        set_reply(c, 200, a->resource->type, a->resource->policy, reply_of_file(a->fd, a->bytes));
+        set_reply(c, 200, a->resource->type, a->resource->policy,
+                  create_file_response(a->fd, a->bytes));
     else
-        pass_error(c, a->status, a->fd);
+        send_reader_error(c, a->status, a->fd);
 }
 
-static void note_answer(void *context, struct sl_http_answer *answer)
+static void handle_cache_change(void *context, struct sl_http_answer *response)
 {
     struct client *c;
     (void)context;
     LIST_FOREACH(c, &server.clients, link)
     {
-        if (c->answer == answer && answer->status == 0)
-            drop(c);
-        else if (c->answer == answer)
-            pass_answer(c);
+        if (c->response == response && response->status == 0)
+            drop_client(c);
+        else if (c->response == response)
+            send_cached_response(c);
     }
 }
 
-/* ---- streams of events ---- */
+/* ---- Event streams ---- */
 
-/* Fills the library's buffer with the next part of the stream. */
+/* MHD content reader callback: fill the buffer with the next part of the event stream. */
 static ssize_t read_events(void *context, uint64_t position, char *out, size_t out_bytes)
 {
     struct client *c = context;
@@ -429,28 +433,28 @@ static ssize_t read_events(void *context, uint64_t position, char *out, size_t o
         c->cursor.number += part == left;
     }
     if (is_lost) {
-        drop(c);
+        drop_client(c);
         return MHD_CONTENT_READER_END_WITH_ERROR;
     }
     if (bytes == 0)
-        suspend(c);
+        suspend_client(c);
     return (ssize_t)bytes;
 }
 
-static void begin_stream(struct client *c)
+static void start_event_stream(struct client *c)
 {
     set_reply(c, 200, "text/event-stream", SL_HTTP_POLICY,
               MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, SL_HTTP_EVENT_LINE_BYTES,
                                                 read_events, c, NULL));
-    add_field(c, "X-Accel-Buffering", "no"); /* nginx would hold back events */
-    if (c->reply != NULL)                    /* no chunks: the stream ends with the connection */
+    add_header(c, "X-Accel-Buffering", "no"); /* nginx would otherwise buffer events */
+    if (c->reply != NULL) /* disable chunked encoding; closing the connection ends the stream */
         MHD_set_response_options(c->reply, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
     c->notice = RETRY;
     c->event_at = 0;
-    enter(c, FOLLOWING, BEAT_NS);
+    set_client_state(c, FOLLOWING, HEARTBEAT_NS);
 }
 
-static void note_events(void *context, int status, int error_fd)
+static void handle_stream_change(void *context, int status, int error_fd)
 {
     struct client *c;
     (void)context;
@@ -459,111 +463,116 @@ static void note_events(void *context, int status, int error_fd)
         if (!c->is_follower)
             continue;
         if (c->state == FOLLOWING && error_fd >= 0) {
-            drop(c);
+            drop_client(c);
         } else if (c->state == FOLLOWING) {
-            resume(c);
+            resume_client(c);
         } else if (error_fd >= 0) {
-            leave(c);
-            pass_error(c, status, error_fd);
+            release_request(c);
+            send_reader_error(c, status, error_fd);
         } else if (server.follow.is_connected) {
-            begin_stream(c);
+            start_event_stream(c);
         }
     }
 }
 
-/* ---- requests ---- */
+/* ---- Requests ---- */
 
-/* Returns "" if the request lacks the field. */
-static const char *field_of(const struct client *c, const char *name)
+/* Return the value of a request header, or "" if it is absent. */
+static const char *get_header(const struct client *c, const char *name)
 {
     const char *value = MHD_lookup_connection_value(c->connection, MHD_HEADER_KIND, name);
     return value != NULL ? value : "";
 }
 
-/* False: there is no process or memory for the reader. */
-static bool follow(struct client *c, const struct sl_http_resource *resource)
+/* Subscribe the client to events. Returns false if the reader process cannot be started. */
+static bool subscribe_client(struct client *c, const struct sl_http_resource *resource)
 {
     if (sl_http_follow_join(&server.follow, resource) != 0)
         return false;
-    /* A follower that has vanished is noticed only late, so the oldest one makes room. It misses
-     * nothing if it reconnects with the id of its last event. */
+    /*
+     * Dead subscribers take a while to detect, so evict an old one instead of rejecting the new
+     * one. A live client can resume with Last-Event-ID.
+     */
     if (server.follow.clients > FOLLOWERS_MAX)
-        drop_oldest(true);
+        drop_oldest_client(true);
     c->is_follower = true;
-    c->cursor = sl_http_follow_from(&server.follow, field_of(c, "Last-Event-ID"));
+    c->cursor = sl_http_follow_from(&server.follow, get_header(c, "Last-Event-ID"));
     if (server.follow.is_connected)
-        begin_stream(c);
+        start_event_stream(c);
     return true;
 }
 
-/* False: there is no process or memory for the reader. */
-static bool fetch(struct client *c, const struct sl_http_resource *resource)
+/* Attach a cached or pending response. Returns false if the reader process cannot be started. */
+static bool fetch_response(struct client *c, const struct sl_http_resource *resource)
 {
     const char *since = MHD_lookup_connection_value(c->connection, MHD_GET_ARGUMENT_KIND, "since");
-    c->answer =
-        sl_http_answers_get(&server.answers, resource,
+    c->response =
+        sl_http_answers_get(&server.cache, resource,
                             resource->takes_since && since != NULL ? strtoull(since, NULL, 10) : 0);
-    if (c->answer != NULL && c->answer->status != 0)
-        pass_answer(c);
-    return c->answer != NULL;
+    if (c->response != NULL && c->response->status != 0)
+        send_cached_response(c);
+    return c->response != NULL;
 }
 
-static enum MHD_Result count_host(void *context, enum MHD_ValueKind kind, const char *name,
-                                  const char *value)
+static enum MHD_Result count_host_headers(void *context, enum MHD_ValueKind kind, const char *name,
+                                          const char *value)
 {
     (void)kind, (void)value;
     *(unsigned *)context += strcasecmp(name, "Host") == 0;
     return MHD_YES;
 }
 
-static void judge(struct client *c, const char *method, const char *target)
+static void dispatch_request(struct client *c, const char *method, const char *target)
 {
     char named[SL_HTTP_HOST_BYTES];
-    unsigned hosts = 0; /* the library lets only HTTP/1.0 have none */
-    MHD_get_connection_values(c->connection, MHD_HEADER_KIND, count_host, &hosts);
+    unsigned hosts = 0; /* MHD allows a missing Host header only in HTTP/1.0 */
+    MHD_get_connection_values(c->connection, MHD_HEADER_KIND, count_host_headers, &hosts);
     const char *path = sl_http_target_split(target, named);
-    const char *host = named[0] != '\0' ? named : field_of(c, "Host");
+    const char *host = named[0] != '\0' ? named : get_header(c, "Host");
     const struct sl_http_resource *resource =
-        sl_http_resource_find(path, sl_http_wants_openmetrics(field_of(c, "Accept")));
-    enter(c, WAITING, UINT64_MAX);
+        sl_http_resource_find(path, sl_http_wants_openmetrics(get_header(c, "Accept")));
+    set_client_state(c, WAITING, UINT64_MAX);
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
-        refuse(c, 405, "this server is read-only; use GET");
+        send_error(c, 405, "this server is read-only; use GET");
     else if (c->has_body)
-        refuse(c, 413, "requests have no body here; leave it out");
+        send_error(c, 413, "requests have no body here; leave it out");
     else if (hosts > 1 || path[0] != '/')
-        refuse(c, 400, "this is not an HTTP/1.1 request");
+        send_error(c, 400, "this is not an HTTP/1.1 request");
     else if (server.names != NULL && hosts > 0 && !sl_http_host_is_known(host, server.names))
-        refuse(c, 403,
-               "this server is not known by the name in Host; use its address, or allow the name "
-               "with --allowed-host");
+        send_error(
+            c, 403,
+            "this server is not known by the name in Host; use its address, or allow the name "
+            "with --allowed-host");
     else if (resource == NULL)
-        refuse(c, 404, "there is no such path; /v1/openapi.json lists all paths");
-    else if (!(resource->is_endless ? follow(c, resource) : fetch(c, resource)))
-        refuse(c, 503, "there is no room for another client now; try again");
+        send_error(c, 404, "there is no such path; /v1/openapi.json lists all paths");
+    else if (!(resource->is_endless ? subscribe_client(c, resource) : fetch_response(c, resource)))
+        send_error(c, 503, "there is no room for another client now; try again");
 }
 
-/* The library calls this after the head, for each part of a body, after the whole request, and
- * again after resume(). A body is read to its end, because the kernel would otherwise reset the
- * connection, and the client might lose the refusal (RFC 9112, 9.6). */
-static enum MHD_Result take_request(void *context, struct MHD_Connection *connection,
-                                    const char *target, const char *method, const char *version,
-                                    const char *body, size_t *body_bytes, void **own)
+/*
+ * MHD calls this after the headers, for each part of a body, after the whole request, and again
+ * after resume_client(). Drain any body first; otherwise the kernel would reset the connection, and
+ * the client might lose the error response (RFC 9112, section 9.6).
+ */
+static enum MHD_Result handle_request(void *context, struct MHD_Connection *connection,
+                                      const char *target, const char *method, const char *version,
+                                      const char *body, size_t *body_bytes, void **user_data)
 {
     struct client *c =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
     (void)context, (void)version, (void)body;
     if (c == NULL || c->state == DROPPED)
         return MHD_NO;
-    if (*own == NULL || *body_bytes > 0) {
-        *own = c;
+    if (*user_data == NULL || *body_bytes > 0) {
+        *user_data = c;
         c->has_body = *body_bytes > 0;
         *body_bytes = 0;
         return MHD_YES;
     }
     if (c->state == READING)
-        judge(c, method, target);
+        dispatch_request(c, method, target);
     if (c->state == WAITING) {
-        suspend(c);
+        suspend_client(c);
         return MHD_YES;
     }
     if (c->reply == NULL)
@@ -574,34 +583,34 @@ static enum MHD_Result take_request(void *context, struct MHD_Connection *connec
     return result;
 }
 
-static void end_request(void *context, struct MHD_Connection *connection, void **own,
-                        enum MHD_RequestTerminationCode code)
+static void finish_request(void *context, struct MHD_Connection *connection, void **user_data,
+                           enum MHD_RequestTerminationCode code)
 {
-    struct client *c = *own;
+    struct client *c = *user_data;
     (void)context, (void)connection, (void)code;
     if (c == NULL || c->state == DROPPED)
         return;
-    leave(c);
-    enter(c, READING, IDLE_NS);
+    release_request(c);
+    set_client_state(c, READING, IDLE_NS);
 }
 
-/* ---- the library in the loop ---- */
+/* ---- Event loop integration ---- */
 
-static void run_library(struct sl_source *source, short ready)
+static void run_mhd(struct sl_source *source, short ready)
 {
     MHD_UNSIGNED_LONG_LONG wait_ms;
     (void)ready;
     source->due_ns = UINT64_MAX;
-    /* The library's recv() and close() drop any descriptors that a client has passed. */
+    /* MHD's recv() and close() release descriptors that a client passed, which can block. */
     timer_t timer;
     const bool has_timer = server.family == AF_UNIX && sl_local_peer_start_interrupts(&timer);
-    MHD_run(server.library);
+    MHD_run(server.mhd);
     if (has_timer)
         timer_delete(timer);
-    while (server.count > CLIENTS_MAX && drop_oldest(false))
+    while (server.count > CLIENTS_MAX && drop_oldest_client(false))
         continue;
     uint64_t wait_ns = server.count > CLIENTS_MAX ? SLOW_NS : UINT64_MAX;
-    if (MHD_get_timeout(server.library, &wait_ms) == MHD_YES && wait_ms * 1000000 < wait_ns)
+    if (MHD_get_timeout(server.mhd, &wait_ms) == MHD_YES && wait_ms * 1000000 < wait_ns)
         wait_ns = wait_ms * 1000000;
     if (source->due_ns != 0 && wait_ns != UINT64_MAX)
         source->due_ns = sl_loop_now_ns() + wait_ns;
@@ -615,26 +624,26 @@ int sl_http_serve(struct sl_loop *loop, int listen_fd, const struct sl_cli *cli,
         {MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX, NULL},
         {MHD_OPTION_STRICT_FOR_CLIENT, 1, NULL},
         {MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, NULL},
-        {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)note_connection, NULL},
-        {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)end_request, NULL},
+        {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)handle_connection_change, NULL},
+        {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)finish_request, NULL},
         {MHD_OPTION_END, 0, NULL},
     };
     getsockopt(listen_fd, SOL_SOCKET, SO_DOMAIN, &server.family, &(socklen_t){sizeof(int)});
     server.loop = loop;
     server.names = names;
-    server.answers = (struct sl_http_answers){.loop = loop, .cli = cli, .changed = note_answer};
+    server.cache =
+        (struct sl_http_answers){.loop = loop, .cli = cli, .changed = handle_cache_change};
     server.follow.loop = loop;
     server.follow.cli = cli;
-    server.follow.changed = note_events;
-    errno = ENOMEM; /* the library does not always set it */
-    server.library =
-        MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, take_request,
-                         NULL, MHD_OPTION_ARRAY, options, MHD_OPTION_END);
-    if (server.library == NULL)
+    server.follow.changed = handle_stream_change;
+    errno = ENOMEM; /* MHD does not always set errno */
+    server.mhd = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
+                                  handle_request, NULL, MHD_OPTION_ARRAY, options, MHD_OPTION_END);
+    if (server.mhd == NULL)
         return -errno;
     server.source = (struct sl_source){
-        .fd = MHD_get_daemon_info(server.library, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
+        .fd = MHD_get_daemon_info(server.mhd, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
         .events = POLLIN,
-        .run = run_library};
+        .run = run_mhd};
     return sl_loop_add(loop, &server.source);
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The HTTP server, as sources of a loop. libmicrohttpd speaks the protocol, without threads,
- * because readers are forked. This side chooses the answers, and disconnects clients that are too
- * slow or too many. */
+/*
+ * HTTP server: request dispatch, timeouts, and client limits. libmicrohttpd implements the
+ * protocol. It runs in the event loop without threads, because the server forks.
+ */
 #include <stdbool.h>
 #include <sys/cdefs.h>
 
@@ -12,16 +13,21 @@
 
 __BEGIN_DECLS
 
-/* Where the server listens: 127.0.0.1:7980, [::1]:7980, or the path of a UNIX socket. */
+/* Default listen address. Other forms are [::1]:7980 and the path of a UNIX socket. */
 #define SL_HTTP_LISTEN "127.0.0.1:7980"
 
-/* Returns a descriptor that does not block, or -errno with the reason in `errbuf`; -EINVAL: `place`
- * is malformed. *is_local: a UNIX socket. */
-int sl_http_listen(const char *place, bool *is_local, char errbuf[SL_SOCKET_FILE_WHY]);
+/*
+ * Open a nonblocking listening socket, and set *is_local if it is a UNIX socket. Returns the
+ * descriptor, -EINVAL if `spec` is malformed, or another negative errno value with a message in
+ * `errbuf`.
+ */
+int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_WHY]);
 
-/* Starts the process's only server, which takes over listen_fd. cli: where the daemon is. names: as
- * for sl_http_host_is_known(); NULL: every name is accepted. Both must outlive the server. 0 or
- * -errno. */
+/*
+ * Start the server, which takes ownership of listen_fd. Call at most once. `cli` supplies the
+ * daemon's socket path. `names` lists the allowed host names, or is NULL to allow all. Both must
+ * outlive the server. Returns 0 or a negative errno value.
+ */
 int sl_http_serve(struct sl_loop *loop, int listen_fd, const struct sl_cli *cli,
                   const char *const *names);
 
