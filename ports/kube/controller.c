@@ -45,7 +45,7 @@ static void report_outcome(struct sl_kube_controller *k, const char *name,
         return;
     __atomic_fetch_add(&k->outcomes[outcome], 1, __ATOMIC_RELAXED);
     SL_LOG(SL_LOG_NOTICE, "%s: %s%s", name,
-           outcome != SL_KUBE_CONFIRMED ? "left to Kubernetes, because " : "", texts[outcome]);
+           outcome != SL_KUBE_CONFIRMED ? "deferring to Kubernetes: " : "", texts[outcome]);
 }
 
 /* ---- Kubelet probes ---- */
@@ -296,7 +296,7 @@ static void send_event(struct sl_kube_controller *k, struct sl_kube_machine *m)
         "{s:{s:s+}, s:{s:s, s:s, s:s}, s:{s:s, s:s}, s:s, s:s, s:s+, s:o, s:o}", "metadata",
         "generateName", m->name, "-", "involvedObject", "kind", "Node", "name", m->name, "uid",
         m->name, "source", "component", "starling-kube", "host", k->own_name, "type", "Warning",
-        "reason", REASON, "message", "The machine does not answer; its pods ",
+        "reason", REASON, "message", "The host is not responding; its pods ",
         k->acts ? "are marked as not ready" : "would be marked as not ready", "firstTimestamp",
         timestamp_json(), "lastTimestamp", timestamp_json());
     json_decref(sl_kube_request(&k->api, "POST", event, "/api/v1/namespaces/default/events"));

@@ -128,7 +128,7 @@ json_t *sl_kube_request(struct sl_kube_client *c, const char *method, json_t *bo
     __atomic_fetch_add(&c->failures, 1, __ATOMIC_RELAXED);
     if (c->status != status_before)
         SL_LOG(SL_LOG_WARNING,
-               "%s %s: status %ld (%s); if this lasts, see FAILED REQUESTS in starling-kube(8)",
+               "%s %s: status %ld (%s); if this persists, see FAILED REQUESTS in starling-kube(8)",
                method, url, c->status,
                result != CURLE_OK ? curl_easy_strerror(result) : sl_json_text(response, "message"));
     return NULL;

@@ -172,10 +172,11 @@ static int run_controller(void)
     if (sl_kube_client_open(&controller.starling, NULL) != 0)
         return 1;
     if (!serve_metrics(MHD_USE_DUAL_STACK) && !serve_metrics(0)) {
-        SL_LOG(SL_LOG_ERROR, "cannot listen at port %d; end the program that does", METRICS_PORT);
+        SL_LOG(SL_LOG_ERROR, "cannot listen on TCP port %d; stop the program that is using it",
+               METRICS_PORT);
         return 1;
     }
-    SL_LOG(SL_LOG_NOTICE, "started; it %s", controller.acts ? "marks pods" : "only reports");
+    SL_LOG(SL_LOG_NOTICE, "started%s", controller.acts ? "" : " in dry-run mode");
     for (;;) {
         const uint64_t ns = sl_kube_controller_round(&controller);
         const struct timespec next = {(time_t)(ns / SL_SECOND_NS), (long)(ns % SL_SECOND_NS)};

@@ -16,17 +16,16 @@ __BEGIN_DECLS
 #define SL_KUBE_ROUND_REQUESTS 12                 /* API requests per round (48 per second) */
 
 /* Outcomes of a case: X(name, metric label, log message). */
-#define SL_KUBE_OUTCOMES(X)                                                                    \
-    X(CONFIRMED, "confirmed", "its member is down, and its kubelet's port is silent")          \
-    X(RECOVERED, "recovered", "its member is no longer silent")                                \
-    X(NOT_DEAD, "not_dead", "its member was not declared dead")                                \
-    X(KUBELET_REACHABLE, "kubelet_reachable", "its member is silent, but the machine answers") \
-    X(NODE_NOT_FOUND, "node_not_found", "it is not a Node with an InternalIP")                 \
-    X(CONTROLLER_ISOLATED, "controller_isolated",                                              \
-      "no third machine answers at its kubelet's port")                                        \
-    X(MASS_FAILURE, "mass_failure", "too many machines fell silent")                           \
-    X(COOLDOWN, "cooldown", "its last verdict is less than 30 s old")                          \
-    X(ERROR, "error", "requests or connections failed, or took too long")
+#define SL_KUBE_OUTCOMES(X)                                                                      \
+    X(CONFIRMED, "confirmed", "the member is down and the kubelet is not responding")            \
+    X(RECOVERED, "recovered", "the member has recovered")                                        \
+    X(NOT_DEAD, "not_dead", "the member was not declared dead")                                  \
+    X(KUBELET_REACHABLE, "kubelet_reachable", "the member is unresponsive, but the host is up")  \
+    X(NODE_NOT_FOUND, "node_not_found", "no Node with this name has an InternalIP")              \
+    X(CONTROLLER_ISOLATED, "controller_isolated", "this replica cannot reach any other kubelet") \
+    X(MASS_FAILURE, "mass_failure", "too many hosts are unresponsive")                           \
+    X(COOLDOWN, "cooldown", "the last confirmed failure was less than 30 s ago")                 \
+    X(ERROR, "error", "requests or probes failed or timed out")
 
 enum sl_kube_outcome {
 #define SL_KUBE_OUTCOME_ENUM(name, label, text) SL_KUBE_##name,

@@ -108,13 +108,13 @@ static int handle_stats_command(const char *command, const char *page, struct rt
 static int register_commands(void)
 {
     int rc = rte_telemetry_register_cmd("/starling/info", handle_info_command,
-                                        "This node. No parameters");
+                                        "Returns node information. No parameters");
     if (rc == 0)
         rc = rte_telemetry_register_cmd("/starling/members", handle_members_command,
-                                        "Members. Parameter: `next` of the last answer");
+                                        "Returns members. Parameter: `next` of the previous reply");
     if (rc == 0)
         rc = rte_telemetry_register_cmd("/starling/stats", handle_stats_command,
-                                        "Figures. Parameter: `next` of the last answer");
+                                        "Returns metrics. Parameter: `next` of the previous reply");
     return rc;
 }
 
@@ -144,7 +144,8 @@ int sl_telemetry_open(struct sl_loop *loop, const struct sl_node_access *node)
     mailbox.is_open |= rc == 0;
     pthread_mutex_unlock(&mailbox.lock);
     if (rc == -EBUSY)
-        SL_LOG(SL_LOG_ERROR, "telemetry: another node of this process has it; only one node can");
+        SL_LOG(SL_LOG_ERROR,
+               "telemetry: already in use by another node in this process; enable it for only one");
     else if (rc != 0)
         SL_LOG(SL_LOG_ERROR, "telemetry: %s; set eal.telemetry = no", strerror(-rc));
     return rc;

@@ -35,7 +35,7 @@ struct web_options {
 
 static int usage_error(const char *what, const char *word)
 {
-    fprintf(stderr, "starling-web: %s '%.80s'; `starling-web --help` shows how\n", what, word);
+    fprintf(stderr, "starling-web: %s '%.80s'; see `starling-web --help`\n", what, word);
     return SL_CLI_USAGE;
 }
 
@@ -70,7 +70,7 @@ static int parse_options(struct web_options *w, int argc, char **argv)
         else if (opt == 'h')
             return fputs(help, stdout) < 0;
         else if (opt == ':')
-            return usage_error("a value is missing after", argv[optind - 1]);
+            return usage_error("missing value for option", argv[optind - 1]);
         else if (opt == '?')
             return usage_error("unexpected option", argv[optind - 1]);
     }
@@ -80,7 +80,7 @@ static int parse_options(struct web_options *w, int argc, char **argv)
 static int fail_listen(const char *address, const char *reason)
 {
     fprintf(stderr,
-            "starling-web: cannot listen at %.108s: %s; choose another place with --listen\n",
+            "starling-web: cannot listen on %.108s: %s; choose another address with --listen\n",
             address, reason);
     return SL_CLI_REFUSED;
 }
@@ -103,7 +103,7 @@ int main(int argc, char **argv)
     sl_process_end_on_signals();
     int fd = sl_http_listen(web_options.listen, &is_local, errbuf);
     if (fd == -EINVAL)
-        return usage_error("--listen needs ADDRESS:PORT or the path of a UNIX socket, and not",
+        return usage_error("--listen expects ADDRESS:PORT or a UNIX socket path, but got",
                            web_options.listen);
     if (fd < 0)
         return fail_listen(web_options.listen, errbuf);

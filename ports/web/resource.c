@@ -62,10 +62,11 @@ static int check_enough_peers(struct sl_cli *cli)
     const uint64_t others = members > 0 ? members - 1 : 0;
     if (2 * others >= addresses)
         return SL_CLI_OK;
-    return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "this node has met %u other members, but its seeds have %u other addresses; "
-                       "compare its key and cluster.name with theirs, and let UDP through",
-                       (unsigned)others, (unsigned)addresses);
+    return sl_cli_fail(
+        cli, SL_CLI_REFUSED,
+        "this node knows %u other members, but its seeds resolve to %u other addresses; check that "
+        "the key and cluster.name match and that UDP is not blocked",
+        (unsigned)others, (unsigned)addresses);
 }
 
 /* Each failure becomes status 503, which probes and load balancers expect. */

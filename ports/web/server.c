@@ -383,7 +383,7 @@ static void send_reader_error(struct client *c, int status, int fd)
 {
     struct stat file;
     if (fstat(fd, &file) != 0 || file.st_size == 0)
-        send_error(c, 500, "the command for this answer has crashed; try again");
+        send_error(c, 500, "the request handler crashed; try again");
     else
         set_reply(c, status, ERROR_TYPE, SL_HTTP_POLICY,
                   create_file_response(fd, (uint64_t)file.st_size));
@@ -535,18 +535,17 @@ static void dispatch_request(struct client *c, const char *method, const char *t
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
         send_error(c, 405, "this server is read-only; use GET");
     else if (c->has_body)
-        send_error(c, 413, "requests have no body here; leave it out");
+        send_error(c, 413, "requests must not have a body");
     else if (hosts > 1 || path[0] != '/')
-        send_error(c, 400, "this is not an HTTP/1.1 request");
+        send_error(c, 400, "malformed HTTP/1.1 request");
     else if (server.names != NULL && hosts > 0 && !sl_http_host_is_known(host, server.names))
-        send_error(
-            c, 403,
-            "this server is not known by the name in Host; use its address, or allow the name "
-            "with --allowed-host");
+        send_error(c, 403,
+                   "the name in the Host header is not allowed; use the server's IP address, or "
+                   "add the name with --allowed-host");
     else if (resource == NULL)
-        send_error(c, 404, "there is no such path; /v1/openapi.json lists all paths");
+        send_error(c, 404, "no such path; /v1/openapi.json lists all paths");
     else if (!(resource->is_endless ? subscribe_client(c, resource) : fetch_response(c, resource)))
-        send_error(c, 503, "there is no room for another client now; try again");
+        send_error(c, 503, "the server is out of resources; try again");
 }
 
 /*

@@ -182,7 +182,7 @@ class Kube(unittest.TestCase):
 
     def test_a_refusal_is_an_answer_and_the_machine_is_left_alone(self):
         log = self.start(dry_run=False, n3=REFUSES).stderr
-        self.assertIn("the machine answers", next(line for line in log if "notice: n3:" in line))
+        self.assertIn("the host is up", next(line for line in log if "notice: n3:" in line))
         self.assertTrue(self.writes.empty())
 
     def test_idle_connections_do_not_block_another_client(self):

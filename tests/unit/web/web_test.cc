@@ -55,7 +55,7 @@ TEST_F(Web, ANodeThatHasMetTooFewOfItsSeedsIsNotReady)
     serve();
     Client client(at_);
     EXPECT_EQ(client.get("/v1/ready"), 503);
-    EXPECT_NE(client.body.find("compare its key"), std::string::npos) << client.body;
+    EXPECT_NE(client.body.find("check that the key"), std::string::npos) << client.body;
 }
 
 TEST_F(Web, ANodeStaysReadyWhenTheOthersDie)
