@@ -167,7 +167,7 @@ class Page(unittest.TestCase):
         wait_for("the Node has an Event", lambda: "StarlingNodeDead" in kubectl("describe node n3"))
         self.assertEqual(ready_of(items("nodes")[2])["status"], "True")
         wait_for("the copy on n3 is not ready", lambda: ready_of(pod_on("n3", "starling-kube"))["status"] == "False")
-        self.assertIn("node/n3", cluster.follow_page("See what it did"))
+        self.assertIn("node/n3", cluster.follow_page("Monitor the controller"))
         kube.lab("on", "3")
         wait_for("its kubelet runs again", lambda: cluster.shell("curl -skm 5 https://192.0.2.13:10250/healthz", check=False))
 
@@ -227,7 +227,7 @@ class Faults(unittest.TestCase):
     def test_a_change_of_the_key_removes_nothing(self):
         before = items("secrets --field-selector type=Opaque")[0]["data"]
         with self.no_endpoint_is_removed():
-            cluster.follow_page("Change the key")
+            cluster.follow_page("Rotate the cluster key")
         self.assertNotEqual(items("secrets --field-selector type=Opaque")[0]["data"], before)
         self.assertFalse((cluster.folder / "new.keys").exists())
 
