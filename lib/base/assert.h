@@ -4,13 +4,15 @@
 
 __BEGIN_DECLS
 
-/* An impossible state ends the process, in every build: a member that goes on with a broken table
- * misleads the cluster. */
+/*
+ * Assertions are enabled in every build, because a node that keeps running with corrupt state would
+ * gossip it to the cluster.
+ */
 #define SL_ASSERT(condition)                      \
     (__builtin_expect(!!(condition), 1) ? (void)0 \
                                         : sl_assert_failed(#condition, __FILE__, __LINE__))
 
-/* Prints the condition and its place to stderr and aborts, unless a guard runs (guard.h). */
+/* Print the failure and abort or, inside sl_guard_run(), disable the node (see guard.h). */
 void sl_assert_failed(const char *condition, const char *file, int line)
     __attribute__((noreturn, cold));
 

@@ -26,18 +26,18 @@ void sl_bound_write(char *out, size_t out_bytes, uint64_t value, enum sl_bound_u
     snprintf(out, out_bytes, "%" PRIu64 "%s", value / units[i].ns, units[i].name);
 }
 
-int sl_bounds_check(const struct sl_bound *bounds, size_t count, char *why, size_t why_bytes)
+int sl_bounds_check(const struct sl_bound *bounds, size_t count, char *errbuf, size_t errbuf_size)
 {
     for (size_t i = 0; i < count; i++) {
         const struct sl_bound *b = &bounds[i];
-        char value[32], least[32], most[32];
+        char value[32], min[32], max[32];
         if (b->value >= b->least && b->value <= b->most)
             continue;
         sl_bound_write(value, sizeof(value), b->value, b->unit);
-        sl_bound_write(least, sizeof(least), b->least, b->unit);
-        sl_bound_write(most, sizeof(most), b->most, b->unit);
-        snprintf(why, why_bytes, "%s is %s, must be between %s and %s%s%s", b->key, value, least,
-                 most, b->why == NULL ? "" : ": ", b->why == NULL ? "" : b->why);
+        sl_bound_write(min, sizeof(min), b->least, b->unit);
+        sl_bound_write(max, sizeof(max), b->most, b->unit);
+        snprintf(errbuf, errbuf_size, "%s is %s, must be between %s and %s%s%s", b->key, value, min,
+                 max, b->why == NULL ? "" : ": ", b->why == NULL ? "" : b->why);
         return -EINVAL;
     }
     return 0;

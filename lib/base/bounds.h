@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Settings and their bounds, and the sentence that refuses one. */
+/* Range checks for configuration options. */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -9,15 +9,15 @@ __BEGIN_DECLS
 enum sl_bound_unit { SL_BOUND_COUNT, SL_BOUND_TIME };
 
 struct sl_bound {
-    const char *key; /* its name in a configuration file */
+    const char *key; /* option name in the configuration file */
     uint64_t value, least, most;
     enum sl_bound_unit unit;
-    const char *why; /* reason of a bound that depends on other settings; else NULL */
+    const char *why; /* explains a range that depends on other options; may be NULL */
 };
 
-/* Writes a time as a whole number of the largest unit that fits. */
+/* Format a count or a duration. A duration uses the largest unit that divides it evenly. */
 void sl_bound_write(char *out, size_t out_bytes, uint64_t value, enum sl_bound_unit unit);
-/* Returns 0, or -EINVAL and a sentence in `why` about the first value that is out of bounds. */
-int sl_bounds_check(const struct sl_bound *bounds, size_t count, char *why, size_t why_bytes);
+/* Return 0, or -EINVAL with a message in `errbuf` about the first value that is out of range. */
+int sl_bounds_check(const struct sl_bound *bounds, size_t count, char *errbuf, size_t errbuf_size);
 
 __END_DECLS

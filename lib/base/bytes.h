@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Integers in network byte order at any address: one load or store and one byte swap each. Copies
- * of short texts. */
+/* Unaligned big-endian loads and stores, and a fast copy for short strings. */
 #include <endian.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -46,8 +45,10 @@ static inline void sl_be64_store(uint8_t *at, uint64_t value)
     memcpy(at, &v, sizeof(v));
 }
 
-/* memcpy() for a few bytes. If the length is below 256 but unknown, gcc turns memcpy() into a loop
- * over single bytes. */
+/*
+ * memcpy() for short lengths. GCC compiles a memcpy() whose length is variable but known to be
+ * below 256 into a byte-by-byte loop.
+ */
 static inline void sl_copy_short(void *out, const void *from, size_t bytes)
 {
     uint8_t *to = (uint8_t *)out;
@@ -55,7 +56,7 @@ static inline void sl_copy_short(void *out, const void *from, size_t bytes)
     if (bytes >= 8) {
         for (size_t done = 0; done < bytes - 8; done += 8)
             memcpy(to + done, at + done, 8);
-        memcpy(to + bytes - 8, at + bytes - 8, 8); /* may overlap the one before */
+        memcpy(to + bytes - 8, at + bytes - 8, 8); /* may overlap the previous copy */
     } else if (bytes >= 4) {
         memcpy(to, at, 4);
         memcpy(to + bytes - 4, at + bytes - 4, 4);

@@ -2,7 +2,7 @@
 #pragma once
 #include <stdint.h>
 
-/* Returns the number of leading bits in which two IP addresses are equal. */
+/* Return the length in bits of the common prefix of two IP addresses. */
 static inline uint32_t sl_common_bits(const uint8_t a[16], const uint8_t b[16])
 {
     uint32_t bits = 0;

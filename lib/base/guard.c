@@ -5,46 +5,46 @@
 #include <setjmp.h>
 #include <stdio.h>
 
-struct way_out {
+struct guard_frame {
     struct sl_guard *guard;
-    struct way_out *outer;
-    sigjmp_buf place;
+    struct guard_frame *outer;
+    sigjmp_buf env;
 };
 
-static __thread struct way_out *innermost;
+static __thread struct guard_frame *innermost;
 
 int sl_guard_run(struct sl_guard *guard, int (*run)(void *argument), void *argument)
 {
-    struct way_out way;
+    struct guard_frame frame;
     if (sl_guard_is_off(guard))
         return -ENOTRECOVERABLE;
-    way.guard = guard;
-    way.outer = innermost;
-    if (sigsetjmp(way.place, 0) != 0)
+    frame.guard = guard;
+    frame.outer = innermost;
+    if (sigsetjmp(frame.env, 0) != 0)
         return -ENOTRECOVERABLE;
-    innermost = &way;
+    innermost = &frame;
     const int rc = run(argument);
-    innermost = way.outer;
+    innermost = frame.outer;
     return rc;
 }
 
-void sl_guard_switch_off(struct sl_guard *guard, const char *why)
+void sl_guard_switch_off(struct sl_guard *guard, const char *reason)
 {
     if (__atomic_exchange_n(&guard->is_off, true, __ATOMIC_RELAXED))
         return;
     if (guard->failed != NULL)
-        guard->failed(guard->context, why);
+        guard->failed(guard->context, reason);
     else
-        fprintf(stderr, "starling: the node is switched off: %s\n", why);
+        fprintf(stderr, "starling: the node is switched off: %s\n", reason);
 }
 
-/* The reason is reported before the jump, so that a hook which aborts leaves the whole stack. */
-void sl_guard_escape(const char *why)
+/* Report before unwinding, so that a callback that aborts gets a complete backtrace. */
+void sl_guard_escape(const char *reason)
 {
-    struct way_out *way = innermost;
-    if (way == NULL)
+    struct guard_frame *frame = innermost;
+    if (frame == NULL)
         return;
-    innermost = way->outer;
-    sl_guard_switch_off(way->guard, why);
-    siglongjmp(way->place, 1);
+    innermost = frame->outer;
+    sl_guard_switch_off(frame->guard, reason);
+    siglongjmp(frame->env, 1);
 }

@@ -35,14 +35,14 @@ static inline void sip_absorb(struct sip_state *s, uint64_t block)
     s->v0 ^= block;
 }
 
-static inline struct sip_state sip_begin(const struct sl_hash_key *key)
+static inline struct sip_state sip_init(const struct sl_hash_key *key)
 {
     /* The paper's constants: "somepseudorandomlygeneratedbytes". */
     return (struct sip_state){key->k0 ^ 0x736f6d6570736575ull, key->k1 ^ 0x646f72616e646f6dull,
                               key->k0 ^ 0x6c7967656e657261ull, key->k1 ^ 0x7465646279746573ull};
 }
 
-static inline uint64_t sip_end(struct sip_state s, uint64_t last_block)
+static inline uint64_t sip_final(struct sip_state s, uint64_t last_block)
 {
     sip_absorb(&s, last_block);
     s.v2 ^= 0xff;
@@ -51,7 +51,7 @@ static inline uint64_t sip_end(struct sip_state s, uint64_t last_block)
     return s.v0 ^ s.v1 ^ s.v2 ^ s.v3;
 }
 
-static uint64_t block_load(const uint8_t *at)
+static uint64_t load_block(const uint8_t *at)
 {
     uint64_t block;
     memcpy(&block, at, sizeof(block));
@@ -60,22 +60,22 @@ static uint64_t block_load(const uint8_t *at)
 
 uint64_t sl_hash(const struct sl_hash_key *key, const void *bytes, size_t length_bytes)
 {
-    struct sip_state s = sip_begin(key);
+    struct sip_state s = sip_init(key);
     const uint8_t *at = bytes;
     size_t left = length_bytes;
     for (; left >= 8; left -= 8, at += 8)
-        sip_absorb(&s, block_load(at));
+        sip_absorb(&s, load_block(at));
     uint64_t last = (uint64_t)length_bytes << 56;
     if (left > 0 && length_bytes >= 8) {
-        last |= block_load(at + left - 8) >> (64 - 8 * left); /* overlaps absorbed bytes */
+        last |= load_block(at + left - 8) >> (64 - 8 * left); /* overlaps absorbed bytes */
     } else {
         for (size_t i = 0; i < left; i++)
             last |= (uint64_t)at[i] << (8 * i);
     }
-    return sip_end(s, last);
+    return sip_final(s, last);
 }
 
-/* label: 16 characters, read as SipHash reads a key. */
+/* Hash a string, using the 16-character label as the SipHash key. */
 static uint64_t labeled_hash(const char *label, const char *text)
 {
     struct sl_hash_key key;
@@ -123,32 +123,34 @@ uint64_t sl_member_id(const struct sl_cluster *cluster, const char *name, size_t
     return sl_derive_id(cluster, SL_HASH_MEMBER_ID, name, name_bytes);
 }
 
-/* An item is 16 bytes, id and incarnation in network byte order: two blocks, then the last one,
- * which holds only the length. */
-#define ITEM_END (16ull << 56)
+/*
+ * The input of an item hash is 16 bytes: the ID and the incarnation, both big-endian. The final
+ * SipHash block therefore contains only the length.
+ */
+#define ITEM_FINAL_BLOCK (16ull << 56)
 
-static inline struct sip_state item_begin(const struct sl_cluster *cluster, uint64_t id)
+static inline struct sip_state item_hash_init(const struct sl_cluster *cluster, uint64_t id)
 {
     const struct sl_hash_key key = domain_key(cluster, SL_HASH_VERSION);
-    struct sip_state s = sip_begin(&key);
+    struct sip_state s = sip_init(&key);
     sip_absorb(&s, __builtin_bswap64(id));
     return s;
 }
 
-static inline uint64_t item_end(struct sip_state s, uint64_t incarnation)
+static inline uint64_t item_hash_final(struct sip_state s, uint64_t incarnation)
 {
     sip_absorb(&s, __builtin_bswap64(incarnation));
-    return sip_end(s, ITEM_END);
+    return sip_final(s, ITEM_FINAL_BLOCK);
 }
 
 uint64_t sl_item_hash(const struct sl_cluster *cluster, uint64_t id, uint64_t incarnation)
 {
-    return item_end(item_begin(cluster, id), incarnation);
+    return item_hash_final(item_hash_init(cluster, id), incarnation);
 }
 
 uint64_t sl_item_hash_change(const struct sl_cluster *cluster, uint64_t id, uint64_t before,
                              uint64_t after)
 {
-    const struct sip_state s = item_begin(cluster, id);
-    return item_end(s, after) - item_end(s, before);
+    const struct sip_state s = item_hash_init(cluster, id);
+    return item_hash_final(s, after) - item_hash_final(s, before);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* SipHash-2-4 (Aumasson, Bernstein 2012) and the hashes that the cluster agrees on. */
+/* SipHash-2-4 (Aumasson and Bernstein, 2012) and the cluster-wide hashes built on it. */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -10,10 +10,10 @@ struct sl_hash_key {
     uint64_t k0, k1;
 };
 
-/* Derived from the cluster's name. Clusters on one network ignore each other's frames by the id. */
+/* Derived from the cluster name. The ID lets clusters on one network ignore each other's frames. */
 struct sl_cluster {
-    struct sl_hash_key key; /* hash with it only through sl_cluster_hash() */
-    uint32_t id;            /* on every frame; never 0 */
+    struct sl_hash_key key; /* use only through sl_cluster_hash() */
+    uint32_t id;            /* sent in every frame; never 0 */
 };
 
 uint64_t sl_hash(const struct sl_hash_key *key, const void *bytes, size_t length_bytes);
@@ -49,15 +49,16 @@ uint64_t sl_cluster_hash(const struct sl_cluster *cluster, enum sl_hash_domain d
 uint64_t sl_derive_id(const struct sl_cluster *cluster, enum sl_hash_domain domain,
                       const void *bytes, size_t length_bytes);
 
-/* A member's id: keyed hash of its name; never 0. */
+/* Derive a member ID from the member's name. The result is never 0. */
 uint64_t sl_member_id(const struct sl_cluster *cluster, const char *name, size_t name_bytes);
 
-/* The version's part of an item hash; the content hash is added to it. The view hash is the sum
- * over live members, so a change updates it in O(1). */
+/*
+ * Hash an item's ID and version. Adding the content hash gives the full item hash. The view hash is
+ * the sum of these over all live members, so it can be updated in O(1).
+ */
 uint64_t sl_item_hash(const struct sl_cluster *cluster, uint64_t id, uint64_t incarnation);
 
-/* The difference between two such hashes of one member, computed faster because both begin
- * alike. */
+/* Return sl_item_hash(after) - sl_item_hash(before), hashing the common prefix only once. */
 uint64_t sl_item_hash_change(const struct sl_cluster *cluster, uint64_t id, uint64_t before,
                              uint64_t after);
 

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Log-linear histogram; see lib/api/histogram.h. */
 #include "lib/api/histogram.h"
 
 #include <errno.h>
 #include <math.h>
 
-#define DIGITS_MAX 5
-#define VALUE_BITS_MAX \
-    62 /* unit and first bucket together must leave the sign bit of an int64 free */
+#define DIGITS_MAX     5
+/* The range of the first bucket must fit in an int64_t. */
+#define VALUE_BITS_MAX 62
 
-/* Smallest power of two that resolves 2 * 10^digits steps. */
-static uint32_t half_shift_of(uint32_t decimal_digits)
+/* Return log2 of half the number of slots per bucket that this decimal precision requires. */
+static uint32_t calc_half_shift(uint32_t decimal_digits)
 {
     static const uint8_t shift[DIGITS_MAX + 1] = {0, 4, 7, 10, 14, 17};
     return shift[decimal_digits];
 }
 
-static uint32_t unit_shift_of(uint64_t lowest)
+static uint32_t calc_unit_shift(uint64_t lowest)
 {
     return 63 - (uint32_t)__builtin_clzll(lowest);
 }
@@ -25,14 +26,14 @@ int sl_histogram_config_check(const struct sl_histogram_config *config)
     if (config->lowest < 1 || config->highest > INT64_MAX || config->lowest > config->highest / 2 ||
         config->decimal_digits < 1 || config->decimal_digits > DIGITS_MAX)
         return -EINVAL;
-    uint32_t bits = unit_shift_of(config->lowest) + half_shift_of(config->decimal_digits) + 1;
+    uint32_t bits = calc_unit_shift(config->lowest) + calc_half_shift(config->decimal_digits) + 1;
     return bits > VALUE_BITS_MAX ? -EINVAL : 0;
 }
 
 uint32_t sl_histogram_config_slots(const struct sl_histogram_config *config)
 {
-    uint32_t half_shift = half_shift_of(config->decimal_digits);
-    uint64_t untrackable = UINT64_C(2) << (half_shift + unit_shift_of(config->lowest));
+    uint32_t half_shift = calc_half_shift(config->decimal_digits);
+    uint64_t untrackable = UINT64_C(2) << (half_shift + calc_unit_shift(config->lowest));
     uint32_t halves = 2;
     while (untrackable <= config->highest) {
         untrackable <<= 1; /* at most 2^63, as highest fits an int64 */
@@ -59,8 +60,8 @@ struct sl_histogram *sl_histogram_create(struct sl_arena *arena,
         return NULL;
     h->config = *config;
     h->slots = slots;
-    h->unit_shift = unit_shift_of(config->lowest);
-    h->half_shift = half_shift_of(config->decimal_digits);
+    h->unit_shift = calc_unit_shift(config->lowest);
+    h->half_shift = calc_half_shift(config->decimal_digits);
     h->bucket_base = 63 - h->unit_shift - h->half_shift;
     h->mask = ((UINT64_C(2) << h->half_shift) - 1) << h->unit_shift;
     return h;
@@ -85,7 +86,7 @@ uint64_t sl_histogram_slot_high(const struct sl_histogram *h, uint32_t slot)
     return sl_histogram_slot_low(h, slot) + (UINT64_C(1) << slot_width_shift(h, slot)) - 1;
 }
 
-static double slot_middle(const struct sl_histogram *h, uint32_t slot)
+static double slot_midpoint(const struct sl_histogram *h, uint32_t slot)
 {
     uint64_t half_width = (UINT64_C(1) << slot_width_shift(h, slot)) >> 1;
     return (double)(sl_histogram_slot_low(h, slot) + half_width);
@@ -97,8 +98,8 @@ void sl_histogram_merge(struct sl_histogram *into, const struct sl_histogram *fr
         const uint64_t count = sl_histogram_count(from, slot);
         if (count == 0)
             continue;
-        const uint64_t value = sl_histogram_slot_high(from, slot), most = from->config.highest;
-        sl_histogram_record_n(into, value < most ? value : most, count);
+        const uint64_t value = sl_histogram_slot_high(from, slot), max = from->config.highest;
+        sl_histogram_record_n(into, value < max ? value : max, count);
     }
     sl_histogram_add(&into->clamped, sl_histogram_clamped(from));
 }
@@ -131,12 +132,12 @@ uint64_t sl_histogram_max(const struct sl_histogram *h)
     return 0;
 }
 
-/* Computes in integers, so that the sum never falls while values are added. */
+/* Use integer arithmetic, so that rounding never makes the sum decrease as values are added. */
 uint64_t sl_histogram_sum(const struct sl_histogram *h)
 {
     uint64_t sum = 0;
     for (uint32_t slot = 0; slot < h->slots; slot++)
-        sum += sl_histogram_count(h, slot) * (uint64_t)slot_middle(h, slot);
+        sum += sl_histogram_count(h, slot) * (uint64_t)slot_midpoint(h, slot);
     return sum;
 }
 
@@ -154,7 +155,7 @@ void sl_histogram_count_up_to(const struct sl_histogram *h, const uint64_t *boun
 
 /* Rank of the value at a percentile. The step of one ulp keeps 0.999 * 1000 from rounding up past
  * an exact rank. */
-static uint64_t rank_at(double percentile, uint64_t total)
+static uint64_t percentile_to_rank(double percentile, uint64_t total)
 {
     double rank = percentile / 100 * (double)total;
     rank = ceil(rank - (nextafter(rank, INFINITY) - rank));
@@ -164,7 +165,7 @@ static uint64_t rank_at(double percentile, uint64_t total)
 uint64_t sl_histogram_percentile(const struct sl_histogram *h, double percentile)
 {
     double p = percentile > 0 ? fmin(percentile, 100) : 0;
-    uint64_t rank = rank_at(p, sl_histogram_total(h)), seen = 0;
+    uint64_t rank = percentile_to_rank(p, sl_histogram_total(h)), seen = 0;
     for (uint32_t slot = 0; slot < h->slots; slot++) {
         seen += sl_histogram_count(h, slot);
         if (seen >= rank)

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Bytes in any one second: a sliding window of twenty parts. The oldest part is counted whole, so
-   the true figure of any 1 s window is never above what is reported. One thread. */
+/*
+ * Byte rate meter: a one-second sliding window of 50 ms intervals. The oldest interval is counted
+ * in full, so the meter never underestimates the traffic of the last second. Not thread-safe.
+ */
 #include <stdint.h>
 #include <string.h>
 
-#define SL_METER_PARTS   21 /* one more than a second holds: the running part */
+#define SL_METER_PARTS   21 /* one second of completed intervals, plus the current one */
 #define SL_METER_PART_NS 50000000ull
 
-/* Bytes served to unvalidated senders reduce what members may use by at most 1/8 of the byte cap.
- */
+/* Traffic to unvalidated senders can use at most 1/8 of the members' bandwidth limit. */
 #define SL_SERVED_SHARE 8
 
 struct sl_meter {
-    uint64_t parts[SL_METER_PARTS]; /* completed ones */
-    uint64_t ended; /* sum of the completed parts; the running part is the rest of `sum` */
+    uint64_t parts[SL_METER_PARTS]; /* bytes in each completed interval */
+    uint64_t ended; /* total of the completed intervals; `sum` also includes the current one */
     uint64_t sum;
-    uint64_t part_number; /* time / SL_METER_PART_NS of the running part */
-    uint64_t end_ns;      /* when the running part ends */
+    uint64_t part_number; /* number of the current interval, counted from time 0 */
+    uint64_t end_ns;      /* end of the current interval */
 };
 
 static inline void sl_meter_turn(struct sl_meter *meter, uint64_t now_ns)
@@ -40,7 +41,7 @@ static inline void sl_meter_turn(struct sl_meter *meter, uint64_t now_ns)
     meter->end_ns = (number + 1) * SL_METER_PART_NS;
 }
 
-/* Divides only when a part ends, because this runs for every packet. */
+/* This runs for every packet, so avoid the division until an interval ends. */
 static inline void sl_meter_advance(struct sl_meter *meter, uint64_t now_ns)
 {
     if (__builtin_expect(now_ns >= meter->end_ns, 0))

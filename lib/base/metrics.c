@@ -8,61 +8,62 @@
 
 #include "lib/api/soft_state.h"
 
-/* A line of a list, and where its struct has the figure. */
-struct line {
+/* A metric's metadata and the offset of its value in the statistics struct. */
+struct metric_def {
     const char *name, *unit, *help;
     enum sl_metric_kind kind;
     size_t offset;
 };
 
-#define LINE(type, field, name, kind, unit, help) \
+#define METRIC_DEF(type, field, name, kind, unit, help) \
     {name, unit, help, SL_METRIC_##kind, offsetof(struct type, field)},
-#define ENGINE_LINE(...)  LINE(sl_engine_stats, __VA_ARGS__)
-#define KEY_LINE(...)     LINE(sl_key_stats, __VA_ARGS__)
-#define DAEMON_LINE(...)  LINE(sl_daemon_stats, __VA_ARGS__)
-#define COUNTER_LINE(...) LINE(sl_counters, __VA_ARGS__)
-#define WORKER_LINE(...)  LINE(sl_worker_load, __VA_ARGS__)
+#define ENGINE_DEF(...)  METRIC_DEF(sl_engine_stats, __VA_ARGS__)
+#define KEY_DEF(...)     METRIC_DEF(sl_key_stats, __VA_ARGS__)
+#define DAEMON_DEF(...)  METRIC_DEF(sl_daemon_stats, __VA_ARGS__)
+#define COUNTER_DEF(...) METRIC_DEF(sl_counters, __VA_ARGS__)
+#define WORKER_DEF(...)  METRIC_DEF(sl_worker_load, __VA_ARGS__)
 
-static const struct line engine_lines[] = {SL_ENGINE_METRICS(ENGINE_LINE)};
-static const struct line key_lines[] = {SL_KEY_METRICS(KEY_LINE)};
-static const struct line daemon_lines[] = {SL_DAEMON_METRICS(DAEMON_LINE)};
-static const struct line traffic_lines[] = {SL_TRAFFIC_METRICS(COUNTER_LINE)};
-static const struct line class_lines[] = {SL_CLASS_METRICS(COUNTER_LINE)};
-static const struct line worker_lines[] = {SL_WORKER_METRICS(WORKER_LINE)};
+static const struct metric_def engine_defs[] = {SL_ENGINE_METRICS(ENGINE_DEF)};
+static const struct metric_def key_defs[] = {SL_KEY_METRICS(KEY_DEF)};
+static const struct metric_def daemon_defs[] = {SL_DAEMON_METRICS(DAEMON_DEF)};
+static const struct metric_def traffic_defs[] = {SL_TRAFFIC_METRICS(COUNTER_DEF)};
+static const struct metric_def class_defs[] = {SL_CLASS_METRICS(COUNTER_DEF)};
+static const struct metric_def worker_defs[] = {SL_WORKER_METRICS(WORKER_DEF)};
 
-#define TIMES_LINE(...) LINE(sl_times, __VA_ARGS__)
+#define TIMES_DEF(...) METRIC_DEF(sl_times, __VA_ARGS__)
 #define HISTOGRAM(constant, name, help) \
-    {name "_buckets.count", help, {SL_PERCENTILE_METRICS(TIMES_LINE, name "_ns")}},
+    {name "_buckets.count", help, {SL_PERCENTILE_METRICS(TIMES_DEF, name "_ns")}},
 static const struct histogram {
     const char *buckets_name, *help;
-    struct line lines[SL_PERCENTILE_COUNT];
+    struct metric_def defs[SL_PERCENTILE_COUNT];
 } histograms[] = {SL_HISTOGRAMS(HISTOGRAM)};
 
-struct showing {
-    sl_metric_fn show;
+struct visitor {
+    sl_metric_fn visit;
     void *context;
     const char *label, *item;
 };
 
-#define SHOW(to, lines, figures) show_lines(to, lines, sizeof(lines) / sizeof((lines)[0]), figures)
+#define VISIT(v, defs, values) visit_metrics(v, defs, sizeof(defs) / sizeof((defs)[0]), values)
 
-static void show_lines(const struct showing *to, const struct line *lines, size_t count,
-                       const void *figures)
+static void visit_metrics(const struct visitor *v, const struct metric_def *defs, size_t count,
+                          const void *values)
 {
     for (size_t i = 0; i < count; i++) {
-        const struct line *l = &lines[i];
-        struct sl_metric metric = {.name = l->name,
-                                   .unit = l->unit,
-                                   .help = l->help,
-                                   .kind = l->kind,
-                                   .label = to->label,
-                                   .item = to->item,
-                                   .value = *(const uint64_t *)((const char *)figures + l->offset)};
-        to->show(to->context, &metric);
+        const struct metric_def *def = &defs[i];
+        struct sl_metric metric = {.name = def->name,
+                                   .unit = def->unit,
+                                   .help = def->help,
+                                   .kind = def->kind,
+                                   .label = v->label,
+                                   .item = v->item,
+                                   .value =
+                                       *(const uint64_t *)((const char *)values + def->offset)};
+        v->visit(v->context, &metric);
     }
 }
 
-static void show_drops(const struct showing *to, const struct sl_counters *counters)
+static void visit_drop_counters(const struct visitor *v, const struct sl_counters *counters)
 {
     for (uint32_t i = 0; i < SL_DROP_COUNT; i++) {
         struct sl_metric metric = {.name = "drops.count",
@@ -72,15 +73,15 @@ static void show_drops(const struct showing *to, const struct sl_counters *count
                                    .label = "reason",
                                    .item = sl_drop_name((enum sl_drop)i),
                                    .value = counters->drops[i]};
-        to->show(to->context, &metric);
+        v->visit(v->context, &metric);
     }
 }
 
-static void show_times(const struct showing *to, const struct histogram *h,
-                       const struct sl_times *times)
+static void visit_histogram(const struct visitor *v, const struct histogram *h,
+                            const struct sl_times *times)
 {
     static const uint64_t bounds_ns[SL_BUCKETS] = {SL_BUCKET_BOUNDS};
-    SHOW(to, h->lines, times);
+    VISIT(v, h->defs, times);
     for (uint32_t i = 0; i < SL_BUCKETS; i++) {
         char bound[24];
         snprintf(bound, sizeof(bound), "%" PRIu64, bounds_ns[i]);
@@ -91,36 +92,36 @@ static void show_times(const struct showing *to, const struct histogram *h,
                                    .label = "up_to_ns",
                                    .item = bound,
                                    .value = times->up_to[i]};
-        to->show(to->context, &metric);
+        v->visit(v->context, &metric);
     }
 }
 
-void sl_metrics_show(const struct sl_node_stats *stats, sl_metric_fn show, void *context)
+void sl_metrics_show(const struct sl_node_stats *stats, sl_metric_fn visit, void *context)
 {
-    struct showing to = {.show = show, .context = context, .label = "", .item = ""};
-    SHOW(&to, engine_lines, &stats->engine);
-    SHOW(&to, key_lines, &stats->keys);
-    SHOW(&to, daemon_lines, &stats->daemon);
-    SHOW(&to, traffic_lines, &stats->counters);
+    struct visitor v = {.visit = visit, .context = context, .label = "", .item = ""};
+    VISIT(&v, engine_defs, &stats->engine);
+    VISIT(&v, key_defs, &stats->keys);
+    VISIT(&v, daemon_defs, &stats->daemon);
+    VISIT(&v, traffic_defs, &stats->counters);
     for (uint32_t i = 0; i < SL_HISTOGRAM_COUNT; i++)
-        show_times(&to, &histograms[i], &stats->times[i]);
-    show_drops(&to, &stats->counters);
-    to.label = "class";
+        visit_histogram(&v, &histograms[i], &stats->times[i]);
+    visit_drop_counters(&v, &stats->counters);
+    v.label = "class";
     for (uint32_t i = 0; i < SL_CLASS_COUNT; i++) {
-        to.item = sl_class_name((enum sl_class)i);
-        /* A class' figure stands at its index in each array. */
-        SHOW(&to, class_lines, (const uint64_t *)&stats->counters + i);
+        v.item = sl_class_name((enum sl_class)i);
+        /* Per-class counters are arrays, so offsetting the base selects class i in each. */
+        VISIT(&v, class_defs, (const uint64_t *)&stats->counters + i);
     }
-    to.label = "worker";
+    v.label = "worker";
     for (uint32_t i = 0; i < stats->worker_count; i++) {
         char number[12];
         snprintf(number, sizeof(number), "%u", i);
-        to.item = number;
-        SHOW(&to, worker_lines, &stats->workers[i]);
+        v.item = number;
+        VISIT(&v, worker_defs, &stats->workers[i]);
     }
 }
 
-/* ---- reading a node's figures while other threads write them ---- */
+/* ---- Reading metrics that other threads update ---- */
 
 void sl_metrics_add(void *sum, const void *counters, size_t bytes)
 {

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A quick hash of two numbers for small memories, where a collision costs little (the finalizer of
- * Appleby's MurmurHash3). Not for numbers that an attacker chooses. */
+/*
+ * Fast hash of two integers (the MurmurHash3 finalizer), for small caches in which a collision is
+ * cheap. It is unkeyed, so it does not resist chosen inputs.
+ */
 #include <stdint.h>
 
 static inline uint64_t sl_mix(uint64_t a, uint64_t b)

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A node's random numbers: SipHash of a counter, under a secret key. Other members see some of them
- * in frames, and cannot compute any other from these. The same key replays the same run. One
- * thread.
+ * Pseudorandom number generator: SipHash of a counter under a secret key. Outputs that appear in
+ * frames do not let peers predict other outputs. The same key reproduces the same sequence. Not
+ * thread-safe.
  */
 #include <stdint.h>
 
 #include "lib/base/hash.h"
 
 struct sl_random {
-    struct sl_hash_key key; /* from the kernel, and new at each start */
+    struct sl_hash_key key; /* seeded from the kernel at each start */
     uint64_t count;
 };
 
@@ -26,7 +26,7 @@ static inline uint32_t sl_random_below(struct sl_random *r, uint32_t bound)
     return (uint32_t)((unsigned __int128)sl_random_next(r) * bound >> 64);
 }
 
-/* Draws a secret key for a hash, or for another generator. */
+/* Generate a secret key for a hash or for another generator. */
 static inline struct sl_hash_key sl_random_key(struct sl_random *r)
 {
     struct sl_hash_key key;
@@ -35,8 +35,9 @@ static inline struct sl_hash_key sl_random_key(struct sl_random *r)
     return key;
 }
 
-/* Makes all later numbers depend on `value`. A machine that was put back to a snapshot would
- * otherwise draw the same numbers again. */
+/*
+ * Mix `value` into the state, so that a VM restored from a snapshot does not repeat its sequence.
+ */
 static inline void sl_random_stir(struct sl_random *r, uint64_t value)
 {
     r->count = value;

@@ -4,12 +4,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-int sl_refuse(int error, char *errbuf, size_t why_bytes, const char *format, ...)
+int sl_refuse(int error, char *errbuf, size_t errbuf_size, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
     if (errbuf != NULL) /* optional in the public API */
-        vsnprintf(errbuf, why_bytes, format, arguments);
+        vsnprintf(errbuf, errbuf_size, format, arguments);
     va_end(arguments);
     return -error;
 }

@@ -2,6 +2,6 @@
 #pragma once
 #include <stddef.h>
 
-/* Writes the sentence about an error that the caller shows to people, and returns -error. */
-int sl_refuse(int error, char *errbuf, size_t why_bytes, const char *format, ...)
+/* Format an error message into `errbuf`, which may be NULL, and return -error. */
+int sl_refuse(int error, char *errbuf, size_t errbuf_size, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

@@ -25,7 +25,7 @@ int sl_secret_memory_take(struct sl_secret_memory *memory, size_t bytes)
     *memory = (struct sl_secret_memory){at, bytes};
     madvise(at, bytes, MADV_DONTDUMP);
     sl_wipe_on_fork(at, bytes);
-    /* An unprivileged process may lock only little memory, so a failure is ignored. */
+    /* Ignore failure: RLIMIT_MEMLOCK is often small for an unprivileged process. */
     (void)mlock2(at, bytes, MLOCK_ONFAULT);
     return 0;
 }

@@ -8,11 +8,11 @@
 __BEGIN_DECLS
 
 struct sl_secret_memory {
-    void *at; /* zeroed, aligned to a page; NULL: there is none */
+    void *at; /* zero-filled and page-aligned; NULL if not allocated */
     size_t bytes;
 };
 
-/* 0 or -ENOMEM. */
+/* Map `bytes` of memory for keys. Returns 0 or -ENOMEM. */
 int sl_secret_memory_take(struct sl_secret_memory *memory, size_t bytes);
 
 /** Unmap the memory, if any. The descriptor may itself be stored in that memory. */

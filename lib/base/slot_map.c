@@ -23,15 +23,15 @@ void sl_slot_map_create(struct sl_slot_map *map, struct sl_arena *arena, uint32_
         map->nexts[i] = i + 1 < capacity ? i + 1 : SL_ENTRY_NONE;
 }
 
-/* Slots are dense numbers: their low bits spread well as they are. */
-static uint32_t *chain(const struct sl_slot_map *map, uint32_t slot)
+/* Slots are dense indexes, so their low bits need no hashing. */
+static uint32_t *chain_head(const struct sl_slot_map *map, uint32_t slot)
 {
     return &map->heads[slot & map->head_mask];
 }
 
 uint32_t sl_slot_map_find(const struct sl_slot_map *map, uint32_t slot)
 {
-    uint32_t entry = map->count == 0 ? SL_ENTRY_NONE : *chain(map, slot);
+    uint32_t entry = map->count == 0 ? SL_ENTRY_NONE : *chain_head(map, slot);
     while (entry != SL_ENTRY_NONE && map->slots[entry] != slot)
         entry = map->nexts[entry];
     return entry;
@@ -44,15 +44,15 @@ uint32_t sl_slot_map_add(struct sl_slot_map *map, uint32_t slot)
         return SL_ENTRY_NONE;
     map->free_head = map->nexts[entry];
     map->slots[entry] = slot;
-    map->nexts[entry] = *chain(map, slot);
-    *chain(map, slot) = entry;
+    map->nexts[entry] = *chain_head(map, slot);
+    *chain_head(map, slot) = entry;
     map->count++;
     return entry;
 }
 
 void sl_slot_map_remove(struct sl_slot_map *map, uint32_t entry)
 {
-    uint32_t *link = chain(map, map->slots[entry]);
+    uint32_t *link = chain_head(map, map->slots[entry]);
     while (*link != entry) {
         SL_ASSERT(*link != SL_ENTRY_NONE);
         link = &map->nexts[*link];

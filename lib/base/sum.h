@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Sums of the internet checksum (RFC 1071). Words of any width, in memory's byte order, add up to
- * the same sixteen bits once folded (RFC 1071, 2): here they have 32 bits, in DPDK's functions 16.
+ * Internet checksum (RFC 1071). The folded result does not depend on the width of the words that
+ * are added (section 2), so this code uses 32-bit and 64-bit words in native byte order.
  */
 #include <endian.h>
 #include <stdbool.h>
@@ -13,8 +13,10 @@ __BEGIN_DECLS
 
 typedef uint64_t sl_sum_lanes __attribute__((vector_size(16)));
 
-/* Two sums per lane: one of the whole words, without carries, and one of their upper halves. Their
- * difference is the sum of the lower halves. */
+/*
+ * SIMD accumulator. Each lane sums whole 64-bit words, discarding carries, and separately their
+ * upper halves. The sum of the lower halves is recovered from the difference.
+ */
 struct sl_sum_pair {
     sl_sum_lanes whole, upper;
 };
@@ -38,16 +40,19 @@ static inline sl_sum_lanes sl_sum_load(const void *at)
     return words;
 }
 
-/* Bytes added up at once. Lengths differ from packet to packet, so a branch for each bit of the
- * rest would be mispredicted half the time. */
+/*
+ * Bytes per loop iteration. The remainder is handled with a mask, because packet lengths vary and
+ * branches on them would often be mispredicted.
+ */
 #define SL_SUM_CHUNK_BYTES 64
 
-/* Read from byte n on, it masks out all but the last n bytes of a chunk. */
+/* The mask that starts at offset n selects the last n bytes of a chunk. */
 extern const uint8_t SL_SUM_MASKS[2 * SL_SUM_CHUNK_BYTES];
 
-/* The last `rest` bytes before `end`, read together with bytes before them. After an odd number of
- * bytes, high and low bytes have changed places: multiplying by 256 changes them back (RFC 1071, 2
- * (B)). */
+/*
+ * Sum the `rest` bytes before `end` by loading and masking a whole chunk. If `rest` is odd, the
+ * load swaps high and low bytes; multiplying by 256 corrects this (RFC 1071, section 2(B)).
+ */
 static inline uint64_t sl_sum_rest(const uint8_t *end, uint32_t rest)
 {
     struct sl_sum_pair pair = {{0, 0}, {0, 0}};
@@ -57,7 +62,7 @@ static inline uint64_t sl_sum_rest(const uint8_t *end, uint32_t rest)
     return sl_sum_of_pair(&pair) << 8 * (rest & 1);
 }
 
-/* Sums less than a chunk; the last word is padded with zeroes. */
+/* Sum a buffer that is shorter than a chunk, padding an odd length with zero. */
 static inline uint64_t sl_sum_short(const uint8_t *at, uint32_t bytes)
 {
     uint64_t sum = 0;
@@ -75,7 +80,7 @@ static inline uint64_t sl_sum_short(const uint8_t *at, uint32_t bytes)
     return bytes & 1 ? sum + le16toh(*at) : sum;
 }
 
-/* Returns a sum that is not folded yet, so that more can be added. */
+/* Return the unfolded sum of a buffer, to which further sums can be added. */
 static inline uint64_t sl_sum(const void *from, uint32_t bytes)
 {
     const uint8_t *at = (const uint8_t *)from;
@@ -99,11 +104,13 @@ static inline uint64_t sl_sum_word(const uint8_t *at)
     return word;
 }
 
-/* Up to this length (a header and an answer without records) the bytes may still be in the store
- * buffer, and a load is only fast if a single store wrote all of it. */
+/*
+ * A packet of up to this size (a reply without records) may still be in the CPU's store buffer.
+ * Store forwarding works only for a load that is covered by a single store.
+ */
 #define SL_SUM_FRESH_BYTES 128
 
-/* Adds one more word; the carry counts one, as in sums of sixteen bits. */
+/* One's complement addition, with end-around carry. */
 static inline uint64_t sl_sum_add(uint64_t sum, uint64_t word)
 {
     uint64_t both;
@@ -111,8 +118,10 @@ static inline uint64_t sl_sum_add(uint64_t sum, uint64_t word)
     return both + carry;
 }
 
-/* Like sl_sum(), for bytes that were just written, by words of eight bytes from the first on. There
- * are two sums, because each addition waits for the one before it. */
+/*
+ * Like sl_sum(), for data that was just written with 8-byte stores. Two accumulators shorten the
+ * dependency chain.
+ */
 static inline uint64_t sl_sum_fresh(const void *from, uint32_t bytes)
 {
     if (bytes > SL_SUM_FRESH_BYTES)
@@ -132,7 +141,7 @@ static inline uint64_t sl_sum_fresh(const void *from, uint32_t bytes)
     return (sum & UINT32_MAX) + (sum >> 32) + sl_sum_short(at, bytes);
 }
 
-/* Adds the two halves of a word, and the carry of the lower addition. */
+/* Fold a 64-bit sum to 16 bits, with end-around carry. */
 static inline uint16_t sl_sum_fold(uint64_t sum)
 {
     sum += sum << 32 | sum >> 32;
@@ -141,9 +150,11 @@ static inline uint16_t sl_sum_fold(uint64_t sum)
     return (uint16_t)(half >> 16);
 }
 
-/* Whether the sum is all ones once folded, which means that it is a multiple of 2^16 - 1.
- * Multiplied by the inverse of that, modulo 2^64, multiples become the smallest numbers (Granlund,
- * Montgomery 1994, 9). Only zeroes add up to 0: no header and no echo request does. */
+/*
+ * Return whether the sum folds to 0xffff, that is, whether it is a multiple of 2^16 - 1.
+ * Divisibility is tested by multiplying by the modular inverse (Granlund and Montgomery 1994,
+ * section 9). A sum of 0 also passes, but only all-zero data has that sum.
+ */
 static inline bool sl_sum_is_ones(uint64_t sum)
 {
     return sum * 0xfffefffefffeffffull <= UINT64_MAX / 0xffff;

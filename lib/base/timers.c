@@ -10,38 +10,38 @@ void sl_timers_create(struct sl_timers *t, struct sl_arena *arena, uint32_t capa
     t->capacity = capacity;
 }
 
-static void put(struct sl_timers *t, uint32_t at, struct sl_timers_entry entry)
+static void heap_set(struct sl_timers *t, uint32_t pos, struct sl_timers_entry entry)
 {
-    t->heap[at] = entry;
-    entry.timer->place = at + 1;
+    t->heap[pos] = entry;
+    entry.timer->place = pos + 1;
 }
 
-static void sift_up(struct sl_timers *t, uint32_t at, struct sl_timers_entry entry)
+static void sift_up(struct sl_timers *t, uint32_t pos, struct sl_timers_entry entry)
 {
-    while (at > 0) {
-        uint32_t parent = (at - 1) / 2;
+    while (pos > 0) {
+        uint32_t parent = (pos - 1) / 2;
         if (t->heap[parent].deadline_ns <= entry.deadline_ns)
             break;
-        put(t, at, t->heap[parent]);
-        at = parent;
+        heap_set(t, pos, t->heap[parent]);
+        pos = parent;
     }
-    put(t, at, entry);
+    heap_set(t, pos, entry);
 }
 
-static void sift_down(struct sl_timers *t, uint32_t at, struct sl_timers_entry entry)
+static void sift_down(struct sl_timers *t, uint32_t pos, struct sl_timers_entry entry)
 {
     for (;;) {
-        uint32_t child = 2 * at + 1;
+        uint32_t child = 2 * pos + 1;
         if (child >= t->count)
             break;
         if (child + 1 < t->count && t->heap[child + 1].deadline_ns < t->heap[child].deadline_ns)
             child++;
         if (t->heap[child].deadline_ns >= entry.deadline_ns)
             break;
-        put(t, at, t->heap[child]);
-        at = child;
+        heap_set(t, pos, t->heap[child]);
+        pos = child;
     }
-    put(t, at, entry);
+    heap_set(t, pos, entry);
 }
 
 void sl_timer_set(struct sl_timers *t, struct sl_timer *timer, uint64_t deadline_ns)
@@ -63,17 +63,17 @@ void sl_timer_cancel(struct sl_timers *t, struct sl_timer *timer)
 {
     if (timer->place == 0)
         return;
-    uint32_t at = timer->place - 1;
-    SL_ASSERT(t->heap[at].timer == timer);
+    uint32_t pos = timer->place - 1;
+    SL_ASSERT(t->heap[pos].timer == timer);
     timer->place = 0;
     const struct sl_timers_entry last = t->heap[--t->count];
     if (last.timer == timer)
         return;
-    /* The last timer fills the hole; it may belong above or below it. */
-    if (at > 0 && last.deadline_ns < t->heap[(at - 1) / 2].deadline_ns)
-        sift_up(t, at, last);
+    /* Move the last entry into the vacated position, and restore the heap order. */
+    if (pos > 0 && last.deadline_ns < t->heap[(pos - 1) / 2].deadline_ns)
+        sift_up(t, pos, last);
     else
-        sift_down(t, at, last);
+        sift_down(t, pos, last);
 }
 
 struct sl_timer *sl_timers_pop(struct sl_timers *t, uint64_t now_ns)

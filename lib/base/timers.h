@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Deadlines of one engine: a binary heap of timers, each embedded in its owner's struct. One
- * thread. */
+/* Timer queue: a binary min-heap of timers that are embedded in other structs. Not thread-safe. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -11,12 +10,12 @@ __BEGIN_DECLS
 
 struct sl_timer {
     uint64_t deadline_ns;
-    uint32_t place; /* 1 + position in the heap; 0 = not set */
-    uint16_t kind;  /* chosen by the owner: what to do */
-    uint32_t index; /* chosen by the owner: which item */
+    uint32_t place; /* heap index plus 1, or 0 if the timer is not armed */
+    uint16_t kind;  /* caller-defined: selects the handler */
+    uint32_t index; /* caller-defined: identifies the object */
 };
 
-/* The deadline stands beside the timer, because timers are far apart in memory. */
+/* The heap keeps a copy of each deadline, so comparisons do not incur a cache miss per timer. */
 struct sl_timers_entry {
     uint64_t deadline_ns;
     struct sl_timer *timer;
@@ -28,10 +27,10 @@ struct sl_timers {
     uint32_t capacity;
 };
 
-/* capacity: timers that may be set at once; setting more aborts. */
+/* Create a queue for `capacity` armed timers. Arming more fails an assertion. */
 void sl_timers_create(struct sl_timers *timers, struct sl_arena *arena, uint32_t capacity);
 
-/* Sets a timer, or moves it if it is set. */
+/* Arm a timer, or reschedule it if it is already armed. */
 void sl_timer_set(struct sl_timers *timers, struct sl_timer *timer, uint64_t deadline_ns);
 void sl_timer_cancel(struct sl_timers *timers, struct sl_timer *timer);
 
@@ -40,13 +39,13 @@ static inline bool sl_timer_is_set(const struct sl_timer *timer)
     return timer->place != 0;
 }
 
-/* Returns the earliest deadline; UINT64_MAX if no timer is set. */
+/* Return the earliest deadline, or UINT64_MAX if no timer is armed. */
 static inline uint64_t sl_timers_next_ns(const struct sl_timers *timers)
 {
     return timers->count ? timers->heap[0].deadline_ns : UINT64_MAX;
 }
 
-/* Takes the earliest timer that is due; NULL if none is. */
+/* Disarm and return the earliest expired timer. Returns NULL if none has expired. */
 struct sl_timer *sl_timers_pop(struct sl_timers *timers, uint64_t now_ns);
 
 __END_DECLS

@@ -5,8 +5,10 @@
 
 __BEGIN_DECLS
 
-/* What scripts/version printed for this build, such as "1.2.0" or "1.2.0+63.g5e6f7a8b". It is no
- * macro, so that a new commit compiles only one file again. */
+/*
+ * The output of scripts/version, such as "1.2.0" or "1.2.0+63.g5e6f7a8b". It is a variable rather
+ * than a macro so that a new commit recompiles only one file.
+ */
 extern const char sl_build_version[];
 
 __END_DECLS

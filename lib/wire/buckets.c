@@ -5,7 +5,7 @@
 
 #include "lib/wire/record_prefix.h"
 
-/* Offsets in a record, as WIRE.md has them. */
+/* Field offsets; see WIRE.md. */
 enum {
     AT_DEPTH = 4,
     AT_FIRST = 8,
@@ -20,7 +20,7 @@ static uint32_t contents_bytes(uint8_t form, uint8_t count)
     return count * (form == SL_BUCKET_ITEMS ? SL_BUCKET_ITEM_BYTES : 2u);
 }
 
-static bool is_good(uint32_t depth, uint8_t form, uint8_t count)
+static bool is_valid_bucket(uint32_t depth, uint8_t form, uint8_t count)
 {
     if (form != SL_BUCKET_SUMS)
         return form < SL_BUCKET_FORMS;
@@ -60,7 +60,7 @@ bool sl_buckets_next(struct sl_buckets *b, struct sl_bucket *out)
     out->form = b->at[2] >> COUNT_BITS;
     out->count = b->at[2] & SL_BUCKET_COUNT_MAX;
     out->bytes = b->at + SL_BUCKET_HEAD_BYTES;
-    if (number >= (uint64_t)1 << b->depth || !is_good(b->depth, out->form, out->count) ||
+    if (number >= (uint64_t)1 << b->depth || !is_valid_bucket(b->depth, out->form, out->count) ||
         contents_bytes(out->form, out->count) > (size_t)(b->end - out->bytes))
         return false;
     b->at = out->bytes + contents_bytes(out->form, out->count);
@@ -68,23 +68,23 @@ bool sl_buckets_next(struct sl_buckets *b, struct sl_bucket *out)
     return true;
 }
 
-static bool begins_record(const struct sl_buckets_writer *w, const struct sl_bucket *bucket)
+static bool needs_new_record(const struct sl_buckets_writer *w, const struct sl_bucket *bucket)
 {
     return w->length_bytes == 0 || bucket->depth != w->depth || bucket->number < w->next ||
            bucket->number - w->next > UINT16_MAX;
 }
 
-uint8_t *sl_buckets_add(struct sl_buckets_writer *w, uint32_t room_bytes,
+uint8_t *sl_buckets_add(struct sl_buckets_writer *w, uint32_t capacity,
                         const struct sl_bucket *bucket)
 {
-    bool begins = begins_record(w, bucket);
+    bool is_new_record = needs_new_record(w, bucket);
     uint32_t contents = contents_bytes(bucket->form, bucket->count);
     uint32_t bytes = SL_BUCKET_HEAD_BYTES + contents;
-    if (begins)
+    if (is_new_record)
         bytes += SL_BUCKETS_HEAD_BYTES;
-    if (w->length_bytes + bytes > room_bytes)
+    if (w->length_bytes + bytes > capacity)
         return NULL;
-    if (begins) {
+    if (is_new_record) {
         w->head_at = w->length_bytes;
         w->depth = bucket->depth;
         w->next = bucket->number;

@@ -6,7 +6,7 @@
 #include "lib/base/assert.h"
 #include "lib/wire/record_prefix.h"
 
-/* Offsets in a record, as WIRE.md has them. */
+/* Field offsets; see WIRE.md. */
 enum {
     AT_DEPTH = 4,
     AT_BITS = 5,
@@ -14,18 +14,18 @@ enum {
     AT_BUCKET = 8,
 };
 
-static bool is_good(const struct sl_digest *d, uint32_t length_bytes)
+static bool is_valid_digest(const struct sl_digest *d, uint32_t length_bytes)
 {
     bool has_parts = d->type == SL_RECORD_DIGESTS || d->type == SL_RECORD_DIFFERS;
-    bool whole = d->type != SL_RECORD_DIFFERS || d->bits >= 3;
-    return whole && length_bytes == sl_digest_bytes(d) && d->count <= SL_DIGEST_HASHES_MAX &&
-           (d->bits != 0) == has_parts && d->bits <= SL_DIGEST_BITS_MAX &&
-           d->depth + d->bits <= SL_DIGEST_DEPTH_MAX &&
+    bool is_byte_aligned = d->type != SL_RECORD_DIFFERS || d->bits >= 3;
+    return is_byte_aligned && length_bytes == sl_digest_bytes(d) &&
+           d->count <= SL_DIGEST_HASHES_MAX && (d->bits != 0) == has_parts &&
+           d->bits <= SL_DIGEST_BITS_MAX && d->depth + d->bits <= SL_DIGEST_DEPTH_MAX &&
            (uint64_t)d->bucket < (uint64_t)1 << d->depth &&
            d->live_count <= (d->type == SL_RECORD_ITEMS ? d->count : 0);
 }
 
-static bool read(const uint8_t *record, uint32_t length_bytes, struct sl_digest *out)
+static bool parse_digest(const uint8_t *record, uint32_t length_bytes, struct sl_digest *out)
 {
     if (length_bytes < SL_DIGEST_HEAD_BYTES || record[1] != 0)
         return false;
@@ -40,7 +40,7 @@ static bool read(const uint8_t *record, uint32_t length_bytes, struct sl_digest 
     else
         out->count = (length_bytes - SL_DIGEST_HEAD_BYTES) / 4;
     bool has_parts = out->bits != 0 && out->bits <= SL_DIGEST_BITS_MAX;
-    return is_good(out, length_bytes) && (!has_parts || out->count == 1u << out->bits);
+    return is_valid_digest(out, length_bytes) && (!has_parts || out->count == 1u << out->bits);
 }
 
 bool sl_digest_next(struct sl_record_cursor *cursor, struct sl_digest *out)
@@ -52,17 +52,17 @@ bool sl_digest_next(struct sl_record_cursor *cursor, struct sl_digest *out)
             return false;
         cursor->at += length;
         if (record[0] >= SL_RECORD_DIGESTS && record[0] <= SL_RECORD_DIFFERS &&
-            read(record, length, out))
+            parse_digest(record, length, out))
             return true;
     }
     return false;
 }
 
-uint32_t sl_digest_write(uint8_t *out, uint32_t room_bytes, const struct sl_digest *digest)
+uint32_t sl_digest_write(uint8_t *out, uint32_t capacity, const struct sl_digest *digest)
 {
     uint32_t length = sl_digest_bytes(digest);
-    SL_ASSERT(is_good(digest, length));
-    if (length > room_bytes)
+    SL_ASSERT(is_valid_digest(digest, length));
+    if (length > capacity)
         return 0;
     sl_be32_store(out, (uint32_t)digest->type << 24 | length);
     out[AT_DEPTH] = digest->depth;

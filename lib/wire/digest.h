@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The records by which two members find out how their views differ (WIRE.md, "Comparison"): hashes
- * of 32 bits for the parts of a bucket of ids (hash_tree.h) or for single members. Their types are
- * skippable: a receiver that does not compare ignores them. Pure functions, any thread.
+ * Codec for the anti-entropy records of the member table (WIRE.md, "Comparison"). They carry 32-bit
+ * digests of ID buckets (hash_tree.h) or of individual members. All functions are pure.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,25 +12,26 @@
 
 __BEGIN_DECLS
 
-#define SL_DIGEST_HEAD_BYTES 12  /* the head of each record, before the hashes */
-#define SL_DIGEST_BITS_MAX   8   /* parts of one bucket: 2^8 */
-#define SL_DIGEST_DEPTH_MAX  32  /* the parts' numbers fit 32 bits */
-#define SL_DIGEST_HASHES_MAX 256 /* in one record: bounds the work for one answer */
+#define SL_DIGEST_HEAD_BYTES 12  /* header that precedes the digests */
+#define SL_DIGEST_BITS_MAX   8   /* at most 2^8 sub-buckets */
+#define SL_DIGEST_DEPTH_MAX  32  /* bucket numbers are 32 bits */
+#define SL_DIGEST_HASHES_MAX 256 /* per record; bounds the work for one reply */
 #define SL_DIFFERS_BYTES_MAX (SL_DIGEST_HEAD_BYTES + (1 << SL_DIGEST_BITS_MAX) / 8)
 
 struct sl_digest {
     uint8_t type;        /* SL_RECORD_DIGESTS .. SL_RECORD_DIFFERS */
     uint8_t depth;       /* the bucket's depth */
-    uint8_t bits;        /* DIGESTS, DIFFERS: its parts are 2^bits buckets of depth + bits */
-    uint16_t live_count; /* ITEMS: the first live_count hashes are of live members; those of gone
-                            members follow */
+    uint8_t bits;        /* DIGESTS, DIFFERS: log2 of the number of sub-buckets */
+    uint16_t live_count; /* ITEMS: number of live members, which precede the tombstones */
     uint32_t bucket;
-    uint32_t count;       /* hashes; DIFFERS: parts */
-    const uint8_t *bytes; /* count hashes of 4 bytes; DIFFERS: a bit per part, the first highest */
+    uint32_t count;       /* number of digests or, for DIFFERS, of bits */
+    const uint8_t *bytes; /* 4-byte digests or, for DIFFERS, an MSB-first bitmap */
 };
 
-/* The 32 bits of a sum or item hash that go on the wire. They depend on the session's salt, so that
-   two hashes that collide differ in the next session (multiply-shift, Dietzfelbinger 1997). */
+/*
+ * Reduce a hash to a 32-bit digest (multiply-shift, Dietzfelbinger 1997). The per-session salt
+ * keeps a collision from recurring in later sessions.
+ */
 static inline uint32_t sl_digest_hash(uint64_t hash, uint64_t salt)
 {
     return (uint32_t)(hash * (salt | 1) >> 32);
@@ -49,14 +49,16 @@ static inline uint32_t sl_digest_bytes(const struct sl_digest *digest)
            (digest->type == SL_RECORD_DIFFERS ? digest->count / 8 : 4 * digest->count);
 }
 
-/* Reads the next valid record of these types; false at the end. Skips other types and records that
-   break a rule of their type. A record that overruns ends the iteration (the filter lets no such
-   frame pass). */
+/*
+ * Read the next DIGESTS, ITEMS, WANT, or DIFFERS record, skipping other types and invalid records.
+ * Returns false at the end or at a truncated record.
+ */
 bool sl_digest_next(struct sl_record_cursor *cursor, struct sl_digest *out);
 
-/* Writes the head of a record of digest->count hashes (DIFFERS: parts, marked as equal) from all
-   fields except `bytes`; the caller writes the hashes behind it. Returns the bytes of the whole
-   record, 0 if `room` does not suffice. */
-uint32_t sl_digest_write(uint8_t *out, uint32_t room_bytes, const struct sl_digest *digest);
+/*
+ * Write a record's header and, for DIFFERS, a zeroed bitmap. The caller writes the digests;
+ * digest->bytes is ignored. Returns the full record length, or 0 if it does not fit.
+ */
+uint32_t sl_digest_write(uint8_t *out, uint32_t capacity, const struct sl_digest *digest);
 
 __END_DECLS

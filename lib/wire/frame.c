@@ -8,13 +8,13 @@ _Static_assert(AT_TAG + 16 == SL_HEADER_SUMMARY_AT, "what is encrypted follows t
 _Static_assert(SL_PROBE_WORD_AT + 8 == SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, "probe body");
 _Static_assert(AT_SYNC_MOST + 4 == SL_HEADER_BYTES + SL_SYNC_BODY_BYTES, "sync body");
 
-static bool body_is_good(const uint8_t *frame, uint8_t type)
+static bool is_body_valid(const uint8_t *frame, uint8_t type)
 {
     struct sl_probe_body probe;
     struct sl_sync_body sync;
     if (sl_frame_is_gossip(type))
         return true;
-    if (type == SL_FRAME_OLD_COUNTER) /* it is always sealed */
+    if (type == SL_FRAME_OLD_COUNTER) /* valid only in a sealed frame */
         return false;
     if (type > SL_FRAME_PING_REQ) {
         sl_sync_body_read(frame, &sync);
@@ -33,7 +33,7 @@ enum sl_wire_error sl_header_read(const uint8_t *frame, uint32_t length_bytes,
     if (out->suite != 0)
         return SL_WIRE_FLAGS_UNKNOWN;
     sl_header_take_summary(frame, out);
-    return body_is_good(frame, out->type) ? SL_WIRE_OK : SL_WIRE_FIELD_BAD;
+    return is_body_valid(frame, out->type) ? SL_WIRE_OK : SL_WIRE_FIELD_BAD;
 }
 
 void sl_header_write(uint8_t *frame, const struct sl_header *header)
@@ -68,7 +68,7 @@ void sl_sync_body_read(const uint8_t *frame, struct sl_sync_body *out)
     out->kind = 0;
     if (sl_frame_is_state(frame[SL_HEADER_TYPE_AT])) {
         out->kind = (uint8_t)(out->most_bytes >> 24);
-        out->most_bytes &= 0xffffff; /* a reserved byte above two bytes */
+        out->most_bytes &= 0xffffff; /* keep the reserved byte for validation */
     }
 }
 

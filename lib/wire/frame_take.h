@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Offsets of a frame's fields, and inline code that reads and checks a header for the fast path.
- * Inside lib/ only; others use frame.h. */
+/* Inline header parsing for the fast path. Code outside lib/ should use frame.h. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,7 +8,7 @@
 #include "lib/base/bytes.h"
 #include "lib/wire/frame.h"
 
-/* Offsets in the header and in the bodies, as WIRE.md has them; more in frame.h. */
+/* Field offsets from the start of the frame; see WIRE.md. frame.h has the others. */
 enum {
     AT_VERSION = 0,
     AT_FLAGS = 2,
@@ -45,8 +44,10 @@ static inline bool sl_probe_body_is_good(const struct sl_probe_body *body, uint8
     return word == 0 || sl_word_is_acceptable(word);
 }
 
-/* The checks of sl_header_read() that a frame passes before it is opened, as inline code, because
- * every frame passes here: a sealed frame is accepted, and nothing behind the tag is read. */
+/*
+ * Parse and validate the cleartext part of the header, up to and including the tag. Unlike
+ * sl_header_read(), this accepts sealed frames.
+ */
 static inline enum sl_wire_error sl_header_take(const uint8_t *frame, uint32_t length_bytes,
                                                 struct sl_header *out)
 {
@@ -59,7 +60,7 @@ static inline enum sl_wire_error sl_header_take(const uint8_t *frame, uint32_t l
         return SL_WIRE_VERSION_UNKNOWN;
     if (out->type == 0 || out->type >= SL_FRAME_TYPE_END)
         return SL_WIRE_TYPE_UNKNOWN;
-    if (frame[AT_FLAGS] != 0) /* none has a meaning yet, and one may change what follows */
+    if (frame[AT_FLAGS] != 0) /* no flag is defined, and a future one may change the layout */
         return SL_WIRE_FLAGS_UNKNOWN;
     if (length_bytes < sl_frame_records_at(out->type))
         return SL_WIRE_SHORT;
@@ -82,7 +83,7 @@ static inline enum sl_wire_error sl_header_take(const uint8_t *frame, uint32_t l
     return seal == 0 ? SL_WIRE_OK : SL_WIRE_FIELD_BAD;
 }
 
-/* Reads the rest of the header, once the frame is open. */
+/* Parse the encrypted part of the header, after decryption. */
 static inline void sl_header_take_summary(const uint8_t *frame, struct sl_header *out)
 {
     const uint64_t revision_unsettled = sl_be64_load(frame + SL_HEADER_SUMMARY_AT);

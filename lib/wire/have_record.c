@@ -3,7 +3,7 @@
 
 #define AT_KIND 4 /* three reserved bytes follow */
 
-static bool read(const uint8_t *record, uint32_t length, struct sl_haves *out)
+static bool parse_have_record(const uint8_t *record, uint32_t length, struct sl_haves *out)
 {
     uint32_t bytes = length - SL_HAVES_HEAD;
     if (length < SL_HAVES_HEAD || bytes % SL_HAVE_BYTES != 0 ||
@@ -28,17 +28,17 @@ bool sl_haves_next(struct sl_record_cursor *cursor, struct sl_haves *out)
         if (length < SL_RECORD_HEAD_BYTES || length > (size_t)(cursor->end - record))
             return false;
         cursor->at += length;
-        bool has_haves = *record == SL_RECORD_HAVE || *record == SL_RECORD_WANT_ITEMS;
-        if (has_haves && read(record, length, out))
+        bool is_have_type = *record == SL_RECORD_HAVE || *record == SL_RECORD_WANT_ITEMS;
+        if (is_have_type && parse_have_record(record, length, out))
             return true;
     }
     return false;
 }
 
-uint32_t sl_haves_write(uint8_t *out, uint32_t room_bytes, const struct sl_haves *haves)
+uint32_t sl_haves_write(uint8_t *out, uint32_t capacity, const struct sl_haves *haves)
 {
     uint32_t length = SL_HAVES_HEAD + (uint32_t)haves->count * SL_HAVE_BYTES;
-    if (haves->count == 0 || length > room_bytes)
+    if (haves->count == 0 || length > capacity)
         return 0;
     sl_be32_store(out, (uint32_t)haves->type << 24 | length);
     sl_be32_store(out + AT_KIND, (uint32_t)haves->kind << 24);

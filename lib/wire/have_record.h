@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * HAVEs name items of members' state by a few bytes instead of sending them (WIRE.md, "State").
- * HAVE names items that the sender could send; WANT_ITEMS asks for some of them. Pure functions,
- * any thread.
+ * Codec for lazy push (WIRE.md, "State"). A HAVE record advertises items with 6 bytes each, and a
+ * WANT_ITEMS record requests them. All functions are pure.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,7 +18,7 @@ __BEGIN_DECLS
 
 struct sl_have {
     uint32_t id_high; /* the upper half of the item's id */
-    uint16_t time;    /* its version, in units of 65 ms, modulo 2^16: 71 minutes */
+    uint16_t time;    /* bits 16-31 of the version: 65 ms units, wrapping every 71 minutes */
 };
 
 struct sl_haves {
@@ -34,17 +33,21 @@ static inline struct sl_have sl_have_of(uint64_t id, uint64_t word)
     return (struct sl_have){(uint32_t)(id >> 32), (uint16_t)(sl_item_version(word) >> 16)};
 }
 
-/* How far the HAVE's version is ahead of that of `word`, in units of 65 ms; negative: behind. The
- * two must lie less than 36 minutes apart. */
+/*
+ * Return the entry's version minus that of `word`, in units of 65 ms. The result wraps if they are
+ * more than about 35 minutes apart.
+ */
 static inline int16_t sl_have_ahead(struct sl_have have, uint64_t word)
 {
     return (int16_t)(have.time - sl_have_of(0, word).time);
 }
 
-/* Reads the next record with HAVEs. They stand before all others, except a summary and samples.
- * false: there is none. */
+/*
+ * Read the next HAVE or WANT_ITEMS record, or return false. Only SUMMARY and SAMPLES records may
+ * precede them.
+ */
 bool sl_haves_next(struct sl_record_cursor *cursor, struct sl_haves *out);
-/* Returns the bytes written; 0: there are no HAVEs, or no room. */
-uint32_t sl_haves_write(uint8_t *out, uint32_t room_bytes, const struct sl_haves *haves);
+/* Return the number of bytes written, or 0 if the list is empty or does not fit. */
+uint32_t sl_haves_write(uint8_t *out, uint32_t capacity, const struct sl_haves *haves);
 
 __END_DECLS

@@ -6,9 +6,11 @@
 #include "lib/api/limits.h"
 #include "lib/base/bytes.h"
 
-/* Are all eight bytes printable ASCII? A byte below 0x20 borrows from the next higher one, which
- * may then look bad as well; the result is the same. */
-static bool eight_bytes_are_plain(const char *text)
+/*
+ * Test eight bytes at once for printable ASCII. A carry or borrow between bytes occurs only if some
+ * byte is already invalid, so it cannot change the result.
+ */
+static bool is_printable_ascii8(const char *text)
 {
     const uint64_t ones = 0x0101010101010101ull;
     uint64_t bytes;
@@ -16,26 +18,27 @@ static bool eight_bytes_are_plain(const char *text)
     return ((bytes | (bytes - ones * 0x20) | (bytes + ones)) & ones * 0x80) == 0;
 }
 
-/* Fast check that most names pass; after false, the full check decides. */
-static bool text_is_plain(const char *text, size_t length_bytes)
+/* Fast path for ASCII names. If it returns false, the caller must run the full check. */
+static bool is_printable_ascii_fast(const char *text, size_t length_bytes)
 {
     if (length_bytes < 8)
         return length_bytes == 0;
     for (size_t at = 0; at < length_bytes - 8; at += 8) {
-        if (!eight_bytes_are_plain(text + at))
+        if (!is_printable_ascii8(text + at))
             return false;
     }
-    return eight_bytes_are_plain(text + length_bytes - 8);
+    return is_printable_ascii8(text + length_bytes - 8);
 }
 
-/* UTF-8 as RFC 3629 has it, without C0 and C1 control characters: people read this text in
- * terminals. */
+/*
+ * Validate UTF-8 (RFC 3629). Reject C0 and C1 control characters, because names are printed to
+ * terminals.
+ */
 static bool text_is_printable(const char *text, size_t length_bytes)
 {
-    /* Indexed by the number of continuation bytes: the least valid code point; U+0080..U+009F are
-     * the C1 controls. */
-    static const uint32_t least[] = {0, 0xa0, 0x800, 0x10000};
-    if (text_is_plain(text, length_bytes))
+    /* Lowest valid code point by number of continuation bytes. U+0080..U+009F are C1 controls. */
+    static const uint32_t min_code_point[] = {0, 0xa0, 0x800, 0x10000};
+    if (is_printable_ascii_fast(text, length_bytes))
         return true;
     const uint8_t *at = (const uint8_t *)text;
     const uint8_t *end = at + length_bytes;
@@ -47,22 +50,24 @@ static bool text_is_printable(const char *text, size_t length_bytes)
                 return false;
             continue;
         }
-        int follow = lead >= 0xf0 ? 3 : lead >= 0xe0 ? 2 : 1;
-        if (lead < 0xc2 || lead > 0xf4 || end - at < follow)
+        int continuations = lead >= 0xf0 ? 3 : lead >= 0xe0 ? 2 : 1;
+        if (lead < 0xc2 || lead > 0xf4 || end - at < continuations)
             return false;
-        uint32_t point = lead & (0x3fu >> follow);
-        for (int i = 0; i < follow; i++, at++) {
+        uint32_t point = lead & (0x3fu >> continuations);
+        for (int i = 0; i < continuations; i++, at++) {
             if ((*at & 0xc0) != 0x80)
                 return false;
             point = point << 6 | (*at & 0x3fu);
         }
-        if (point < least[follow] || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff))
+        if (point < min_code_point[continuations] || point > 0x10ffff ||
+            (point >= 0xd800 && point <= 0xdfff))
             return false;
     }
     return true;
 }
 
-/* Both refuse multicast, broadcast and unspecified addresses, because members would send to them.
+/*
+ * Reject multicast, broadcast, and unspecified addresses, because peers send to a claimed address.
  */
 static bool v4_is_unicast(const uint8_t *ip)
 {
@@ -88,14 +93,14 @@ static bool v6_is_unicast(const uint8_t *ip)
 _Static_assert(DEFINED_FIELDS_BYTES + 2 * FIELD_BYTES(SL_PUBLIC_KEY_BYTES) <= SL_FIELDS_BYTES_MAX,
                "WIRE.md reserves space in every claim for two key exchange keys");
 
-static bool lengths_fit(uint32_t name_bytes, uint32_t zone_bytes, uint32_t fields_bytes)
+static bool lengths_are_valid(uint32_t name_bytes, uint32_t zone_bytes, uint32_t fields_bytes)
 {
     return name_bytes >= 1 && name_bytes <= SL_NAME_BYTES_MAX && zone_bytes <= SL_ZONE_BYTES_MAX &&
            fields_bytes <= SL_FIELDS_BYTES_MAX;
 }
 
-/* Does the last field end where all of them do? */
-static bool fields_are_whole(const char *fields, uint32_t fields_bytes)
+/* Return whether the TLVs end exactly at `fields_bytes`. */
+static bool fields_are_well_formed(const char *fields, uint32_t fields_bytes)
 {
     uint32_t at = 0;
     while (at + 2 <= fields_bytes)
@@ -122,71 +127,71 @@ bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type)
 struct sl_key_note sl_identity_key_note(const struct sl_identity *identity)
 {
     const uint8_t *field = find_field(identity, SL_FIELD_KEYS);
-    struct sl_key_note note = {.count = field != NULL ? field[1] / 4u : 0};
-    if (note.count > SL_RING_KEYS_MAX)
-        note.count = SL_RING_KEYS_MAX;
-    for (uint32_t i = 0; i < note.count; i++)
-        note.fingerprints[i] = sl_be32_load(field + 2 + 4 * i);
-    return note;
+    struct sl_key_note info = {.count = field != NULL ? field[1] / 4u : 0};
+    if (info.count > SL_RING_KEYS_MAX)
+        info.count = SL_RING_KEYS_MAX;
+    for (uint32_t i = 0; i < info.count; i++)
+        info.fingerprints[i] = sl_be32_load(field + 2 + 4 * i);
+    return info;
 }
 
-uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *note)
+uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *info)
 {
-    if (note->count < 2)
+    if (info->count < 2)
         return 0;
     out[0] = SL_FIELD_KEYS;
-    out[1] = (char)(4 * note->count);
-    for (uint32_t i = 0; i < note->count; i++)
-        sl_be32_store((uint8_t *)out + 2 + 4 * i, note->fingerprints[i]);
-    return (uint8_t)(2 + 4 * note->count);
+    out[1] = (char)(4 * info->count);
+    for (uint32_t i = 0; i < info->count; i++)
+        sl_be32_store((uint8_t *)out + 2 + 4 * i, info->fingerprints[i]);
+    return (uint8_t)(2 + 4 * info->count);
 }
 
 struct sl_tag_note sl_identity_tag_note(const struct sl_identity *identity)
 {
     const uint8_t *field = find_field(identity, SL_FIELD_TAGS);
-    struct sl_tag_note note = {.count = 0};
+    struct sl_tag_note info = {.count = 0};
     if (field == NULL || field[1] < 8)
-        return note;
-    note.since = sl_be32_load(field + 2);
-    note.digest = sl_be32_load(field + 6);
-    for (; note.count < field[1] / 4u - 2 && note.count < SL_TAGS_NAMED_MAX; note.count++)
-        note.ids_high[note.count] = sl_be32_load(field + 10 + 4 * note.count);
-    return note;
+        return info;
+    info.since = sl_be32_load(field + 2);
+    info.digest = sl_be32_load(field + 6);
+    for (; info.count < field[1] / 4u - 2 && info.count < SL_TAGS_NAMED_MAX; info.count++)
+        info.ids_high[info.count] = sl_be32_load(field + 10 + 4 * info.count);
+    return info;
 }
 
-uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *note)
+uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *info)
 {
-    if (note->count == 0)
+    if (info->count == 0)
         return 0;
     out[0] = SL_FIELD_TAGS;
-    out[1] = (char)(8 + 4 * note->count);
-    sl_be32_store((uint8_t *)out + 2, note->since);
-    sl_be32_store((uint8_t *)out + 6, note->digest);
-    for (uint32_t i = 0; i < note->count; i++)
-        sl_be32_store((uint8_t *)out + 10 + 4 * i, note->ids_high[i]);
-    return (uint8_t)(10 + 4 * note->count);
+    out[1] = (char)(8 + 4 * info->count);
+    sl_be32_store((uint8_t *)out + 2, info->since);
+    sl_be32_store((uint8_t *)out + 6, info->digest);
+    for (uint32_t i = 0; i < info->count; i++)
+        sl_be32_store((uint8_t *)out + 10 + 4 * i, info->ids_high[i]);
+    return (uint8_t)(10 + 4 * info->count);
 }
 
 struct sl_setup_note sl_identity_setup_note(const struct sl_identity *identity)
 {
     const uint8_t *field = find_field(identity, SL_FIELD_SETUP);
-    struct sl_setup_note note = {0};
+    struct sl_setup_note info = {0};
     if (field != NULL)
-        memcpy(&note, field + 2, field[1] < sizeof(note) ? field[1] : sizeof(note));
-    return note;
+        memcpy(&info, field + 2, field[1] < sizeof(info) ? field[1] : sizeof(info));
+    return info;
 }
 
-uint8_t sl_fields_write_setup_note(char *out, const struct sl_setup_note *note)
+uint8_t sl_fields_write_setup_note(char *out, const struct sl_setup_note *info)
 {
-    if (note->digests[SL_SETUP_PROFILE] == 0)
+    if (info->digests[SL_SETUP_PROFILE] == 0)
         return 0;
     out[0] = SL_FIELD_SETUP;
-    out[1] = sizeof(*note);
-    memcpy(out + 2, note, sizeof(*note));
-    return 2 + sizeof(*note);
+    out[1] = sizeof(*info);
+    memcpy(out + 2, info, sizeof(*info));
+    return 2 + sizeof(*info);
 }
 
-static struct sl_endpoint second_of(const uint8_t *value, uint8_t bytes)
+static struct sl_endpoint parse_second_endpoint(const uint8_t *value, uint8_t bytes)
 {
     struct sl_endpoint second = {.port = 0};
     const uint16_t port = bytes < 2 ? 0 : sl_be16_load(value);
@@ -203,7 +208,7 @@ struct sl_endpoint sl_fields_second(const char *fields, uint32_t fields_bytes)
     const uint8_t *all = (const uint8_t *)fields;
     for (uint32_t at = 0; at < fields_bytes; at += 2u + all[at + 1]) {
         if (all[at] == SL_FIELD_SECOND)
-            return second_of(all + at + 2, all[at + 1]);
+            return parse_second_endpoint(all + at + 2, all[at + 1]);
     }
     return (struct sl_endpoint){.port = 0};
 }
@@ -223,7 +228,7 @@ uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_en
 bool sl_identity_fits(const struct sl_identity *identity)
 {
     return (sl_endpoint_is_set(&identity->v4) || sl_endpoint_is_set(&identity->v6)) &&
-           lengths_fit(identity->name_bytes, identity->zone_bytes, identity->fields_bytes);
+           lengths_are_valid(identity->name_bytes, identity->zone_bytes, identity->fields_bytes);
 }
 
 bool sl_identity_is_valid(const struct sl_identity *identity)
@@ -238,18 +243,18 @@ bool sl_identity_is_valid(const struct sl_identity *identity)
         return false;
     return text_is_printable(identity->name, identity->name_bytes) &&
            text_is_printable(identity->zone, identity->zone_bytes) &&
-           fields_are_whole(identity->fields, identity->fields_bytes);
+           fields_are_well_formed(identity->fields, identity->fields_bytes);
 }
 
 bool sl_packed_identity_is_valid(const struct sl_packed_identity *p)
 {
     return (p->v4_port | p->v6_port) != 0 &&
-           lengths_fit(p->name_bytes, p->zone_bytes, p->fields_bytes) &&
+           lengths_are_valid(p->name_bytes, p->zone_bytes, p->fields_bytes) &&
            (p->v4_port == 0 || v4_is_unicast(p->v4_ip)) &&
            (p->v6_port == 0 || v6_is_unicast(p->v6_ip)) &&
            text_is_printable(p->text, p->name_bytes) &&
            text_is_printable(p->text + p->name_bytes, p->zone_bytes) &&
-           fields_are_whole(p->text + p->name_bytes + p->zone_bytes, p->fields_bytes);
+           fields_are_well_formed(p->text + p->name_bytes + p->zone_bytes, p->fields_bytes);
 }
 
 bool sl_name_is_valid(const char *name, size_t name_bytes)

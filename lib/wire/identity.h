@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a member claims about itself besides its word: the cold half of a claim. Strings are not
- * zero-terminated. */
+/*
+ * A member's identity: the name, zone, addresses, and extension fields in its claim. Strings are
+ * not NUL-terminated.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,47 +15,47 @@
 
 __BEGIN_DECLS
 
-/* The end of a signed claim: the member's key, the rest of its certificate if there is an
- * authority, and the signature. */
+/* The tail of a signed claim: the public key, the certificate (if any), and the signature. */
 #define SL_CERTIFICATE_HEAD_BYTES 13 /* algorithm, signer, from, until, roles */
 #define SL_CERTIFICATE_BYTES      (SL_CERTIFICATE_HEAD_BYTES + SL_SIGNATURE_BYTES)
 #define SL_TAIL_BYTES             (SL_PUBLIC_KEY_BYTES + SL_SIGNATURE_BYTES)
 #define SL_TAIL_BYTES_MAX         (SL_TAIL_BYTES + SL_CERTIFICATE_BYTES)
 
-/* What a member signed last. */
+/* The signature data of a member's latest signed claim. */
 struct sl_signed {
     uint64_t word;       /* ALIVE or LEFT */
-    const uint8_t *tail; /* a LEFT has only the tail's signature on the wire */
-    uint8_t tail_bytes;  /* 0: nothing is signed */
+    const uint8_t *tail; /* a LEFT record carries only the signature part */
+    uint8_t tail_bytes;  /* 0 if the claim is unsigned */
 };
 
-/* Fields that later versions may add to a claim: a type (1 byte), a length (1 byte) and `length`
- * bytes. A node keeps and passes on fields that it does not know. The limit is the range of
- * the length byte in the claim. */
+/*
+ * Extension fields are TLVs with a 1-byte type and a 1-byte length. Nodes store and forward unknown
+ * fields. Their total size must fit in the claim's length byte.
+ */
 #define SL_FIELDS_BYTES_MAX 255
-/* A field with the endpoint in a second plane: port (2 bytes), and address (4 or 16). */
+/* Endpoint in the second plane: UDP port (2 bytes) and address (4 or 16). */
 #define SL_FIELD_SECOND     1
-/* A field with a bit for each ability that version 1.0 lacks. Without any, it is left out. */
+/* Bitmap of capabilities added after version 1.0. Omitted if empty. */
 #define SL_FIELD_ABILITIES  2
-#ifndef SL_ABILITIES /* tests/later has one */
+#ifndef SL_ABILITIES /* overridden by tests/later */
 #define SL_ABILITIES 0
 #endif
-/* A field without bytes: the member drains, or is in maintenance. */
+/* Empty field: the member is draining or in maintenance. */
 #define SL_FIELD_NOT_SERVING 3
-/* A field with the fingerprints of the member's keys (4 bytes each), if it has more than one. */
+/* Fingerprints of the member's group keys (4 bytes each). Sent only if it has several. */
 #define SL_FIELD_KEYS        4
-/* A field with a tag note: `since`, `digest`, then `ids_high`, 4 bytes each. */
+/* Tag info: `since`, `digest`, and then `ids_high`, 4 bytes each. */
 #define SL_FIELD_TAGS        5
-/* A field with a struct sl_setup_note. */
+/* Software version and configuration digests (struct sl_setup_note). */
 #define SL_FIELD_SETUP       6
 /* An empty field: other members' probes do not reach the member. */
 #define SL_FIELD_UNREACHABLE 7
 /* An empty field: a health check fails. SL_FIELD_NOT_SERVING takes its place during a drain. */
 #define SL_FIELD_UNHEALTHY   8
 
-/* The tags without which a member is not up. */
+/* The tags that a receiver must have before it reports the member as up. */
 struct sl_tag_note {
-    uint32_t since;  /* none has a lesser version, in units of 2^20 microseconds */
+    uint32_t since;  /* lower bound of their versions, in units of 2^20 microseconds */
     uint32_t digest; /* the sum of the hashes of their keys and values */
     uint32_t count;
     uint32_t ids_high[SL_TAGS_NAMED_MAX]; /* the upper halves of their ids */
@@ -71,10 +73,10 @@ struct sl_identity {
     struct sl_signed signed_last;
 };
 
-/* An identity as a record and a cold record both hold it: its strings and fields in one piece. */
+/* An identity with contiguous strings and fields, as in wire records and cold records. */
 struct sl_packed_identity {
     const uint8_t *v4_ip, *v6_ip; /* four and sixteen bytes in network order */
-    uint16_t v4_port, v6_port;    /* 0: has no such address */
+    uint16_t v4_port, v6_port;    /* 0 if there is no address of that family */
     uint8_t name_bytes, zone_bytes, fields_bytes;
     const char *text; /* name, zone, fields */
 };
@@ -82,36 +84,40 @@ struct sl_packed_identity {
 /* Whether a valid identity has a field of this type. */
 bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type);
 
-/* The endpoint in plane b, from whole fields. Port 0: there is none, or no unicast one. */
+/*
+ * Return the second-plane endpoint from validated fields. The port is 0 if it is absent or invalid.
+ */
 struct sl_endpoint sl_fields_second(const char *fields, uint32_t fields_bytes);
-/* Writes the field of an endpoint in plane b, unless its port is 0. Returns its bytes. */
+/* Encode the second-plane endpoint, unless its port is 0. Returns the number of bytes written. */
 uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second);
 
-/* The key note of a valid identity. Its count is 0 if there is none. */
+/* Decode the key info of a valid identity. The count is 0 if the field is absent. */
 struct sl_key_note sl_identity_key_note(const struct sl_identity *identity);
-/* Writes the field of a key note, unless that has fewer than two keys. Returns its bytes. */
-uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *note);
+/* Encode the key info, unless it has fewer than two keys. Returns the number of bytes written. */
+uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *info);
 
-/* The tag note of a valid identity. Its count is 0 if there is none. */
+/* Decode the tag info of a valid identity. The count is 0 if the field is absent. */
 struct sl_tag_note sl_identity_tag_note(const struct sl_identity *identity);
-/* Writes the field of a tag note, unless that names no tag. Returns its bytes. */
-uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *note);
+/* Encode the tag info, unless it has no tags. Returns the number of bytes written. */
+uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *info);
 
-/* The setup note of a valid identity. Bytes that the member has not sent are 0. */
+/* Decode the setup info of a valid identity. Missing bytes are 0. */
 struct sl_setup_note sl_identity_setup_note(const struct sl_identity *identity);
-/* Writes the field of a setup note, unless that is empty. Returns its bytes. */
-uint8_t sl_fields_write_setup_note(char *out, const struct sl_setup_note *note);
+/* Encode the setup info, unless it is empty. Returns the number of bytes written. */
+uint8_t sl_fields_write_setup_note(char *out, const struct sl_setup_note *info);
 
-/* At least one endpoint, and lengths within their limits: what a writer of records needs. */
+/* Return whether the identity has at least one endpoint and all lengths are within their limits. */
 bool sl_identity_fits(const struct sl_identity *identity);
 
-/* Everything that a receiver demands of a claim: sl_identity_fits(), unicast addresses of the right
-   family, name and zone in UTF-8 without control characters. Call it for every identity from a
-   file, an operator or a packet. */
+/*
+ * Fully validate an identity: sl_identity_fits(), unicast addresses of the right family,
+ * well-formed fields, and a name and zone in UTF-8 without control characters. Required for all
+ * external input.
+ */
 bool sl_identity_is_valid(const struct sl_identity *identity);
 bool sl_packed_identity_is_valid(const struct sl_packed_identity *identity);
 
-/* Could a member have this name? 1..SL_NAME_BYTES_MAX bytes of UTF-8 without control characters. */
+/* A valid name is 1 to SL_NAME_BYTES_MAX bytes of UTF-8 without control characters. */
 bool sl_name_is_valid(const char *name, size_t name_bytes);
 
 __END_DECLS

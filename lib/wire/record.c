@@ -66,12 +66,12 @@ static uint8_t *append(uint8_t *at, const void *bytes, size_t length_bytes)
     return at + length_bytes;
 }
 
-uint32_t sl_record_write_alive(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
+uint32_t sl_record_write_alive(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                const struct sl_identity *identity)
 {
     SL_ASSERT(sl_identity_fits(identity));
     uint32_t length = sl_record_alive_bytes(identity);
-    if (length > room_bytes)
+    if (length > capacity)
         return 0;
     sl_record_alive_head_write(
         out, length, id, word, (uint32_t)identity->v4.port << 16 | identity->v6.port,
@@ -88,19 +88,19 @@ uint32_t sl_record_write_alive(uint8_t *out, uint32_t room_bytes, uint64_t id, u
     return length;
 }
 
-uint32_t sl_record_write_left(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word)
+uint32_t sl_record_write_left(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word)
 {
-    if (room_bytes < SL_RECORD_LEFT_BYTES)
+    if (capacity < SL_RECORD_LEFT_BYTES)
         return 0;
     sl_record_prefix_write(out, SL_RECORD_LEFT, SL_RECORD_LEFT_BYTES, id, word);
     return SL_RECORD_LEFT_BYTES;
 }
 
-static uint32_t write_signed_left(uint8_t *out, uint32_t room_bytes, uint64_t id,
+static uint32_t write_signed_left(uint8_t *out, uint32_t capacity, uint64_t id,
                                   const struct sl_signed *s)
 {
     uint32_t length = SL_RECORD_LEFT_BYTES + SL_SIGNATURE_BYTES;
-    if (length > room_bytes)
+    if (length > capacity)
         return 0;
     sl_record_prefix_write(out, SL_RECORD_LEFT, length, id, s->word);
     append(out + SL_RECORD_LEFT_BYTES, s->tail + s->tail_bytes - SL_SIGNATURE_BYTES,
@@ -109,43 +109,43 @@ static uint32_t write_signed_left(uint8_t *out, uint32_t room_bytes, uint64_t id
     return length;
 }
 
-uint32_t sl_record_write_signed(uint8_t *out, uint32_t room_bytes, uint64_t id,
+uint32_t sl_record_write_signed(uint8_t *out, uint32_t capacity, uint64_t id,
                                 const struct sl_identity *identity)
 {
     const struct sl_signed *s = &identity->signed_last;
     SL_ASSERT(s->tail_bytes >= SL_TAIL_BYTES);
     if (sl_word_status(s->word) == SL_LEFT)
-        return write_signed_left(out, room_bytes, id, s);
+        return write_signed_left(out, capacity, id, s);
     uint32_t length = sl_record_alive_bytes(identity) + s->tail_bytes;
-    if (length > room_bytes)
+    if (length > capacity)
         return 0;
-    uint32_t body_bytes = sl_record_write_alive(out, room_bytes, id, s->word, identity);
+    uint32_t body_bytes = sl_record_write_alive(out, capacity, id, s->word, identity);
     append(out + body_bytes, s->tail, s->tail_bytes);
     sl_be16_store(out + 2, (uint16_t)length);
     out[1] = SL_RECORD_SIGNED;
     return length;
 }
 
-uint32_t sl_record_write_leaver(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
+uint32_t sl_record_write_leaver(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                 const struct sl_identity *identity)
 {
     struct sl_identity alive = *identity;
     alive.signed_last.word = sl_word_with_status(word, SL_ALIVE);
     const uint32_t length =
         alive.signed_last.tail_bytes != 0
-            ? sl_record_write_signed(out, room_bytes, id, &alive)
-            : sl_record_write_alive(out, room_bytes, id, alive.signed_last.word, &alive);
+            ? sl_record_write_signed(out, capacity, id, &alive)
+            : sl_record_write_alive(out, capacity, id, alive.signed_last.word, &alive);
     if (length != 0)
         out[SL_RECORD_AT_HAS_LEFT] =
             sl_word_status(word) == SL_LEFT ? SL_RECORD_MARK_LEFT : SL_RECORD_MARK_DEAD;
     return length;
 }
 
-uint32_t sl_record_write_accusation(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
+uint32_t sl_record_write_accusation(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                     uint64_t accuser_id)
 {
     SL_ASSERT(accuser_id != 0 && accuser_id != id);
-    if (room_bytes < SL_RECORD_ACCUSATION_BYTES)
+    if (capacity < SL_RECORD_ACCUSATION_BYTES)
         return 0;
     static const uint8_t types[] = {SL_RECORD_SUSPECT, SL_RECORD_SUSPECT, SL_RECORD_DEAD,
                                     SL_RECORD_REMOVED};
@@ -154,14 +154,14 @@ uint32_t sl_record_write_accusation(uint8_t *out, uint32_t room_bytes, uint64_t 
     return SL_RECORD_ACCUSATION_BYTES;
 }
 
-uint32_t sl_record_write_signed_accusation(uint8_t *out, uint32_t room_bytes, uint64_t id,
+uint32_t sl_record_write_signed_accusation(uint8_t *out, uint32_t capacity, uint64_t id,
                                            uint64_t word, uint64_t accuser_id,
                                            const uint8_t signature[SL_SIGNATURE_BYTES])
 {
     SL_ASSERT(sl_word_status(word) != SL_LEFT);
-    if (room_bytes < SL_RECORD_SIGNED_ACCUSATION_BYTES)
+    if (capacity < SL_RECORD_SIGNED_ACCUSATION_BYTES)
         return 0;
-    uint32_t body_bytes = sl_record_write_accusation(out, room_bytes, id, word, accuser_id);
+    uint32_t body_bytes = sl_record_write_accusation(out, capacity, id, word, accuser_id);
     append(out + body_bytes, signature, SL_SIGNATURE_BYTES);
     sl_be16_store(out + 2, SL_RECORD_SIGNED_ACCUSATION_BYTES);
     out[1] = SL_RECORD_SIGNED;
@@ -207,8 +207,8 @@ uint32_t sl_record_write_zone_report(uint8_t *out, uint64_t zone_id)
     return SL_RECORD_ZONE_REPORT_BYTES;
 }
 
-/* Two types with one number do not compile, because they are two equal cases here. */
-static __attribute__((unused)) void check_numbers(uint8_t type)
+/* Compile-time check: a duplicate type number produces a duplicate case label. */
+static __attribute__((unused)) void assert_unique_record_types(uint8_t type)
 {
 #define CASE(number, ...) case number:
     switch (type) {

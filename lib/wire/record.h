@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Records: the updates that a frame carries. A member's own claims (ALIVE, LEFT) and others'
- * accusations (SUSPECT, DEAD, REMOVED) are different types, so that a signature can prove who may
- * send which. See WIRE.md. Pure functions, any thread.
+ * Codec for membership records (WIRE.md, "Records"). A member's own claims (ALIVE, LEFT) and
+ * accusations by others (SUSPECT, DEAD, REMOVED) are distinct types, so the type determines who
+ * must sign a record. All functions are pure.
  *
- * Every record begins: type (1 byte), flags (1), length in bytes, all of the record (2). Types
- * below 128 and from 192 up go on: id (8), word (8).
+ * Every record starts with its type (1 byte), flags (1), and total length (2). Types below 128 and
+ * from 192 up continue with an ID (8) and a state word (8).
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,11 +25,13 @@ __BEGIN_DECLS
 #define SL_RECORD_SIGNED_ACCUSATION_BYTES (SL_RECORD_ACCUSATION_BYTES + SL_SIGNATURE_BYTES)
 #define SL_RECORD_ZONE_REPORT_BYTES       12
 #define SL_RECORD_ALIVE_BYTES_MAX         (20 + 8 + 4 + 16 + 63 + 63 + SL_FIELDS_BYTES_MAX)
-/* A question for one claim is padded to this length, because unvalidated senders get no more bytes
- * than they sent. It leaves room for signed claims. */
+/*
+ * A request for a single claim is padded to this length, so that the largest signed claim fits
+ * within the anti-amplification limit.
+ */
 #define SL_CLAIM_QUESTION_BYTES \
     (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX)
-#define SL_RECORD_SIGNED 0x01 /* flag: a signature ends the record */
+#define SL_RECORD_SIGNED 0x01 /* flag: the record ends with a signature */
 
 enum sl_record_type {
 #define SL_RECORD_ENUM(number, name, ...) SL_RECORD_##name = number,
@@ -44,7 +46,7 @@ struct sl_record {
     uint64_t id;
     uint64_t word;
     uint64_t accuser_id;         /* 0 unless the record is an accusation */
-    const uint8_t *signature;    /* SL_SIGNATURE_BYTES in the frame; NULL: not signed */
+    const uint8_t *signature;    /* points into the frame; NULL if unsigned */
     struct sl_identity identity; /* ALIVE; its strings point into the frame */
 };
 
@@ -52,47 +54,53 @@ struct sl_record_cursor {
     const uint8_t *at, *end;
 };
 
-/* Reads and validates the next record. Skips records of skippable types (>= 128). Returns false at
-   the end of the records (*error = SL_WIRE_OK) and on a bad one (SL_WIRE_RECORD_BAD; the cursor
-   stays there). After true, the record is the out->length_bytes bytes before cursor->at. */
+/*
+ * Parse and validate the next membership record, skipping types from 128 up. On success, the cursor
+ * points just past it. Returns false at the end (*error is SL_WIRE_OK) or at a malformed record
+ * (SL_WIRE_RECORD_BAD), where the cursor stops.
+ */
 bool sl_record_next(struct sl_record_cursor *cursor, struct sl_record *out,
                     enum sl_wire_error *error);
 
-/* Reads and validates only type, length, id and word, which the stale filter needs; an ALIVE with a
-   bad identity passes. To read the whole record, give sl_record_next() the bytes that the cursor
-   moved over. */
+/*
+ * Like sl_record_next(), but parse and validate only the type, length, ID, and state word, which is
+ * all that the stale filter needs.
+ */
 bool sl_record_next_prefix(struct sl_record_cursor *cursor, uint8_t *type, uint64_t *id,
                            uint64_t *word, enum sl_wire_error *error);
 
-/* The writers return the bytes written, or 0 if `room` does not suffice (then nothing was written).
-   The word's status must fit the type and the identity must satisfy sl_identity_fits(). */
-uint32_t sl_record_write_alive(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
+/*
+ * The encoders return the record length, or 0 without writing anything if it exceeds `capacity`.
+ * The word's status must match the type, and the identity must satisfy sl_identity_fits().
+ */
+uint32_t sl_record_write_alive(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                const struct sl_identity *identity);
-uint32_t sl_record_write_left(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word);
-/* The claim that its member signed last: an ALIVE with this identity, or a LEFT. */
-uint32_t sl_record_write_signed(uint8_t *out, uint32_t room_bytes, uint64_t id,
+uint32_t sl_record_write_left(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word);
+/* Encode the member's latest signed claim, which is either an ALIVE or a LEFT. */
+uint32_t sl_record_write_signed(uint8_t *out, uint32_t capacity, uint64_t id,
                                 const struct sl_identity *identity);
 /* word's status selects the type: SUSPECT, DEAD, or REMOVED for LEFT. */
-uint32_t sl_record_write_accusation(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
+uint32_t sl_record_write_accusation(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                     uint64_t accuser_id);
 /* Writes a SUSPECT or DEAD with its accuser's signature. */
-uint32_t sl_record_write_signed_accusation(uint8_t *out, uint32_t room_bytes, uint64_t id,
+uint32_t sl_record_write_signed_accusation(uint8_t *out, uint32_t capacity, uint64_t id,
                                            uint64_t word, uint64_t accuser_id,
                                            const uint8_t signature[SL_SIGNATURE_BYTES]);
 /* Fills exactly length_bytes (4..65535) with one PAD record: type, flags, length, then zeroes. */
 void sl_record_write_pad(uint8_t *out, uint32_t length_bytes);
 
-/* Moves past the next parcel (a record of a type from 192 up; transitives.h), after any other
- * records. Returns its length; 0: there is none. The records must be valid, as they are after the
- * filter. */
+/*
+ * Advance past the next transitive record (type 192 and up) and return its length, or 0 if there is
+ * none. The records must already have passed the fast path's filter.
+ */
 uint32_t sl_record_next_transitive(struct sl_record_cursor *cursor);
 
-/* Usual class of a rumor that spreads this type. */
+/* Return the default traffic class for gossiping a record type. */
 static inline enum sl_class sl_record_class(uint8_t type)
 {
     switch (type) {
-#define SL_RECORD_CASE(number, name, writer, least, most, status, traffic, ...) \
-    case number:                                                                \
+#define SL_RECORD_CASE(number, name, writer, min_bytes, max_bytes, status, traffic, ...) \
+    case number:                                                                         \
         return SL_CLASS_##traffic;
         SL_MEMBER_RECORDS(SL_RECORD_CASE)
 #undef SL_RECORD_CASE
@@ -101,19 +109,23 @@ static inline enum sl_class sl_record_class(uint8_t type)
     }
 }
 
-/* Reads the next zone report; they stand before all other records of a frame. false:
-   there is none, or it is malformed (later readers skip it). */
-bool sl_record_next_zone_report(struct sl_record_cursor *cursor, uint64_t *zone_id);
-/* zone_id: derived from the zone's name in SL_HASH_ZONE_ID. Returns SL_RECORD_ZONE_REPORT_BYTES.
+/*
+ * Read the next zone report. Zone reports precede all other records. Returns false if there is none
+ * or it is malformed.
  */
+bool sl_record_next_zone_report(struct sl_record_cursor *cursor, uint64_t *zone_id);
+/* Encode a zone report for an ID from SL_HASH_ZONE_ID. Returns SL_RECORD_ZONE_REPORT_BYTES. */
 uint32_t sl_record_write_zone_report(uint8_t *out, uint64_t zone_id);
 
 /* Bytes that sl_record_write_alive() would write. */
 uint32_t sl_record_alive_bytes(const struct sl_identity *identity);
 
-/* Describes a LEFT or DEAD member to a node that never knew it: an ALIVE with a mark for the status
- * of `word`, with which it is also read. It has the signature of the LEFT or of the last claim. */
-uint32_t sl_record_write_leaver(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
+/*
+ * Encode the identity of a LEFT or DEAD member for a node that never knew it. The result is an
+ * ALIVE record marked with the status of `word`, which sl_record_next() restores. It reuses the
+ * signature of the member's LEFT or last claim.
+ */
+uint32_t sl_record_write_leaver(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                 const struct sl_identity *identity);
 
 /**

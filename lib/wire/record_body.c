@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/wire/record_body.h"
 
-/* The pieces with the lengths that the claim states, which may exceed the claim. */
-static inline struct sl_packed_identity packed(const struct sl_record_prefix *claim)
+/* Locate the parts of a claim. The lengths are not validated and may exceed the record. */
+static inline struct sl_packed_identity parse_packed_identity(const struct sl_record_prefix *claim)
 {
     uint32_t ports = sl_be32_load(claim->at + SL_RECORD_AT_PORTS);
     uint32_t lengths = sl_be32_load(claim->at + SL_RECORD_AT_LENGTHS);
@@ -20,8 +20,8 @@ static inline struct sl_packed_identity packed(const struct sl_record_prefix *cl
     };
 }
 
-/* A signed claim's length says whether there is a certificate. */
-static bool is_tail(const struct sl_record_prefix *claim, uint32_t bytes)
+/* A signed claim's tail has one of two lengths: with or without a certificate. */
+static bool is_valid_tail_length(const struct sl_record_prefix *claim, uint32_t bytes)
 {
     return sl_record_is_signed(claim->at) ? bytes == SL_TAIL_BYTES || bytes == SL_TAIL_BYTES_MAX
                                           : bytes == 0;
@@ -30,8 +30,8 @@ static bool is_tail(const struct sl_record_prefix *claim, uint32_t bytes)
 bool sl_record_body_is_good(const struct sl_record_prefix *record)
 {
     if (record->type == SL_RECORD_ALIVE) {
-        struct sl_packed_identity p = packed(record);
-        return is_tail(record, record->length_bytes - sl_record_body_bytes(&p)) &&
+        struct sl_packed_identity p = parse_packed_identity(record);
+        return is_valid_tail_length(record, record->length_bytes - sl_record_body_bytes(&p)) &&
                record->at[SL_RECORD_AT_HAS_LEFT] <= SL_RECORD_MARK_DEAD &&
                sl_packed_identity_is_valid(&p);
     }
@@ -64,7 +64,7 @@ bool sl_record_body_describes(const struct sl_record_prefix *claim,
 
 struct sl_identity sl_record_body_identity(const struct sl_record_prefix *claim)
 {
-    struct sl_packed_identity p = packed(claim);
+    struct sl_packed_identity p = parse_packed_identity(claim);
     struct sl_identity out = {
         .name = p.text,
         .zone = p.text + p.name_bytes,

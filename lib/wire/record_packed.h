@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Claims written by inline code, because an answer to a sync request has dozens of them. Inside
- * lib/ only; others use record.h. */
+/*
+ * Inline claim encoders for SYNC replies, which contain dozens of claims. Code outside lib/ should
+ * use record.h.
+ */
 #include "lib/base/assert.h"
 #include "lib/wire/record_body.h"
 
@@ -22,12 +24,12 @@ static inline void sl_record_alive_head_write(uint8_t *out, uint32_t length_byte
     sl_be32_store(out + SL_RECORD_AT_LENGTHS, lengths);
 }
 
-/* Like sl_record_write_alive(), from parts that are packed already. */
-static inline uint32_t sl_record_write_packed(uint8_t *out, uint32_t room_bytes, uint64_t id,
+/* Like sl_record_write_alive(), for a packed identity. */
+static inline uint32_t sl_record_write_packed(uint8_t *out, uint32_t capacity, uint64_t id,
                                               uint64_t word, const struct sl_packed_identity *p)
 {
     uint32_t length = sl_record_body_bytes(p);
-    if (length > room_bytes)
+    if (length > capacity)
         return 0;
     sl_record_alive_head_write(out, length, id, word, sl_record_body_ports(p),
                                sl_record_body_lengths(p));

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The prefix that all records share, read by inline code because most records end in the stale
- * filter. Inside lib/ only; others use record.h. */
+/*
+ * Inline parsing of the record prefix (type, length, ID, and state word). Most records are dropped
+ * as stale based on the prefix alone. Code outside lib/ should use record.h.
+ */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -9,12 +11,12 @@
 #include "lib/base/bytes.h"
 #include "lib/wire/record.h"
 
-/* Offsets in a record, as WIRE.md has them. */
+/* Field offsets; see WIRE.md. */
 #define SL_RECORD_AT_ID       4
 #define SL_RECORD_AT_WORD     12
 #define SL_RECORD_AT_ACCUSER  20 /* in an accusation */
 #define SL_RECORD_AT_PORTS    20 /* in an ALIVE: IPv4, IPv6 */
-#define SL_RECORD_AT_LENGTHS  24 /* in an ALIVE: name, zone, fields, and the mark "has left" */
+#define SL_RECORD_AT_LENGTHS  24 /* in an ALIVE: name, zone, and field lengths; departure mark */
 #define SL_RECORD_AT_HAS_LEFT 27
 
 /* Values at SL_RECORD_AT_HAS_LEFT, other than 0 for a live member. */
@@ -22,12 +24,14 @@
 #define SL_RECORD_MARK_DEAD   2
 #define SL_RECORD_AT_VARIABLE 28 /* in an ALIVE: addresses, strings and fields */
 
-/* The fields that every skippable record has: type, flags, length. */
+/* The header of every record: type, flags, and length. */
 #define SL_RECORD_HEAD_BYTES 4
 
-/* Valid lengths and words of a type. One comparison checks both the word's status and
- * sl_word_is_acceptable(): the word minus the least valid one, rotated right by the status's two
- * bits, is at most `word_span`, because a wrong status lands in the top bits. */
+/*
+ * Valid length and state word ranges for a record type. A single comparison checks both the status
+ * and sl_word_is_acceptable(): rotating (word - word_min) right by two moves a wrong status into
+ * the top bits, so the result exceeds word_span.
+ */
 struct sl_record_rule {
     uint32_t bytes_least, bytes_span;
     uint64_t word_least, word_span;
@@ -37,29 +41,29 @@ struct sl_record_rule {
 #define SL_RECORD_WORD_SPAN \
     ((SL_GENERATION_MAX << SL_REFUTATION_BITS | SL_REFUTATION_MAX) - (1ull << SL_REFUTATION_BITS))
 
-#define SL_RECORD_RULE(number, name, writer, least, most, status, ...) \
-    {least, (most) - (least), SL_RECORD_WORD_LEAST(SL_##status),       \
+#define SL_RECORD_RULE(number, name, writer, min_bytes, max_bytes, status, ...) \
+    {min_bytes, (max_bytes) - (min_bytes), SL_RECORD_WORD_LEAST(SL_##status),   \
      SL_RECORD_WORD_SPAN - (SL_##status != SL_ALIVE)},
 
 /* Indexed by the type's low three bits. Unused types accept no length. */
 static const struct sl_record_rule SL_RECORD_RULES[8] = {{0, 0, 0, 0},
                                                          SL_MEMBER_RECORDS(SL_RECORD_RULE)};
 
-/* Is this type written by others than the member itself? */
+/* Return whether a membership record type is issued by a node other than its subject. */
 static inline bool sl_record_is_accusation(uint8_t type)
 {
-    enum { OWNER, OTHER };
-#define SL_RECORD_IF_OWNERS(number, name, writer, ...) || ((writer) == OWNER && type == (number))
-    return !(false SL_MEMBER_RECORDS(SL_RECORD_IF_OWNERS));
-#undef SL_RECORD_IF_OWNERS
+    enum { SUBJECT, OTHER };
+#define SL_RECORD_IF_SUBJECT(number, name, writer, ...) || ((writer) == SUBJECT && type == (number))
+    return !(false SL_MEMBER_RECORDS(SL_RECORD_IF_SUBJECT));
+#undef SL_RECORD_IF_SUBJECT
 }
 
 #define SL_RECORD_EQUAL_BIT(number, name, w, l, m, s, t, equal, ...) | equal##u << number
 
-/* A bit for each type that may be news even if its word is held already. */
+/* Bitmask of the types that can be updates even if their state word equals the stored one. */
 #define SL_RECORDS_NEWS_IF_EQUAL (0u SL_MEMBER_RECORDS(SL_RECORD_EQUAL_BIT))
 
-/* A record about a member, whose prefix is good. */
+/* A membership record whose prefix has been validated. */
 struct sl_record_prefix {
     const uint8_t *at;
     uint64_t id, word;
@@ -67,7 +71,7 @@ struct sl_record_prefix {
     uint8_t type;
 };
 
-/* 0 if the record is no accusation. */
+/* Return the accuser's ID, or 0 if the record is not an accusation. */
 static inline uint64_t sl_record_accuser_id(const struct sl_record_prefix *record)
 {
     return sl_record_is_accusation(record->type) ? sl_be64_load(record->at + SL_RECORD_AT_ACCUSER)
@@ -80,14 +84,14 @@ static inline bool sl_record_word_is_good(const struct sl_record_rule *rule, uin
     return (above >> 2 | above << 62) <= rule->word_span;
 }
 
-/* The length of the record at `at` if type, flags, length, id and word are good; else 0. */
+/* Parse the prefix of an unsigned membership record. Returns the record length, or 0 if invalid. */
 static inline uint32_t sl_record_prefix_read(const uint8_t *at, size_t left, uint8_t *type,
                                              uint64_t *id, uint64_t *word)
 {
     if (left < SL_RECORD_PREFIX_BYTES)
         return 0;
     uint32_t head = sl_be32_load(at), length = head & 0xffff;
-    if ((head >> 16 & 0xf8ff) != 0) /* a flag, or a type past the rules */
+    if ((head >> 16 & 0xf8ff) != 0) /* nonzero flags, or a type above 7 */
         return 0;
     const struct sl_record_rule *rule = &SL_RECORD_RULES[head >> 24];
     if (length > left || length - rule->bytes_least > rule->bytes_span)
@@ -122,7 +126,7 @@ static inline uint32_t sl_record_signed_read(const uint8_t *at, size_t left, uin
     return *id != 0 && sl_record_word_is_good(rule, *word) ? length : 0;
 }
 
-/* The length of a skippable record; 0 if there is none at `at`, or it overruns. */
+/* Return the length of the record at `at`, or 0 if it is not skippable or is truncated. */
 static inline uint32_t sl_record_skippable_bytes(const uint8_t *at, size_t left)
 {
     if (left < SL_RECORD_HEAD_BYTES || *at < SL_RECORD_SKIPPABLE)
@@ -131,8 +135,10 @@ static inline uint32_t sl_record_skippable_bytes(const uint8_t *at, size_t left)
     return length < SL_RECORD_HEAD_BYTES || length > left ? 0 : length;
 }
 
-/* Moves past skippable records. Returns the length of the next record if its prefix is valid, and
-   leaves the cursor before it; 0 at the end or before a bad record. */
+/*
+ * Advance to the next membership record and parse its prefix, leaving the cursor at its start.
+ * Returns its length, or 0 at the end or at a malformed record.
+ */
 static inline uint32_t sl_record_prefix_find(struct sl_record_cursor *cursor, uint8_t *type,
                                              uint64_t *id, uint64_t *word,
                                              enum sl_wire_error *error)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A claim needs an address in each of its node's planes. Until the node has one there, it claims
- * its stand-in: a reserved address (RFC 1112, section 4) that follows from its id. Some networks
- * use that range for real addresses, so the first byte alone does not show a stand-in.
+ * A node with two planes keeps running if one interface has no address. It then advertises a
+ * placeholder in that plane: an address in 240.0.0.0/8 (reserved by RFC 1112, section 4) derived
+ * from its ID. Some networks use that range, so the first byte alone does not identify a
+ * placeholder.
  */
 #include "lib/api/ip_address.h"
 
@@ -13,9 +14,9 @@ static inline struct sl_endpoint sl_stand_in(uint64_t id, uint16_t port)
     return sl_endpoint_v4(ip, port);
 }
 
-/* Is `at` the stand-in of the member with this id? */
+/* Return whether `at` is this member's placeholder address. */
 static inline bool sl_is_stand_in(const struct sl_endpoint *at, uint64_t id)
 {
-    const struct sl_endpoint stand_in = sl_stand_in(id, at->port);
-    return sl_ip_equal(at, &stand_in);
+    const struct sl_endpoint placeholder = sl_stand_in(id, at->port);
+    return sl_ip_equal(at, &placeholder);
 }

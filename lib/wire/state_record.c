@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#define AT_OWNER 20
-#define AT_HEAD  29 /* length of the key, and two flags */
-#define AT_LEFT  30 /* only with HAS_TTL */
+#define AT_ORIGINATOR 20
+#define AT_HEAD       29 /* length of the key, and two flags */
+#define AT_TTL        30 /* only with HAS_TTL */
 
 #define KEY_BYTES 0x3f
 #define HAS_TTL   0x40
@@ -13,23 +13,25 @@
 
 _Static_assert(SL_KEY_BYTES_MAX == KEY_BYTES, "the length of a key fits beside the flags");
 
-uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t owner_id, const char *key,
+uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t originator_id, const char *key,
                     size_t key_bytes)
 {
     uint8_t bytes[8 + SL_KEY_BYTES_MAX];
-    sl_be64_store(bytes, owner_id);
+    sl_be64_store(bytes, originator_id);
     sl_copy_short(bytes + 8, key, key_bytes);
     return sl_derive_id(cluster, SL_HASH_ITEM_ID, bytes, 8 + key_bytes);
 }
 
-/* ---- floors ---- */
+/* ---- manifests ---- */
 
-uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t owner_id, uint32_t index)
+uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t originator_id,
+                             uint32_t index)
 {
     uint8_t bytes[8 + 2];
-    sl_be64_store(bytes, owner_id);
+    sl_be64_store(bytes, originator_id);
     sl_be16_store(bytes + 8, (uint16_t)index);
-    return index == 0 ? owner_id : sl_derive_id(cluster, SL_HASH_MANIFEST_ID, bytes, sizeof(bytes));
+    return index == 0 ? originator_id
+                      : sl_derive_id(cluster, SL_HASH_MANIFEST_ID, bytes, sizeof(bytes));
 }
 
 uint16_t sl_manifest_part_begin(uint8_t *value, uint32_t bits, uint32_t index)
@@ -65,17 +67,17 @@ static bool is_manifest_part(const struct sl_state_record *r)
 
 /* ---- records ---- */
 
-/* A deleted item has no value, and may lack its key. Only a floor has its owner's id. */
-static bool is_consistent(const struct sl_state_record *r)
+/* A tombstone has no value and may lack its key. Only a manifest may use the originator's ID. */
+static bool is_valid_record(const struct sl_state_record *r)
 {
     const uint32_t status = r->word & SL_ITEM_STATUS;
-    const bool is_plain = r->value_bytes == 0 && !r->has_ttl;
-    const bool has_its_parts = sl_state_record_is_manifest(r)
-                                   ? is_manifest_part(r)
-                                   : r->id != r->owner_id && (status == 0 || is_plain);
+    const bool is_empty = r->value_bytes == 0 && !r->has_ttl;
+    const bool has_valid_content = sl_state_record_is_manifest(r)
+                                       ? is_manifest_part(r)
+                                       : r->id != r->owner_id && (status == 0 || is_empty);
     return r->id != 0 && r->owner_id != 0 && (status == 0 || status == SL_ITEM_DELETED) &&
            sl_item_version(r->word) != 0 && sl_item_version(r->word) <= SL_ITEM_VERSION_MAX &&
-           has_its_parts && (!r->is_number || r->value_bytes <= 8);
+           has_valid_content && (!r->is_number || r->value_bytes <= 8);
 }
 
 bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_state_record *out)
@@ -86,15 +88,15 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_stat
         return false;
     length -= tail_bytes;
     uint8_t head = record[AT_HEAD];
-    uint32_t text_at = head & HAS_TTL ? AT_LEFT + 4 : AT_LEFT;
+    uint32_t text_at = head & HAS_TTL ? AT_TTL + 4 : AT_TTL;
     uint32_t key_bytes = head & KEY_BYTES;
     if (length < text_at + key_bytes || length - text_at - key_bytes > SL_VALUE_BYTES_MAX)
         return false;
     *out = (struct sl_state_record){
         .id = sl_be64_load(record + SL_RECORD_AT_ID),
         .word = sl_be64_load(record + SL_RECORD_AT_WORD),
-        .owner_id = sl_be64_load(record + AT_OWNER),
-        .left_ms = head & HAS_TTL ? sl_be32_load(record + AT_LEFT) : 0,
+        .owner_id = sl_be64_load(record + AT_ORIGINATOR),
+        .left_ms = head & HAS_TTL ? sl_be32_load(record + AT_TTL) : 0,
         .hops = record[SL_STATE_AT_HOPS],
         .key_bytes = (uint8_t)key_bytes,
         .value_bytes = (uint16_t)(length - text_at - key_bytes),
@@ -103,10 +105,10 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_stat
         .text = (const char *)record + text_at,
         .tail = is_signed ? record + length : NULL,
     };
-    return is_consistent(out);
+    return is_valid_record(out);
 }
 
-static uint8_t encode_head(const struct sl_state_record *r)
+static uint8_t encode_key_len_and_flags(const struct sl_state_record *r)
 {
     return (uint8_t)(r->key_bytes | (r->has_ttl ? HAS_TTL : 0) | (r->is_number ? IS_NUMBER : 0));
 }
@@ -116,27 +118,27 @@ uint64_t sl_state_content_hash(const struct sl_cluster *cluster, const struct sl
     uint8_t bytes[8 + 1 + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
     const size_t text_bytes = (size_t)r->key_bytes + r->value_bytes;
     sl_be64_store(bytes, r->owner_id);
-    bytes[8] = encode_head(r);
+    bytes[8] = encode_key_len_and_flags(r);
     sl_copy_short(bytes + 9, r->text, text_bytes);
     return sl_cluster_hash(cluster, SL_HASH_ITEM_CONTENT, bytes, 9 + text_bytes);
 }
 
-uint32_t sl_state_record_write(uint8_t *out, uint32_t room_bytes, uint8_t type,
+uint32_t sl_state_record_write(uint8_t *out, uint32_t capacity, uint8_t type,
                                const struct sl_state_record *r)
 {
-    uint32_t text_at = r->has_ttl ? AT_LEFT + 4 : AT_LEFT;
+    uint32_t text_at = r->has_ttl ? AT_TTL + 4 : AT_TTL;
     uint32_t length = text_at + r->key_bytes + r->value_bytes;
     uint32_t tail_bytes = r->tail != NULL ? SL_STATE_TAIL_BYTES : 0;
-    if (length + tail_bytes > room_bytes)
+    if (length + tail_bytes > capacity)
         return 0;
     sl_be32_store(out, (uint32_t)type << 24 | (length + tail_bytes));
     sl_be64_store(out + SL_RECORD_AT_ID, r->id);
     sl_be64_store(out + SL_RECORD_AT_WORD, r->word);
-    sl_be64_store(out + AT_OWNER, r->owner_id);
+    sl_be64_store(out + AT_ORIGINATOR, r->owner_id);
     out[SL_STATE_AT_HOPS] = r->hops;
-    out[AT_HEAD] = encode_head(r);
+    out[AT_HEAD] = encode_key_len_and_flags(r);
     if (r->has_ttl)
-        sl_be32_store(out + AT_LEFT, r->left_ms);
+        sl_be32_store(out + AT_TTL, r->left_ms);
     sl_copy_short(out + text_at, r->text, length - text_at);
     if (r->tail == NULL)
         return length;
@@ -149,22 +151,22 @@ void sl_state_record_blank(uint8_t *record)
 {
     record[SL_STATE_AT_HOPS] = 0;
     if (record[AT_HEAD] & HAS_TTL)
-        sl_be32_store(record + AT_LEFT, 0);
+        sl_be32_store(record + AT_TTL, 0);
 }
 
-/* The least clock difference that is tolerated, even for items that live only for a short time. */
-#define CLOCKS_MS 60000
+/* Minimum clock skew to tolerate, even for items with a short TTL. */
+#define CLOCK_SKEW_MIN_MS 60000
 
-bool sl_state_record_bound(uint8_t *record, const struct sl_state_record *read, uint64_t wall_us)
+bool sl_state_record_bound(uint8_t *record, const struct sl_state_record *parsed, uint64_t wall_us)
 {
-    if (!read->has_ttl)
+    if (!parsed->has_ttl)
         return true;
-    uint64_t written_us = sl_item_version(read->word), whole_ms = sl_be32_load(read->tail);
+    uint64_t written_us = sl_item_version(parsed->word), ttl_ms = sl_be32_load(parsed->tail);
     uint64_t age_ms = wall_us > written_us ? (wall_us - written_us) / 1000 : 0;
-    uint64_t least_ms = whole_ms > age_ms ? (whole_ms - age_ms) / 2 : 0;
-    uint64_t left_ms = read->left_ms < whole_ms ? read->left_ms : whole_ms;
-    sl_be32_store(record + AT_LEFT, (uint32_t)(left_ms > least_ms ? left_ms : least_ms));
-    return age_ms <= whole_ms + (whole_ms > CLOCKS_MS ? whole_ms : CLOCKS_MS);
+    uint64_t min_ms = ttl_ms > age_ms ? (ttl_ms - age_ms) / 2 : 0;
+    uint64_t left_ms = parsed->left_ms < ttl_ms ? parsed->left_ms : ttl_ms;
+    sl_be32_store(record + AT_TTL, (uint32_t)(left_ms > min_ms ? left_ms : min_ms));
+    return age_ms <= ttl_ms + (ttl_ms > CLOCK_SKEW_MIN_MS ? ttl_ms : CLOCK_SKEW_MIN_MS);
 }
 
 /* A summary: type, flags, length (4 bytes); kind (1); changes (3); hash (8). */
@@ -195,8 +197,8 @@ uint32_t sl_summary_write(uint8_t *out, const struct sl_summary *summary)
 
 /* ---- numbers ---- */
 
-/* Does the number equal its lowest bytes, extended by their sign? */
-static bool fits(int64_t number, uint32_t bytes)
+/* Return whether the number is representable as a signed integer of this many bytes. */
+static bool fits_in_bytes(int64_t number, uint32_t bytes)
 {
     if (bytes == 0)
         return number == 0;
@@ -206,7 +208,7 @@ static bool fits(int64_t number, uint32_t bytes)
 uint32_t sl_number_write(uint8_t out[8], int64_t number)
 {
     uint32_t bytes = 0;
-    while (bytes < 8 && !fits(number, bytes))
+    while (bytes < 8 && !fits_in_bytes(number, bytes))
         bytes++;
     for (uint32_t i = 0; i < bytes; i++)
         out[i] = (uint8_t)((uint64_t)number >> 8 * (bytes - 1 - i));

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Suites by intel-ipsec-mb, called directly: it keeps no state between texts, except for its
- * manager, a table of functions that suit the CPU. */
+/*
+ * AEAD backend for the direct API of intel-ipsec-mb. The manager serves only as a table of
+ * CPU-specific functions, so no state is kept between operations.
+ */
 #include "lib/crypto/aead/libraries.h"
 
 #include <intel-ipsec-mb.h>
@@ -11,12 +13,12 @@
 _Static_assert(sizeof(struct gcm_key_data) <= SL_AEAD_PREPARED_BYTES_MAX,
                "a prepared key is as large as sl_aead_key says");
 
-static IMB_MGR *manager_of(const struct sl_aead *aead)
+static IMB_MGR *get_manager(const struct sl_aead *aead)
 {
     return aead->manager;
 }
 
-static bool init(struct sl_aead *aead)
+static bool init_backend(struct sl_aead *aead)
 {
     if (imb_get_mb_mgr_size() > aead->manager_bytes)
         return false;
@@ -24,21 +26,25 @@ static bool init(struct sl_aead *aead)
     if (manager == NULL)
         return false;
     init_mb_mgr_auto(manager, NULL);
-    /* Without AES instructions it would emulate them, with tables that leak the key. */
+    /* Without AES-NI, the library uses lookup tables that leak the key through cache timing. */
     return imb_get_errno(manager) == 0 && (manager->features & IMB_FEATURE_AESNI) != 0;
 }
 
 /* ---- AES-GCM ---- */
 
-/* Keys of many senders exceed the near caches, so a key is loaded while earlier texts are opened. A
- * core cannot wait for more loads at once. */
-#define AHEAD 4
+/*
+ * Key prefetch distance, in operations. With many senders, the keys do not fit in the core's
+ * caches. A larger distance would exceed the number of loads that a core can have in flight.
+ */
+#define PREFETCH_OFFSET 4
 
-/* Loads the cache lines of a prepared key that a short text reads: the round keys at its start, and
- * the lowest powers of the hash key at its end. */
-static inline void load_key(const struct sl_aead_text *t, uint32_t key_bytes)
+/*
+ * Prefetch the parts of an expanded key that a short message needs: the AES round keys at the start
+ * and the lowest powers of the GHASH key at the end.
+ */
+static inline void prefetch_key(const struct sl_aead_text *op, uint32_t key_bytes)
 {
-    const uint8_t *key = (const uint8_t *)t->key;
+    const uint8_t *key = (const uint8_t *)op->key;
     for (uint32_t at = 0; at < 4 * 64; at += 64) {
         __builtin_prefetch(key + at);
         __builtin_prefetch(key + key_bytes - 4 * 64 + at);
@@ -47,67 +53,77 @@ static inline void load_key(const struct sl_aead_text *t, uint32_t key_bytes)
 
 static void aes_128_key_set(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw)
 {
-    IMB_AES128_GCM_PRE(manager_of(aead), raw, (struct gcm_key_data *)(void *)key);
+    IMB_AES128_GCM_PRE(get_manager(aead), raw, (struct gcm_key_data *)(void *)key);
 }
 
 static void aes_256_key_set(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw)
 {
-    IMB_AES256_GCM_PRE(manager_of(aead), raw, (struct gcm_key_data *)(void *)key);
+    IMB_AES256_GCM_PRE(get_manager(aead), raw, (struct gcm_key_data *)(void *)key);
 }
 
-static void gcm_seal(aes_gcm_enc_dec_t seal, const struct sl_aead_text *t)
+static void gcm_seal(aes_gcm_enc_dec_t seal, const struct sl_aead_text *op)
 {
     struct gcm_context_data context;
-    seal((const struct gcm_key_data *)(const void *)t->key, &context, t->text, t->text,
-         t->text_bytes, t->nonce, t->head, t->head_bytes, t->tag, SL_AEAD_TAG_BYTES);
+    seal((const struct gcm_key_data *)(const void *)op->key, &context, op->text, op->text,
+         op->text_bytes, op->nonce, op->head, op->head_bytes, op->tag, SL_AEAD_TAG_BYTES);
 }
 
-static bool gcm_open(aes_gcm_enc_dec_t open, const struct sl_aead_text *t)
+static bool gcm_open(aes_gcm_enc_dec_t open, const struct sl_aead_text *op)
 {
     struct gcm_context_data context;
     uint8_t tag[SL_AEAD_TAG_BYTES];
-    open((const struct gcm_key_data *)(const void *)t->key, &context, t->text, t->text,
-         t->text_bytes, t->nonce, t->head, t->head_bytes, tag, SL_AEAD_TAG_BYTES);
-    return sl_tags_are_equal(tag, t->tag);
+    open((const struct gcm_key_data *)(const void *)op->key, &context, op->text, op->text,
+         op->text_bytes, op->nonce, op->head, op->head_bytes, tag, SL_AEAD_TAG_BYTES);
+    return sl_tags_are_equal(tag, op->tag);
 }
 
-static void aes_128_seal_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void aes_128_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
-        gcm_seal(manager_of(aead)->gcm128_enc, &texts[i]);
+        gcm_seal(get_manager(aead)->gcm128_enc, &ops[i]);
 }
 
-static inline void open_n(aes_gcm_enc_dec_t open, uint32_t key_bytes, struct sl_aead_text *texts,
-                          uint32_t count)
+static inline void gcm_open_burst(aes_gcm_enc_dec_t open, uint32_t key_bytes,
+                                  struct sl_aead_text *ops, uint32_t count)
 {
-    for (uint32_t i = 0; i < AHEAD && i < count; i++)
-        load_key(&texts[i], key_bytes);
+    for (uint32_t i = 0; i < PREFETCH_OFFSET && i < count; i++)
+        prefetch_key(&ops[i], key_bytes);
     for (uint32_t i = 0; i < count; i++) {
-        if (i + AHEAD < count)
-            load_key(&texts[i + AHEAD], key_bytes);
-        texts[i].is_good = gcm_open(open, &texts[i]);
+        if (i + PREFETCH_OFFSET < count)
+            prefetch_key(&ops[i + PREFETCH_OFFSET], key_bytes);
+        ops[i].is_good = gcm_open(open, &ops[i]);
     }
 }
 
-static void aes_128_open_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void aes_128_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
-    open_n(manager_of(aead)->gcm128_dec, aead->prepared_bytes, texts, count);
+    gcm_open_burst(get_manager(aead)->gcm128_dec, aead->prepared_bytes, ops, count);
 }
 
-static void aes_256_seal_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void aes_256_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
-        gcm_seal(manager_of(aead)->gcm256_enc, &texts[i]);
+        gcm_seal(get_manager(aead)->gcm256_enc, &ops[i]);
 }
 
-static void aes_256_open_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void aes_256_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
-    open_n(manager_of(aead)->gcm256_dec, aead->prepared_bytes, texts, count);
+    gcm_open_burst(get_manager(aead)->gcm256_dec, aead->prepared_bytes, ops, count);
 }
 
 #define NAME "intel-ipsec-mb"
 
-const struct sl_aead_library sl_ipsec_mb_aes_128_gcm = {
-    NAME, sizeof(struct gcm_key_data), true, init, aes_128_key_set, aes_128_seal_n, aes_128_open_n};
-const struct sl_aead_library sl_ipsec_mb_aes_256_gcm = {
-    NAME, sizeof(struct gcm_key_data), true, init, aes_256_key_set, aes_256_seal_n, aes_256_open_n};
+const struct sl_aead_library sl_ipsec_mb_aes_128_gcm = {NAME,
+                                                        sizeof(struct gcm_key_data),
+                                                        true,
+                                                        init_backend,
+                                                        aes_128_key_set,
+                                                        aes_128_seal_burst,
+                                                        aes_128_open_burst};
+const struct sl_aead_library sl_ipsec_mb_aes_256_gcm = {NAME,
+                                                        sizeof(struct gcm_key_data),
+                                                        true,
+                                                        init_backend,
+                                                        aes_256_key_set,
+                                                        aes_256_seal_burst,
+                                                        aes_256_open_burst};

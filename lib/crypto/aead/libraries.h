@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The libraries behind aead.h, with one struct per suite. */
+/* The AEAD backends, with one struct per cipher suite. */
 #include "lib/crypto/aead/aead.h"
 
 __BEGIN_DECLS

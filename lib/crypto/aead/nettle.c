@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Suites by nettle, which is on every machine. */
+/* Portable AEAD backend based on nettle. */
 #include <nettle/aes.h>
 #include <nettle/chacha-poly1305.h>
 #include <nettle/gcm.h>
 
 #include "lib/crypto/aead/libraries.h"
 
-static bool init(struct sl_aead *aead)
+static bool init_backend(struct sl_aead *aead)
 {
     aead->manager = NULL;
     return true;
@@ -14,7 +14,7 @@ static bool init(struct sl_aead *aead)
 
 /* ---- AES-GCM ---- */
 
-/* Both ciphers begin in the same place, so that one function serves both. */
+/* The union lets AES-128 and AES-256 share the GCM code. */
 struct gcm {
     struct gcm_key hash;
     union {
@@ -23,9 +23,9 @@ struct gcm {
     } cipher;
 };
 
-static const struct gcm *gcm_of(const struct sl_aead_text *t)
+static const struct gcm *get_gcm_key(const struct sl_aead_text *op)
 {
-    return (const struct gcm *)(const void *)t->key;
+    return (const struct gcm *)(const void *)op->key;
 }
 
 static void aes_128_key_set(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw)
@@ -44,58 +44,58 @@ static void aes_256_key_set(const struct sl_aead *aead, struct sl_aead_key *key,
     gcm_set_key(&gcm->hash, &gcm->cipher, (nettle_cipher_func *)aes256_encrypt);
 }
 
-static void gcm_begin(struct gcm_ctx *context, const struct sl_aead_text *t)
+static void gcm_init_context(struct gcm_ctx *context, const struct sl_aead_text *op)
 {
-    gcm_set_iv(context, &gcm_of(t)->hash, SL_AEAD_NONCE_BYTES, t->nonce);
-    gcm_update(context, &gcm_of(t)->hash, t->head_bytes, t->head);
+    gcm_set_iv(context, &get_gcm_key(op)->hash, SL_AEAD_NONCE_BYTES, op->nonce);
+    gcm_update(context, &get_gcm_key(op)->hash, op->head_bytes, op->head);
 }
 
-static void gcm_seal(nettle_cipher_func *cipher, const struct sl_aead_text *t)
+static void gcm_seal(nettle_cipher_func *cipher, const struct sl_aead_text *op)
 {
-    const struct gcm *gcm = gcm_of(t);
+    const struct gcm *gcm = get_gcm_key(op);
     struct gcm_ctx context;
-    gcm_begin(&context, t);
-    gcm_encrypt(&context, &gcm->hash, &gcm->cipher, cipher, t->text_bytes, t->text, t->text);
-    gcm_digest(&context, &gcm->hash, &gcm->cipher, cipher, SL_AEAD_TAG_BYTES, t->tag);
+    gcm_init_context(&context, op);
+    gcm_encrypt(&context, &gcm->hash, &gcm->cipher, cipher, op->text_bytes, op->text, op->text);
+    gcm_digest(&context, &gcm->hash, &gcm->cipher, cipher, SL_AEAD_TAG_BYTES, op->tag);
 }
 
-static bool gcm_open(nettle_cipher_func *cipher, const struct sl_aead_text *t)
+static bool gcm_open(nettle_cipher_func *cipher, const struct sl_aead_text *op)
 {
-    const struct gcm *gcm = gcm_of(t);
+    const struct gcm *gcm = get_gcm_key(op);
     struct gcm_ctx context;
     uint8_t tag[SL_AEAD_TAG_BYTES];
-    gcm_begin(&context, t);
-    gcm_decrypt(&context, &gcm->hash, &gcm->cipher, cipher, t->text_bytes, t->text, t->text);
+    gcm_init_context(&context, op);
+    gcm_decrypt(&context, &gcm->hash, &gcm->cipher, cipher, op->text_bytes, op->text, op->text);
     gcm_digest(&context, &gcm->hash, &gcm->cipher, cipher, SL_AEAD_TAG_BYTES, tag);
-    return sl_tags_are_equal(tag, t->tag);
+    return sl_tags_are_equal(tag, op->tag);
 }
 
-static void aes_128_seal_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void aes_128_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
-        gcm_seal((nettle_cipher_func *)aes128_encrypt, &texts[i]);
+        gcm_seal((nettle_cipher_func *)aes128_encrypt, &ops[i]);
 }
 
-static void aes_128_open_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void aes_128_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
-        texts[i].is_good = gcm_open((nettle_cipher_func *)aes128_encrypt, &texts[i]);
+        ops[i].is_good = gcm_open((nettle_cipher_func *)aes128_encrypt, &ops[i]);
 }
 
-static void aes_256_seal_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void aes_256_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
-        gcm_seal((nettle_cipher_func *)aes256_encrypt, &texts[i]);
+        gcm_seal((nettle_cipher_func *)aes256_encrypt, &ops[i]);
 }
 
-static void aes_256_open_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void aes_256_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
-        texts[i].is_good = gcm_open((nettle_cipher_func *)aes256_encrypt, &texts[i]);
+        ops[i].is_good = gcm_open((nettle_cipher_func *)aes256_encrypt, &ops[i]);
 }
 
 /* ---- ChaCha20-Poly1305 ---- */
@@ -106,45 +106,59 @@ static void chacha_key_set(const struct sl_aead *aead, struct sl_aead_key *key, 
     chacha_poly1305_set_key((struct chacha_poly1305_ctx *)(void *)key, raw);
 }
 
-/* The context has the key and the text's state in one, so each text works on a copy. */
-static struct chacha_poly1305_ctx chacha_begin(const struct sl_aead_text *t)
+/* nettle keeps the key and the per-message state in one context, so work on a copy. */
+static struct chacha_poly1305_ctx chacha_init_context(const struct sl_aead_text *op)
 {
-    struct chacha_poly1305_ctx context = *(const struct chacha_poly1305_ctx *)(const void *)t->key;
-    chacha_poly1305_set_nonce(&context, t->nonce);
-    chacha_poly1305_update(&context, t->head_bytes, t->head);
+    struct chacha_poly1305_ctx context = *(const struct chacha_poly1305_ctx *)(const void *)op->key;
+    chacha_poly1305_set_nonce(&context, op->nonce);
+    chacha_poly1305_update(&context, op->head_bytes, op->head);
     return context;
 }
 
-static void chacha_seal_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void chacha_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_aead_text *t = &texts[i];
-        struct chacha_poly1305_ctx context = chacha_begin(t);
-        chacha_poly1305_encrypt(&context, t->text_bytes, t->text, t->text);
-        chacha_poly1305_digest(&context, SL_AEAD_TAG_BYTES, t->tag);
+        const struct sl_aead_text *op = &ops[i];
+        struct chacha_poly1305_ctx context = chacha_init_context(op);
+        chacha_poly1305_encrypt(&context, op->text_bytes, op->text, op->text);
+        chacha_poly1305_digest(&context, SL_AEAD_TAG_BYTES, op->tag);
     }
 }
 
-static void chacha_open_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void chacha_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
 {
     uint8_t tag[SL_AEAD_TAG_BYTES];
     (void)aead;
     for (uint32_t i = 0; i < count; i++) {
-        struct sl_aead_text *t = &texts[i];
-        struct chacha_poly1305_ctx context = chacha_begin(t);
-        chacha_poly1305_decrypt(&context, t->text_bytes, t->text, t->text);
+        struct sl_aead_text *op = &ops[i];
+        struct chacha_poly1305_ctx context = chacha_init_context(op);
+        chacha_poly1305_decrypt(&context, op->text_bytes, op->text, op->text);
         chacha_poly1305_digest(&context, SL_AEAD_TAG_BYTES, tag);
-        t->is_good = sl_tags_are_equal(tag, t->tag);
+        op->is_good = sl_tags_are_equal(tag, op->tag);
     }
 }
 
 #define NAME "nettle"
 
-const struct sl_aead_library sl_nettle_aes_128_gcm = {
-    NAME, sizeof(struct gcm), false, init, aes_128_key_set, aes_128_seal_n, aes_128_open_n};
-const struct sl_aead_library sl_nettle_aes_256_gcm = {
-    NAME, sizeof(struct gcm), false, init, aes_256_key_set, aes_256_seal_n, aes_256_open_n};
-const struct sl_aead_library sl_nettle_chacha20_poly1305 = {
-    NAME,         sizeof(struct chacha_poly1305_ctx), false, init, chacha_key_set, chacha_seal_n,
-    chacha_open_n};
+const struct sl_aead_library sl_nettle_aes_128_gcm = {NAME,
+                                                      sizeof(struct gcm),
+                                                      false,
+                                                      init_backend,
+                                                      aes_128_key_set,
+                                                      aes_128_seal_burst,
+                                                      aes_128_open_burst};
+const struct sl_aead_library sl_nettle_aes_256_gcm = {NAME,
+                                                      sizeof(struct gcm),
+                                                      false,
+                                                      init_backend,
+                                                      aes_256_key_set,
+                                                      aes_256_seal_burst,
+                                                      aes_256_open_burst};
+const struct sl_aead_library sl_nettle_chacha20_poly1305 = {NAME,
+                                                            sizeof(struct chacha_poly1305_ctx),
+                                                            false,
+                                                            init_backend,
+                                                            chacha_key_set,
+                                                            chacha_seal_burst,
+                                                            chacha_open_burst};

@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Security associations (the term of RFC 4301): what one worker knows of each lane that it has
- * received frames from. That is the key of the lane's frames, and which frames have been accepted.
- * A lane and its life (a start of the sender) have their own association, because two nodes may
- * have one name by mistake. An association is made only for a frame that has proven genuine, so
- * strangers cannot fill the table.
+ * Inbound security associations (RFC 4301): one worker's decryption key and replay window for each
+ * combination of sender, lane, and key epoch. The epoch is part of the lookup key because two nodes
+ * may have the same name by mistake. Only an authenticated frame creates an association, so
+ * outsiders cannot fill the table.
  *
- * A counter that no honest sender can have reached is refused. Any holder of the cluster's key can
- * seal frames in any member's name, and the greatest counter would make all later frames of the
- * member look like replays.
+ * Implausibly high counters are rejected. Any holder of the group key can impersonate a member, and
+ * a maximal counter would make all of that member's later frames look like replays.
  *
- * The table is divided into buckets of four, two cache lines, and a lane's associations lie in one
- * of two buckets. A prepared key and the ring of a replay window take a kilobyte, so only the
- * latest SL_PREPARED_KEYS_MAX senders have a slot for these. Any other one keeps its greatest
- * counter and its derived key, so its next frame needs a key schedule but no HKDF. Owner: one
- * thread.
+ * The table uses two-choice hashing with four entries per bucket. An expanded key and a replay
+ * bitmap need about 1 KB, so at most SL_PREPARED_KEYS_MAX associations have a slot for them. The
+ * others keep only their highest counter and, in large clusters, their derived key.
+ *
+ * Each table belongs to one thread.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -32,20 +30,25 @@ __BEGIN_DECLS
 #define SL_BUCKET_PLACES     4
 #define SL_PREPARED_KEYS_MAX 16384
 
-/* Lives that begin more than this many seconds from now are from the far future: their sender has a
- * wrong clock, or they are forged. */
+/*
+ * A key epoch that starts more than this many seconds (12 days) ahead is "far-future": it is
+ * forged, or the sender's clock is wrong.
+ */
 #define SL_KEY_EPOCH_AHEAD_S (1u << 20)
 
 struct sl_association {
-    uint64_t sender_id; /* 0: free */
+    uint64_t sender_id; /* 0 if the entry is free */
     struct sl_replay_head accepted;
     uint64_t boot_salt;
-    uint16_t key_id; /* the group key that the prepared key comes from; 0: none is prepared. Its
-                        number is that of the newest frame */
+    /*
+     * ID of the group key from which the expanded key was derived, or 0 if there is no expanded
+     * key. Its key number is that of accepted.newest.
+     */
+    uint16_t key_id;
     uint8_t lane;
-    bool is_ahead : 1;  /* it began in the far future */
-    bool is_recent : 1; /* used since this bucket last had to make room */
-    uint32_t slot;      /* in `replays` and `keys`; `slot_count`: it has none, and key_id is 0 */
+    bool is_ahead : 1;  /* far-future key epoch */
+    bool is_recent : 1; /* reference bit for clock eviction */
+    uint32_t slot;      /* index into `replays` and `keys`; slot_count if none is assigned */
 };
 
 /* The key of an association's newest frame, before the cipher's key schedule. */
@@ -55,25 +58,30 @@ struct sl_derived_key {
     uint16_t key_id; /* of the group key, or 0 if the entry is empty */
 };
 
-/* The larger parts of an association lie apart, in the order of the senders' first frames, so that
- * they take as few pages as possible. */
+/*
+ * Keys and replay bitmaps are in separate, densely filled arrays, to touch as few pages as
+ * possible.
+ */
 struct sl_associations {
     struct sl_association *each;
-    struct sl_derived_key *derived; /* parallel to `each`; NULL if all members can have a slot */
+    struct sl_derived_key *derived; /* parallel to `entries`; NULL if all members fit in slots */
     uint32_t key_epoch;
     struct sl_replay *replays;
     uint8_t *keys;     /* prepared keys: a struct sl_aead_key every key_bytes bytes */
-    uint32_t *holders; /* by slot: the index in `each` of the association that has it */
+    uint32_t *holders; /* by slot: index of the association that uses it */
     uint32_t slots_used, slot_count;
-    uint32_t next_slot; /* a free one, or else the one that was taken first */
+    uint32_t next_slot; /* next slot to assign or evict, in FIFO order */
     uint32_t key_bytes;
     uint32_t bucket_count;
-    struct sl_hash_key bucket_key; /* secret, so that nobody can choose IDs that evict a member */
-    uint64_t now_s;                /* since 1970, by this node's clock; the owner refreshes it */
+    struct sl_hash_key bucket_key; /* secret, so that an attacker cannot target a bucket */
+    uint64_t now_s;                /* Unix time; the caller keeps it current */
 };
 
-/* Room for all members with two associations each. prepared_bytes: the size of a prepared key. The
- * memory stays untouched until frames arrive. false: the arena is dry or too small. */
+/*
+ * Create a table with two associations per member. `prepared_bytes` is the size of an expanded key.
+ * Most of the memory is not touched until frames arrive. Returns false during a sizing dry run or
+ * if the arena is too small.
+ */
 bool sl_associations_create(struct sl_associations *table, struct sl_arena *arena,
                             uint32_t max_members, uint32_t prepared_bytes);
 
@@ -115,7 +123,7 @@ static inline void sl_associations_prefetch(const struct sl_associations *table,
     __builtin_prefetch(&table->each[first]);
 }
 
-/* NULL: no frame of this lane and life has been accepted. */
+/* Return the association for the frame's sender, lane, and key epoch, or NULL. */
 static inline struct sl_association *sl_associations_find(const struct sl_associations *table,
                                                           const struct sl_header *header)
 {
@@ -131,28 +139,34 @@ static inline struct sl_association *sl_associations_find(const struct sl_associ
     return NULL;
 }
 
-/* The greatest counter that was accepted from this lane; 0: none. If the header's life is from
- * the far future, only such lives count, else only the other lives. So a forged life does not
- * block a real one. */
+/*
+ * Return the highest counter accepted from the sender's lane, or 0. Far-future and normal key
+ * epochs are tracked separately, so a forged far-future epoch cannot lock out the real sender.
+ */
 uint64_t sl_associations_newest(const struct sl_associations *table,
                                 const struct sl_header *header);
 
-/* Can an honest sender have reached this counter? `a`: the association of the header's life;
- * NULL: there is none yet. */
+/*
+ * Return whether an honest sender could have reached the frame's counter. `a` is the frame's
+ * association, or NULL if there is none yet.
+ */
 bool sl_associations_allow(const struct sl_associations *table, const struct sl_association *a,
                            const struct sl_header *header);
 
-/* Makes an association for the sender of this frame. If there is no room, it replaces one that
- * was not used lately, preferring the oldest. It may move another one. */
+/*
+ * Create an association for a frame. This may move another association or evict an idle one, which
+ * invalidates earlier lookup results.
+ */
 struct sl_association *sl_associations_add(struct sl_associations *table,
                                            const struct sl_header *header);
 
-/* Gives the association a slot, unless it has one. Call it before its key or window is written. */
+/* Assign a slot if the association has none. Required before writing its key or replay bitmap. */
 void sl_associations_give_slot(struct sl_associations *table, struct sl_association *a);
 
-/* Marks all keys to be prepared anew: a key of a new ring may have the id of one that is gone,
- * and a pair may have a new secret. The replay windows stay, so a key that comes back opens no
- * frame twice. */
+/*
+ * Invalidate all cached keys after a key ring or pairwise secret has changed. Replay windows are
+ * preserved, so reinstalling an old key does not allow replays.
+ */
 void sl_associations_forget_keys(struct sl_associations *table);
 
 __END_DECLS

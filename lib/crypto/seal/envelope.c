@@ -13,7 +13,7 @@ void sl_envelope_derive(const struct sl_group_key *group, const uint8_t *pair_se
 {
     struct {
         uint8_t label[LABEL_BYTES], suite, sender[SENDER_BYTES], number[4];
-        uint8_t group_secret[SL_SECRET_BYTES]; /* for a pair only: who lacks the group key is out */
+        uint8_t group_secret[SL_SECRET_BYTES]; /* makes pairwise keys require the group key too */
     } info = {.suite = group->suite};
     const uint32_t raw_bytes = sl_suite_key_bytes((enum sl_suite)group->suite);
     memcpy(info.label, "starling 1 frame", LABEL_BYTES);

@@ -27,7 +27,7 @@ struct sl_group_key sl_group_key_make(enum sl_suite suite, const uint8_t secret[
     return key;
 }
 
-static bool is_same(const struct sl_group_key *a, const struct sl_group_key *b)
+static bool keys_equal(const struct sl_group_key *a, const struct sl_group_key *b)
 {
     uint8_t differs = a->suite ^ b->suite;
     for (uint32_t i = 0; i < SL_SECRET_BYTES; i++)
@@ -40,7 +40,7 @@ bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b)
 {
     bool is_equal = a->count == b->count;
     for (uint32_t i = 0; i < a->count && is_equal; i++)
-        is_equal = is_same(&a->keys[i], &b->keys[i]);
+        is_equal = keys_equal(&a->keys[i], &b->keys[i]);
     return is_equal;
 }
 
@@ -48,22 +48,22 @@ void sl_key_ring_succeed(struct sl_key_ring *next, const struct sl_key_ring *rin
 {
     const struct sl_group_key *kept = sl_key_ring_find(next, ring->keys[0].id);
     next->number = ring->number + 1;
-    next->skipped_ns = kept != NULL && is_same(kept, &ring->keys[0]) ? ring->skipped_ns : now_ns;
+    next->skipped_ns = kept != NULL && keys_equal(kept, &ring->keys[0]) ? ring->skipped_ns : now_ns;
 }
 
 struct sl_key_note sl_key_ring_note(const struct sl_key_ring *ring)
 {
-    struct sl_key_note note = {.count = ring->count};
+    struct sl_key_note info = {.count = ring->count};
     for (uint32_t i = 0; i < ring->count; i++)
-        note.fingerprints[i] = ring->keys[i].fingerprint;
-    return note;
+        info.fingerprints[i] = ring->keys[i].fingerprint;
+    return info;
 }
 
 int sl_key_ring_install(struct sl_key_ring *ring, const struct sl_group_key *key)
 {
-    const struct sl_group_key *held = sl_key_ring_find(ring, key->id);
-    if (held != NULL)
-        return is_same(held, key) ? -EALREADY : -EEXIST;
+    const struct sl_group_key *existing = sl_key_ring_find(ring, key->id);
+    if (existing != NULL)
+        return keys_equal(existing, key) ? -EALREADY : -EEXIST;
     if (ring->count == SL_RING_KEYS_MAX)
         return -ENOSPC;
     ring->keys[ring->count++] = *key;
@@ -101,9 +101,9 @@ int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id)
     return 0;
 }
 
-/* ---- keys as text ---- */
+/* ---- Key file parsing ---- */
 
-static enum sl_suite take_suite(const char *text, size_t bytes)
+static enum sl_suite parse_suite(const char *text, size_t bytes)
 {
     for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++) {
         const char *name = sl_suite_name((enum sl_suite)suite);
@@ -113,7 +113,7 @@ static enum sl_suite take_suite(const char *text, size_t bytes)
     return SL_SUITE_NONE;
 }
 
-static size_t without_blanks(const char **text, size_t bytes)
+static size_t trim_whitespace(const char **text, size_t bytes)
 {
     while (bytes > 0 && strchr(" \t\r", (*text)[bytes - 1]) != NULL)
         bytes--;
@@ -124,22 +124,22 @@ static size_t without_blanks(const char **text, size_t bytes)
     return bytes;
 }
 
-/* Returns what is wrong with the line, or NULL. Not inlined, so that its stack can be scrubbed. */
-static __attribute__((noinline)) const char *take_line(const char *line, size_t bytes,
-                                                       struct sl_key_ring *ring)
+/* Return an error message, or NULL on success. Not inlined, so that its stack can be scrubbed. */
+static __attribute__((noinline)) const char *parse_line(const char *line, size_t bytes,
+                                                        struct sl_key_ring *ring)
 {
     uint8_t secret[SL_SECRET_BYTES];
-    bytes = without_blanks(&line, bytes);
+    bytes = trim_whitespace(&line, bytes);
     if (bytes == 0 || line[0] == '#')
         return NULL;
     size_t suite_bytes = 0;
     while (suite_bytes < bytes && line[suite_bytes] != ' ' && line[suite_bytes] != '\t')
         suite_bytes++;
-    enum sl_suite suite = take_suite(line, suite_bytes);
+    enum sl_suite suite = parse_suite(line, suite_bytes);
     if (suite == SL_SUITE_NONE)
         return "it does not begin with AES-128-GCM, AES-256-GCM or ChaCha20-Poly1305";
     const char *digits = line + suite_bytes;
-    const size_t digits_bytes = without_blanks(&digits, bytes - suite_bytes);
+    const size_t digits_bytes = trim_whitespace(&digits, bytes - suite_bytes);
     if (!sl_hex_read(digits, digits_bytes, secret, sizeof(secret))) {
         explicit_bzero(secret, sizeof(secret));
         return "expected 64 hexadecimal digits after the suite, and nothing else";
@@ -156,20 +156,20 @@ static __attribute__((noinline)) const char *take_line(const char *line, size_t 
 }
 
 int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
-                     size_t why_bytes)
+                     size_t errbuf_size)
 {
     const char *end = text + bytes;
     for (uint32_t number = 1; text < end; number++) {
         const char *newline = memchr(text, '\n', (size_t)(end - text));
         const char *line_end = newline != NULL ? newline : end;
-        const char *wrong = take_line(text, (size_t)(line_end - text), ring);
+        const char *error = parse_line(text, (size_t)(line_end - text), ring);
         sl_secret_scrub();
-        if (wrong != NULL)
-            return sl_refuse(EBADMSG, errbuf, why_bytes, "line %u: %s", number, wrong);
+        if (error != NULL)
+            return sl_refuse(EBADMSG, errbuf, errbuf_size, "line %u: %s", number, error);
         text = line_end + 1;
     }
     if (ring->count == 0)
-        return sl_refuse(EBADMSG, errbuf, why_bytes,
+        return sl_refuse(EBADMSG, errbuf, errbuf_size,
                          "there is no key in it; write it again, or copy that of another member");
     return 0;
 }

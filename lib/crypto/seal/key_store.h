@@ -45,7 +45,7 @@ int sl_key_store_open_lane(struct sl_key_store *store, const struct sl_config *c
 /** Wipe and return the spare ring. A grace period must have passed since the last activation. */
 struct sl_key_ring *sl_key_store_clear_spare(struct sl_key_store *store);
 
-/** Return the name of a cipher suite in `ring` that this machine cannot run, or NULL. */
+/** Return the name of a cipher suite in `ring` that this host does not support, or NULL. */
 const char *sl_key_store_missing_suite(const struct sl_key_store *store,
                                        const struct sl_key_ring *ring);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The prepared keys with which a lane seals frames for single members, derived from the secrets of
- * pairs (pairs.h). The keys of the other direction are in associations. Owner: one thread.
+ * Per-lane cache of expanded TX keys derived from pairwise secrets (pairs.h). The RX keys are in
+ * the security associations. Each cache belongs to one thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,15 +14,15 @@ __BEGIN_DECLS
 
 struct sl_pair_key {
     uint64_t peer_id;
-    uint64_t boot_salt; /* the member's latest life that has sealed a frame for this node alone */
+    uint64_t boot_salt; /* the peer's latest key epoch that has used the pairwise key */
     bool is_prepared;
-    bool is_recent; /* used since its bucket last had to make room */
+    bool is_recent; /* reference bit for clock eviction */
 };
 
 struct sl_pair_keys {
-    struct sl_pair_key *each; /* by slot, in the order in which members were first met */
+    struct sl_pair_key *each; /* by slot; slots are allocated sequentially */
     uint8_t *keys;            /* by slot: a struct sl_aead_key every key_bytes bytes */
-    uint32_t *slots;          /* buckets of slots + 1; 0: free */
+    uint32_t *slots;          /* hash buckets; each entry is slot + 1, or 0 if free */
     uint32_t slots_used;
     uint32_t key_bytes;
     uint32_t bucket_mask;
@@ -39,14 +39,13 @@ static inline struct sl_aead_key *sl_pair_key_at(const struct sl_pair_keys *keys
 
 #define SL_PAIR_SLOT_NONE UINT32_MAX
 
-/* The slot of a member; SL_PAIR_SLOT_NONE: the lane has not needed its key. */
+/* Return a peer's slot, or SL_PAIR_SLOT_NONE if it is not cached. */
 uint32_t sl_pair_keys_met(const struct sl_pair_keys *keys, uint64_t peer_id);
 
-/* The slot of a member. If it has none, it gets one without a key, perhaps that of another member.
- */
+/* Return a peer's slot, allocating one without a key if needed. This may evict another peer. */
 uint32_t sl_pair_keys_meet(struct sl_pair_keys *keys, uint64_t peer_id);
 
-/* Has all keys prepared anew, because what they are derived from has changed. */
+/* Invalidate all cached keys after an input to their derivation has changed. */
 void sl_pair_keys_forget(struct sl_pair_keys *keys);
 
 __END_DECLS

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#define PLACES    8 /* in a bucket; a secret lies in one of two buckets */
-#define PAIRS_MIN 64u
-#define PAIRS_MAX (1u << 18)
+#define BUCKET_SIZE 8 /* each ID has two candidate buckets */
+#define PAIRS_MIN   64u
+#define PAIRS_MAX   (1u << 18)
 
 bool sl_pairs_create(struct sl_pairs *pairs, struct sl_arena *arena, uint64_t self_id,
                      uint32_t max_members)
@@ -15,56 +15,55 @@ bool sl_pairs_create(struct sl_pairs *pairs, struct sl_arena *arena, uint64_t se
         count *= 2;
     memset(pairs, 0, sizeof(*pairs));
     pairs->self_id = self_id;
-    pairs->bucket_mask = count / PLACES - 1;
+    pairs->bucket_mask = count / BUCKET_SIZE - 1;
     pairs->each = sl_arena_take(arena, count, sizeof(pairs->each[0]));
     return pairs->each != NULL;
 }
 
 void sl_pairs_wipe(struct sl_pairs *pairs)
 {
-    explicit_bzero(pairs->each, (pairs->bucket_mask + 1ull) * PLACES * sizeof(pairs->each[0]));
+    explicit_bzero(pairs->each, (pairs->bucket_mask + 1ull) * BUCKET_SIZE * sizeof(pairs->each[0]));
 }
 
-/* Ids are hashes already. */
-static struct sl_pair *place(const struct sl_pairs *pairs, uint64_t id, uint32_t index)
+/* IDs are already hashes, so their two halves select the two buckets. */
+static struct sl_pair *candidate_entry(const struct sl_pairs *pairs, uint64_t id, uint32_t index)
 {
-    const uint32_t half = (uint32_t)(index < PLACES ? id : id >> 32);
-    return &pairs->each[(half & pairs->bucket_mask) * PLACES + index % PLACES];
+    const uint32_t half = (uint32_t)(index < BUCKET_SIZE ? id : id >> 32);
+    return &pairs->each[(half & pairs->bucket_mask) * BUCKET_SIZE + index % BUCKET_SIZE];
 }
 
-/* Finds the place, among those for `id`, that holds the secret of `held_id`. With held_id 0 it
- * finds a free place. */
-static struct sl_pair *find(const struct sl_pairs *pairs, uint64_t id, uint64_t held_id)
+/* Search the buckets of `id` for an entry with `match_id`. Use 0 to find a free entry. */
+static struct sl_pair *find_entry(const struct sl_pairs *pairs, uint64_t id, uint64_t match_id)
 {
-    for (uint32_t i = 0; i < 2 * PLACES; i++) {
-        struct sl_pair *p = place(pairs, id, i);
-        if (__atomic_load_n(&p->id, __ATOMIC_RELAXED) == held_id)
+    for (uint32_t i = 0; i < 2 * BUCKET_SIZE; i++) {
+        struct sl_pair *p = candidate_entry(pairs, id, i);
+        if (__atomic_load_n(&p->id, __ATOMIC_RELAXED) == match_id)
             return p;
     }
     return NULL;
 }
 
-/* false: the maker has written meanwhile. */
-static bool copy(struct sl_pair *p, uint64_t id, uint64_t out[SL_SECRET_BYTES / 8])
+/* Seqlock read. Returns false if the writer modified the entry concurrently. */
+static bool try_copy_secret(struct sl_pair *p, uint64_t id, uint64_t out[SL_SECRET_BYTES / 8])
 {
-    const uint32_t writes = __atomic_load_n(&p->writes, __ATOMIC_ACQUIRE);
-    const bool is_its = __atomic_load_n(&p->id, __ATOMIC_RELAXED) == id;
+    const uint32_t seq = __atomic_load_n(&p->writes, __ATOMIC_ACQUIRE);
+    const bool id_matches = __atomic_load_n(&p->id, __ATOMIC_RELAXED) == id;
     for (uint32_t i = 0; i < SL_SECRET_BYTES / 8; i++)
         out[i] = __atomic_load_n(&p->secret[i], __ATOMIC_ACQUIRE);
-    return is_its && writes % 2 == 0 && __atomic_load_n(&p->writes, __ATOMIC_RELAXED) == writes;
+    return id_matches && seq % 2 == 0 && __atomic_load_n(&p->writes, __ATOMIC_RELAXED) == seq;
 }
 
 bool sl_pairs_read(struct sl_pairs *pairs, uint64_t id, uint8_t secret[SL_SECRET_BYTES])
 {
     uint64_t words[SL_SECRET_BYTES / 8];
-    struct sl_pair *p = find(pairs, id, id);
-    const bool is_there = p != NULL && copy(p, id, words);
-    if (is_there)
+    struct sl_pair *p = find_entry(pairs, id, id);
+    const bool found = p != NULL && try_copy_secret(p, id, words);
+    if (found)
         memcpy(secret, words, sizeof(words));
     else
         __atomic_store_n(&pairs->wanted[id % SL_PAIRS_WANTED], id, __ATOMIC_RELAXED);
     explicit_bzero(words, sizeof(words));
-    return is_there;
+    return found;
 }
 
 uint64_t sl_pairs_next_wanted(struct sl_pairs *pairs)
@@ -78,35 +77,35 @@ uint64_t sl_pairs_next_wanted(struct sl_pairs *pairs)
 
 bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id)
 {
-    return find(pairs, id, id) != NULL;
+    return find_entry(pairs, id, id) != NULL;
 }
 
 bool sl_pairs_lack(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start, bool is_wanted)
 {
-    const struct sl_pair *p = find(pairs, id, id);
-    return p != NULL ? p->key_start != key_start : is_wanted || find(pairs, id, 0) != NULL;
+    const struct sl_pair *p = find_entry(pairs, id, id);
+    return p != NULL ? p->key_start != key_start : is_wanted || find_entry(pairs, id, 0) != NULL;
 }
 
-/* The member's own place, or a free one, or that of another member. */
-static struct sl_pair *place_for(struct sl_pairs *pairs, uint64_t id)
+/* Return the peer's existing entry, or else a free one, or else an eviction victim. */
+static struct sl_pair *choose_entry(struct sl_pairs *pairs, uint64_t id)
 {
-    struct sl_pair *p = find(pairs, id, id), *free[2] = {NULL, NULL};
+    struct sl_pair *p = find_entry(pairs, id, id), *free[2] = {NULL, NULL};
     uint32_t free_count[2] = {0, 0};
-    for (uint32_t i = 0; p == NULL && i < 2 * PLACES; i++) {
-        if (place(pairs, id, i)->id != 0)
+    for (uint32_t i = 0; p == NULL && i < 2 * BUCKET_SIZE; i++) {
+        if (candidate_entry(pairs, id, i)->id != 0)
             continue;
-        free[i / PLACES] = place(pairs, id, i);
-        free_count[i / PLACES]++;
+        free[i / BUCKET_SIZE] = candidate_entry(pairs, id, i);
+        free_count[i / BUCKET_SIZE]++;
     }
-    if (p == NULL) /* so that the buckets fill up evenly */
+    if (p == NULL) /* prefer the emptier bucket */
         p = free[free_count[1] > free_count[0]];
-    return p != NULL ? p : place(pairs, id, pairs->next_victim++ % (2 * PLACES));
+    return p != NULL ? p : candidate_entry(pairs, id, pairs->next_victim++ % (2 * BUCKET_SIZE));
 }
 
 void sl_pairs_put(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
                   const uint8_t secret[SL_SECRET_BYTES])
 {
-    struct sl_pair *p = place_for(pairs, id);
+    struct sl_pair *p = choose_entry(pairs, id);
     const bool is_new = p->id != id;
     uint64_t words[SL_SECRET_BYTES / 8];
     memcpy(words, secret, sizeof(words));

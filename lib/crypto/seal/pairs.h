@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Secrets of pairs: 32 bytes that this node shares with one other member alone, made from the keys
- * with which the two sign (WIRE.md, Frames between two members). They belong to a node, not to one
- * of its lives. One thread makes them (lib/crypto/sign/pairing.h); any number of lanes read them,
- * and request those that they lack.
+ * Cache of pairwise secrets: 32 bytes per peer, derived from both members' signing keys (WIRE.md,
+ * "Pairwise keys"). They do not change with the key epoch. One writer thread derives them
+ * (lib/crypto/sign/pairing.h). Any lane may read them and request missing ones.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,10 +16,10 @@ __BEGIN_DECLS
 #define SL_PAIRS_WANTED 64
 
 struct sl_pair {
-    uint64_t id;        /* the other member; 0: free */
-    uint64_t key_start; /* first bytes of its public key; for the maker */
+    uint64_t id;        /* peer ID, or 0 if the entry is free */
+    uint64_t key_start; /* prefix of the peer's public key, to detect a key change */
     uint64_t secret[SL_SECRET_BYTES / 8];
-    uint32_t writes; /* odd while the maker writes */
+    uint32_t writes; /* seqlock counter; odd during an update */
 } __attribute__((aligned(SL_CACHE_LINE)));
 
 struct sl_pairs {
@@ -29,31 +28,36 @@ struct sl_pairs {
     uint32_t bucket_mask;
     uint32_t next_victim;
     uint32_t changes; /* counts replaced secrets; lanes load it relaxed */
-    /* Members whose secret a lane lacks: any lane writes, the maker takes. If two ids share a
-     * place, the later one stays, and the other is requested again. */
+    /*
+     * Direct-mapped set of peer IDs that lanes have requested. A collision overwrites the earlier
+     * request, which the lane repeats on its next miss.
+     */
     uint64_t wanted[SL_PAIRS_WANTED];
 };
 
-/* Room for all members, up to a bound; beyond it, secrets that a lane wants replace others. false:
- * the arena is dry or too small. */
+/*
+ * Size the cache for all members, up to a fixed limit. Returns false during a sizing dry run or if
+ * the arena is too small.
+ */
 bool sl_pairs_create(struct sl_pairs *pairs, struct sl_arena *arena, uint64_t self_id,
                      uint32_t max_members);
 
-/* Forgets all secrets, before their memory is given back. */
+/* Zeroize all secrets. Call before freeing their memory. */
 void sl_pairs_wipe(struct sl_pairs *pairs);
 
-/* Copies the secret that is shared with a member. false: it is not there, and the maker is asked
- * for it. */
+/* Copy a peer's secret. On a miss, request it from the writer and return false. */
 bool sl_pairs_read(struct sl_pairs *pairs, uint64_t id, uint8_t secret[SL_SECRET_BYTES]);
 
-/* ---- the maker's thread ---- */
+/* ---- Writer thread only ---- */
 
-/* The next member that a lane waits for; 0: none. */
+/* Dequeue a requested peer ID. Returns 0 if there is none. */
 uint64_t sl_pairs_next_wanted(struct sl_pairs *pairs);
 /* Return whether there is a secret for the member, from any of its keys. */
 bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id);
-/* Is the secret still to be made? key_start: first 8 bytes of the member's public key. is_wanted:
- * it may take another one's place. */
+/*
+ * Return whether a secret should be derived for the public key that starts with `key_start`. A
+ * missing secret justifies an eviction only if `is_wanted` is set.
+ */
 bool sl_pairs_lack(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start, bool is_wanted);
 void sl_pairs_put(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
                   const uint8_t secret[SL_SECRET_BYTES]);

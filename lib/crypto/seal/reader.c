@@ -43,7 +43,7 @@ bool sl_seal_reader_wants(const uint8_t *frame, uint32_t length_bytes)
 
 bool sl_seal_reader_open(struct sl_seal_reader *reader, uint8_t *frame, uint32_t length_bytes)
 {
-    uint8_t copy[SL_FRAME_BYTES_MAX]; /* opening garbles a forged frame */
+    uint8_t copy[SL_FRAME_BYTES_MAX]; /* a failed decryption destroys its input */
     struct sl_aead_text text;
     const struct sl_group_key *group =
         sl_key_ring_find(&reader->ring, sl_be16_load(frame + SL_HEADER_KEY_AT));

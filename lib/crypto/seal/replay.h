@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Which of a sender's latest frames have been accepted (RFC 6479): a ring of bits, one for each
- * counter. Its words are cleared as the window moves on, so nothing is shifted. The greatest
- * counter accepted is kept apart, in a struct sl_replay_head, because usual frames need no more.
+ * Anti-replay window (RFC 6479): a circular bitmap with one bit per counter, which advances by
+ * clearing words instead of shifting. Not thread-safe.
  *
- * In a large cluster a member seals thousands of frames for others between two for this node. Such
- * a jump leaves only the newest frame in the window, so the ring is neither read nor written. One
- * thread.
+ * The highest accepted counter is stored separately. In a large cluster, a sender's counter
+ * advances by thousands between two frames to this node. Such a jump clears the whole window, so
+ * the common case never touches the bitmap.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,18 +14,17 @@
 #include "lib/wire/frame.h"
 
 #define SL_REPLAY_WORDS  24
-/* A frame may arrive this many frames late. One word is subtracted, because that of the newest
- * frame may be partly unused. */
+/* Window size in frames. It excludes the word of the newest counter, which is only partly used. */
 #define SL_REPLAY_FRAMES ((SL_REPLAY_WORDS - 1) * 64)
 
 struct sl_replay {
     uint64_t seen[SL_REPLAY_WORDS];
 };
 
-/* All zero: no frame was accepted yet, whatever the ring holds. */
+/* A zeroed head is an empty window, regardless of the bitmap's contents. */
 struct sl_replay_head {
     uint64_t newest : 56;  /* greatest counter accepted */
-    uint64_t has_ring : 1; /* else the window holds only `newest`, and the ring is out of date */
+    uint64_t has_ring : 1; /* if 0, the bitmap is stale and the window holds only `newest` */
 };
 
 static inline uint64_t *sl_replay_word(struct sl_replay *replay, uint64_t counter)
@@ -34,7 +32,7 @@ static inline uint64_t *sl_replay_word(struct sl_replay *replay, uint64_t counte
     return &replay->seen[counter / 64 % SL_REPLAY_WORDS];
 }
 
-/* Replaces a ring that was lost: all counters up to `newest` count as accepted. */
+/* Rebuild an evicted bitmap conservatively, marking all counters up to `newest` as seen. */
 static inline void sl_replay_fill(struct sl_replay *replay, uint64_t newest)
 {
     for (uint32_t i = 0; i < SL_REPLAY_WORDS; i++)
@@ -42,7 +40,7 @@ static inline void sl_replay_fill(struct sl_replay *replay, uint64_t newest)
     *sl_replay_word(replay, newest) >>= 63 - newest % 64;
 }
 
-/* Does this counter leave all accepted ones behind the window? */
+/* Return whether the counter would move the window past all accepted counters. */
 static inline bool sl_replay_jumps(struct sl_replay_head head, uint64_t counter)
 {
     return counter >= (uint64_t)head.newest + SL_REPLAY_FRAMES;
@@ -60,8 +58,10 @@ static inline bool sl_replay_is_new(struct sl_replay *replay, struct sl_replay_h
                          : counter != newest;
 }
 
-/* Notes a frame once it has proven genuine. false: it is not new, because the same frame has been
- * noted since sl_replay_is_new(). */
+/*
+ * Record an authenticated frame in the window. Returns false if it is no longer new, for example
+ * because a duplicate was recorded after the sl_replay_is_new() check.
+ */
 static inline bool sl_replay_note(struct sl_replay *replay, struct sl_replay_head *head,
                                   uint64_t counter)
 {

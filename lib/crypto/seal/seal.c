@@ -21,12 +21,12 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
     seal->trial_key = sl_arena_take(arena, 1, prepared_bytes);
     seal->trial_raw = sl_arena_take(arena, 1, SL_AEAD_KEY_BYTES_MAX);
     seal->old_quotas = sl_arena_take(arena, SL_OLD_QUOTAS, sizeof(*seal->old_quotas));
-    bool whole = sl_associations_create(&seal->heard, arena, max_members, prepared_bytes);
+    bool ok = sl_associations_create(&seal->heard, arena, max_members, prepared_bytes);
     if (node->pairs != NULL) {
         (void)sl_associations_create(&seal->pair_heard, arena, max_members, prepared_bytes);
-        whole = sl_pair_keys_create(&seal->pair_keys, arena, max_members, prepared_bytes);
+        ok = sl_pair_keys_create(&seal->pair_keys, arena, max_members, prepared_bytes);
     }
-    if (!whole)
+    if (!ok)
         return false;
     seal->heard.bucket_key = seal->pair_heard.bucket_key = (struct sl_hash_key){
         sl_hash(&node->secret, "buckets 0", 9), sl_hash(&node->secret, "buckets 1", 9)};
@@ -35,56 +35,60 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
     return true;
 }
 
-/* Finds out which key seals the next `count` frames, and prepares it if it has changed. Returns the
- * counter before the first of them. */
-static uint64_t ready_to_close(struct sl_seal *s, const struct sl_key_ring *ring, uint8_t *frame,
-                               uint32_t count)
+/*
+ * Rekey if the next `count` frames need a new TX key. Returns the counter that precedes the first
+ * of them.
+ */
+static uint64_t update_tx_key(struct sl_seal *s, const struct sl_key_ring *ring, uint8_t *frame,
+                              uint32_t count)
 {
-    const struct sl_key_epoch life = sl_key_epoch_load(s->node);
-    const uint64_t life_salt = sl_key_epoch_salt(s->node, life);
+    const struct sl_key_epoch epoch = sl_key_epoch_load(s->node);
+    const uint64_t epoch_salt = sl_key_epoch_salt(s->node, epoch);
     uint64_t counter = s->counter;
     uint32_t number = sl_key_number(counter + count);
-    if (number < life.count_from)
-        number = life.count_from;
-    if (__builtin_expect(number == s->key_number && life_salt == s->life_salt &&
+    if (number < epoch.count_from)
+        number = epoch.count_from;
+    if (__builtin_expect(number == s->key_number && epoch_salt == s->life_salt &&
                              ring->number == s->ring_number,
                          1))
         return counter;
-    if (life.count_from < s->life_from) /* the life before was from the far future */
-        number = life.count_from;
+    if (epoch.count_from < s->life_from) /* reset from a far-future epoch */
+        number = epoch.count_from;
     if (number != s->key_number)
         counter = (uint64_t)number << SL_KEY_FRAMES_BITS;
-    s->life_from = life.count_from;
+    s->life_from = epoch.count_from;
     s->key_number = number;
     s->ring_number = ring->number;
-    s->life_salt = life_salt;
-    s->boot_salt = sl_be64_load(frame + SL_HEADER_SALT_AT) ^ life_salt;
+    s->life_salt = epoch_salt;
+    s->boot_salt = sl_be64_load(frame + SL_HEADER_SALT_AT) ^ epoch_salt;
     sl_be64_store(frame + SL_HEADER_SALT_AT, s->boot_salt);
     sl_envelope_key(s->node->aeads, &ring->keys[0], NULL, frame, number, s->own);
     sl_pair_keys_forget(&s->pair_keys);
     return counter;
 }
 
-/* Stamps frames for all, and describes their texts. What the loop reads is copied first, because
- * each store into a frame would have it loaded again. */
-static inline void stamp(const struct sl_seal *s, const struct sl_group_key *group,
-                         uint64_t counter, const struct sl_sealed *frames, uint32_t count,
-                         struct sl_aead_text *texts)
+/*
+ * Write the headers and set up the AEAD operations for frames under the group key. Loop invariants
+ * are copied to locals because stores to a frame could alias them.
+ */
+static inline void prepare_tx_ops(const struct sl_seal *s, const struct sl_group_key *group,
+                                  uint64_t counter, const struct sl_sealed *frames, uint32_t count,
+                                  struct sl_aead_text *ops)
 {
     const struct sl_group_key used = {
         .id = group->id, .suite = group->suite, .check = {group->check[0], group->check[1]}};
-    const struct sl_aead_key *own = s->own;
+    const struct sl_aead_key *tx_key = s->own;
     const uint64_t boot_salt = s->boot_salt;
     const uint8_t lane = s->lane;
     for (uint32_t i = 0; i < count; i++) {
         uint8_t *frame = frames[i].frame;
-        sl_envelope_text(&texts[i], own, frame, frames[i].length_bytes);
+        sl_envelope_text(&ops[i], tx_key, frame, frames[i].length_bytes);
         sl_envelope_stamp(frame, &used, boot_salt, lane, ++counter);
     }
 }
 
-/* NULL: the key of this lane's frames for the member is not prepared. */
-static inline const struct sl_aead_key *prepared_pair_key(struct sl_seal *s, uint64_t to_id)
+/* Return the cached TX key for a peer, or NULL. */
+static inline const struct sl_aead_key *find_pair_tx_key(struct sl_seal *s, uint64_t to_id)
 {
     const uint32_t slot = sl_pair_keys_met(&s->pair_keys, to_id);
     if (slot == SL_PAIR_SLOT_NONE || !s->pair_keys.each[slot].is_prepared)
@@ -93,7 +97,9 @@ static inline const struct sl_aead_key *prepared_pair_key(struct sl_seal *s, uin
     return sl_pair_key_at(&s->pair_keys, slot);
 }
 
-/* The key may take the place of another member's. NULL: the pair's secret is not there. */
+/*
+ * Derive and cache a peer's TX key, possibly evicting another. Returns NULL if there is no secret.
+ */
 static __attribute__((noinline)) const struct sl_aead_key *
 prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const struct sl_sealed *f)
 {
@@ -109,8 +115,10 @@ prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const stru
     return key;
 }
 
-/* The writer of a message sets SL_LANE_PAIR if other members must not read it. The
- * record's head stays, so the receiver counts the loss. */
+/*
+ * Erase a private message (marked with SL_LANE_PAIR) rather than send it under the group key. The
+ * record header remains, so the receiver counts the loss.
+ */
 static void erase_if_private(const struct sl_sealed *f)
 {
     const uint32_t at = SL_HEADER_BYTES + SL_RECORD_HEAD_BYTES;
@@ -120,19 +128,21 @@ static void erase_if_private(const struct sl_sealed *f)
         memset(f->frame + at, 0, f->length_bytes - at);
 }
 
-/* Like stamp(), where frames may be for one member. Returns the number of frames, from the first,
- * that it has sealed already, because their keys might have been replaced. */
-static uint32_t stamp_with_pairs(struct sl_seal *s, const struct sl_group_key *group,
-                                 uint64_t counter, const struct sl_sealed *frames, uint32_t count,
-                                 struct sl_aead_text *texts)
+/*
+ * Like prepare_tx_ops(), with pairwise keys. A cache miss may evict a key that an earlier frame
+ * uses, so those frames are encrypted first. Returns how many frames are already encrypted.
+ */
+static uint32_t prepare_pairwise_tx_ops(struct sl_seal *s, const struct sl_group_key *group,
+                                        uint64_t counter, const struct sl_sealed *frames,
+                                        uint32_t count, struct sl_aead_text *ops)
 {
     uint32_t sealed = 0;
     sl_seal_refresh_pairs(s);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_sealed *f = &frames[i];
-        const struct sl_aead_key *pair = f->to_id != 0 ? prepared_pair_key(s, f->to_id) : NULL;
+        const struct sl_aead_key *pair = f->to_id != 0 ? find_pair_tx_key(s, f->to_id) : NULL;
         if (__builtin_expect(pair == NULL && f->to_id != 0, 0)) {
-            sl_aead_seal_n(&s->node->aeads[group->suite], texts + sealed, i - sealed);
+            sl_aead_seal_n(&s->node->aeads[group->suite], ops + sealed, i - sealed);
             sealed = i;
             pair = prepare_pair_key(s, group, f);
             if (pair == NULL)
@@ -142,30 +152,30 @@ static uint32_t stamp_with_pairs(struct sl_seal *s, const struct sl_group_key *g
             sl_probe_set_either(f->frame, pair != NULL);
             pair = NULL;
         }
-        sl_envelope_text(&texts[i], pair != NULL ? pair : s->own, f->frame, f->length_bytes);
+        sl_envelope_text(&ops[i], pair != NULL ? pair : s->own, f->frame, f->length_bytes);
         sl_envelope_stamp(f->frame, group, s->boot_salt,
                           s->lane | (pair != NULL ? SL_LANE_PAIR : 0), ++counter);
     }
     return sealed;
 }
 
-/* The ring is loaded once, so that key, suite and key id of each frame belong together. */
+/* Load the ring only once, so that each frame's key, suite, and key ID are consistent. */
 void sl_seal_close(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
 {
-    struct sl_aead_text texts[SL_SEAL_GROUP];
+    struct sl_aead_text ops[SL_SEAL_GROUP];
     SL_ASSERT(count <= SL_SEAL_GROUP);
     if (count == 0)
         return;
     const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
     const struct sl_group_key *group = &ring->keys[0];
-    const uint64_t counter = ready_to_close(s, ring, frames[0].frame, count);
+    const uint64_t counter = update_tx_key(s, ring, frames[0].frame, count);
     __atomic_store_n(&s->counter, counter + count, __ATOMIC_RELAXED);
     uint32_t sealed = 0;
     if (s->node->pairs != NULL)
-        sealed = stamp_with_pairs(s, group, counter, frames, count, texts);
+        sealed = prepare_pairwise_tx_ops(s, group, counter, frames, count, ops);
     else
-        stamp(s, group, counter, frames, count, texts);
-    sl_aead_seal_n(&s->node->aeads[group->suite], texts + sealed, count - sealed);
+        prepare_tx_ops(s, group, counter, frames, count, ops);
+    sl_aead_seal_n(&s->node->aeads[group->suite], ops + sealed, count - sealed);
 }
 
 void sl_seal_close_for(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes, uint64_t to_id)
@@ -180,45 +190,45 @@ bool sl_seal_has_met(const struct sl_seal *s, uint64_t member_id, uint64_t boot_
     return slot != SL_PAIR_SLOT_NONE && s->pair_keys.each[slot].boot_salt == boot_salt;
 }
 
-/* ---- opening: first the headers, then all texts together, and the replay windows last ---- */
+/* ---- RX: check the headers, decrypt in batches, and then update the replay windows ---- */
 
-/* A frame whose header is good. */
+/* A frame that has passed the header checks. */
 struct candidate {
     struct sl_sealed *frame;
     const struct sl_group_key *group;
-    struct sl_associations *heard;      /* the table for the frame's kind of lane */
-    struct sl_association *association; /* NULL: this life is not known */
+    struct sl_associations *sas;        /* the group or the pairwise association table */
+    struct sl_association *association; /* NULL for an unknown key epoch */
 };
 
-/* Frames that are opened together: those of known senders, under one suite. */
+/* Frames with cached keys and the same suite, which are decrypted in one call. */
 struct batch {
-    struct sl_aead_text texts[SL_SEAL_GROUP];
+    struct sl_aead_text ops[SL_SEAL_GROUP];
     struct candidate *candidates[SL_SEAL_GROUP];
     uint32_t count;
     uint8_t suite;
-    bool has_changed; /* the table of associations changed since they were looked up */
+    bool has_changed; /* the association table may have changed, so repeat lookups */
 };
 
-static inline bool is_of_pair(const struct sl_sealed *f)
+static inline bool uses_pair_key(const struct sl_sealed *f)
 {
     return (f->header->lane & SL_LANE_PAIR) != 0;
 }
 
-static inline enum sl_drop note(const struct candidate *c, struct sl_association *a)
+static inline enum sl_drop update_replay_window(const struct candidate *c, struct sl_association *a)
 {
     struct sl_sealed *f = c->frame;
     if (__builtin_expect(
-            sl_replay_note(sl_association_replay(c->heard, a), &a->accepted, f->header->counter),
+            sl_replay_note(sl_association_replay(c->sas, a), &a->accepted, f->header->counter),
             1)) {
         a->is_recent = true;
         return SL_DROP_COUNT;
     }
-    f->newest = 0; /* the network duplicated it within one burst */
+    f->newest = 0; /* a duplicate within the burst needs no OLD_COUNTER */
     return SL_DROP_REPLAYED;
 }
 
-static bool opens(const struct sl_aead *aead, const struct sl_aead_key *key,
-                  const struct sl_sealed *f)
+static bool try_decrypt(const struct sl_aead *aead, const struct sl_aead_key *key,
+                        const struct sl_sealed *f)
 {
     struct sl_aead_text text;
     sl_envelope_text(&text, key, f->frame, f->length_bytes);
@@ -226,11 +236,11 @@ static bool opens(const struct sl_aead *aead, const struct sl_aead_key *key,
     return text.is_good;
 }
 
-/* Prepares the frame's key in s->trial_key. false: the pair's secret is not there. */
-static bool prepare_key(struct sl_seal *s, const struct candidate *c)
+/* Derive the frame's key into s->trial_key. Returns false if the pairwise secret is missing. */
+static bool derive_trial_key(struct sl_seal *s, const struct candidate *c)
 {
     const struct sl_header *header = c->frame->header;
-    const bool is_pair = is_of_pair(c->frame);
+    const bool is_pair = uses_pair_key(c->frame);
     uint8_t secret[SL_SECRET_BYTES];
     if (is_pair && !sl_pairs_read(s->node->pairs, header->sender_id, secret))
         return false;
@@ -243,24 +253,24 @@ static bool prepare_key(struct sl_seal *s, const struct candidate *c)
 
 static void record_pair_sender(struct sl_seal *s, const struct sl_sealed *f)
 {
-    if (!is_of_pair(f))
+    if (!uses_pair_key(f))
         return;
     const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, f->header->sender_id);
     s->pair_keys.each[slot].boot_salt = f->header->boot_salt;
 }
 
-static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
+static void cache_trial_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
 {
     const struct sl_header *header = c->frame->header;
     if (sl_key_number(header->counter) < sl_key_number(a->accepted.newest))
-        return; /* a late frame: its sender has gone on to the next key */
+        return; /* reordered frame; the sender has already rekeyed */
     a->key_id = c->group->id;
-    memcpy(sl_association_key(c->heard, a), s->trial_key, c->heard->key_bytes);
+    memcpy(sl_association_key(c->sas, a), s->trial_key, c->sas->key_bytes);
     record_pair_sender(s, c->frame);
-    struct sl_derived_key *derived = sl_association_derived(c->heard, a);
+    struct sl_derived_key *derived = sl_association_derived(c->sas, a);
     if (derived != NULL) {
         memcpy(derived->raw, s->trial_raw, sizeof(derived->raw));
-        derived->epoch = c->heard->key_epoch;
+        derived->epoch = c->sas->key_epoch;
         derived->key_id = c->group->id;
     }
 }
@@ -271,9 +281,9 @@ static const struct sl_derived_key *find_derived_key(const struct candidate *c)
     const struct sl_association *a = c->association;
     if (a == NULL || sl_key_number(a->accepted.newest) != sl_key_number(c->frame->header->counter))
         return NULL;
-    const struct sl_derived_key *key = sl_association_derived(c->heard, a);
-    return key != NULL && key->epoch == c->heard->key_epoch && key->key_id == c->group->id ? key
-                                                                                           : NULL;
+    const struct sl_derived_key *key = sl_association_derived(c->sas, a);
+    return key != NULL && key->epoch == c->sas->key_epoch && key->key_id == c->group->id ? key
+                                                                                         : NULL;
 }
 
 /* Opens a frame of a sender that has lost its slot. Only a frequent sender, which needs a replay
@@ -285,21 +295,23 @@ open_with_derived_key(struct sl_seal *s, const struct candidate *c,
     const struct sl_aead *aead = &s->node->aeads[c->group->suite];
     struct sl_association *a = c->association;
     sl_aead_key_set(aead, s->trial_key, key->raw);
-    if (!opens(aead, s->trial_key, c->frame))
+    if (!try_decrypt(aead, s->trial_key, c->frame))
         return SL_DROP_AUTH_FAILED;
     if (!sl_replay_jumps(a->accepted, c->frame->header->counter)) {
-        sl_associations_give_slot(c->heard, a);
+        sl_associations_give_slot(c->sas, a);
         a->key_id = c->group->id;
-        memcpy(sl_association_key(c->heard, a), s->trial_key, c->heard->key_bytes);
+        memcpy(sl_association_key(c->sas, a), s->trial_key, c->sas->key_bytes);
     }
     record_pair_sender(s, c->frame);
-    return note(c, a);
+    return update_replay_window(c, a);
 }
 
-/* Returns whether a frame with an old counter may be opened. Anybody can replay such frames, so
- * neither one recorded frame nor one sender may use up the lane's budget: a member that was
- * restored from a snapshot reuses nonces until one of its frames is opened and answered. Probes
- * have their own quota, because most other frames have no room for that answer. */
+/*
+ * Return whether a frame with an old counter may be decrypted. Anyone can replay such frames, so
+ * neither one captured frame nor one sender may exhaust the lane's budget: a member restored from a
+ * snapshot reuses nonces until it receives an OLD_COUNTER. Probes have their own quota, because
+ * most other frames do not get that reply.
+ */
 static bool charge_old_frame(struct sl_seal *s, const struct sl_header *header)
 {
     if (s->old_lives_left == 0)
@@ -322,51 +334,57 @@ static bool charge_old_frame(struct sl_seal *s, const struct sl_header *header)
     return true;
 }
 
-/* Opens a frame of a life that is new to this lane, or under a key that is not prepared. Nothing is
- * changed before it has proven genuine. */
-static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
-                                                         const struct candidate *c)
+/*
+ * Slow path for a new key epoch or an uncached key. The associations are modified only after the
+ * frame has been authenticated.
+ */
+static __attribute__((noinline)) enum sl_drop open_with_new_key(struct sl_seal *s,
+                                                                const struct candidate *c)
 {
     const struct sl_header *header = c->frame->header;
     struct sl_association *a = c->association;
-    uint64_t newest = a != NULL ? 0 : sl_associations_newest(c->heard, header);
+    uint64_t newest = a != NULL ? 0 : sl_associations_newest(c->sas, header);
     bool is_old = header->counter <= newest;
     c->frame->newest = 0;
-    if (!sl_associations_allow(c->heard, a, header))
+    if (!sl_associations_allow(c->sas, a, header))
         return SL_DROP_FUTURE_GENERATION;
     if (is_old && !charge_old_frame(s, header))
         return SL_DROP_OLD_KEY_EPOCH;
-    if (!prepare_key(s, c))
+    if (!derive_trial_key(s, c))
         return SL_DROP_PAIR_KEY_UNKNOWN;
-    if (!opens(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
+    if (!try_decrypt(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
         return SL_DROP_AUTH_FAILED;
     if (is_old) {
         c->frame->newest = newest;
         return SL_DROP_OLD_KEY_EPOCH;
     }
     if (a == NULL)
-        a = sl_associations_add(c->heard, header);
-    sl_associations_give_slot(c->heard, a);
-    keep_key(s, c, a);
-    return note(c, a);
+        a = sl_associations_add(c->sas, header);
+    sl_associations_give_slot(c->sas, a);
+    cache_trial_key(s, c, a);
+    return update_replay_window(c, a);
 }
 
-/* A frame whose counter was accepted before. It may still be a new one, of a sender that was
- * restored from a snapshot; if it proves genuine, that sender learns where it had counted to. */
+/*
+ * Handle a frame that failed the replay check. It may come from a sender that was restored from a
+ * snapshot, so if it is authentic, report the highest accepted counter.
+ */
 static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *s,
                                                             const struct candidate *c)
 {
     c->frame->newest = 0;
     if (!charge_old_frame(s, c->frame->header))
         return SL_DROP_REPLAYED;
-    if (prepare_key(s, c) && opens(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
-        c->frame->newest = sl_associations_newest(c->heard, c->frame->header);
+    if (derive_trial_key(s, c) &&
+        try_decrypt(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
+        c->frame->newest = sl_associations_newest(c->sas, c->frame->header);
     return SL_DROP_REPLAYED;
 }
 
-/* The checks that need only the header. */
-static inline enum sl_drop judge(const struct sl_seal *s, const struct sl_key_ring *ring,
-                                 const struct sl_sealed *f, const struct sl_group_key **group)
+/* Run the checks that need no decryption. Returns SL_DROP_COUNT if they pass. */
+static inline enum sl_drop check_header(const struct sl_seal *s, const struct sl_key_ring *ring,
+                                        const struct sl_sealed *f,
+                                        const struct sl_group_key **group)
 {
     const struct sl_header *header = f->header;
     uint64_t lane_counter = sl_be64_load(f->frame + SL_HEADER_LANE_AT);
@@ -375,7 +393,8 @@ static inline enum sl_drop judge(const struct sl_seal *s, const struct sl_key_ri
     const struct sl_group_key *key = sl_key_ring_find(ring, header->key_id);
     if (__builtin_expect(key == NULL || key->suite != header->suite, 0))
         return SL_DROP_KEY_UNKNOWN;
-    if (is_of_pair(f) && (s->node->pairs == NULL || header->sender_id == s->node->pairs->self_id))
+    if (uses_pair_key(f) &&
+        (s->node->pairs == NULL || header->sender_id == s->node->pairs->self_id))
         return SL_DROP_PAIR_KEY_UNKNOWN;
     *group = key;
     uint16_t check = sl_be16_load(f->frame + AT_CHECK);
@@ -387,21 +406,22 @@ static void open_batch(struct sl_seal *s, struct batch *b)
 {
     if (b->count == 0)
         return;
-    sl_aead_open_n(&s->node->aeads[b->suite], b->texts, b->count);
+    sl_aead_open_n(&s->node->aeads[b->suite], b->ops, b->count);
     for (uint32_t i = 0; i < b->count; i++) {
         const struct candidate *c = b->candidates[i];
-        c->frame->refused = b->texts[i].is_good ? note(c, c->association) : SL_DROP_AUTH_FAILED;
+        c->frame->refused =
+            b->ops[i].is_good ? update_replay_window(c, c->association) : SL_DROP_AUTH_FAILED;
     }
     b->count = 0;
 }
 
-/* NULL: the frame's key is not prepared. */
-static inline const struct sl_aead_key *prepared_key(const struct candidate *c)
+/* Return the cached expanded key for a frame, or NULL. */
+static inline const struct sl_aead_key *find_rx_key(const struct candidate *c)
 {
     const struct sl_association *a = c->association;
     return a != NULL && a->key_id == c->group->id &&
                    sl_key_number(a->accepted.newest) == sl_key_number(c->frame->header->counter)
-               ? sl_association_key(c->heard, a)
+               ? sl_association_key(c->sas, a)
                : NULL;
 }
 
@@ -410,30 +430,32 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
 {
     const uint64_t counter = c->frame->header->counter;
     if (__builtin_expect(b->has_changed, 0))
-        c->association = sl_associations_find(c->heard, c->frame->header);
+        c->association = sl_associations_find(c->sas, c->frame->header);
     const struct sl_association *a = c->association;
-    if (a != NULL && !sl_replay_is_new(sl_association_replay(c->heard, a), a->accepted, counter)) {
+    if (a != NULL && !sl_replay_is_new(sl_association_replay(c->sas, a), a->accepted, counter)) {
         c->frame->refused = open_replayed(s, c);
         return;
     }
-    const struct sl_aead_key *key = prepared_key(c);
-    bool is_first = key == NULL;
-    if (__builtin_expect(is_first || b->suite != c->group->suite, 0))
+    const struct sl_aead_key *key = find_rx_key(c);
+    bool is_cache_miss = key == NULL;
+    if (__builtin_expect(is_cache_miss || b->suite != c->group->suite, 0))
         open_batch(s, b); /* the batch may use an association that this frame changes */
-    if (__builtin_expect(is_first, 0)) {
+    if (__builtin_expect(is_cache_miss, 0)) {
         const struct sl_derived_key *derived = find_derived_key(c);
         b->has_changed |= derived == NULL;
         c->frame->refused =
-            derived != NULL ? open_with_derived_key(s, c, derived) : open_first(s, c);
+            derived != NULL ? open_with_derived_key(s, c, derived) : open_with_new_key(s, c);
         return;
     }
     b->suite = c->group->suite;
-    sl_envelope_text(&b->texts[b->count], key, c->frame->frame, c->frame->length_bytes);
+    sl_envelope_text(&b->ops[b->count], key, c->frame->frame, c->frame->length_bytes);
     b->candidates[b->count++] = c;
 }
 
-/* Senders are in random order, and what is known of them exceeds the near caches: so each part is
- * loaded for all frames before it is read for the first. */
+/*
+ * Check the headers and look up the associations. Per-sender state rarely fits in the CPU cache, so
+ * each stage prefetches for the whole burst before the next stage reads.
+ */
 static inline __attribute__((always_inline)) uint32_t
 find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sealed *frames,
                 uint32_t count, struct candidate *candidates, bool has_pairs)
@@ -441,24 +463,24 @@ find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sea
     uint32_t found = 0;
     for (uint32_t i = 0; i < count; i++) {
         struct candidate *c = &candidates[found];
-        frames[i].refused = judge(s, ring, &frames[i], &c->group);
+        frames[i].refused = check_header(s, ring, &frames[i], &c->group);
         if (__builtin_expect(frames[i].refused != SL_DROP_COUNT, 0))
             continue;
         c->frame = &frames[i];
-        c->heard = has_pairs && is_of_pair(c->frame) ? &s->pair_heard : &s->heard;
-        sl_associations_prefetch(c->heard, frames[i].header);
+        c->sas = has_pairs && uses_pair_key(c->frame) ? &s->pair_heard : &s->heard;
+        sl_associations_prefetch(c->sas, frames[i].header);
         found++;
     }
     for (uint32_t i = 0; i < found; i++) {
         struct candidate *c = &candidates[i];
         const uint64_t counter = c->frame->header->counter;
-        const struct sl_associations *heard = has_pairs ? c->heard : &s->heard;
-        struct sl_association *a = sl_associations_find(heard, c->frame->header);
+        const struct sl_associations *sas = has_pairs ? c->sas : &s->heard;
+        struct sl_association *a = sl_associations_find(sas, c->frame->header);
         c->association = a;
         if (a != NULL && !sl_replay_jumps(a->accepted, counter))
-            __builtin_prefetch(sl_replay_word(sl_association_replay(heard, a), counter), 1);
-        if (a != NULL && a->key_id == 0 && heard->derived != NULL) {
-            const struct sl_derived_key *derived = sl_association_derived(heard, a);
+            __builtin_prefetch(sl_replay_word(sl_association_replay(sas, a), counter), 1);
+        if (a != NULL && a->key_id == 0 && sas->derived != NULL) {
+            const struct sl_derived_key *derived = sl_association_derived(sas, a);
             __builtin_prefetch(derived->raw);
             __builtin_prefetch(&derived->key_id);
         }
@@ -466,9 +488,9 @@ find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sea
     return found;
 }
 
-/* Compiled twice, so that a node without pairs pays nothing for them. */
+/* Inlined twice, so that nodes without pairwise keys skip the related branches. */
 static inline __attribute__((always_inline)) void
-open_all(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_pairs)
+open_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_pairs)
 {
     const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
     struct candidate candidates[SL_SEAL_GROUP];
@@ -493,7 +515,7 @@ open_all(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_p
 void sl_seal_open(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
 {
     if (s->node->pairs != NULL)
-        open_all(s, frames, count, true);
+        open_burst(s, frames, count, true);
     else
-        open_all(s, frames, count, false);
+        open_burst(s, frames, count, false);
 }

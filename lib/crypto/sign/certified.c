@@ -6,104 +6,105 @@
 
 #include "lib/base/refuse.h"
 
-static int compare(const char *path, const char *what, const char *certified,
-                   const char *configured, char *errbuf, size_t why_bytes)
+static int check_field_matches(const char *path, const char *what, const char *certified,
+                               const char *configured, char *errbuf, size_t errbuf_size)
 {
     if (strcmp(certified, configured) == 0)
         return 0;
-    return sl_refuse(EKEYREJECTED, errbuf, why_bytes,
+    return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
                      "%s: the certificate is for %s '%s', and this node has '%s'; sign one with "
                      "`starling cert sign`",
                      path, what, certified, configured);
 }
 
 static int check_validity(const char *path, const struct sl_certificate *c, uint64_t wall_s,
-                          char *errbuf, size_t why_bytes)
+                          char *errbuf, size_t errbuf_size)
 {
     if (wall_s > c->until_s)
         return sl_refuse(
-            EKEYREJECTED, errbuf, why_bytes,
+            EKEYREJECTED, errbuf, errbuf_size,
             "%s: the certificate expired %llu days ago; sign another with `starling cert "
             "sign`",
             path, (unsigned long long)((wall_s - c->until_s) / 86400));
     if (wall_s < c->from_s)
-        return sl_refuse(EKEYREJECTED, errbuf, why_bytes,
+        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: the certificate is not valid yet; is this machine's clock right?",
                          path);
     return 0;
 }
 
 static int check_names(const char *path, const struct sl_credential *c,
-                       const struct sl_config *config, char *errbuf, size_t why_bytes)
+                       const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
     const char *zone = config->zone[0] != '\0' ? config->zone : "default";
-    int error = compare(path, "cluster", c->cluster, config->cluster_name, errbuf, why_bytes);
+    int error =
+        check_field_matches(path, "cluster", c->cluster, config->cluster_name, errbuf, errbuf_size);
     if (error == 0)
-        error = compare(path, "name", c->name, config->name, errbuf, why_bytes);
+        error = check_field_matches(path, "name", c->name, config->name, errbuf, errbuf_size);
     if (error == 0)
-        error = compare(path, "zone", c->zone, zone, errbuf, why_bytes);
+        error = check_field_matches(path, "zone", c->zone, zone, errbuf, errbuf_size);
     return error;
 }
 
 /* Check everything except the dates. */
 static int check_binding(const struct sl_credential_names *names,
                          const struct sl_credential *certificate, const struct sl_credentials *own,
-                         const struct sl_config *config, char *errbuf, size_t why_bytes)
+                         const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
     if (!sl_authority_has_key(&own->authority, certificate->authority) ||
         !sl_credential_is_signed(certificate))
-        return sl_refuse(EKEYREJECTED, errbuf, why_bytes,
+        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: the authority of %s did not sign this certificate; sign one with "
                          "`starling cert sign`",
                          names->certificate, names->authority);
     if (memcmp(certificate->key, own->key, sizeof(own->key)) != 0)
-        return sl_refuse(EKEYREJECTED, errbuf, why_bytes,
+        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: the certificate is for another key than that of %s; sign one with "
                          "`starling cert sign`",
                          names->certificate, names->node_key);
     if (certificate->certificate.roles != 0)
-        return sl_refuse(EKEYREJECTED, errbuf, why_bytes,
+        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: unsupported certificate roles 0x%04x; upgrade Starling, or issue a "
                          "certificate without roles with `starling cert sign`",
                          names->certificate, certificate->certificate.roles);
-    return check_names(names->certificate, certificate, config, errbuf, why_bytes);
+    return check_names(names->certificate, certificate, config, errbuf, errbuf_size);
 }
 
-static int take_certificate(const struct sl_credential_set *set, const struct sl_config *config,
+static int load_certificate(const struct sl_credential_set *set, const struct sl_config *config,
                             uint64_t wall_s, struct sl_credentials *out, char *errbuf,
-                            size_t why_bytes)
+                            size_t errbuf_size)
 {
     out->authority = sl_credential_authority(&set->authority);
-    const int rc = check_binding(&set->names, &set->certificate, out, config, errbuf, why_bytes);
+    const int rc = check_binding(&set->names, &set->certificate, out, config, errbuf, errbuf_size);
     if (rc != 0)
         return rc;
     out->has_authority = true;
     out->certificate = set->certificate.certificate;
-    return check_validity(set->names.certificate, &out->certificate, wall_s, errbuf, why_bytes);
+    return check_validity(set->names.certificate, &out->certificate, wall_s, errbuf, errbuf_size);
 }
 
 int sl_certificate_check_renewal(const char *source, const struct sl_credential *certificate,
-                                 const struct sl_config *config, char *errbuf, size_t why_bytes)
+                                 const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
     const struct sl_credential_names names = {"the running node", "the running node", source};
     if (config->credentials == NULL || !config->credentials->has_authority)
-        return sl_refuse(EKEYREJECTED, errbuf, why_bytes,
+        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: the node was started without a certificate; restart it with one",
                          source);
-    return check_binding(&names, certificate, config->credentials, config, errbuf, why_bytes);
+    return check_binding(&names, certificate, config->credentials, config, errbuf, errbuf_size);
 }
 
 int sl_node_credentials_take(const struct sl_credential_set *set, const struct sl_config *config,
                              uint64_t wall_s, struct sl_node_credentials *out, char *errbuf,
-                             size_t why_bytes)
+                             size_t errbuf_size)
 {
     memset(out, 0, sizeof(*out));
     if (!sl_ed25519_start())
-        return sl_refuse(EKEYREJECTED, errbuf, why_bytes,
+        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
                          "libsodium does not start; is getrandom() filtered?");
     sl_ed25519_key(&out->node_key, set->node_key.seed);
     memcpy(out->known.key, sl_ed25519_public(&out->node_key), sizeof(out->known.key));
     return set->has_authority
-               ? take_certificate(set, config, wall_s, &out->known, errbuf, why_bytes)
+               ? load_certificate(set, config, wall_s, &out->known, errbuf, errbuf_size)
                : 0;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node's own key, its authority and its certificate, and the check that they fit together.
- * Set-up, any thread. */
+/*
+ * Validation of a node's private key, authority, and certificate against each other and the
+ * configuration. Thread-safe.
+ */
 #include "lib/api/config.h"
 #include "lib/crypto/sign/credential.h"
 
@@ -9,10 +11,10 @@ __BEGIN_DECLS
 
 struct sl_node_credentials {
     struct sl_credentials known;    /* the public part */
-    struct sl_private_key node_key; /* zeroise it at the end */
+    struct sl_private_key node_key; /* must be zeroized after use */
 };
 
-/* The source of each credential, for messages. */
+/* Where each credential was loaded from, for error messages. */
 struct sl_credential_names {
     const char *node_key, *authority, *certificate;
 };
@@ -20,16 +22,19 @@ struct sl_credential_names {
 struct sl_credential_set {
     struct sl_credential_names names;
     struct sl_credential node_key;
-    /* Without an authority, the first key seen for a name belongs to that name. */
+    /* Without an authority, member keys are trusted on first use. */
     bool has_authority;
     struct sl_credential authority, certificate;
 };
 
-/* The certificate must be the node's: of this cluster, name and zone, and valid now. 0;
- * -EKEYREJECTED, and one line in `errbuf`: what is wrong, and what to do. */
+/*
+ * Derive the node's key pair and, if there is an authority, verify that the certificate is
+ * currently valid for this key, cluster, name, and zone. Returns 0, or -EKEYREJECTED with a message
+ * in `errbuf`.
+ */
 int sl_node_credentials_take(const struct sl_credential_set *set, const struct sl_config *config,
                              uint64_t wall_s, struct sl_node_credentials *out, char *errbuf,
-                             size_t why_bytes);
+                             size_t errbuf_size);
 
 /**
  * Check that a certificate matches a running node's authority, key, cluster, name, and zone.
@@ -40,6 +45,6 @@ int sl_node_credentials_take(const struct sl_credential_set *set, const struct s
  *   0 on success, or -EKEYREJECTED with a message in @p errbuf.
  */
 int sl_certificate_check_renewal(const char *source, const struct sl_credential *certificate,
-                                 const struct sl_config *config, char *errbuf, size_t why_bytes);
+                                 const struct sl_config *config, char *errbuf, size_t errbuf_size);
 
 __END_DECLS

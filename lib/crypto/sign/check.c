@@ -16,13 +16,13 @@ bool sl_sign_holds_frame(uint8_t frame_type)
 bool sl_sign_must_check(const uint8_t *record, bool members_sign)
 {
     const uint8_t type = *record;
-    bool is_of_member = type < SL_RECORD_SKIPPABLE || sl_record_is_state(type);
+    bool is_member_record = type < SL_RECORD_SKIPPABLE || sl_record_is_state(type);
     return type == SL_RECORD_POLICY ||
-           (members_sign && is_of_member && sl_record_is_signed(record));
+           (members_sign && is_member_record && sl_record_is_signed(record));
 }
 
-/* The next record of any type. 0: there is none. */
-static uint32_t next(struct sl_record_cursor *cursor)
+/* Advance past the next record and return its length, or 0 at the end or if it is malformed. */
+static uint32_t next_record(struct sl_record_cursor *cursor)
 {
     size_t left = (size_t)(cursor->end - cursor->at);
     uint32_t length = left < SL_RECORD_HEAD_BYTES ? 0 : sl_be16_load(cursor->at + 2);
@@ -37,7 +37,7 @@ uint32_t sl_sign_count(const struct sl_input *input, const struct sl_credentials
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     const bool has_certificates = credentials != NULL && credentials->has_authority;
     uint32_t length, count = 0;
-    while ((length = next(&cursor)) != 0) {
+    while ((length = next_record(&cursor)) != 0) {
         const uint8_t *record = cursor.at - length;
         if (sl_sign_must_check(record, credentials != NULL))
             count += has_certificates && *record == SL_RECORD_ALIVE ? 2 : 1;
@@ -45,16 +45,16 @@ uint32_t sl_sign_count(const struct sl_input *input, const struct sl_credentials
     return count;
 }
 
-static bool verify(struct sl_sign_check *c, const uint8_t *key, const struct sl_message *message,
-                   const uint8_t *signature)
+static bool verify_cached(struct sl_sign_check *c, const uint8_t *key,
+                          const struct sl_message *message, const uint8_t *signature)
 {
     struct sl_hash_key second = {c->secret.k0, sl_hash(&c->secret, message->text, message->bytes)};
     uint8_t proof[SL_PUBLIC_KEY_BYTES + SL_SIGNATURE_BYTES];
     memcpy(proof, key, SL_PUBLIC_KEY_BYTES);
     memcpy(proof + SL_PUBLIC_KEY_BYTES, signature, SL_SIGNATURE_BYTES);
     uint64_t hash = sl_hash(&second, proof, sizeof(proof));
-    uint64_t *place = &c->good[hash % SL_CHECKED_MAX];
-    if (*place == hash && hash != 0)
+    uint64_t *entry = &c->good[hash % SL_CHECKED_MAX];
+    if (*entry == hash && hash != 0)
         return true;
     c->verified_count++;
     if (c->lock != NULL)
@@ -64,13 +64,15 @@ static bool verify(struct sl_sign_check *c, const uint8_t *key, const struct sl_
     if (c->lock != NULL)
         c->lock(c->lock_context, true);
     if (is_valid)
-        *place = hash;
+        *entry = hash;
     return is_valid;
 }
 
-/* Did the authority give this key to this name and zone? The engine checks the dates
- * (lib/gossip/member/cert_expiry.h). */
-static bool is_certified(struct sl_sign_check *c, const struct sl_record *r)
+/*
+ * Verify that the authority certified this key for this name and zone. The engine checks the
+ * validity period (lib/gossip/member/cert_expiry.h).
+ */
+static bool verify_certificate(struct sl_sign_check *c, const struct sl_record *r)
 {
     const struct sl_signed *s = &r->identity.signed_last;
     struct sl_certificate certificate;
@@ -89,19 +91,19 @@ static bool is_certified(struct sl_sign_check *c, const struct sl_record *r)
         .key = s->tail,
     };
     sl_message_of_certificate(&message, &c->cluster, &certificate, &certified);
-    return verify(c, key, &message, certificate.signature);
+    return verify_cached(c, key, &message, certificate.signature);
 }
 
-/* The key that the member's ALIVE brought. NULL: it is not known. */
-static const uint8_t *known_key(const struct sl_sign_check *c, uint64_t id)
+/* Return a member's public key from the view, or NULL if it is unknown. */
+static const uint8_t *find_member_key(const struct sl_sign_check *c, uint64_t id)
 {
     uint32_t slot = sl_view_find(c->view, id, NULL);
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(c->view, slot);
     return cold == NULL ? NULL : sl_cold_key(cold);
 }
 
-/* The member that signed this LEFT, accusation or item. 0: it is malformed. */
-static uint64_t author_of(const uint8_t *record, uint32_t length)
+/* Return the ID of the signer of a LEFT, accusation, or item, or 0 if the record is malformed. */
+static uint64_t get_author_id(const uint8_t *record, uint32_t length)
 {
     struct sl_record_cursor cursor = {record, record + length};
     struct sl_state_record item;
@@ -114,45 +116,46 @@ static uint64_t author_of(const uint8_t *record, uint32_t length)
     return r.accuser_id != 0 ? r.accuser_id : r.id;
 }
 
-/* While the cluster changes to signed claims, members that do not sign pass on an author's claim
- * without its key. This node then cannot check the author's signatures. Returns the record's length
- * without its signature; 0: the signature has to be checked. */
-static uint32_t strip(const struct sl_sign_check *c, uint8_t *record, uint32_t length)
+/*
+ * In permissive mode, remove the signature of an author whose key is unknown. This happens when the
+ * author's claim was relayed by a member that does not sign, which drops the key. Returns the new
+ * length, or 0 if the signature must be verified.
+ */
+static uint32_t strip_unverifiable_signature(const struct sl_sign_check *c, uint8_t *record,
+                                             uint32_t length)
 {
     uint32_t tail_bytes = sl_record_is_state(*record) ? SL_STATE_TAIL_BYTES : SL_SIGNATURE_BYTES;
     if (!c->takes_unsigned || *record == SL_RECORD_POLICY || *record == SL_RECORD_ALIVE)
         return 0;
-    uint64_t author_id = author_of(record, length);
-    if (author_id == 0 || known_key(c, author_id) != NULL)
+    uint64_t author_id = get_author_id(record, length);
+    if (author_id == 0 || find_member_key(c, author_id) != NULL)
         return 0;
     record[1] = 0;
     sl_be16_store(record + 2, (uint16_t)(length - tail_bytes));
     return length - tail_bytes;
 }
 
-static bool is_signed_with(struct sl_sign_check *c, const uint8_t *key, const uint8_t *record,
-                           uint32_t length)
+static bool verify_signature(struct sl_sign_check *c, const uint8_t *key, const uint8_t *record,
+                             uint32_t length)
 {
     struct sl_message message;
     if (key == NULL)
         return false;
     sl_message_of_record(&message, &c->cluster, record, length);
-    return verify(c, key, &message, record + length - SL_SIGNATURE_BYTES);
+    return verify_cached(c, key, &message, record + length - SL_SIGNATURE_BYTES);
 }
 
-static bool is_good_item(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record,
-                         uint32_t length)
+static bool verify_item(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
 {
     struct sl_state_record r;
     if (length > SL_STATE_BYTES_MAX || !sl_state_record_read(record, length, &r) ||
-        r.tail == NULL || !is_signed_with(c, known_key(c, r.owner_id), record, length))
+        r.tail == NULL || !verify_signature(c, find_member_key(c, r.owner_id), record, length))
         return false;
     return sl_state_record_bound(record, &r, wall_us);
 }
 
-/* Facts are never deleted and never expire, and the authority has no floor: each of these would
- * take a revocation back. */
-static bool is_good_policy(struct sl_sign_check *c, const uint8_t *record, uint32_t length)
+/* Reject deletions, TTLs, and manifests, because each of them could undo a revocation. */
+static bool verify_policy_record(struct sl_sign_check *c, const uint8_t *record, uint32_t length)
 {
     struct sl_state_record r;
     if (c->authority == NULL || length > SL_STATE_BYTES_MAX ||
@@ -161,54 +164,56 @@ static bool is_good_policy(struct sl_sign_check *c, const uint8_t *record, uint3
         r.owner_id != sl_authority_id(&c->cluster))
         return false;
     const uint16_t signer_id = sl_be16_load((const uint8_t *)r.text + r.key_bytes);
-    return is_signed_with(c, sl_authority_key(c->authority, signer_id), record, length);
+    return verify_signature(c, sl_authority_key(c->authority, signer_id), record, length);
 }
 
-static bool is_good(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
+static bool verify_record(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record,
+                          uint32_t length)
 {
     struct sl_record_cursor cursor = {record, record + length};
     struct sl_record r;
     enum sl_wire_error error;
     if (*record == SL_RECORD_POLICY)
-        return is_good_policy(c, record, length);
+        return verify_policy_record(c, record, length);
     if (sl_record_is_state(*record))
-        return is_good_item(c, wall_us, record, length);
+        return verify_item(c, wall_us, record, length);
     if (!sl_record_next(&cursor, &r, &error) || r.signature == NULL)
         return false;
     if (r.type != SL_RECORD_ALIVE)
-        return is_signed_with(c, known_key(c, r.accuser_id != 0 ? r.accuser_id : r.id), record,
-                              length);
-    /* A record from sl_record_write_leaver() has the signature of a LEFT or an unmarked claim. */
+        return verify_signature(c, find_member_key(c, r.accuser_id != 0 ? r.accuser_id : r.id),
+                                record, length);
+    /* sl_record_write_leaver() reuses another record's signature, so rebuild that record. */
     uint8_t original[SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX];
     if (!sl_word_is_live(r.word)) {
         length = sl_record_write_signed(original, sizeof(original), r.id, &r.identity);
         record = original;
     }
-    return (!c->credentials->has_authority || is_certified(c, &r)) &&
-           is_signed_with(c, r.identity.signed_last.tail, record, length);
+    return (!c->credentials->has_authority || verify_certificate(c, &r)) &&
+           verify_signature(c, r.identity.signed_last.tail, record, length);
 }
 
-/* Returns the bytes of the record to keep; 0: it is refused. */
-static uint32_t check(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
+/* Return the number of bytes of the record to keep, or 0 to reject it. */
+static uint32_t filter_record(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record,
+                              uint32_t length)
 {
-    uint32_t stripped = strip(c, record, length);
-    return stripped == 0 && is_good(c, wall_us, record, length) ? length : stripped;
+    uint32_t stripped = strip_unverifiable_signature(c, record, length);
+    return stripped == 0 && verify_record(c, wall_us, record, length) ? length : stripped;
 }
 
 void sl_sign_check_input(struct sl_sign_check *c, uint64_t wall_us, struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
-    bool keeps_others = sl_sign_holds_frame(input->header.type);
+    bool keep_unsigned = sl_sign_holds_frame(input->header.type);
     uint8_t *out = input->records;
     uint32_t length;
     const uint64_t max_verified = c->verified_count + sl_sign_count(input, c->credentials);
     input->refused_count = 0;
-    while ((length = next(&cursor)) != 0) {
+    while ((length = next_record(&cursor)) != 0) {
         uint8_t *record = input->records + (cursor.at - length - input->records);
         bool is_checked = sl_sign_must_check(record, c->credentials != NULL);
-        uint32_t kept = keeps_others ? length : 0;
+        uint32_t kept = keep_unsigned ? length : 0;
         if (is_checked)
-            kept = check(c, wall_us, record, length);
+            kept = filter_record(c, wall_us, record, length);
         input->refused_count = (uint16_t)(input->refused_count + (is_checked && kept == 0));
         memmove(out, record, kept);
         out += kept;

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Checks the signatures of claims, accusations and hard facts, apart from the engine, because one
- * check takes as long as a whole step. An ALIVE brings its member's key; a LEFT, items and
- * accusations are checked with the key that the view holds, and facts with the authority's. One
- * thread, inside a read-side critical section of the view.
+ * Signature verification of received records. It runs outside the engine, because one verification
+ * takes as long as a whole engine step.
+ *
+ * An ALIVE record carries its own public key. LEFT records, items, and accusations are verified
+ * with the author's key from the view, and policy records with the authority's key.
+ *
+ * Call from a single thread, inside an RCU read-side critical section.
  */
 #include "lib/api/counters.h"
 #include "lib/crypto/sign/signature.h"
@@ -14,36 +17,45 @@ __BEGIN_DECLS
 struct sl_input;
 struct sl_view;
 
-/* Signatures that were good lately. Several members send a new claim at the same time. */
+/* Entries in the cache of verified signatures. Gossip delivers each record several times. */
 #define SL_CHECKED_MAX 8192
 
 struct sl_sign_check {
     struct sl_cluster cluster;
     const struct sl_view *view;
-    const struct sl_credentials
-        *credentials;    /* NULL: members do not sign, only facts are checked */
-    bool takes_unsigned; /* the cluster changes to signed claims: a record whose author's key is not
-                            known loses its signature instead of being refused */
-    const struct sl_authority_keys *authority; /* checks facts; NULL: no fact is accepted */
+    /* NULL if signing is off, in which case only policy records are verified. */
+    const struct sl_credentials *credentials;
+    /*
+     * Permissive signing: if the author's key is unknown, strip the signature instead of rejecting
+     * the record.
+     */
+    bool takes_unsigned;
+    const struct sl_authority_keys *authority; /* if NULL, all policy records are rejected */
     sl_verify_fn verify;
     /* Releases and reacquires the lock that protects the view around each `verify`. May be NULL. */
     void (*lock)(void *context, bool acquire);
     void *lock_context;
-    struct sl_hash_key secret; /* random, so that nobody can make two signatures look the same */
+    struct sl_hash_key secret; /* random, so that an attacker cannot craft cache collisions */
     uint64_t good[SL_CHECKED_MAX];
     uint64_t verified_count; /* calls of `verify` */
 };
 
-/* Takes out records with a bad signature, and marks the input as checked. If the engine has already
- * handled the frame, only its signed records are left. wall_us: microseconds since 1970. */
+/*
+ * Remove records with invalid signatures and mark the input as checked. If the engine has already
+ * processed the frame, also remove its unsigned records. `wall_us` is Unix time in microseconds.
+ */
 void sl_sign_check_input(struct sl_sign_check *check, uint64_t wall_us, struct sl_input *input);
 
-/* Does the engine handle this frame only after the check, because its meaning depends on its
- * records? Others, such as ACKs, must not wait. */
+/*
+ * Return whether the whole frame must wait for verification because its meaning depends on its
+ * records. Other frames, such as ACKs, must not be delayed.
+ */
 bool sl_sign_holds_frame(uint8_t frame_type);
 
-/* Does the record count only once its signature has been found good? members_sign: members'
- * signatures are checked, not only those of hard facts. */
+/*
+ * Return whether a record must be verified before use. If `members_sign` is false, this applies
+ * only to policy records.
+ */
 bool sl_sign_must_check(const uint8_t *record, bool members_sign);
 /** Count the signatures to verify in an input. @p credentials is NULL if members do not sign. */
 uint32_t sl_sign_count(const struct sl_input *input, const struct sl_credentials *credentials);

@@ -24,21 +24,21 @@ const char *sl_credential_kind_name(enum sl_credential_kind kind)
 
 /* ---- fields ---- */
 
-enum form { HEX, TEXT, NUMBER, SHORT_NUMBER };
+enum encoding { HEX, TEXT, NUMBER, SHORT_NUMBER };
 
 #define PRIVATE     (1u << SL_CREDENTIAL_NODE_KEY | 1u << SL_CREDENTIAL_AUTHORITY_KEY)
 #define CERTIFICATE (1u << SL_CREDENTIAL_CERTIFICATE)
 #define PUBLIC      (1u << SL_CREDENTIAL_AUTHORITY | CERTIFICATE)
 
-#define FIELD(word, form, kinds, member)                           \
-    {                                                              \
-        word, form, kinds, offsetof(struct sl_credential, member), \
-            sizeof(((struct sl_credential *)0)->member)            \
+#define FIELD(keyword, encoding, kinds, member)                           \
+    {                                                                     \
+        keyword, encoding, kinds, offsetof(struct sl_credential, member), \
+            sizeof(((struct sl_credential *)0)->member)                   \
     }
 
 static const struct field {
-    const char *word;
-    enum form form;
+    const char *keyword;
+    enum encoding encoding;
     uint32_t kinds; /* a bit for each kind of credential that has this field */
     size_t at, bytes;
 } fields[] = {
@@ -55,46 +55,46 @@ static const struct field {
 };
 #define FIELDS SL_COUNT_OF(fields)
 
-static bool has(enum sl_credential_kind kind, const struct field *f)
+static bool kind_has_field(enum sl_credential_kind kind, const struct field *f)
 {
     return (f->kinds >> kind & 1) != 0;
 }
 
 /* ---- reading ---- */
 
-static bool take_number(const char *value, size_t length, uint64_t most, uint64_t *out)
+static bool parse_number(const char *value, size_t length, uint64_t max, uint64_t *out)
 {
     *out = 0;
     for (size_t i = 0; i < length; i++) {
         if (value[i] < '0' || value[i] > '9')
             return false;
         *out = *out * 10 + (uint64_t)(value[i] - '0');
-        if (*out > most)
+        if (*out > max)
             return false;
     }
     return length > 0;
 }
 
-static bool take_value(const struct field *f, const char *value, size_t length,
-                       struct sl_credential *out)
+static bool parse_value(const struct field *f, const char *value, size_t length,
+                        struct sl_credential *out)
 {
     uint8_t *at = (uint8_t *)out + f->at;
     uint64_t number;
-    switch (f->form) {
+    switch (f->encoding) {
     case HEX:
         return sl_hex_read(value, length, at, f->bytes);
     case TEXT:
         if (!sl_name_is_valid(value, length))
             return false;
-        memcpy(at, value, length); /* a valid name is shorter than the field, which is zero */
+        memcpy(at, value, length); /* the field is zeroed and longer than any valid name */
         return true;
     case NUMBER:
-        if (!take_number(value, length, UINT32_MAX, &number))
+        if (!parse_number(value, length, UINT32_MAX, &number))
             return false;
         memcpy(at, &(uint32_t){(uint32_t)number}, sizeof(uint32_t));
         return true;
     case SHORT_NUMBER:
-        if (!take_number(value, length, UINT16_MAX, &number))
+        if (!parse_number(value, length, UINT16_MAX, &number))
             return false;
         memcpy(at, &(uint16_t){(uint16_t)number}, sizeof(uint16_t));
         return true;
@@ -102,8 +102,8 @@ static bool take_value(const struct field *f, const char *value, size_t length,
     return false;
 }
 
-/* The line's kind, with the version behind it. */
-static bool take_kind(const char *line, size_t length, enum sl_credential_kind *kind)
+/* Parse a "starling KIND 1" header line. */
+static bool parse_header(const char *line, size_t length, enum sl_credential_kind *kind)
 {
     char expected[40];
     for (int i = 0; i < SL_CREDENTIAL_KINDS; i++) {
@@ -115,44 +115,46 @@ static bool take_kind(const char *line, size_t length, enum sl_credential_kind *
     return false;
 }
 
-/* Returns the field's bit; 0: wrong. */
-static uint32_t take_field(const char *line, size_t length, struct sl_credential *out)
+/* Parse a field line. Returns the field's bit mask, or 0 if the line is invalid. */
+static uint32_t parse_field(const char *line, size_t length, struct sl_credential *out)
 {
-    const char *blank = memchr(line, ' ', length);
-    size_t word_bytes = blank != NULL ? (size_t)(blank - line) : length;
-    for (uint32_t i = 0; blank != NULL && i < FIELDS; i++) {
+    const char *space = memchr(line, ' ', length);
+    size_t keyword_bytes = space != NULL ? (size_t)(space - line) : length;
+    for (uint32_t i = 0; space != NULL && i < FIELDS; i++) {
         const struct field *f = &fields[i];
-        if (has(out->kind, f) && strlen(f->word) == word_bytes &&
-            memcmp(f->word, line, word_bytes) == 0)
-            return take_value(f, blank + 1, length - word_bytes - 1, out) ? 1u << i : 0;
+        if (kind_has_field(out->kind, f) && strlen(f->keyword) == keyword_bytes &&
+            memcmp(f->keyword, line, keyword_bytes) == 0)
+            return parse_value(f, space + 1, length - keyword_bytes - 1, out) ? 1u << i : 0;
     }
     return 0;
 }
 
-static int check_all(const struct sl_credential *c, uint32_t seen, char *errbuf, size_t why_bytes)
+static int validate_credential(const struct sl_credential *c, uint32_t seen, char *errbuf,
+                               size_t errbuf_size)
 {
     for (uint32_t i = 0; i < FIELDS; i++) {
-        if (has(c->kind, &fields[i]) && (seen >> i & 1) == 0)
-            return sl_refuse(EBADMSG, errbuf, why_bytes, "there is no line '%s ...' in it",
-                             fields[i].word);
+        if (kind_has_field(c->kind, &fields[i]) && (seen >> i & 1) == 0)
+            return sl_refuse(EBADMSG, errbuf, errbuf_size, "there is no line '%s ...' in it",
+                             fields[i].keyword);
     }
     if (sl_public_key_is_set(c->earlier_key) &&
         sl_signer_id(c->earlier_key) == sl_signer_id(c->key))
-        return sl_refuse(EBADMSG, errbuf, why_bytes,
+        return sl_refuse(EBADMSG, errbuf, errbuf_size,
                          "both keys begin with the same four digits; remove one, or make another");
     return 0;
 }
 
-/* Does this line begin the text of a second authority? A third one is malformed. */
-static bool begins_second(const char *line, size_t length, const struct sl_credential *c)
+/* A file may contain two authorities. A third header is reported as a malformed line. */
+static bool is_second_authority_header(const char *line, size_t length,
+                                       const struct sl_credential *c)
 {
     enum sl_credential_kind kind;
     return c->kind == SL_CREDENTIAL_AUTHORITY && !sl_public_key_is_set(c->earlier_key) &&
-           take_kind(line, length, &kind) && kind == SL_CREDENTIAL_AUTHORITY;
+           parse_header(line, length, &kind) && kind == SL_CREDENTIAL_AUTHORITY;
 }
 
 int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *errbuf,
-                        size_t why_bytes)
+                        size_t errbuf_size)
 {
     const char *end = text + bytes;
     bool has_kind = false;
@@ -166,26 +168,26 @@ int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *ou
         if (length == 0 || *line == '#')
             continue;
         if (!has_kind) {
-            has_kind = take_kind(line, length, &out->kind);
+            has_kind = parse_header(line, length, &out->kind);
             if (!has_kind)
-                return sl_refuse(EBADMSG, errbuf, why_bytes,
+                return sl_refuse(EBADMSG, errbuf, errbuf_size,
                                  "line %u names no kind of file that this version knows", number);
             continue;
         }
-        if (seen != 0 && begins_second(line, length, out)) {
+        if (seen != 0 && is_second_authority_header(line, length, out)) {
             memcpy(out->earlier_key, out->key, sizeof(out->key));
             seen = 0;
             continue;
         }
-        bit = take_field(line, length, out);
+        bit = parse_field(line, length, out);
         if (bit == 0 || (seen & bit) != 0)
-            return sl_refuse(EBADMSG, errbuf, why_bytes, "line %u is malformed, or there twice",
+            return sl_refuse(EBADMSG, errbuf, errbuf_size, "line %u is malformed, or there twice",
                              number);
         seen |= bit;
     }
     out->certificate.signer_id = sl_signer_id(out->authority);
-    return has_kind ? check_all(out, seen, errbuf, why_bytes)
-                    : sl_refuse(EBADMSG, errbuf, why_bytes, "it is empty");
+    return has_kind ? validate_credential(out, seen, errbuf, errbuf_size)
+                    : sl_refuse(EBADMSG, errbuf, errbuf_size, "it is empty");
 }
 
 struct sl_authority_keys sl_credential_authority(const struct sl_credential *c)
@@ -204,7 +206,7 @@ static void print_value(FILE *out, const struct field *f, const struct sl_creden
     const uint8_t *at = (const uint8_t *)c + f->at;
     uint32_t number;
     uint16_t short_number;
-    switch (f->form) {
+    switch (f->encoding) {
     case HEX:
         for (size_t i = 0; i < f->bytes; i++)
             fprintf(out, "%02x", at[i]);
@@ -228,12 +230,12 @@ size_t sl_credential_print(const struct sl_credential *c, char *text, size_t tex
     FILE *out = fmemopen(text, text_bytes, "w");
     if (out == NULL)
         return 0;
-    setvbuf(out, NULL, _IONBF, 0); /* no copy of a private key stays in memory */
+    setvbuf(out, NULL, _IONBF, 0); /* keep private keys out of stdio buffers */
     fprintf(out, "starling %s 1\n", kinds[c->kind]);
     for (size_t i = 0; i < FIELDS; i++) {
-        if (!has(c->kind, &fields[i]))
+        if (!kind_has_field(c->kind, &fields[i]))
             continue;
-        fprintf(out, "%s ", fields[i].word);
+        fprintf(out, "%s ", fields[i].keyword);
         print_value(out, &fields[i], c);
         fputc('\n', out);
     }
@@ -244,7 +246,7 @@ size_t sl_credential_print(const struct sl_credential *c, char *text, size_t tex
 
 /* ---- signatures ---- */
 
-static void message_of(const struct sl_credential *c, struct sl_message *message)
+static void build_signed_message(const struct sl_credential *c, struct sl_message *message)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(c->cluster);
     const struct sl_certified certified = {
@@ -262,13 +264,13 @@ void sl_credential_sign(struct sl_credential *c, const struct sl_private_key *au
     struct sl_message message;
     memcpy(c->authority, sl_ed25519_public(authority), sizeof(c->authority));
     c->certificate.signer_id = sl_signer_id(c->authority);
-    message_of(c, &message);
+    build_signed_message(c, &message);
     sl_ed25519_sign(authority, message.text, message.bytes, c->certificate.signature);
 }
 
 bool sl_credential_is_signed(const struct sl_credential *c)
 {
     struct sl_message message;
-    message_of(c, &message);
+    build_signed_message(c, &message);
     return sl_ed25519_verify(c->authority, message.text, message.bytes, c->certificate.signature);
 }

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Keys and certificates as text: a first line with its kind and version, then a line for each
- * field, which is a word and its value. Lines that begin with # are comments:
+ * Text format of keys and certificates. The first line gives the kind and the format version. Each
+ * following line has a field name and a value. Lines that start with # are comments.
  *
- *   starling certificate 1
- *   cluster murmuration
- *   name kestrel
- *   ...
+ *     starling certificate 1
+ *     cluster murmuration
+ *     name kestrel
+ *     ...
  *
- * The text of an authority may be followed by that of another one, while its key is changed.
+ * During a key rotation, an authority file contains two concatenated authorities.
  *
- * Set-up, any thread.
+ * All functions are thread-safe.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -22,8 +22,8 @@
 
 __BEGIN_DECLS
 
-#define SL_CREDENTIAL_BYTES 4096 /* longest text */
-#define SL_CREDENTIAL_WHY   512  /* bytes for the longest sentence */
+#define SL_CREDENTIAL_BYTES 4096 /* maximum file size */
+#define SL_CREDENTIAL_WHY   512  /* fits any error message */
 
 enum sl_credential_kind {
     SL_CREDENTIAL_NODE_KEY,      /* private */
@@ -35,9 +35,9 @@ enum sl_credential_kind {
 
 struct sl_credential {
     enum sl_credential_kind kind;
-    uint8_t seed[SL_PRIVATE_KEY_BYTES]; /* the two kinds of private keys have this */
-    uint8_t key[SL_PUBLIC_KEY_BYTES];   /* authorities and certificates have this public key */
-    uint8_t earlier_key[SL_PUBLIC_KEY_BYTES]; /* the first of two authorities; else all zero */
+    uint8_t seed[SL_PRIVATE_KEY_BYTES];       /* private keys only */
+    uint8_t key[SL_PUBLIC_KEY_BYTES];         /* authorities and certificates only */
+    uint8_t earlier_key[SL_PUBLIC_KEY_BYTES]; /* first of two authority keys, or all zeros */
     /* Only certificates have the fields below. */
     char cluster[SL_NAME_BYTES_MAX + 1];
     char name[SL_NAME_BYTES_MAX + 1];
@@ -46,24 +46,24 @@ struct sl_credential {
     struct sl_certificate certificate;
 };
 
-/* 0; -EBADMSG, and in `errbuf` what is wrong, without a private key's text. */
+/* Return 0, or -EBADMSG with a message in `errbuf`. The message never contains key material. */
 int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *errbuf,
-                        size_t why_bytes);
-/* Writes the text of a file, without `earlier_key`. Returns its length; 0: no room. */
+                        size_t errbuf_size);
+/* Serialize a credential, omitting `earlier_key`. Returns the length, or 0 if it does not fit. */
 size_t sl_credential_print(const struct sl_credential *credential, char *out, size_t out_bytes);
 
 static inline bool sl_credential_is_private(enum sl_credential_kind kind)
 {
     return kind <= SL_CREDENTIAL_AUTHORITY_KEY;
 }
-/* The keys in a credential of the kind SL_CREDENTIAL_AUTHORITY. */
+/* Return the keys of an SL_CREDENTIAL_AUTHORITY credential. */
 struct sl_authority_keys sl_credential_authority(const struct sl_credential *credential);
 /* Returns a name such as "node key". */
 const char *sl_credential_kind_name(enum sl_credential_kind kind);
 
-/* Signs a certificate, whose other fields are set. */
+/* Sign a certificate. The caller must have filled in the subject and the validity period. */
 void sl_credential_sign(struct sl_credential *certificate, const struct sl_private_key *authority);
-/* Did its authority sign it? */
+/* Verify a certificate's signature with the authority key that the certificate names. */
 bool sl_credential_is_signed(const struct sl_credential *certificate);
 
 __END_DECLS

@@ -32,14 +32,14 @@ void sl_ed25519_sign(const struct sl_private_key *key, const uint8_t *message, s
 
 bool sl_ed25519_agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], uint8_t shared[32])
 {
-    const struct sl_private_key *mine = own;
+    const struct sl_private_key *private_key = own;
     uint8_t scalar[crypto_scalarmult_SCALARBYTES], point[crypto_scalarmult_BYTES];
-    bool is_good = crypto_sign_ed25519_pk_to_curve25519(point, key) == 0 &&
-                   crypto_sign_ed25519_sk_to_curve25519(scalar, mine->bytes) == 0 &&
-                   crypto_scalarmult(shared, scalar, point) == 0;
+    bool ok = crypto_sign_ed25519_pk_to_curve25519(point, key) == 0 &&
+              crypto_sign_ed25519_sk_to_curve25519(scalar, private_key->bytes) == 0 &&
+              crypto_scalarmult(shared, scalar, point) == 0;
     sodium_memzero(scalar, sizeof(scalar));
     sl_secret_scrub();
-    return is_good;
+    return ok;
 }
 
 bool sl_ed25519_verify(const uint8_t key[SL_PUBLIC_KEY_BYTES], const uint8_t *message, size_t bytes,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Ed25519 by libsodium, which allocates nothing. Any thread. */
+/* Ed25519 wrappers around libsodium. They are thread-safe and do not allocate memory. */
 #include "lib/crypto/sign/signature.h"
 
 __BEGIN_DECLS
@@ -11,7 +11,7 @@ struct sl_private_key {
     uint8_t bytes[64]; /* libsodium's layout: seed, public key */
 };
 
-/* false: the library does not work here. Call it once, before the others. */
+/* Initialize libsodium before any other call. Returns false on failure. */
 bool sl_ed25519_start(void);
 void sl_ed25519_key(struct sl_private_key *out, const uint8_t seed[SL_PRIVATE_KEY_BYTES]);
 static inline const uint8_t *sl_ed25519_public(const struct sl_private_key *key)
@@ -20,10 +20,12 @@ static inline const uint8_t *sl_ed25519_public(const struct sl_private_key *key)
 }
 void sl_ed25519_sign(const struct sl_private_key *key, const uint8_t *message, size_t bytes,
                      uint8_t signature[SL_SIGNATURE_BYTES]);
-/* An sl_verify_fn. */
+/* Verify a signature. Implements sl_verify_fn. */
 bool sl_ed25519_verify(const uint8_t key[SL_PUBLIC_KEY_BYTES], const uint8_t *message, size_t bytes,
                        const uint8_t signature[SL_SIGNATURE_BYTES]);
-/* An sl_agree_fn, by X25519 of the two keys. own: a struct sl_private_key. */
+/*
+ * X25519 key agreement on Ed25519 keys. Implements sl_agree_fn; `own` is a struct sl_private_key.
+ */
 bool sl_ed25519_agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], uint8_t shared[32]);
 
 __END_DECLS

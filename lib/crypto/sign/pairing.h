@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Makes the secrets that this node shares with each other member (lib/crypto/seal/pairs.h), from
- * its own key and the one that the member's signed claim has brought here. A secret takes 70 us, so
- * the thread that checks signatures makes them. An id without a claim causes no work.
+ * Derivation of pairwise secrets (lib/crypto/seal/pairs.h) from this node's private key and the
+ * public key in each member's signed claim. One derivation takes about 70 us, so it runs on the
+ * signature verification thread. Requests for unknown members are ignored.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,13 +15,16 @@ __BEGIN_DECLS
 
 struct sl_view;
 
-/* Computes the secret that only the owners of two keys share. own: this node's private key. false:
- * the other key is invalid. Simulators put a cheap stand-in in the place of sl_ed25519_agree(). */
+/*
+ * Compute a Diffie-Hellman shared secret from the private key `own` and a peer's public key.
+ * Returns false if the peer's key is invalid. The simulator replaces sl_ed25519_agree() with a
+ * cheap stub.
+ */
 typedef bool (*sl_agree_fn)(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
                             uint8_t shared[SL_SECRET_BYTES]);
 
 struct sl_pairing {
-    struct sl_pairs *pairs; /* NULL: members do not sign, or their frames are not sealed */
+    struct sl_pairs *pairs; /* NULL unless both signing and encryption are enabled */
     const struct sl_view *view;
     sl_agree_fn agree;
     const void *own;           /* private key */
@@ -30,8 +33,11 @@ struct sl_pairing {
     uint32_t key_cursor; /* position in the view's key log */
 };
 
-/* Makes one secret that a lane waits for, or, if the thread is idle, one that may be needed later.
- * false: it has found none to make. Inside a read-side critical section of the view. */
+/*
+ * Derive at most one secret: a stale one, one that a lane has requested or, if `is_idle`, one that
+ * may be needed later. Returns whether it derived one. Call inside an RCU read-side critical
+ * section.
+ */
 bool sl_pairing_work(struct sl_pairing *pairing, bool is_idle);
 
 __END_DECLS

@@ -8,7 +8,8 @@
 #include "lib/wire/record_prefix.h"
 #include "lib/wire/state_record.h"
 
-static void begin(struct sl_message *out, const char purpose[16], const struct sl_cluster *cluster)
+static void init_message(struct sl_message *out, const char purpose[16],
+                         const struct sl_cluster *cluster)
 {
     memcpy(out->text, purpose, 16);
     sl_be64_store(out->text + 16, cluster->key.k0);
@@ -16,7 +17,7 @@ static void begin(struct sl_message *out, const char purpose[16], const struct s
     out->bytes = SL_SIGNED_HEAD_BYTES;
 }
 
-static void add(struct sl_message *out, const void *bytes, size_t count)
+static void append_bytes(struct sl_message *out, const void *bytes, size_t count)
 {
     SL_ASSERT(count <= sizeof(out->text) - out->bytes);
     if (count > 0)
@@ -24,8 +25,8 @@ static void add(struct sl_message *out, const void *bytes, size_t count)
     out->bytes += count;
 }
 
-/* An accuser signs once: its DEAD is the same accusation as its SUSPECT, only later. */
-static void as_suspicion(uint8_t *accusation)
+/* A DEAD record reuses the signature of the same accuser's SUSPECT record. */
+static void normalize_to_suspect(uint8_t *accusation)
 {
     uint64_t word = sl_be64_load(accusation + SL_RECORD_AT_WORD);
     *accusation = SL_RECORD_SUSPECT;
@@ -35,12 +36,12 @@ static void as_suspicion(uint8_t *accusation)
 void sl_message_of_record(struct sl_message *out, const struct sl_cluster *cluster,
                           const uint8_t *record, uint32_t record_bytes)
 {
-    begin(out, "starling record", cluster);
-    add(out, record, record_bytes - SL_SIGNATURE_BYTES);
+    init_message(out, "starling record", cluster);
+    append_bytes(out, record, record_bytes - SL_SIGNATURE_BYTES);
     if (sl_record_is_state(*record))
         sl_state_record_blank(out->text + SL_SIGNED_HEAD_BYTES);
     else if (*record == SL_RECORD_DEAD)
-        as_suspicion(out->text + SL_SIGNED_HEAD_BYTES);
+        normalize_to_suspect(out->text + SL_SIGNED_HEAD_BYTES);
 }
 
 /* ---- certificates ---- */
@@ -49,7 +50,7 @@ enum { AT_ALGORITHM = 0, AT_SIGNER = 1, AT_FROM = 3, AT_UNTIL = 7, AT_ROLES = 11
 
 void sl_certificate_write(uint8_t *out, const struct sl_certificate *c)
 {
-    out[AT_ALGORITHM] = SL_RECORD_SIGNED; /* Ed25519 has one number everywhere */
+    out[AT_ALGORITHM] = SL_RECORD_SIGNED; /* same algorithm ID as in records */
     sl_be16_store(out + AT_SIGNER, c->signer_id);
     sl_be32_store(out + AT_FROM, c->from_s);
     sl_be32_store(out + AT_UNTIL, c->until_s);
@@ -72,15 +73,16 @@ void sl_message_of_certificate(struct sl_message *out, const struct sl_cluster *
                                const struct sl_certificate *certificate,
                                const struct sl_certified *c)
 {
-    static const char unnamed[] = "default";
+    static const char default_zone[] = "default";
     const bool is_default = c->zone_bytes == 0;
-    const uint8_t lengths[] = {c->name_bytes, is_default ? sizeof(unnamed) - 1 : c->zone_bytes};
-    uint8_t written[SL_CERTIFICATE_BYTES];
-    sl_certificate_write(written, certificate);
-    begin(out, "starling member", cluster);
-    add(out, written, SL_CERTIFICATE_HEAD_BYTES);
-    add(out, lengths, sizeof(lengths));
-    add(out, c->key, SL_PUBLIC_KEY_BYTES);
-    add(out, c->name, lengths[0]);
-    add(out, is_default ? unnamed : c->zone, lengths[1]);
+    const uint8_t lengths[] = {c->name_bytes,
+                               is_default ? sizeof(default_zone) - 1 : c->zone_bytes};
+    uint8_t encoded[SL_CERTIFICATE_BYTES];
+    sl_certificate_write(encoded, certificate);
+    init_message(out, "starling member", cluster);
+    append_bytes(out, encoded, SL_CERTIFICATE_HEAD_BYTES);
+    append_bytes(out, lengths, sizeof(lengths));
+    append_bytes(out, c->key, SL_PUBLIC_KEY_BYTES);
+    append_bytes(out, c->name, lengths[0]);
+    append_bytes(out, is_default ? default_zone : c->zone, lengths[1]);
 }

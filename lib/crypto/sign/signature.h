@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The messages that members and authorities sign. A signed message begins with its purpose and the
- * cluster's key, so that no signature is good for another purpose or cluster. See WIRE.md,
- * "Signatures". Pure functions, any thread.
+ * Construction of the byte strings that members and authorities sign. Each starts with a purpose
+ * label and the cluster's hash key, so a signature is not valid for another purpose or cluster. See
+ * WIRE.md, "Signatures". All functions are pure.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,8 +14,10 @@
 
 __BEGIN_DECLS
 
-/* Was the signature made with the private key that belongs to `key`? Simulators put a cheap
- * stand-in in the place of sl_ed25519_verify(). */
+/*
+ * Return whether the signature is valid for `key`. The simulator replaces sl_ed25519_verify() with
+ * a cheap stub.
+ */
 typedef bool (*sl_verify_fn)(const uint8_t key[SL_PUBLIC_KEY_BYTES], const uint8_t *message,
                              size_t bytes, const uint8_t signature[SL_SIGNATURE_BYTES]);
 
@@ -27,23 +29,25 @@ struct sl_message {
     uint8_t text[SL_SIGNED_BYTES_MAX];
 };
 
-/* The signed message of a claim or item: the whole record before its signature, except the fields
- * that change as it is passed on. record_bytes: with room for the signature. */
+/*
+ * Build the signing input for a record: everything before the signature, with the fields that
+ * change in transit normalized. `record_bytes` includes the signature.
+ */
 void sl_message_of_record(struct sl_message *out, const struct sl_cluster *cluster,
                           const uint8_t *record, uint32_t record_bytes);
 
-/* What the authority signs. Strings need no terminating zero; a zone of 0 bytes is "default". */
+/* The subject of a certificate. Strings need not be NUL-terminated. An empty zone is "default". */
 struct sl_certified {
     const char *name, *zone;
     uint8_t name_bytes, zone_bytes;
     const uint8_t *key;
 };
-/* The certificate's signature is not used. */
+/* Build the signing input for a certificate. Its `signature` field is ignored. */
 void sl_message_of_certificate(struct sl_message *out, const struct sl_cluster *cluster,
                                const struct sl_certificate *certificate,
                                const struct sl_certified *certified);
 
-/* A certificate as a claim carries it, in SL_CERTIFICATE_BYTES (lib/wire/identity.h). */
+/* Encode a certificate in its wire format, which takes SL_CERTIFICATE_BYTES. */
 void sl_certificate_write(uint8_t *out, const struct sl_certificate *certificate);
 /* Returns false if the certificate has an unknown signature algorithm or an unknown role. */
 bool sl_certificate_read(const uint8_t *at, struct sl_certificate *out);

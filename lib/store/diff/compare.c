@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The comparison of members: DIGESTS, ITEMS and WANT, as compare.h describes them. */
+/* Anti-entropy comparison of member tables; see compare.h. */
 #include <string.h>
 
 #include "lib/store/diff/compare_private.h"
 
-/* Buckets with at most this many items on average are listed as ITEMS: 4 hashes instead of the 16
- * of a finer level. */
-#define ITEMS_LISTED     4
-/* Most gone items that are sent at once to a side that lists an unknown live hash. That hash may be
- * an earlier incarnation of one of them. */
-#define GONE_WRITTEN_MAX 4
+/*
+ * A bucket with at most this many items on average is sent as ITEMS, which is smaller than the 16
+ * digests of the next level.
+ */
+#define ITEMS_LISTED   4
+/*
+ * Maximum number of tombstones sent per bucket when the peer lists an unknown hash. That hash may
+ * belong to an earlier incarnation of one of these members.
+ */
+#define TOMBSTONES_MAX 4
 
-/* Notes a written record that expects an answer. */
-static inline void note_ask(struct sl_compare *c, uint32_t bytes)
+/* Account for a written record that expects a reply. */
+static inline void commit_request(struct sl_compare *c, uint32_t bytes)
 {
     c->length_bytes += bytes;
     c->asks_bytes += bytes;
@@ -23,12 +27,12 @@ static inline bool is_live(const struct sl_compare *c, const struct sl_item *ite
     return sl_kind_is_live(c->store->config.kind, item->word);
 }
 
-static inline uint32_t hash_of(const struct sl_compare *c, const struct sl_item *item)
+static inline uint32_t salted_item_hash(const struct sl_compare *c, const struct sl_item *item)
 {
     return sl_digest_hash(sl_store_item_hash(c->store, item->id, item->word), c->salt);
 }
 
-bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t room_bytes)
+bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t capacity)
 {
     const struct sl_kind *kind = c->store->config.kind;
     uint32_t bytes = 0;
@@ -38,18 +42,20 @@ bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, u
         c->skip--;
         return true;
     }
-    if (c->length_bytes < room_bytes)
+    if (c->length_bytes < capacity)
         bytes = kind->write(c->store, item, c->self_id, c->now_ns, c->out + c->length_bytes,
-                            room_bytes - c->length_bytes);
+                            capacity - c->length_bytes);
     c->length_bytes += bytes;
     c->written += bytes != 0;
     c->left_out |= bytes == 0;
     return bytes != 0;
 }
 
-/* ---- a bucket with few items is compared hash by hash: ITEMS and WANT ---- */
+/* ---- ITEMS and WANT: item-by-item comparison of small buckets ---- */
 
-/* Appends the hashes of the live or of the gone items; false: not all of them. */
+/*
+ * Append the hashes of the live items or the tombstones. Returns false if the list is incomplete.
+ */
 static bool list_items(struct sl_compare *c, struct sl_digest *head, bool live, uint8_t *at,
                        const uint8_t *end)
 {
@@ -62,7 +68,7 @@ static bool list_items(struct sl_compare *c, struct sl_digest *head, bool live, 
             continue;
         if (end - at < 4 || head->count == SL_DIGEST_HASHES_MAX || !sl_compare_spend(c, 1))
             return false;
-        sl_be32_store(at, hash_of(c, &item));
+        sl_be32_store(at, salted_item_hash(c, &item));
         at += 4;
         head->count++;
     }
@@ -84,22 +90,22 @@ bool sl_compare_write_items(struct sl_compare *c, uint32_t depth, uint32_t bucke
     head.live_count = (uint16_t)head.count;
     if (!list_items(c, &head, false, out + SL_DIGEST_HEAD_BYTES, end))
         return false;
-    note_ask(c, sl_digest_write(out, (uint32_t)(end - out), &head));
+    commit_request(c, sl_digest_write(out, (uint32_t)(end - out), &head));
     return true;
 }
 
-/* The other side's list, and how this store matches it. */
-struct listed {
+/* The peer's hash list and the result of matching the local store against it. */
+struct peer_list {
     const struct sl_digest *d;
-    uint8_t matched[SL_DIGEST_HASHES_MAX]; /* 1: this store has the item, and no record need come */
-    uint32_t next;    /* likeliest index of the next match: both lists are in order of ids */
-    bool lacks_live;  /* the other side lacks a live item, or holds it as gone */
-    bool lacks_gone;  /* the other side lacks a gone item */
-    uint32_t reached; /* hashes before this index are of ids already compared */
+    uint8_t matched[SL_DIGEST_HASHES_MAX]; /* set for entries that need not be requested */
+    uint32_t next;                         /* search hint; both lists are in ID order */
+    bool lacks_live;      /* a local live item is missing or a tombstone on the peer */
+    bool lacks_tombstone; /* a local tombstone is missing on the peer */
+    uint32_t reached;     /* entries before this index have been compared */
 };
 
-/* The index of a hash; d->count if it is not listed. */
-static uint32_t find_hash(const struct listed *l, uint32_t hash)
+/* Return the index of a hash in the peer's list, or d->count if it is absent. */
+static uint32_t find_hash(const struct peer_list *l, uint32_t hash)
 {
     const struct sl_digest *d = l->d;
     for (uint32_t i = l->next; i < d->count; i++) {
@@ -113,108 +119,110 @@ static uint32_t find_hash(const struct listed *l, uint32_t hash)
     return d->count;
 }
 
-/* false: no room for the item's record. */
-static bool compare_item(struct sl_compare *c, struct listed *l, const struct sl_item *item,
-                         uint32_t room_bytes)
+/* Write a local item's record if the peer needs it. Returns false if it does not fit. */
+static bool compare_item(struct sl_compare *c, struct peer_list *l, const struct sl_item *item,
+                         uint32_t capacity)
 {
     bool live = is_live(c, item);
-    uint32_t at = find_hash(l, hash_of(c, item));
+    uint32_t at = find_hash(l, salted_item_hash(c, item));
     if (at == l->d->count) {
         l->lacks_live |= live;
-        l->lacks_gone |= !live;
-        return !live || sl_compare_write_record(c, item, room_bytes);
+        l->lacks_tombstone |= !live;
+        return !live || sl_compare_write_record(c, item, capacity);
     }
     bool listed_live = at < l->d->live_count;
     if (listed_live) {
         l->next = at + 1;
         l->reached = at + 1;
     }
-    if (live && !listed_live) { /* gone on the other side: want() asks for its record */
+    if (live && !listed_live) { /* write_want() will request the peer's tombstone */
         l->lacks_live = true;
         return true;
     }
-    if (!live && listed_live && !sl_compare_write_record(c, item, room_bytes))
+    if (!live && listed_live && !sl_compare_write_record(c, item, capacity))
         return false;
     l->matched[at] = 1;
     return true;
 }
 
-/* Asks for the items of unmatched hashes. A gone item's record is useful only if this side may
- * hold that item as live. */
-static bool want(struct sl_compare *c, const struct listed *l, bool full)
+/*
+ * Request the unmatched items, and return whether there were any. Tombstones are requested only if
+ * this node may still consider one of them live.
+ */
+static bool write_want(struct sl_compare *c, const struct peer_list *l, bool full)
 {
     const struct sl_digest *d = l->d;
     struct sl_digest head = {.type = SL_RECORD_WANT, .depth = d->depth, .bucket = d->bucket};
     uint8_t *out = c->out + c->length_bytes;
-    uint32_t room = c->room_bytes - c->length_bytes;
+    uint32_t available = c->room_bytes - c->length_bytes;
     uint32_t limit = full ? l->reached : l->lacks_live ? d->count : d->live_count;
     for (uint32_t i = 0; i < limit; i++) {
         uint32_t at = SL_DIGEST_HEAD_BYTES + 4 * head.count;
-        if (l->matched[i] || at + 4 > room)
+        if (l->matched[i] || at + 4 > available)
             continue;
         sl_be32_store(out + at, sl_digest_at(d, i));
         head.count++;
     }
     if (head.count == 0)
         return false;
-    note_ask(c, sl_digest_write(out, room, &head));
+    commit_request(c, sl_digest_write(out, available, &head));
     return true;
 }
 
-static void write_gone(struct sl_compare *c, const struct listed *l)
+static void write_tombstones(struct sl_compare *c, const struct peer_list *l)
 {
     struct sl_store_range range;
     struct sl_item item;
     uint32_t written = 0;
     sl_compare_range(c, l->d->depth, l->d->bucket, &range);
-    while (written < GONE_WRITTEN_MAX && sl_store_range_next(&range, &item)) {
+    while (written < TOMBSTONES_MAX && sl_store_range_next(&range, &item)) {
         if (is_live(c, &item))
             continue;
         if (!sl_compare_spend(c, 1))
             return;
-        if (find_hash(l, hash_of(c, &item)) == l->d->count)
+        if (find_hash(l, salted_item_hash(c, &item)) == l->d->count)
             written += sl_compare_write_record(c, &item, c->room_bytes);
     }
 }
 
-static void answer_items(struct sl_compare *c, const struct sl_digest *d)
+static void handle_items(struct sl_compare *c, const struct sl_digest *d)
 {
-    struct listed l = {.d = d};
+    struct peer_list l = {.d = d};
     struct sl_store_range range;
     struct sl_item item;
     bool full = false;
-    /* Keeps up to a quarter of the room for WANT, so that both sides learn what they lack. */
-    uint32_t kept = SL_DIGEST_HEAD_BYTES + 4 * d->count;
+    /* Reserve up to a quarter of the space for WANT, so that repair works in both directions. */
+    uint32_t want_bytes = SL_DIGEST_HEAD_BYTES + 4 * d->count;
     uint32_t quarter = (c->room_bytes - c->length_bytes) / 4;
-    uint32_t room = c->room_bytes - (kept < quarter ? kept : quarter);
+    uint32_t available = c->room_bytes - (want_bytes < quarter ? want_bytes : quarter);
     sl_compare_range(c, d->depth, d->bucket, &range);
     while (!full && sl_store_range_next(&range, &item)) {
-        /* the first record may take all the room, so that there is progress */
-        uint32_t until = c->length_bytes == 0 ? c->room_bytes : room;
-        full = !sl_compare_spend(c, 1) || !compare_item(c, &l, &item, until);
+        /* To guarantee progress, the first record may also use the reserved space. */
+        uint32_t limit = c->length_bytes == 0 ? c->room_bytes : available;
+        full = !sl_compare_spend(c, 1) || !compare_item(c, &l, &item, limit);
         if (full && item.id - 1 < c->covered_id)
             c->covered_id = item.id - 1;
     }
-    bool wanted = want(c, &l, full);
-    if (wanted && !full && l.lacks_gone)
-        write_gone(c, &l);
+    bool wanted = write_want(c, &l, full);
+    if (wanted && !full && l.lacks_tombstone)
+        write_tombstones(c, &l);
 }
 
-static void answer_want(struct sl_compare *c, const struct sl_digest *d)
+static void handle_want(struct sl_compare *c, const struct sl_digest *d)
 {
-    struct listed l = {.d = d};
+    struct peer_list l = {.d = d};
     struct sl_store_range range;
     struct sl_item item;
     sl_compare_range(c, d->depth, d->bucket, &range);
     while (sl_store_range_next(&range, &item) && sl_compare_spend(c, 1)) {
         c->searched += d->count;
-        if (find_hash(&l, hash_of(c, &item)) != d->count &&
+        if (find_hash(&l, salted_item_hash(c, &item)) != d->count &&
             !sl_compare_write_record(c, &item, c->room_bytes))
             return;
     }
 }
 
-/* ---- a larger bucket is compared part by part: DIGESTS ---- */
+/* ---- DIGESTS: comparison of large buckets by sub-bucket ---- */
 
 bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t bucket, uint32_t bits)
 {
@@ -230,21 +238,23 @@ bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t buc
     if (c->room_bytes - c->length_bytes < SL_DIGEST_HEAD_BYTES + 4 * head.count ||
         !sl_compare_sums(c, depth, bucket, bits, sums))
         return false;
-    note_ask(c, sl_digest_write(out, c->room_bytes - c->length_bytes, &head));
+    commit_request(c, sl_digest_write(out, c->room_bytes - c->length_bytes, &head));
     for (uint32_t i = 0; i < head.count; i++)
         sl_be32_store(out + SL_DIGEST_HEAD_BYTES + 4 * (size_t)i, sl_digest_hash(sums[i], c->salt));
     return true;
 }
 
-static bool has_few(const struct sl_compare *c, uint32_t depth)
+static bool should_list_items(const struct sl_compare *c, uint32_t depth)
 {
     return (uint64_t)c->live_count >> depth <= ITEMS_LISTED ||
            depth + SL_FINER_BITS > SL_DIGEST_DEPTH_MAX;
 }
 
-/* The next level for this many buckets. If reading all their items is too much work, it is the
-   deepest stored one. */
-static uint32_t finer_bits(const struct sl_compare *c, uint32_t depth, uint32_t buckets)
+/*
+ * Return how many ID bits to descend. If hashing the items of all `buckets` would exceed the work
+ * budget, stop at the deepest level whose sums are cached.
+ */
+static uint32_t choose_split_bits(const struct sl_compare *c, uint32_t depth, uint32_t buckets)
 {
     uint32_t stored = c->store->tree.depth;
     bool is_cheap = sl_store_keeps_sums(c->store, depth + SL_FINER_BITS) ||
@@ -252,16 +262,18 @@ static uint32_t finer_bits(const struct sl_compare *c, uint32_t depth, uint32_t 
     return is_cheap || depth >= stored ? SL_FINER_BITS : stored - depth;
 }
 
-static bool write_finer(struct sl_compare *c, uint32_t depth, uint32_t bucket, uint32_t bits)
+static bool write_next_level(struct sl_compare *c, uint32_t depth, uint32_t bucket, uint32_t bits)
 {
-    if (has_few(c, depth) && sl_compare_write_items(c, depth, bucket))
+    if (should_list_items(c, depth) && sl_compare_write_items(c, depth, bucket))
         return true;
     return depth + bits <= SL_DIGEST_DEPTH_MAX && sl_compare_write_digests(c, depth, bucket, bits);
 }
 
-/* Marks every part that differs, because some may find no room in this frame: the other side asks
- * for those later. */
-static void write_differs(struct sl_compare *c, const struct sl_digest *d, const uint8_t *map)
+/*
+ * Write a bitmap of all differing sub-buckets, so that the peer can later request those that do not
+ * fit in this frame.
+ */
+static void write_diff_bitmap(struct sl_compare *c, const struct sl_digest *d, const uint8_t *map)
 {
     struct sl_digest head = *d;
     uint8_t *out = c->out + c->length_bytes;
@@ -273,7 +285,7 @@ static void write_differs(struct sl_compare *c, const struct sl_digest *d, const
     c->length_bytes += bytes;
 }
 
-static void answer_digests(struct sl_compare *c, const struct sl_digest *d)
+static void handle_digests(struct sl_compare *c, const struct sl_digest *d)
 {
     uint64_t sums[1 << SL_DIGEST_BITS_MAX];
     uint8_t map[(1 << SL_DIGEST_BITS_MAX) / 8] = {0};
@@ -287,14 +299,14 @@ static void answer_digests(struct sl_compare *c, const struct sl_digest *d)
         map[i / 8] |= (uint8_t)(0x80 >> i % 8);
         unequal++;
     }
-    uint32_t each_bytes =
-        SL_DIGEST_HEAD_BYTES + 4 * (has_few(c, depth) ? ITEMS_LISTED : 1u << SL_FINER_BITS);
+    uint32_t each_bytes = SL_DIGEST_HEAD_BYTES +
+                          4 * (should_list_items(c, depth) ? ITEMS_LISTED : 1u << SL_FINER_BITS);
     if (d->depth == 0 && d->bits >= 3 && unequal * each_bytes > c->room_bytes - c->length_bytes)
-        write_differs(c, d, map);
-    uint32_t bits = finer_bits(c, depth, unequal);
+        write_diff_bitmap(c, d, map);
+    uint32_t bits = choose_split_bits(c, depth, unequal);
     for (uint32_t i = 0; i < d->count; i++) {
         if ((map[i / 8] & 0x80 >> i % 8) != 0 &&
-            !write_finer(c, depth, (d->bucket << d->bits) + i, bits))
+            !write_next_level(c, depth, (d->bucket << d->bits) + i, bits))
             return;
     }
 }
@@ -306,10 +318,10 @@ void sl_compare_turn(struct sl_compare *c, const uint8_t *records, uint32_t byte
     c->covered_id = c->last_id;
     while (sl_digest_next(&cursor, &digest)) {
         if (digest.type == SL_RECORD_DIGESTS)
-            answer_digests(c, &digest);
+            handle_digests(c, &digest);
         else if (digest.type == SL_RECORD_ITEMS)
-            answer_items(c, &digest);
+            handle_items(c, &digest);
         else if (digest.type == SL_RECORD_WANT)
-            answer_want(c, &digest);
+            handle_want(c, &digest);
     }
 }

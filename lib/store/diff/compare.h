@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * One turn of a comparison of two stores of one kind: reads the other side's records and writes the
- * answer. Both sides run the same code; all state between turns is in the frames.
+ * Anti-entropy comparison of two stores (Demers et al. 1987, section 1.3; Merkle 1987). Each step
+ * reads the peer's records and writes a reply. Both peers run the same code, and the frames carry
+ * all state between steps. The replies are:
  *
- *   DIGESTS  answer: for each part whose hash differs, DIGESTS one level finer, or ITEMS if it
- *            probably has few items
- *   ITEMS    answer: records of items that the other side lacks, WANT for unknown hashes
- *   WANT     answer: the records of those items
+ * - To DIGESTS: for each sub-bucket whose hash differs, DIGESTS of the next level, or ITEMS if the
+ *   sub-bucket is likely to be small.
+ * - To ITEMS: the records that the peer lacks, and a WANT for unknown hashes.
+ * - To WANT: the requested records.
  *
- * So log16(items) frames find a difference, for a few dozen bytes (Demers et al. 1987, section
- * 1.3; Merkle 1987). Records that find no room in the frame are left out; the next session finds
- * them.
+ * Locating a difference takes log16(items) frames. Records that do not fit in the reply are left
+ * for the next session. Call from any thread, inside an RCU read-side critical section.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,10 +21,12 @@
 
 __BEGIN_DECLS
 
-/* Items that one turn may hash: about 25 us; less for an unvalidated sender. */
+/* Maximum number of items hashed per step, which bounds a step to about 25 us. */
 #define SL_COMPARE_WORK             1024
-/* The work limit for state other than members, whose stores are larger. Most of it goes to sums,
- * which are charged for twice the items that they read on average. */
+/*
+ * The same limit for the larger, non-member stores. Most of it is spent on bucket sums, which are
+ * charged at twice their average item count.
+ */
 #define SL_COMPARE_WORK_STATE       2048
 #define SL_COMPARE_WORK_UNVALIDATED 256
 
@@ -34,38 +36,44 @@ struct sl_compare {
     uint64_t self_id;
     uint64_t now_ns;
     uint64_t salt;
-    uint64_t first_id, last_id; /* ITEMS and WANT concern ids in here only */
+    uint64_t first_id, last_id; /* inclusive ID range that ITEMS and WANT apply to */
     uint32_t live_count;        /* live items in the larger of the two stores */
-    uint32_t work;              /* items that may still be hashed */
-    uint32_t skip;              /* records that an earlier frame of this turn carried */
+    uint32_t work;              /* remaining budget, in items hashed */
+    uint32_t skip; /* records to skip because an earlier frame of this reply carried them */
     uint8_t *out;
     uint32_t room_bytes;
 
     /* results */
     uint32_t length_bytes; /* written to out */
-    uint32_t asks_bytes;   /* bytes of the written records that expect an answer */
-    uint32_t written;      /* items' records written */
-    bool left_out;         /* something found no room */
-    uint64_t covered_id;   /* ITEMS were compared up to here: last_id, or less if out of room */
-    uint32_t searched;     /* entries of wanted lists that items were compared with */
+    uint32_t asks_bytes;   /* bytes of written records that expect a reply */
+    uint32_t written;      /* number of item records written */
+    bool left_out;         /* an item record did not fit */
+    uint64_t covered_id;   /* last ID compared; below last_id if space or budget ran out */
+    uint32_t searched;     /* WANT entries searched */
 };
 
-/* Answers all comparison records among these. Other records are skipped. */
+/* Write the reply to all DIGESTS, ITEMS, and WANT records. Other records are skipped. */
 void sl_compare_turn(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
 
-/* Like sl_compare_turn(), for other state: records of SL_RECORD_BUCKETS (WIRE.md, "Comparison of
- * state"). Sets live_count. */
+/*
+ * Like sl_compare_turn(), for the BUCKETS records of non-member stores (WIRE.md, "Comparison of
+ * state"). Sets live_count.
+ */
 void sl_compare_buckets_turn(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
-/* Begins the comparison of first_id..last_id, with buckets of this depth or, if a large share of
-   the items differs, with lists of all. */
-void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool is_share_large);
+/*
+ * Write the request that starts a comparison of first_id..last_id with buckets of this depth. If
+ * `many_differ`, list the items directly instead of sending sums.
+ */
+void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool many_differ);
 
-/* Write a bucket's digests or items. false: no room, or more than one record can hold. */
+/* Write a DIGESTS or ITEMS record. Returns false if it does not fit or exceeds the work budget. */
 bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t bucket, uint32_t bits);
 bool sl_compare_write_items(struct sl_compare *c, uint32_t depth, uint32_t bucket);
 
-/* Writes an item's record, unless it is withheld or an earlier frame of this turn carried it.
- * false: no room. */
-bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t room_bytes);
+/*
+ * Write an item's record, unless it is withheld or covered by `skip`. Returns false if the output
+ * would exceed `capacity`.
+ */
+bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t capacity);
 
 __END_DECLS

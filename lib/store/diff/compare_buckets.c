@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Comparison of stores with a great many small items. Everything goes in the order of ids, and a
- * turn that has no room left says how far it came. So nothing is left out, however much differs.
- * Items are listed with their words. So only the newer one of two records is sent.
+ * Anti-entropy comparison of stores with many small items. Buckets are processed in ID order, and a
+ * step that runs out of space reports where it stopped so that the session can resume there. Item
+ * lists include the state words, so only the newer of two records is transferred.
  */
 #include <string.h>
 
@@ -10,73 +10,74 @@
 #include "lib/store/diff/compare_private.h"
 #include "lib/wire/buckets.h"
 
-/* Buckets with at most this many items on average are listed; others are summed in finer parts. */
+/* Maximum average bucket size, in items, at which items are listed instead of summed. */
 #define LISTED_MEAN       3
-/* This replaces LISTED_MEAN where many items differ. */
+/* The same threshold when many items are expected to differ. */
 #define LISTED_MEAN_DENSE 12
-/* A bucket with more items than this is always summed. */
-#define LISTED_MOST       32
+/* A bucket with more items than this is split, unless it is at the maximum depth. */
+#define LISTED_MAX        32
 
-struct turn {
+struct step {
     struct sl_compare *c;
-    struct sl_buckets_writer asks; /* behind the items' records, at the end */
+    struct sl_buckets_writer requests; /* staged in `bytes`, then appended after the item records */
     uint32_t listed_mean;
-    bool is_over;
+    bool is_done;
     uint8_t bytes[SL_FRAME_BYTES_MAX];
 };
 
-static uint32_t room(const struct turn *t)
+static uint32_t free_bytes(const struct step *t)
 {
     return t->c->room_bytes - t->c->length_bytes;
 }
 
-/* Ends the turn; the ids from this one on are left for another exchange. */
-static bool stop(struct turn *t, uint64_t id)
+/* End the step, leaving `id` and higher IDs for a later exchange. Always returns false. */
+static bool stop_at_id(struct step *t, uint64_t id)
 {
-    t->is_over = true;
+    t->is_done = true;
     if (id < t->c->first_id)
         id = t->c->first_id;
     t->c->covered_id = id == 0 ? 0 : id - 1; /* no item has id 0 */
     return false;
 }
 
-/* An item's word without the bits that are local to this node. */
-static uint64_t word_of(const struct turn *t, const struct sl_item *item)
+/* Return an item's state word without its node-local status bits. */
+static uint64_t get_wire_word(const struct step *t, const struct sl_item *item)
 {
     return item->word & ~t->c->store->config.kind->local_bits;
 }
 
 /* Deleted items have no contents to compare: one node may keep a key that another has dropped. */
-static uint16_t content_mark(const struct turn *t, const struct sl_item *item)
+static uint16_t content_fingerprint(const struct step *t, const struct sl_item *item)
 {
     const struct sl_store *store = t->c->store;
-    if (!sl_kind_is_live(store->config.kind, word_of(t, item)))
+    if (!sl_kind_is_live(store->config.kind, get_wire_word(t, item)))
         return 0;
     return sl_bucket_mark(sl_store_content_hash(store, item->slot), t->c->salt);
 }
 
-/* ---- describing a bucket ---- */
+/* ---- Encoding local buckets ---- */
 
-/* Lists a bucket's items. false: they are too many. */
-static bool list(struct turn *t, uint32_t depth, uint32_t number, uint8_t *items, uint8_t *count)
+/* Encode a bucket's items. Returns false if there are more than LISTED_MAX. */
+static bool list_items(struct step *t, uint32_t depth, uint32_t number, uint8_t *items,
+                       uint8_t *count)
 {
     struct sl_store_range range;
     struct sl_item item;
     *count = 0;
     sl_compare_range(t->c, depth, number, &range);
     while (sl_store_range_next(&range, &item)) {
-        if (*count == LISTED_MOST)
+        if (*count == LISTED_MAX)
             return false;
         uint8_t *at = items + SL_BUCKET_ITEM_BYTES * (size_t)(*count)++;
         sl_be16_store(at, sl_bucket_mark(item.id, t->c->salt));
-        sl_be64_store(at + 2, word_of(t, &item));
-        sl_be16_store(at + 10, content_mark(t, &item));
+        sl_be64_store(at + 2, get_wire_word(t, &item));
+        sl_be16_store(at + 10, content_fingerprint(t, &item));
     }
     return true;
 }
 
-/* Chooses parts with about one item each. If sums are stored, the parts are no finer than these. */
-static uint8_t bucket_bits(const struct sl_compare *c, uint32_t depth, uint64_t mean)
+/* Aim for about one item per sub-bucket, but do not skip the deepest level with cached sums. */
+static uint8_t choose_split_bits(const struct sl_compare *c, uint32_t depth, uint64_t mean)
 {
     uint32_t stored = c->store->tree.depth, bits = 1;
     while (bits < SL_FINER_BITS && mean >> bits != 0)
@@ -86,225 +87,230 @@ static uint8_t bucket_bits(const struct sl_compare *c, uint32_t depth, uint64_t 
     return (uint8_t)(depth + bits <= SL_BUCKETS_DEPTH_MAX ? bits : SL_BUCKETS_DEPTH_MAX - depth);
 }
 
-static bool add_sums(struct turn *t, struct sl_bucket *bucket)
+static bool add_sums(struct step *t, struct sl_bucket *bucket)
 {
     uint64_t sums[1 << SL_BUCKET_BITS_MAX];
     if (!sl_compare_sums(t->c, bucket->depth, bucket->number, bucket->count, sums))
         return false;
-    uint8_t *at = sl_buckets_add(&t->asks, room(t), bucket);
+    uint8_t *at = sl_buckets_add(&t->requests, free_bytes(t), bucket);
     for (uint32_t i = 0; at != NULL && i < 1u << bucket->count; i++)
         sl_be16_store(at + 2 * (size_t)i, sl_bucket_mark(sums[i], t->c->salt));
     return at != NULL;
 }
 
-/* Writes what this store has in a bucket. false: no room. */
-static bool describe(struct turn *t, uint32_t depth, uint32_t number)
+/* Write a bucket as an item list or as sums. Returns false if space or work budget runs out. */
+static bool write_bucket(struct step *t, uint32_t depth, uint32_t number)
 {
-    uint8_t items[LISTED_MOST * SL_BUCKET_ITEM_BYTES];
+    uint8_t items[LISTED_MAX * SL_BUCKET_ITEM_BYTES];
     struct sl_bucket bucket = {.depth = depth, .number = number, .form = SL_BUCKET_ITEMS};
     uint64_t all = t->c->live_count;
     bool is_listed = all >> depth <= t->listed_mean || depth == SL_BUCKETS_DEPTH_MAX;
     if (is_listed &&
-        (list(t, depth, number, items, &bucket.count) || depth >= SL_BUCKETS_DEPTH_MAX)) {
+        (list_items(t, depth, number, items, &bucket.count) || depth >= SL_BUCKETS_DEPTH_MAX)) {
         if (!sl_compare_spend(t->c, bucket.count))
             return false;
-        uint8_t *at = sl_buckets_add(&t->asks, room(t), &bucket);
+        uint8_t *at = sl_buckets_add(&t->requests, free_bytes(t), &bucket);
         if (at != NULL)
             memcpy(at, items, SL_BUCKET_ITEM_BYTES * (size_t)bucket.count);
         return at != NULL;
     }
     bucket.form = SL_BUCKET_SUMS;
-    /* A bucket whose list was too long is crowded, whatever the mean says. */
-    bucket.count = bucket_bits(t->c, depth, is_listed ? LISTED_MOST : all >> depth);
+    /* If the list overflowed, the bucket is larger than the average suggests. */
+    bucket.count = choose_split_bits(t->c, depth, is_listed ? LISTED_MAX : all >> depth);
     return add_sums(t, &bucket);
 }
 
-/* ---- answering ---- */
+/* ---- Handling the peer's buckets ---- */
 
-static bool answer_sums(struct turn *t, const struct sl_bucket *b)
+static bool handle_sums(struct step *t, const struct sl_bucket *b)
 {
     uint64_t sums[1 << SL_BUCKET_BITS_MAX];
     uint32_t depth = b->depth + b->count;
     if (!sl_compare_sums(t->c, b->depth, b->number, b->count, sums))
-        return stop(t, sl_bucket_first(b->depth, b->number));
+        return stop_at_id(t, sl_bucket_first(b->depth, b->number));
     for (uint32_t i = 0; i < 1u << b->count; i++) {
         uint32_t part = (b->number << b->count) + i;
         if (sl_bucket_last(depth, part) < t->c->first_id ||
             sl_bucket_first(depth, part) > t->c->last_id ||
             sl_be16_load(b->bytes + 2 * (size_t)i) == sl_bucket_mark(sums[i], t->c->salt))
             continue;
-        if (!describe(t, depth, part))
-            return stop(t, sl_bucket_first(depth, part));
+        if (!write_bucket(t, depth, part))
+            return stop_at_id(t, sl_bucket_first(depth, part));
     }
     return true;
 }
 
-/* Writes an item's record, and keeps kept_bytes free. A record that fits no frame is skipped. */
-static bool write_record(struct turn *t, const struct sl_item *item, uint32_t kept_bytes)
+/*
+ * Write an item's record, leaving `reserved_bytes` free. A record that does not fit even in an
+ * empty frame is skipped.
+ */
+static bool write_record(struct step *t, const struct sl_item *item, uint32_t reserved_bytes)
 {
     struct sl_compare *c = t->c;
-    uint32_t taken = c->length_bytes + t->asks.length_bytes;
+    uint32_t used = c->length_bytes + t->requests.length_bytes;
     uint32_t bytes = 0;
-    if (taken == 0)
-        kept_bytes = 0;
-    if (taken + kept_bytes < c->room_bytes)
+    if (used == 0)
+        reserved_bytes = 0;
+    if (used + reserved_bytes < c->room_bytes)
         bytes = c->store->config.kind->write(c->store, item, c->self_id, c->now_ns,
                                              c->out + c->length_bytes,
-                                             c->room_bytes - taken - kept_bytes);
+                                             c->room_bytes - used - reserved_bytes);
     c->length_bytes += bytes;
     c->written += bytes != 0;
-    c->left_out |= bytes == 0 && taken == 0;
-    return bytes != 0 || taken == 0;
+    c->left_out |= bytes == 0 && used == 0;
+    return bytes != 0 || used == 0;
 }
 
-static int find_mark(const uint8_t *at, uint32_t count, uint32_t each_bytes, uint16_t mark)
+static int find_fingerprint(const uint8_t *at, uint32_t count, uint32_t stride,
+                            uint16_t fingerprint)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (sl_be16_load(at + (size_t)each_bytes * i) == mark)
+        if (sl_be16_load(at + (size_t)stride * i) == fingerprint)
             return (int)i;
     }
     return -1;
 }
 
-static void want(struct turn *t, const struct sl_bucket *theirs, const bool *is_wanted)
+static void write_wanted(struct step *t, const struct sl_bucket *theirs, const bool *is_wanted)
 {
-    uint8_t marks[2 * SL_BUCKET_COUNT_MAX];
+    uint8_t fingerprints[2 * SL_BUCKET_COUNT_MAX];
     struct sl_bucket bucket = *theirs;
     bucket.form = SL_BUCKET_WANTED;
     bucket.count = 0;
     for (uint32_t i = 0; i < theirs->count; i++) {
         if (is_wanted[i])
-            memcpy(marks + 2 * (size_t)bucket.count++,
+            memcpy(fingerprints + 2 * (size_t)bucket.count++,
                    theirs->bytes + SL_BUCKET_ITEM_BYTES * (size_t)i, 2);
     }
-    uint8_t *at = bucket.count == 0 ? NULL : sl_buckets_add(&t->asks, room(t), &bucket);
+    uint8_t *at = bucket.count == 0 ? NULL : sl_buckets_add(&t->requests, free_bytes(t), &bucket);
     if (at != NULL)
-        memcpy(at, marks, 2 * (size_t)bucket.count);
+        memcpy(at, fingerprints, 2 * (size_t)bucket.count);
 }
 
-/* Sends what is newer here, and asks for what is newer there. */
-static bool answer_items(struct turn *t, const struct sl_bucket *b)
+/* Send the items that are newer on this node, and request those that are newer on the peer. */
+static bool handle_items(struct step *t, const struct sl_bucket *b)
 {
     const struct sl_kind *kind = t->c->store->config.kind;
     bool is_wanted[SL_BUCKET_COUNT_MAX];
-    uint32_t kept = SL_BUCKETS_HEAD_BYTES + SL_BUCKET_HEAD_BYTES + 2u * b->count;
+    uint32_t reserved = SL_BUCKETS_HEAD_BYTES + SL_BUCKET_HEAD_BYTES + 2u * b->count;
     struct sl_store_range range;
     struct sl_item item;
-    if (t->asks.length_bytes + kept > room(t))
-        return stop(t, sl_bucket_first(b->depth, b->number));
+    if (t->requests.length_bytes + reserved > free_bytes(t))
+        return stop_at_id(t, sl_bucket_first(b->depth, b->number));
     for (uint32_t i = 0; i < b->count; i++)
         is_wanted[i] =
             sl_kind_is_live(kind, sl_be64_load(b->bytes + SL_BUCKET_ITEM_BYTES * (size_t)i + 2));
     sl_compare_range(t->c, b->depth, b->number, &range);
-    while (!t->is_over && sl_store_range_next(&range, &item)) {
-        int at = find_mark(b->bytes, b->count, SL_BUCKET_ITEM_BYTES,
-                           sl_bucket_mark(item.id, t->c->salt));
-        uint64_t mine = word_of(t, &item), theirs = 0;
+    while (!t->is_done && sl_store_range_next(&range, &item)) {
+        int at = find_fingerprint(b->bytes, b->count, SL_BUCKET_ITEM_BYTES,
+                                  sl_bucket_mark(item.id, t->c->salt));
+        uint64_t mine = get_wire_word(t, &item), theirs = 0;
         bool is_conflict = false;
         if (at >= 0) {
             const uint8_t *entry = b->bytes + SL_BUCKET_ITEM_BYTES * (size_t)at;
             theirs = sl_be64_load(entry + 2);
-            /* The marks do not show which contents win, so the two sides exchange records. */
-            is_conflict = theirs == mine && sl_be16_load(entry + 10) != content_mark(t, &item);
+            /* Fingerprints cannot break the tie, so both peers send their record. */
+            is_conflict =
+                theirs == mine && sl_be16_load(entry + 10) != content_fingerprint(t, &item);
             is_wanted[at] = theirs > mine || is_conflict;
         }
-        bool is_news =
+        bool should_send =
             is_conflict || (mine > theirs && (at >= 0 || sl_kind_is_live(kind, item.word)));
-        if (!sl_compare_spend(t->c, 1) || (is_news && !write_record(t, &item, kept)))
-            stop(t, item.id);
+        if (!sl_compare_spend(t->c, 1) || (should_send && !write_record(t, &item, reserved)))
+            stop_at_id(t, item.id);
     }
-    want(t, b, is_wanted);
-    return !t->is_over;
+    write_wanted(t, b, is_wanted);
+    return !t->is_done;
 }
 
 /* Items whose cold records are being prefetched. */
-struct coming {
+struct batch {
     struct sl_item all[8];
     uint32_t count;
 };
 
-static bool write_coming(struct turn *t, struct coming *coming)
+static bool flush_batch(struct step *t, struct batch *batch)
 {
-    for (uint32_t i = 0; i < coming->count; i++) {
-        if (!write_record(t, &coming->all[i], 0))
-            return stop(t, coming->all[i].id);
+    for (uint32_t i = 0; i < batch->count; i++) {
+        if (!write_record(t, &batch->all[i], 0))
+            return stop_at_id(t, batch->all[i].id);
     }
-    coming->count = 0;
+    batch->count = 0;
     return true;
 }
 
-static bool answer_wanted(struct turn *t, const struct sl_bucket *b)
+static bool handle_wanted(struct step *t, const struct sl_bucket *b)
 {
-    struct coming coming = {.count = 0};
+    struct batch batch = {.count = 0};
     struct sl_store_range range;
     struct sl_item item;
     sl_compare_range(t->c, b->depth, b->number, &range);
     while (sl_store_range_next(&range, &item)) {
         if (!sl_compare_spend(t->c, 1))
-            return write_coming(t, &coming) && stop(t, item.id);
+            return flush_batch(t, &batch) && stop_at_id(t, item.id);
         t->c->searched += b->count;
-        if (find_mark(b->bytes, b->count, 2, sl_bucket_mark(item.id, t->c->salt)) < 0)
+        if (find_fingerprint(b->bytes, b->count, 2, sl_bucket_mark(item.id, t->c->salt)) < 0)
             continue;
         sl_store_prefetch_cold(t->c->store, item.slot);
-        coming.all[coming.count++] = item;
-        if (coming.count == SL_COUNT_OF(coming.all) && !write_coming(t, &coming))
+        batch.all[batch.count++] = item;
+        if (batch.count == SL_COUNT_OF(batch.all) && !flush_batch(t, &batch))
             return false;
     }
-    return write_coming(t, &coming);
+    return flush_batch(t, &batch);
 }
 
-static void begin(struct turn *t, struct sl_compare *c)
+static void init_step(struct step *t, struct sl_compare *c)
 {
     t->c = c;
-    t->asks = (struct sl_buckets_writer){.out = t->bytes};
+    t->requests = (struct sl_buckets_writer){.out = t->bytes};
     t->listed_mean = LISTED_MEAN;
-    t->is_over = false;
+    t->is_done = false;
     c->covered_id = c->last_id;
     c->live_count = __atomic_load_n(&c->store->totals.live_count, __ATOMIC_RELAXED);
 }
 
-static void end(struct turn *t)
+static void finish_step(struct step *t)
 {
-    memcpy(t->c->out + t->c->length_bytes, t->bytes, t->asks.length_bytes);
-    t->c->length_bytes += t->asks.length_bytes;
-    t->c->asks_bytes = t->asks.length_bytes;
+    memcpy(t->c->out + t->c->length_bytes, t->bytes, t->requests.length_bytes);
+    t->c->length_bytes += t->requests.length_bytes;
+    t->c->asks_bytes = t->requests.length_bytes;
 }
 
-void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool is_share_large)
+void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool many_differ)
 {
-    struct turn t;
-    begin(&t, c);
-    if (is_share_large)
+    struct step t;
+    init_step(&t, c);
+    if (many_differ)
         t.listed_mean = LISTED_MEAN_DENSE;
-    while (is_share_large && c->live_count >> depth > LISTED_MEAN_DENSE)
+    while (many_differ && c->live_count >> depth > LISTED_MEAN_DENSE)
         depth++;
     uint32_t last = depth == 0 ? 0 : sl_bucket_of(depth, c->last_id);
     for (uint32_t i = depth == 0 ? 0 : sl_bucket_of(depth, c->first_id);; i++) {
-        if (!describe(&t, depth, i)) {
-            stop(&t, sl_bucket_first(depth, i));
+        if (!write_bucket(&t, depth, i)) {
+            stop_at_id(&t, sl_bucket_first(depth, i));
             break;
         }
         if (i == last)
             break;
     }
-    end(&t);
+    finish_step(&t);
 }
 
 void sl_compare_buckets_turn(struct sl_compare *c, const uint8_t *records, uint32_t bytes)
 {
-    static bool (*const answers[SL_BUCKET_FORMS])(struct turn *, const struct sl_bucket *) = {
-        [SL_BUCKET_SUMS] = answer_sums,
-        [SL_BUCKET_ITEMS] = answer_items,
-        [SL_BUCKET_WANTED] = answer_wanted,
+    static bool (*const handlers[SL_BUCKET_FORMS])(struct step *, const struct sl_bucket *) = {
+        [SL_BUCKET_SUMS] = handle_sums,
+        [SL_BUCKET_ITEMS] = handle_items,
+        [SL_BUCKET_WANTED] = handle_wanted,
     };
     struct sl_record_cursor cursor = {records, records + bytes};
     struct sl_buckets buckets;
     struct sl_bucket bucket;
-    struct turn t;
-    begin(&t, c);
-    while (!t.is_over && sl_buckets_next_record(&cursor, &buckets)) {
-        while (!t.is_over && sl_buckets_next(&buckets, &bucket))
-            (void)answers[bucket.form](&t, &bucket);
+    struct step t;
+    init_step(&t, c);
+    while (!t.is_done && sl_buckets_next_record(&cursor, &buckets)) {
+        while (!t.is_done && sl_buckets_next(&buckets, &bucket))
+            (void)handlers[bucket.form](&t, &bucket);
     }
-    end(&t);
+    finish_step(&t);
 }

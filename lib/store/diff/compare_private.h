@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What the comparisons of members (compare.c) and of other state (compare_buckets.c) share. */
+/* Helpers shared by compare.c and compare_buckets.c. */
 #include "lib/store/diff/compare.h"
 
-#define SL_FINER_BITS 4 /* the next level has up to 2^4 parts of a bucket */
+#define SL_FINER_BITS 4 /* a bucket splits into at most 2^4 sub-buckets per level */
 
-/* Takes items off the budget of hashes. false: not enough is left. */
+/* Deduct `items` from the work budget. Returns false if the budget is insufficient. */
 static inline bool sl_compare_spend(struct sl_compare *c, uint32_t items)
 {
     if (c->work < items)
@@ -14,7 +14,7 @@ static inline bool sl_compare_spend(struct sl_compare *c, uint32_t items)
     return true;
 }
 
-/* Begins an iteration over the items of a bucket that lie in first_id..last_id. */
+/* Initialize an iterator over the items of a bucket that are within first_id..last_id. */
 static inline void sl_compare_range(const struct sl_compare *c, uint32_t depth, uint32_t bucket,
                                     struct sl_store_range *range)
 {
@@ -26,14 +26,16 @@ static inline void sl_compare_range(const struct sl_compare *c, uint32_t depth, 
     sl_store_range_begin(range, c->store, first, last);
 }
 
-/* Items that must be hashed for the parts of a bucket, if no sums of them are stored. Twice the
-   mean, because buckets are not equally full. */
+/*
+ * Estimate the number of items to hash for a bucket without cached sums. Bucket sizes vary, so use
+ * twice the average.
+ */
 static inline uint32_t sl_compare_work(const struct sl_compare *c, uint32_t depth)
 {
     return 2 * (uint32_t)((uint64_t)c->live_count >> depth) + 1;
 }
 
-/* Sums of a bucket's parts. false: they are too much work. */
+/* Compute the sums of a bucket's sub-buckets. Returns false if that exceeds the work budget. */
 static inline bool sl_compare_sums(struct sl_compare *c, uint32_t depth, uint32_t bucket,
                                    uint32_t bits, uint64_t *sums)
 {

@@ -12,15 +12,17 @@ bool sl_lacking_find(const struct sl_store *store, struct sl_have have, struct s
     return count > 0;
 }
 
-/* HAVEs name recent versions. One that seems to lie more than a minute behind has probably wrapped
- * around, because the key was last written long ago. */
-#define BEHIND_MOST 1024
+/*
+ * HAVE entries advertise recent versions, truncated to 16 bits. An entry that appears to lag by
+ * more than this (about a minute) has probably wrapped around and is newer.
+ */
+#define VERSION_LAG_MAX 1024
 
-/* Revisions of facts lie hours or years apart, so any different one may be later. */
-static bool may_be_later(const struct sl_haves *haves, uint32_t i, uint64_t word)
+/* Policy revisions can be years apart, so treat any different revision as possibly newer. */
+static bool may_be_newer(const struct sl_haves *haves, uint32_t i, uint64_t word)
 {
     int16_t ahead = sl_have_ahead(haves->all[i], word);
-    return haves->kind == SL_STORE_POLICIES ? ahead != 0 : ahead > 0 || ahead < -BEHIND_MOST;
+    return haves->kind == SL_STORE_POLICIES ? ahead != 0 : ahead > 0 || ahead < -VERSION_LAG_MAX;
 }
 
 void sl_lacking_filter(const struct sl_store *store, struct sl_haves *haves)
@@ -28,7 +30,7 @@ void sl_lacking_filter(const struct sl_store *store, struct sl_haves *haves)
     uint8_t kept = 0;
     for (uint32_t i = 0; i < haves->count; i++) {
         struct sl_table_item item;
-        if (!sl_lacking_find(store, haves->all[i], &item) || may_be_later(haves, i, item.word))
+        if (!sl_lacking_find(store, haves->all[i], &item) || may_be_newer(haves, i, item.word))
             haves->all[kept++] = haves->all[i];
     }
     haves->count = kept;

@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Which of the items that another node names does a store lack? Any thread inside a read-side
- * critical section. */
+/*
+ * Matching of a peer's HAVE advertisements against the local store. Call from any thread, inside an
+ * RCU read-side critical section.
+ */
 #include "lib/store/table/store.h"
 #include "lib/wire/have_record.h"
 
 __BEGIN_DECLS
 
-/* Finds the item that a HAVE names; false: there is none. Two items whose ids have the same upper
- * half are rare, and a comparison finds what is missed. */
+/*
+ * Find the item that a HAVE entry refers to, or return false. An entry has only the upper 32 bits
+ * of the ID. Collisions are rare, and anti-entropy repairs any update that they hide.
+ */
 bool sl_lacking_find(const struct sl_store *store, struct sl_have have, struct sl_table_item *out);
 
-/* Keeps only the HAVEs of items that the store lacks, or holds in an earlier version. */
+/* Keep only the entries for items that are missing from the store or may be outdated. */
 void sl_lacking_filter(const struct sl_store *store, struct sl_haves *haves);
 
 __END_DECLS

@@ -5,33 +5,33 @@
 
 #include "lib/base/assert.h"
 
-/* Shorter records also take this many units, so that any hole can hold a record. */
+/* Minimum block size in units. It fits a hole's header and its trailing size. */
 #define UNITS_MIN 4
 
 _Static_assert(SL_COLD_UNITS_MAX + UNITS_MIN < SL_COLD_SIZE_WORDS * 64, "each list has a bit");
 
-/* Unused units between records. Two holes never touch, and none ends at unused_from. */
+/* Header of a free block. Holes are never adjacent to each other or to the unallocated tail. */
 struct hole {
-    uint64_t no_id; /* 0, where a record has its item's id */
+    uint64_t no_id; /* always 0, which distinguishes a hole from a record */
     uint32_t next, previous;
-    /* In units; repeated in the hole's last unit, where the record behind it can read it. */
+    /* Size in units. It is repeated in the last unit as a boundary tag for coalescing. */
     uint32_t size;
     uint32_t unused;
 };
 
-static uint32_t units(size_t bytes)
+static uint32_t bytes_to_units(size_t bytes)
 {
     uint32_t count = (uint32_t)((bytes + SL_COLD_UNIT_BYTES - 1) / SL_COLD_UNIT_BYTES);
     return count > UNITS_MIN ? count : UNITS_MIN;
 }
 
 bool sl_cold_pool_create(struct sl_cold_pool *pool, struct sl_arena *arena, uint64_t bytes,
-                         uint32_t bytes_most)
+                         uint32_t max_record_bytes)
 {
     memset(pool, 0, sizeof(*pool));
     uint64_t count = 1 + (bytes + SL_COLD_UNIT_BYTES - 1) / SL_COLD_UNIT_BYTES;
-    SL_ASSERT(count < SL_COLD_BEHIND_HOLE && units(bytes_most) <= SL_COLD_UNITS_MAX);
-    pool->large = units(bytes_most) + UNITS_MIN;
+    SL_ASSERT(count < SL_COLD_BEHIND_HOLE && bytes_to_units(max_record_bytes) <= SL_COLD_UNITS_MAX);
+    pool->large = bytes_to_units(max_record_bytes) + UNITS_MIN;
     pool->holes = sl_arena_take(arena, pool->large + 1, sizeof(*pool->holes));
     pool->region = sl_arena_take(arena, count, sizeof(*pool->region));
     pool->unit_count = (uint32_t)count;
@@ -44,14 +44,14 @@ static struct hole *hole_at(const struct sl_cold_pool *pool, uint32_t reference)
     return (struct hole *)(void *)(pool->region + reference);
 }
 
-static uint32_t hole_list(const struct sl_cold_pool *pool, uint32_t size)
+static uint32_t free_list_index(const struct sl_cold_pool *pool, uint32_t size)
 {
     return size < pool->large ? size : pool->large;
 }
 
 static void hole_insert(struct sl_cold_pool *pool, uint32_t reference, uint32_t size)
 {
-    uint32_t list = hole_list(pool, size);
+    uint32_t list = free_list_index(pool, size);
     uint32_t *first = &pool->holes[list];
     struct hole *hole = hole_at(pool, reference);
     *hole = (struct hole){.next = *first, .size = size};
@@ -71,13 +71,13 @@ static void hole_remove(struct sl_cold_pool *pool, uint32_t reference)
         hole_at(pool, hole->previous)->next = hole->next;
         return;
     }
-    uint32_t list = hole_list(pool, hole->size);
+    uint32_t list = free_list_index(pool, hole->size);
     pool->holes[list] = hole->next;
     if (hole->next == 0)
         pool->sizes[list / 64] &= ~(1ull << list % 64);
 }
 
-/* The smallest hole that fits and leaves no rest below UNITS_MIN; 0 if there is none. */
+/* Find the best fit whose remainder is 0 or at least UNITS_MIN. Returns 0 if there is none. */
 static uint32_t hole_find(const struct sl_cold_pool *pool, uint32_t size)
 {
     if (pool->holes[size] != 0)
@@ -94,7 +94,7 @@ static uint32_t hole_find(const struct sl_cold_pool *pool, uint32_t size)
 
 uint32_t sl_cold_pool_take(struct sl_cold_pool *pool, size_t bytes)
 {
-    uint32_t size = units(bytes);
+    uint32_t size = bytes_to_units(bytes);
     SL_ASSERT(size + UNITS_MIN <= pool->large);
     uint32_t reference = hole_find(pool, size);
     if (reference != 0) {
@@ -115,23 +115,23 @@ uint32_t sl_cold_pool_take(struct sl_cold_pool *pool, size_t bytes)
 
 void sl_cold_pool_give(struct sl_cold_pool *pool, uint32_t reference, size_t bytes)
 {
-    uint32_t size = units(bytes);
+    uint32_t size = bytes_to_units(bytes);
     if (*sl_cold_link(pool, reference) & SL_COLD_BEHIND_HOLE) {
-        uint32_t before = (uint32_t)pool->region[reference - 1];
-        reference -= before;
-        size += before;
+        uint32_t prev_size = (uint32_t)pool->region[reference - 1];
+        reference -= prev_size;
+        size += prev_size;
         hole_remove(pool, reference);
     }
-    uint32_t behind = reference + size;
-    if (behind < pool->unused_from && hole_at(pool, behind)->no_id == 0) {
-        size += hole_at(pool, behind)->size;
-        hole_remove(pool, behind);
-        behind = reference + size;
+    uint32_t next_block = reference + size;
+    if (next_block < pool->unused_from && hole_at(pool, next_block)->no_id == 0) {
+        size += hole_at(pool, next_block)->size;
+        hole_remove(pool, next_block);
+        next_block = reference + size;
     }
-    if (behind == pool->unused_from) {
+    if (next_block == pool->unused_from) {
         pool->unused_from = reference;
         return;
     }
     hole_insert(pool, reference, size);
-    *sl_cold_link(pool, behind) |= SL_COLD_BEHIND_HOLE;
+    *sl_cold_link(pool, next_block) |= SL_COLD_BEHIND_HOLE;
 }

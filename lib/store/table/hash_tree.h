@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Sums of item hashes over buckets: the bucket b of depth d is the range of ids whose top d bits
- * are b (Merkle 1987, with sums instead of hashes of hashes, so that one change touches one number
- * per level). The deepest stored level has about one bucket per 64 items; finer sums are computed
- * from the items themselves (store.h).
+ * Merkle-style tree of item hashes. Bucket b at depth d contains the IDs whose top d bits equal b.
+ * Each node is the sum of its items' hashes rather than a hash of its children, so an update is one
+ * addition per level. The deepest stored level has about 64 items per bucket; deeper sums are
+ * computed on demand (store.h).
  *
- * Threads: one writer; any number of readers of sl_hash_tree_sum(), which may see a mix of changes.
+ * There is one writer. Concurrent readers may see a partially applied update.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,14 +15,14 @@
 
 __BEGIN_DECLS
 
-#define SL_HASH_TREE_FANOUT_BITS 4  /* a sum between two stored levels adds at most 8 of them */
-#define SL_HASH_TREE_DEPTH_MIN   8  /* a comparison opens with at most 2^8 parts */
+#define SL_HASH_TREE_FANOUT_BITS 4  /* only every fourth depth is stored */
+#define SL_HASH_TREE_DEPTH_MIN   8  /* a comparison starts with at most 2^8 buckets */
 #define SL_HASH_TREE_DEPTH_MAX   18 /* one bucket per 64 of SL_MEMBERS_MAX members */
 #define SL_HASH_TREE_LEVELS      5
 
 struct sl_hash_tree {
     uint32_t depth;                        /* the deepest stored level */
-    uint64_t *levels[SL_HASH_TREE_LEVELS]; /* at depth, depth - 4, ...; NULL from depth 0 on */
+    uint64_t *levels[SL_HASH_TREE_LEVELS]; /* depth, depth - 4, ...; NULL once that is <= 0 */
 };
 
 static inline uint64_t sl_bucket_first(uint32_t depth, uint32_t bucket)
@@ -35,19 +35,19 @@ static inline uint64_t sl_bucket_last(uint32_t depth, uint32_t bucket)
     return depth == 0 ? UINT64_MAX : sl_bucket_first(depth, bucket) | UINT64_MAX >> depth;
 }
 
-/* 0 < depth <= 32 */
+/* Return the bucket that contains an ID. Requires 0 < depth <= 32. */
 static inline uint32_t sl_bucket_of(uint32_t depth, uint64_t id)
 {
     return (uint32_t)(id >> (64 - depth));
 }
 
-/* Returns false if the arena is dry or too small. */
+/* Returns false during a sizing dry run or if the arena is too small. */
 bool sl_hash_tree_create(struct sl_hash_tree *tree, struct sl_arena *arena, uint32_t max_items);
 
-/* Writer. Adds to the sums of every bucket that holds the id; to take away, add the negative. */
+/* Add `hash`, modulo 2^64, to every bucket that contains the ID. Writer only. */
 void sl_hash_tree_add(struct sl_hash_tree *tree, uint64_t id, uint64_t hash);
 
-/* Reader. The sum of one bucket, depth <= tree->depth. */
+/* Return the sum of a bucket. Requires depth <= tree->depth. Safe for readers. */
 uint64_t sl_hash_tree_sum(const struct sl_hash_tree *tree, uint32_t depth, uint32_t bucket);
 
 __END_DECLS

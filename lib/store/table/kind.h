@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What a store must know of a kind of state. Members are one kind; the table, the sums and the
- * comparison know none of them.
+ * Per-kind operations that keep the store and the anti-entropy code independent of the item type.
  *
- * A word is a version above a few bits of status, and the greater word wins. Some bits of the
- * status say that the item is gone. Sums cover the versions and contents of the others, so
- * forgetting a gone item changes no sum, and neither does a suspicion.
+ * A state word is a version followed by a few status bits; the greater word wins. Some status bits
+ * mark the item as a tombstone. Hash sums cover only the versions and contents of live items, so
+ * neither reaping a tombstone nor suspecting a member changes them.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,7 +15,7 @@ __BEGIN_DECLS
 
 struct sl_store;
 
-/* The kinds of state that a node keeps in a store each. Their numbers are on the wire. */
+/* A node has one store per kind. The values are part of the wire format. */
 enum sl_store_kind {
     SL_STORE_MEMBERS = 0,
     SL_STORE_SOFT = 1,
@@ -28,28 +27,30 @@ enum sl_store_kind {
 struct sl_item {
     uint64_t id, word;
     uint32_t slot;
-    const void *cold; /* its record; NULL if the store keeps none */
+    const void *cold; /* NULL if the store has no cold records */
 };
 
 struct sl_kind {
-    uint64_t gone_bits;   /* with any of these bits in its word, an item is gone */
-    uint32_t status_bits; /* the lowest ones of a word */
-    uint64_t local_bits;  /* status bits that only this node holds, never on the wire */
+    uint64_t gone_bits;   /* any of these state word bits marks a tombstone */
+    uint32_t status_bits; /* number of low bits that hold the status */
+    uint64_t local_bits;  /* status bits that are never transmitted */
 
-    /* Bytes of a written cold record. NULL: the kind has none. */
+    /* Return the size of a cold record. NULL if this kind has no cold records. */
     size_t (*cold_bytes)(const void *cold);
 
-    /* Writes the record by which another node learns of an item. self_id: this node, which vouches
-       for what the item's owner did not say. now_ns: the caller's time, for remaining TTLs. Returns
-       the bytes written; 0: no room. Any thread. */
+    /*
+     * Encode an item as a wire record. `self_id` is named as the accuser of dead members, and
+     * `now_ns` is used to compute remaining TTLs. Returns the length, or 0 if the record does not
+     * fit. Called from any thread.
+     */
     uint32_t (*write)(const struct sl_store *store, const struct sl_item *item, uint64_t self_id,
-                      uint64_t now_ns, uint8_t *out, uint32_t room_bytes);
+                      uint64_t now_ns, uint8_t *out, uint32_t capacity);
 
-    /* true: comparisons do not send this item's record for now. May be NULL. Any thread. */
+    /* Optional: return true to omit the item from anti-entropy replies. Called from any thread. */
     bool (*is_withheld)(const struct sl_store *store, const struct sl_item *item);
 };
 
-/* Is the item known and not gone? */
+/* Return whether the item exists and is not a tombstone. */
 static inline bool sl_kind_is_live(const struct sl_kind *kind, uint64_t word)
 {
     return word != 0 && (word & kind->gone_bits) == 0;

@@ -14,12 +14,12 @@ bool sl_occupancy_create(struct sl_occupancy *occupancy, struct sl_arena *arena,
     return occupancy->words != NULL;
 }
 
-void sl_occupancy_set(struct sl_occupancy *occupancy, uint64_t cell, bool inhabited)
+void sl_occupancy_set(struct sl_occupancy *occupancy, uint64_t cell, bool occupied)
 {
     uint64_t block = cell / SL_BLOCK_CELLS;
     uint64_t *word = &occupancy->words[block / 64];
     uint64_t bit = 1ull << block % 64;
-    __atomic_store_n(word, inhabited ? *word | bit : *word & ~bit, __ATOMIC_RELAXED);
+    __atomic_store_n(word, occupied ? *word | bit : *word & ~bit, __ATOMIC_RELAXED);
 }
 
 uint64_t sl_occupancy_next(const struct sl_occupancy *occupancy, uint64_t at)

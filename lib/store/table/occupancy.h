@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * One bit per block of a table's cells: does an item lie in it? A range of ids is a run of cells.
- * In a large table with few items that run is long, so readers skip 64 * 64 empty cells per word.
- *
- * Threads: one writer; any number of readers of sl_occupancy_next().
+ * Bitmap of the nonempty 64-cell blocks of a table. It lets a range scan of a sparse table skip
+ * 4,096 empty cells per bitmap word. One writer and any number of readers may use it concurrently.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,14 +18,14 @@ struct sl_occupancy {
     uint32_t cell_count;
 };
 
-/* Returns false if the arena is dry or too small. */
+/* Returns false during a sizing dry run or if the arena is too small. */
 bool sl_occupancy_create(struct sl_occupancy *occupancy, struct sl_arena *arena,
                          uint32_t cell_count);
 
-/* Writer. Marks this cell's block as occupied or empty. */
-void sl_occupancy_set(struct sl_occupancy *occupancy, uint64_t cell, bool inhabited);
+/* Mark the block that contains `cell` as occupied or empty. Writer only. */
+void sl_occupancy_set(struct sl_occupancy *occupancy, uint64_t cell, bool occupied);
 
-/* Reader. The first cell from `at` on in an occupied block; cell_count if there is none. */
+/* Return the first cell at or after `at` that is in an occupied block, or cell_count. */
 uint64_t sl_occupancy_next(const struct sl_occupancy *occupancy, uint64_t at);
 
 __END_DECLS

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/store/table/overflow.h"
 
-/* Leaves have even numbers: 2 * slot + 2. Leaf 0 has the id 0 and always stays, so that each other
- * leaf has a parent. */
+/*
+ * A slot's leaf has the even index 2 * slot + 2. Leaf 0 is a permanent sentinel with ID 0, so every
+ * other leaf has a parent.
+ */
 struct sl_overflow_node {
-    uint64_t id; /* inner node: the bits that all ids below it share, then a 1, then zeros */
+    uint64_t id; /* inner node: the subtree's common prefix, then a 1 bit, then zeros */
     uint64_t sum;
     union {
-        uint32_t children[2]; /* inner node: the ids below `id`, and the others */
-        uint32_t spare;       /* leaf: the slot's inner node; 0: the one in front of the leaf */
+        uint32_t children[2]; /* inner node: subtrees with IDs < id and >= id */
+        uint32_t spare;       /* leaf: inner node for the next insertion, or 0 to use leaf - 1 */
     };
 };
 
@@ -20,7 +22,7 @@ static bool is_leaf(uint32_t node)
     return node % 2 == 0;
 }
 
-static uint32_t *link_towards(const struct sl_overflow *tree, uint32_t inner, uint64_t id)
+static uint32_t *child_link(const struct sl_overflow *tree, uint32_t inner, uint64_t id)
 {
     return &tree->nodes[inner].children[id >= tree->nodes[inner].id];
 }
@@ -33,7 +35,7 @@ bool sl_overflow_create(struct sl_overflow *tree, struct sl_arena *arena, uint32
 
 /* ---- the writer ---- */
 
-static bool belongs_below(const struct sl_overflow_node *inner, uint64_t id)
+static bool matches_prefix(const struct sl_overflow_node *inner, uint64_t id)
 {
     return (id ^ inner->id) >> __builtin_ctzll(inner->id) <= 1;
 }
@@ -44,24 +46,24 @@ void sl_overflow_insert(struct sl_overflow *tree, uint64_t id, uint32_t slot)
     const uint32_t leaf = 2 * slot + 2;
     const uint32_t inner = nodes[leaf].spare != 0 ? nodes[leaf].spare : leaf - 1;
     uint32_t *link = &tree->root;
-    while (!is_leaf(*link) && belongs_below(&nodes[*link], id))
-        link = link_towards(tree, *link, id);
+    while (!is_leaf(*link) && matches_prefix(&nodes[*link], id))
+        link = child_link(tree, *link, id);
     const int bit = 63 - __builtin_clzll(id ^ nodes[*link].id);
     nodes[leaf].id = id;
     nodes[inner] = (struct sl_overflow_node){
         .id = (id >> bit | 1) << bit, .sum = nodes[*link].sum, .children = {*link, *link}};
-    *link_towards(tree, inner, id) = leaf;
+    *child_link(tree, inner, id) = leaf;
     STORE(*link, inner);
 }
 
-/* The leaf's sibling takes the place of their parent. */
+/* Replace the leaf's parent with the leaf's sibling. */
 void sl_overflow_remove(struct sl_overflow *tree, uint64_t id)
 {
     uint32_t *link = &tree->root;
-    while (!is_leaf(*link_towards(tree, *link, id)))
-        link = link_towards(tree, *link, id);
+    while (!is_leaf(*child_link(tree, *link, id)))
+        link = child_link(tree, *link, id);
     const struct sl_overflow_node *parent = &tree->nodes[*link];
-    tree->nodes[*link_towards(tree, *link, id)].spare = *link;
+    tree->nodes[*child_link(tree, *link, id)].spare = *link;
     STORE(*link, parent->children[id < parent->id]);
 }
 
@@ -70,7 +72,7 @@ void sl_overflow_add_hash(struct sl_overflow *tree, uint64_t id, uint64_t change
     uint32_t slot;
     if (!sl_overflow_least(tree, id, id, &slot))
         return;
-    for (uint32_t node = tree->root;; node = *link_towards(tree, node, id)) {
+    for (uint32_t node = tree->root;; node = *child_link(tree, node, id)) {
         STORE(tree->nodes[node].sum, tree->nodes[node].sum + change);
         if (is_leaf(node))
             return;
@@ -79,7 +81,7 @@ void sl_overflow_add_hash(struct sl_overflow *tree, uint64_t id, uint64_t change
 
 /* ---- readers ---- */
 
-/* The first leaf below `node` whose id is at least first_id; 0: there is none. */
+/* Return the first leaf of a subtree whose ID is at least first_id, or 0 if there is none. */
 static uint32_t first_leaf(const struct sl_overflow *tree, uint32_t node, uint64_t first_id)
 {
     const struct sl_overflow_node *at = &tree->nodes[node];
@@ -103,7 +105,7 @@ static uint64_t sum_up_to(const struct sl_overflow *tree, uint64_t last_id)
     const struct sl_overflow_node *nodes = tree->nodes;
     uint32_t node = LOAD(tree->root);
     uint64_t sum = 0;
-    for (; !is_leaf(node); node = LOAD(*link_towards(tree, node, last_id))) {
+    for (; !is_leaf(node); node = LOAD(*child_link(tree, node, last_id))) {
         if (last_id >= nodes[node].id)
             sum += LOAD(nodes[LOAD(nodes[node].children[0])].sum);
     }

@@ -21,8 +21,8 @@ static void link_cold(struct sl_retired *r, uint32_t item, uint32_t next)
 typedef void (*link_fn)(struct sl_retired *r, uint32_t item, uint32_t next);
 
 /* Prepends `front` to `list`. */
-static void join(struct sl_retired *r, struct sl_retired_list *list, struct sl_retired_list front,
-                 link_fn link)
+static void splice_list(struct sl_retired *r, struct sl_retired_list *list,
+                        struct sl_retired_list front, link_fn link)
 {
     if (front.first == 0)
         return;
@@ -47,15 +47,15 @@ void sl_retired_slot(struct sl_retired *r, uint32_t slot)
 void sl_retired_cold(struct sl_retired *r, uint32_t reference)
 {
     r->has_work = true;
-    join(r, &r->gathering.colds, (struct sl_retired_list){reference, reference}, link_cold);
+    splice_list(r, &r->gathering.colds, (struct sl_retired_list){reference, reference}, link_cold);
 }
 
 /* ---- grace periods ---- */
 
-static void end_waiting(struct sl_retired *r)
+static void complete_batch(struct sl_retired *r)
 {
-    join(r, &r->free_slots, r->waiting.slots, link_slot);
-    join(r, &r->idle_colds, r->waiting.colds, link_cold);
+    splice_list(r, &r->free_slots, r->waiting.slots, link_slot);
+    splice_list(r, &r->idle_colds, r->waiting.colds, link_cold);
     sl_table_turn_end(r->table);
     r->is_waiting = false;
 }
@@ -64,7 +64,7 @@ void sl_retired_turn(struct sl_retired *r)
 {
     const struct sl_retired_batch *next = &r->gathering;
     if (r->is_waiting && !sl_retire_is_pending(&r->ticket))
-        end_waiting(r);
+        complete_batch(r);
     if (r->is_waiting || (next->slots.first == 0 && next->colds.first == 0))
         return;
     r->waiting = *next;
@@ -73,17 +73,17 @@ void sl_retired_turn(struct sl_retired *r)
     r->is_waiting = true;
     __atomic_store_n(&r->ticket.pending, 1, __ATOMIC_RELAXED);
     r->retire(r->retire_host, &r->ticket);
-    if (!sl_retire_is_pending(&r->ticket)) /* a host without readers ends it at once */
-        end_waiting(r);
+    if (!sl_retire_is_pending(&r->ticket)) /* completes immediately if there are no readers */
+        complete_batch(r);
 }
 
-uint32_t sl_retired_return_colds(struct sl_retired *r, uint32_t most)
+uint32_t sl_retired_return_colds(struct sl_retired *r, uint32_t max)
 {
     uint32_t returned = 0;
-    for (; returned < most && r->idle_colds.first != 0; returned++) {
+    for (; returned < max && r->idle_colds.first != 0; returned++) {
         uint32_t reference = r->idle_colds.first;
         r->idle_colds.first = *sl_cold_link(r->pool, reference) & ~SL_COLD_BEHIND_HOLE;
-        /* The record has long left the caches. */
+        /* Prefetch the next record, which is unlikely to be cached after a grace period. */
         __builtin_prefetch(sl_cold_at(r->pool, r->idle_colds.first));
         size_t bytes = r->kind->cold_bytes(sl_cold_at(r->pool, reference));
         sl_cold_pool_give(r->pool, reference, bytes);
@@ -105,5 +105,5 @@ bool sl_retired_take_slot(struct sl_retired *r, uint32_t *slot)
 
 void sl_retired_return_slot(struct sl_retired *r, uint32_t slot)
 {
-    join(r, &r->free_slots, (struct sl_retired_list){slot + 1, slot + 1}, link_slot);
+    splice_list(r, &r->free_slots, (struct sl_retired_list){slot + 1, slot + 1}, link_slot);
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Slots and cold records that readers may still hold. They gather while one grace
- * period is under way, wait for the next, and are free then. Ending a grace period is O(1), because
- * lists are spliced. Returning cold records to the pool is O(n) and therefore done a few per step.
- * One thread: the store's writer.
+ * Deferred RCU reclamation of slots and cold records. Retired objects accumulate in one batch while
+ * the previous batch waits for its grace period. Completing a batch is an O(1) list splice. Freeing
+ * cold records is O(n), so it is done a few at a time. Used only by the store's writer.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,7 +15,10 @@
 
 __BEGIN_DECLS
 
-/* Linked through the table's place[] (slot + 1) or the cold records' link; 0 = none. */
+/*
+ * A list of slots (stored as slot + 1, linked through the table's slot_to_cell[]) or of cold
+ * records (linked through their link field). 0 terminates the list.
+ */
 struct sl_retired_list {
     uint32_t first, last;
 };
@@ -33,37 +35,36 @@ struct sl_retired {
     void *retire_host;
     struct sl_retired_batch gathering, waiting;
     bool is_waiting;
-    bool has_work;                     /* something gathers, waits or is idle */
-    struct sl_retire_ticket ticket;    /* the ticket of the batch that waits */
+    bool has_work;                     /* some objects have not been reclaimed yet */
+    struct sl_retire_ticket ticket;    /* tracks the grace period of `waiting` */
     struct sl_retired_list free_slots; /* `last` is unused */
-    struct sl_retired_list idle_colds; /* free, not yet returned to the pool */
-    uint64_t returned_count;           /* records returned so far */
+    struct sl_retired_list idle_colds; /* past their grace period, but not yet freed */
+    uint64_t returned_count;           /* total cold records freed */
 };
 
 /* Retires a slot or a cold record that new readers can no longer find. */
 void sl_retired_slot(struct sl_retired *retired, uint32_t slot);
 void sl_retired_cold(struct sl_retired *retired, uint32_t reference);
 
-/* Notices the end of a grace period and starts the next if something has gathered; only one is
-   under way at a time. */
+/* Complete the waiting batch if its grace period has ended, and then start the next batch. */
 void sl_retired_turn(struct sl_retired *retired);
 
-/* Returns at most `most` free records to the pool; the result is their number. */
-uint32_t sl_retired_return_colds(struct sl_retired *retired, uint32_t most);
+/* Free up to `max` cold records whose grace period has ended. Returns the number freed. */
+uint32_t sl_retired_return_colds(struct sl_retired *retired, uint32_t max);
 
 static inline bool sl_retired_has_idle(const struct sl_retired *retired)
 {
     return retired->idle_colds.first != 0;
 }
 
-/* Some slots or records wait for a grace period or for their return to the pool. */
+/* Return whether any retired slot or record has yet to be reclaimed. */
 static inline bool sl_retired_is_awaited(const struct sl_retired *retired)
 {
     return retired->is_waiting || retired->gathering.slots.first != 0 ||
            retired->gathering.colds.first != 0 || sl_retired_has_idle(retired);
 }
 
-/* A free slot that was in use before; false: there is none. */
+/* Pop a reclaimed slot from the free list. Returns false if the list is empty. */
 bool sl_retired_take_slot(struct sl_retired *retired, uint32_t *slot);
 /* Undoes sl_retired_take_slot(). */
 void sl_retired_return_slot(struct sl_retired *retired, uint32_t slot);

@@ -7,29 +7,31 @@
 #include "lib/api/limits.h"
 #include "lib/base/assert.h"
 
-/* Free records returned to an empty pool to make room for one new record. A frame brings about
-   twenty new ones: returning more for each would not fit a step. */
-#define RETURNED_IN_NEED 4
+/*
+ * Maximum number of retired records to free when an allocation fails. A frame carries about 20
+ * records, so a higher limit would make an engine step too long.
+ */
+#define RECLAIM_ON_ALLOC_MAX 4
 
 _Static_assert(offsetof(struct sl_store, table) == 0, "sl_view_word() relies on it");
 
-/* ---- set-up ---- */
+/* ---- Setup ---- */
 
-static bool create_cold(struct sl_store *store, struct sl_arena *arena)
+static bool create_cold_storage(struct sl_store *store, struct sl_arena *arena)
 {
     const struct sl_store_config *config = &store->config;
-    uint32_t most = config->cold_bytes_most;
-    most = most != 0 ? most : SL_STORE_COLD_BYTES_MOST;
+    uint32_t max_bytes = config->cold_bytes_most;
+    max_bytes = max_bytes != 0 ? max_bytes : SL_STORE_COLD_BYTES_MOST;
     uint32_t spare = config->cold_bytes_spare;
-    spare = spare != 0 ? spare : SL_STEP_RECORDS_MAX * most;
+    spare = spare != 0 ? spare : SL_STEP_RECORDS_MAX * max_bytes;
     uint64_t bytes = (uint64_t)config->max_items * config->cold_bytes_mean + spare;
     store->cold = sl_arena_take(arena, config->max_items, sizeof(*store->cold));
-    bool whole = store->cold != NULL;
+    bool ok = store->cold != NULL;
     if (config->hash_content != NULL) {
         store->content_hashes = sl_arena_take(arena, config->max_items, sizeof(uint64_t));
-        whole &= store->content_hashes != NULL;
+        ok &= store->content_hashes != NULL;
     }
-    return sl_cold_pool_create(&store->pool, arena, bytes, most) && whole;
+    return sl_cold_pool_create(&store->pool, arena, bytes, max_bytes) && ok;
 }
 
 bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
@@ -38,16 +40,16 @@ bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
     SL_ASSERT(config->retire != NULL);
     memset(store, 0, sizeof(*store));
     store->config = *config;
-    bool whole = sl_table_create(&store->table, arena, config->max_items, config->load_percent);
-    whole &= sl_hash_tree_create(&store->tree, arena, config->max_items);
+    bool ok = sl_table_create(&store->table, arena, config->max_items, config->load_percent);
+    ok &= sl_hash_tree_create(&store->tree, arena, config->max_items);
     if (config->cold_bytes_mean != 0)
-        whole &= create_cold(store, arena);
+        ok &= create_cold_storage(store, arena);
     store->retired.table = &store->table;
     store->retired.pool = &store->pool;
     store->retired.kind = config->kind;
     store->retired.retire = config->retire;
     store->retired.retire_host = config->retire_host;
-    return whole;
+    return ok;
 }
 
 void sl_store_adopt(struct sl_store *store, const struct sl_store *from)
@@ -71,7 +73,8 @@ bool sl_store_maintain(struct sl_store *store, uint32_t max_records)
 
 /* ---- updating sums ---- */
 
-static void account(struct sl_store *store, uint64_t id, uint64_t hash_change, uint32_t live_change)
+static void update_totals(struct sl_store *store, uint64_t id, uint64_t hash_change,
+                          uint32_t live_change)
 {
     store->totals.hash += hash_change;
     __atomic_store_n(&store->totals.live_count, store->totals.live_count + live_change,
@@ -80,9 +83,9 @@ static void account(struct sl_store *store, uint64_t id, uint64_t hash_change, u
     sl_overflow_add_hash(&store->table.overflow, id, hash_change);
 }
 
-/* Word 0: not known. */
-static void account_change(struct sl_store *store, uint32_t slot, uint64_t id, uint64_t before,
-                           uint64_t after)
+/* Update the hash sums and the live count for a state word change. A word of 0 means absent. */
+static void account_word_change(struct sl_store *store, uint32_t slot, uint64_t id, uint64_t before,
+                                uint64_t after)
 {
     const struct sl_kind *kind = store->config.kind;
     bool was_live = sl_kind_is_live(kind, before), is_live = sl_kind_is_live(kind, after);
@@ -90,14 +93,14 @@ static void account_change(struct sl_store *store, uint32_t slot, uint64_t id, u
     if (was_live && is_live) {
         uint64_t from = sl_kind_version(kind, before), to = sl_kind_version(kind, after);
         if (from != to)
-            account(store, id, sl_item_hash_change(&store->config.cluster, id, from, to), 0);
+            update_totals(store, id, sl_item_hash_change(&store->config.cluster, id, from, to), 0);
     } else if (is_live) {
         uint64_t to = sl_kind_version(kind, after);
-        account(store, id, sl_item_hash(&store->config.cluster, id, to) + content, 1);
+        update_totals(store, id, sl_item_hash(&store->config.cluster, id, to) + content, 1);
     } else if (was_live) {
         uint64_t from = sl_kind_version(kind, before);
-        account(store, id, 0 - sl_item_hash(&store->config.cluster, id, from) - content,
-                UINT32_MAX);
+        update_totals(store, id, 0 - sl_item_hash(&store->config.cluster, id, from) - content,
+                      UINT32_MAX);
     }
 }
 
@@ -108,8 +111,8 @@ uint32_t sl_store_cold_take(struct sl_store *store, size_t bytes)
     uint32_t reference = sl_cold_pool_take(&store->pool, bytes);
     if (reference == 0)
         sl_retired_turn(&store->retired);
-    /* The first one returned is usually large enough. */
-    for (uint32_t i = 0; i < RETURNED_IN_NEED && reference == 0; i++) {
+    /* Freeing a single record is usually enough. */
+    for (uint32_t i = 0; i < RECLAIM_ON_ALLOC_MAX && reference == 0; i++) {
         if (sl_retired_return_colds(&store->retired, 1) == 0)
             break;
         reference = sl_cold_pool_take(&store->pool, bytes);
@@ -137,12 +140,12 @@ void sl_store_cold_put(struct sl_store *store, uint32_t slot, uint32_t reference
     sl_retired_cold(&store->retired, before);
     const uint64_t change = update_content_hash(store, slot);
     if (change != 0 && sl_kind_is_live(store->config.kind, sl_store_slot_word(store, slot)))
-        account(store, sl_store_slot_id(store, slot), change, 0);
+        update_totals(store, sl_store_slot_id(store, slot), change, 0);
 }
 
 /* ---- items ---- */
 
-static bool slot_take(struct sl_store *store, uint32_t *slot)
+static bool alloc_slot(struct sl_store *store, uint32_t *slot)
 {
     if (sl_retired_take_slot(&store->retired, slot))
         return true;
@@ -156,41 +159,41 @@ static bool slot_take(struct sl_store *store, uint32_t *slot)
 }
 
 int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
-                     struct sl_store_place *place)
+                     struct sl_store_place *reservation)
 {
     SL_ASSERT(id != 0 && sl_table_word(&store->table, id) == 0);
     if (store->totals.item_count == store->config.max_items)
         return -ENOSPC;
     if (!sl_table_is_valid_id(id))
         return -EINVAL;
-    if (!slot_take(store, &place->slot))
+    if (!alloc_slot(store, &reservation->slot))
         return -ENOBUFS;
-    place->cold = store->cold == NULL ? 0 : sl_store_cold_take(store, cold_bytes);
-    if (store->cold != NULL && place->cold == 0) {
-        sl_retired_return_slot(&store->retired, place->slot);
+    reservation->cold = store->cold == NULL ? 0 : sl_store_cold_take(store, cold_bytes);
+    if (store->cold != NULL && reservation->cold == 0) {
+        sl_retired_return_slot(&store->retired, reservation->slot);
         return -ENOBUFS;
     }
     return 0;
 }
 
-void sl_store_add(struct sl_store *store, const struct sl_store_place *place, uint64_t id,
+void sl_store_add(struct sl_store *store, const struct sl_store_place *reservation, uint64_t id,
                   uint64_t word)
 {
     SL_ASSERT(word != 0);
     if (store->cold != NULL)
-        __atomic_store_n(&store->cold[place->slot], place->cold, __ATOMIC_RELEASE);
-    (void)update_content_hash(store, place->slot);
-    sl_table_put(&store->table, id, word, place->slot);
-    account_change(store, place->slot, id, 0, word);
+        __atomic_store_n(&store->cold[reservation->slot], reservation->cold, __ATOMIC_RELEASE);
+    (void)update_content_hash(store, reservation->slot);
+    sl_table_put(&store->table, id, word, reservation->slot);
+    account_word_change(store, reservation->slot, id, 0, word);
     store->totals.item_count++;
 }
 
 static void set_word(struct sl_store *store, uint32_t slot, const struct sl_cell *cell,
                      uint64_t word)
 {
-    uint64_t id = cell->id, held = cell->word;
+    uint64_t id = cell->id, old_word = cell->word;
     sl_table_set(&store->table, slot, word);
-    account_change(store, slot, id, held, word);
+    account_word_change(store, slot, id, old_word, word);
 }
 
 void sl_store_raise(struct sl_store *store, uint32_t slot, uint64_t word)
@@ -213,7 +216,7 @@ void sl_store_forget(struct sl_store *store, uint32_t slot)
 {
     const struct sl_cell *cell = sl_table_cell(&store->table, slot);
     SL_ASSERT(cell != NULL);
-    account_change(store, slot, cell->id, cell->word, 0);
+    account_word_change(store, slot, cell->id, cell->word, 0);
     sl_table_erase(&store->table, slot);
     sl_retired_slot(&store->retired, slot);
     if (store->cold != NULL)
@@ -221,7 +224,7 @@ void sl_store_forget(struct sl_store *store, uint32_t slot)
     store->totals.item_count--;
 }
 
-/* ---- reading ranges, from any thread: no lock, nothing written ---- */
+/* ---- Range iteration (lock-free, any thread) ---- */
 
 void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *store,
                           uint64_t first_id, uint64_t last_id)
@@ -233,7 +236,7 @@ void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *s
     range->at = range->count = 0;
 }
 
-/* A batch's cells lie side by side, but its cold records are scattered. */
+/* The cells of a batch are contiguous, but their cold records are scattered. */
 static void prefetch_batch(const struct sl_store_range *range)
 {
     const struct sl_store *store = range->store;
@@ -294,19 +297,19 @@ uint64_t sl_store_range_hash(const struct sl_store *store, uint64_t first_id, ui
     return sum.hash;
 }
 
-/* Sums finer than the stored ones: one pass over the items of the bucket. */
-struct fine_sums {
+/* Context for computing sums below the deepest cached level in one scan of the bucket. */
+struct sub_bucket_sums {
     const struct sl_store *store;
     uint64_t *sums;
     uint32_t depth, mask;
 };
 
-static void fine_sums_add(void *context, uint64_t id, uint64_t word)
+static void sub_bucket_sums_add(void *context, uint64_t id, uint64_t word)
 {
-    struct fine_sums *fine = context;
-    if (sl_kind_is_live(fine->store->config.kind, word))
-        fine->sums[sl_bucket_of(fine->depth, id) & fine->mask] +=
-            sl_store_item_hash(fine->store, id, word);
+    struct sub_bucket_sums *ctx = context;
+    if (sl_kind_is_live(ctx->store->config.kind, word))
+        ctx->sums[sl_bucket_of(ctx->depth, id) & ctx->mask] +=
+            sl_store_item_hash(ctx->store, id, word);
 }
 
 void sl_store_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket, uint32_t bits,
@@ -321,7 +324,7 @@ void sl_store_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket
     for (uint32_t i = 0, part = bucket << bits; i < count; i++, part++)
         sums[i] = sl_overflow_sum(&store->table.overflow, sl_bucket_first(depth + bits, part),
                                   sl_bucket_last(depth + bits, part));
-    struct fine_sums fine = {store, sums, depth + bits, count - 1};
+    struct sub_bucket_sums ctx = {store, sums, depth + bits, count - 1};
     sl_table_visit(&store->table, sl_bucket_first(depth, bucket), sl_bucket_last(depth, bucket),
-                   fine_sums_add, &fine);
+                   sub_bucket_sums_add, &ctx);
 }

@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The store that every kind of state uses: what one node holds of the cluster's items.
+ * Generic store for a node's replica of one kind of cluster state.
  *
  * The hot part (table.h) maps an ID to its state word and its slot, a dense index that is stable
- * while the item is known. The cold part (cold_pool.h) holds an immutable record per slot. Freed
- * cells, slots and records are reclaimed in one batch per grace period (retired.h).
+ * while the item exists. The cold part (cold_pool.h) holds an immutable record per slot. Freed
+ * cells, slots, and records are reclaimed in one batch per RCU grace period (retired.h).
  *
  * An item needs 20 * 100 / load_percent bytes for cells and 4 for its slot; a cold record adds its
  * size plus 12. Another 68 bytes are reserved for overflow, but are touched only if IDs collide.
- * After sustained churn, a lookup of an unknown ID reads 1.7 lines at 60% load, and 4.2 at 80%.
+ * After sustained churn, a lookup miss reads 1.7 cache lines at 60% load, and 4.2 at 80%.
  *
- * Threads: one writer (the engine). Any number of readers, lock-free, writing nothing shared. A
- * reader holds what it read only until it next reports a quiescent state (liburcu QSBR in the
- * daemon).
+ * The engine is the only writer. Readers are lock-free and write no shared memory. Their pointers
+ * remain valid until they report a quiescent state (liburcu QSBR in the daemon).
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -31,17 +30,20 @@ __BEGIN_DECLS
 
 #define SL_SLOT_NONE UINT32_MAX
 
-#define SL_STORE_COLD_BYTES_MOST 424 /* the default of cold_bytes_most */
+#define SL_STORE_COLD_BYTES_MOST 424 /* default for cold_bytes_max */
 
 struct sl_store_config {
     const struct sl_kind *kind;
     struct sl_cluster cluster; /* keys the item hashes */
-    uint32_t max_items;        /* slots; live and gone items together */
+    uint32_t max_items;        /* number of slots, for live items and tombstones */
     uint32_t load_percent;     /* 5..95: cells = max_items * 100 / load_percent */
-    uint32_t cold_bytes_mean;  /* room for cold records, per item; 0: the store keeps none */
-    uint32_t cold_bytes_most;  /* the longest cold record; 0: SL_STORE_COLD_BYTES_MOST */
-    uint32_t cold_bytes_spare; /* room for replaced records that readers may still hold; 0: enough
-                                  for one step */
+    uint32_t cold_bytes_mean;  /* pool space per item; 0 disables cold records */
+    uint32_t cold_bytes_most;  /* maximum cold record size; 0 selects the default */
+    /*
+     * Extra pool space for replaced records that await a grace period. 0 selects enough for one
+     * engine step.
+     */
+    uint32_t cold_bytes_spare;
     sl_retire_fn retire;
     void *retire_host;
     /** Hash the fields of a cold record that are the same on every node. May be NULL. */
@@ -56,10 +58,12 @@ struct sl_store_totals {
 };
 
 struct sl_store {
-    struct sl_table table; /* first: a look-up goes straight to it */
+    struct sl_table table; /* must be first */
 
-    /* Read by all, written by the engine as items come and change. cold: of each slot the reference
-       to its record, 0 = none; NULL: the store keeps none. */
+    /*
+     * Shared with readers. `cold` maps each slot to its record's reference, or to 0. It is NULL if
+     * the store has no cold records.
+     */
     uint32_t *cold __attribute__((aligned(SL_CACHE_LINE)));
     uint64_t *content_hashes; /* by slot; NULL without cold records or hash_content */
     struct sl_cold_pool pool;
@@ -68,25 +72,31 @@ struct sl_store {
 
     /* used by the engine only */
     struct sl_store_totals totals __attribute__((aligned(SL_CACHE_LINE)));
-    uint32_t used_slots; /* slots from here on were never in use */
+    uint32_t used_slots; /* high-water mark of slot allocation */
     struct sl_retired retired;
 };
 
-/* ---- set-up ---- */
+/* ---- Setup ---- */
 
-/* Takes the store's arrays from the arena. Returns false if that is dry or too small. The store
-   stays where it is from then on. */
+/*
+ * Allocate the store's arrays. Returns false during a sizing dry run or if the arena is too small.
+ * The store must not be moved afterward.
+ */
 bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
                      const struct sl_store_config *config);
 
-/* Makes a fresh store hold the items of `from`, which has the same configuration, keeps no cold
-   records and never forgot an item. Its arrays must be copies of the other's. */
+/*
+ * Finish cloning `from` into a new store, after the caller has copied its arrays. Both must have
+ * the same configuration and no cold records, and `from` must never have erased an item.
+ */
 void sl_store_adopt(struct sl_store *store, const struct sl_store *from);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
-/* Prefetch for sl_store_find(), then for the slot that it returned, then for that slot's cold
-   record. */
+/*
+ * First stage of a lookup's prefetch pipeline. Continue with sl_store_prefetch_slot() and
+ * sl_store_prefetch_cold().
+ */
 static inline void sl_store_prefetch_item(const struct sl_store *store, uint64_t id)
 {
     const struct sl_table *table = &store->table;
@@ -104,7 +114,7 @@ static inline void sl_store_prefetch_slot(const struct sl_store *store, uint32_t
         __builtin_prefetch(&store->content_hashes[slot]);
 }
 
-/* The cold record of a slot; NULL if it has none. */
+/* Return a slot's cold record, or NULL if it has none. */
 static inline const void *sl_store_cold(const struct sl_store *store, uint32_t slot)
 {
     if (store->cold == NULL || slot >= store->config.max_items)
@@ -141,7 +151,7 @@ static inline int sl_store_compare_content(const struct sl_store *store, uint32_
     return received_hash > stored_hash ? 1 : -1;
 }
 
-/* Usual records are shorter than a cache line, but begin anywhere in one. */
+/* A typical record is shorter than a cache line, but may straddle two. */
 static inline void sl_store_prefetch_cold(const struct sl_store *store, uint32_t slot)
 {
     const uint8_t *cold = (const uint8_t *)sl_store_cold(store, slot);
@@ -151,22 +161,24 @@ static inline void sl_store_prefetch_cold(const struct sl_store *store, uint32_t
     __builtin_prefetch(cold + SL_CACHE_LINE - SL_COLD_UNIT_BYTES);
 }
 
-/* Finds a known item (word != 0). Returns its slot, or SL_SLOT_NONE; *word may be NULL. */
+/* Return an item's slot, or SL_SLOT_NONE. If `word` is not NULL, also return the state word. */
 static inline uint32_t sl_store_find(const struct sl_store *store, uint64_t id, uint64_t *word)
 {
     const struct sl_cell *cell = sl_table_find(&store->table, id);
-    uint64_t held = cell == NULL ? 0 : __atomic_load_n(&cell->word, __ATOMIC_ACQUIRE);
+    uint64_t stored = cell == NULL ? 0 : __atomic_load_n(&cell->word, __ATOMIC_ACQUIRE);
     if (word != NULL)
-        *word = held;
-    return held == 0 ? SL_SLOT_NONE : sl_table_slot(&store->table, cell);
+        *word = stored;
+    return stored == 0 ? SL_SLOT_NONE : sl_table_slot(&store->table, cell);
 }
 
-/* An iterator over a range of ids, in the order of ids: each known item once, unless it is added or
-   forgotten meanwhile. It ends with the read-side critical section; another may begin behind any
-   id. Fields are private. */
+/*
+ * Iterator over an ID range in ascending order. Items that are added or erased concurrently may be
+ * missed. It is valid only within one read-side critical section; to resume, start a new one after
+ * the last ID. The fields are private.
+ */
 struct sl_store_range {
     const struct sl_store *store;
-    uint64_t next_id, last_id; /* the ids that are not read yet */
+    uint64_t next_id, last_id; /* remaining range */
     bool is_read;
     uint8_t at, count; /* position in the batch, and its length */
     struct sl_table_item batch[SL_TABLE_READ_MOST];
@@ -175,7 +187,7 @@ struct sl_store_range {
 void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *store,
                           uint64_t first_id, uint64_t last_id);
 
-/* Reads the next batch of a range. false: the range is over. */
+/* Fetch the next batch of items. Returns false at the end of the range. */
 bool sl_store_range_read(struct sl_store_range *range);
 
 static inline bool sl_store_range_next(struct sl_store_range *range, struct sl_item *out)
@@ -187,17 +199,18 @@ static inline bool sl_store_range_next(struct sl_store_range *range, struct sl_i
             out->word = item->word;
             out->slot = item->slot;
             out->cold = sl_store_cold(range->store, item->slot);
-            bool is_forgotten = out->cold == NULL && range->store->cold != NULL;
-            if (!is_forgotten)
+            bool is_erased = out->cold == NULL && range->store->cold != NULL;
+            if (!is_erased)
                 return true;
         }
     } while (sl_store_range_read(range));
     return false;
 }
 
-/* Sums of item hashes of live items over the 2^bits equal parts of a bucket (hash_tree.h): as
-   stored, or, if depth + bits is more than what is stored, by reading the cells of the bucket.
-   bits <= 8, depth + bits <= 32. */
+/*
+ * Get the hash sums of the live items in each of a bucket's 2^bits sub-buckets. Levels deeper than
+ * the hash tree require a scan of the bucket. Requires bits <= 8 and depth + bits <= 32.
+ */
 void sl_store_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket, uint32_t bits,
                    uint64_t *sums);
 static inline bool sl_store_keeps_sums(const struct sl_store *store, uint32_t depth)
@@ -205,7 +218,7 @@ static inline bool sl_store_keeps_sums(const struct sl_store *store, uint32_t de
     return depth <= store->tree.depth;
 }
 
-/* What a live item with this id and word, and with its stored contents, adds to the sums. */
+/* Return a live item's contribution to the hash sums, including its stored content hash. */
 uint64_t sl_store_item_hash(const struct sl_store *store, uint64_t id, uint64_t word);
 
 /* Sum of item hashes of live items in first_id..last_id; reads every cell of the range. */
@@ -213,38 +226,43 @@ uint64_t sl_store_range_hash(const struct sl_store *store, uint64_t first_id, ui
 
 /* ---- the writer: the engine's thread only ---- */
 
-/* The places that a new item will take. */
+/* The slot and the cold record reserved for a new item. */
 struct sl_store_place {
     uint32_t slot;
-    uint32_t cold; /* reference; 0 = none */
+    uint32_t cold; /* pool reference, or 0 if the store has no cold records */
 };
 
-/* Finds places for an item not yet known (or forgotten), whose cold record takes cold_bytes.
- * Returns 0; -ENOSPC past max_items, -ENOBUFS if no slot or cold record is free (until a grace
- * period ends and maintenance follows, or items are forgotten), -EINVAL if the ID is reserved.
- * The caller writes
- * the record, then calls sl_store_add(). */
+/*
+ * Reserve a slot and a cold record for an ID that is not in the store. The caller then writes the
+ * record and calls sl_store_add(). Returns 0 or:
+ * - -ENOSPC: The store already has max_items items.
+ * - -ENOBUFS: No slot or record is free. Reclamation or erasing items may free one.
+ * - -EINVAL: The ID is reserved.
+ */
 int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
-                     struct sl_store_place *place);
-void sl_store_add(struct sl_store *store, const struct sl_store_place *place, uint64_t id,
+                     struct sl_store_place *reservation);
+void sl_store_add(struct sl_store *store, const struct sl_store_place *reservation, uint64_t id,
                   uint64_t word);
 
-/* Sets a known item's word; it must be greater than the one held. */
+/* Set an item's state word, which must be greater than the current one. */
 void sl_store_raise(struct sl_store *store, uint32_t slot, uint64_t word);
 
-/* Gives a known item's word another status, which may be lower and is local to this node. The
- * word's version must be the one held. */
+/*
+ * Change an item's status on this node only. The status may decrease; the version must not change.
+ */
 void sl_store_mark(struct sl_store *store, uint32_t slot, uint64_t word);
 
-/* Takes an unpublished cold record; 0: no room. The caller writes it, then gives it to a known
- * item, whose old record is retired. */
+/*
+ * Allocate a cold record, or return 0 if there is no space. The caller fills it in and publishes it
+ * with sl_store_cold_put(), which retires the item's previous record.
+ */
 uint32_t sl_store_cold_take(struct sl_store *store, size_t bytes);
 void sl_store_cold_put(struct sl_store *store, uint32_t slot, uint32_t reference);
 
-/* Forgets an item. Its slot and its cell are free again after a grace period. */
+/* Erase an item. Its slot and cell become reusable after a grace period. */
 void sl_store_forget(struct sl_store *store, uint32_t slot);
 
-/* Does this slot (below max_items) belong to this item? If so, *word is set to its word. */
+/* Return whether `slot` (below max_items) holds this ID and, if so, set *word to its state word. */
 static inline bool sl_store_slot_is_of(const struct sl_store *store, uint32_t slot, uint64_t id,
                                        uint64_t *word)
 {
@@ -255,7 +273,7 @@ static inline bool sl_store_slot_is_of(const struct sl_store *store, uint32_t sl
     return *word != 0;
 }
 
-/* The word or id of a slot below max_items; 0 if it is not in use. */
+/* Return the state word or the ID in a slot (below max_items), or 0 if the slot is free. */
 static inline uint64_t sl_store_slot_word(const struct sl_store *store, uint32_t slot)
 {
     const struct sl_cell *cell = sl_table_cell(&store->table, slot);
@@ -267,8 +285,10 @@ static inline uint64_t sl_store_slot_id(const struct sl_store *store, uint32_t s
     return cell == NULL ? 0 : __atomic_load_n(&cell->id, __ATOMIC_ACQUIRE);
 }
 
-/* Maintenance between inputs: starts grace periods and notices their end, returns at most
-   max_records cold records to the pool. Returns true if more is due at once. */
+/*
+ * Advance RCU reclamation, freeing at most `max_records` cold records. Returns true if more can be
+ * freed immediately.
+ */
 bool sl_store_maintain(struct sl_store *store, uint32_t max_records);
 
 __END_DECLS

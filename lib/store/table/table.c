@@ -6,9 +6,9 @@
 #include "lib/base/assert.h"
 
 #define PROBE_LINES_MAX 256 /* the home line, plus the largest reach that fits a byte */
-#define TURNS           16  /* grace periods that a vacant cell's ID distinguishes */
+#define EPOCHS          16  /* grace periods that a vacant cell's ID distinguishes */
 
-_Static_assert(SL_ID_VACANT + TURNS == 0, "every ID from SL_ID_VACANT on encodes a grace period");
+_Static_assert(SL_ID_VACANT + EPOCHS == 0, "every ID from SL_ID_VACANT on encodes a grace period");
 _Static_assert(SL_LINE_CELLS == 4, "sl_table_word_at_home() compares four cells");
 
 static uint64_t load_id(const struct sl_cell *cell)
@@ -27,7 +27,7 @@ static uint64_t home_line(const struct sl_table *table, uint64_t id)
 }
 
 /* Returns the index of the first cell beyond the reach of a home line. */
-static uint64_t reach_end(const struct sl_table *table, uint64_t line)
+static uint64_t probe_range_end(const struct sl_table *table, uint64_t line)
 {
     return (line + 1 + __atomic_load_n(&table->reach[line], __ATOMIC_ACQUIRE)) * SL_LINE_CELLS;
 }
@@ -94,7 +94,7 @@ const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id)
         if (cell_id == 0) /* never used, so no item was displaced beyond it */
             return NULL;
     }
-    const struct sl_cell *end = table->cells + reach_end(table, home_line(table, id));
+    const struct sl_cell *end = table->cells + probe_range_end(table, home_line(table, id));
     for (; cell < end; cell++) {
         if (load_id(cell) == id)
             return cell;
@@ -116,7 +116,7 @@ static bool is_free(const struct sl_table *table, uint64_t id)
 {
     if (id < SL_ID_VACANT)
         return id == 0;
-    uint32_t age = (table->turn - (uint32_t)(id - SL_ID_VACANT)) % TURNS;
+    uint32_t age = (table->turn - (uint32_t)(id - SL_ID_VACANT)) % EPOCHS;
     return age > (table->is_turning ? 1 : 0);
 }
 
@@ -156,7 +156,7 @@ void sl_table_set(struct sl_table *table, uint32_t slot, uint64_t word)
     __atomic_store_n(&cell->word, word, __ATOMIC_RELEASE);
 }
 
-static bool has_item_from(const struct sl_table *table, uint64_t line, uint64_t home)
+static bool line_has_item_from_home(const struct sl_table *table, uint64_t line, uint64_t home)
 {
     const struct sl_cell *cell = &table->cells[line * SL_LINE_CELLS];
     for (uint32_t i = 0; i < SL_LINE_CELLS; i++) {
@@ -166,10 +166,10 @@ static bool has_item_from(const struct sl_table *table, uint64_t line, uint64_t 
     return false;
 }
 
-static void shrink_reach(struct sl_table *table, uint64_t home)
+static void shrink_probe_range(struct sl_table *table, uint64_t home)
 {
     uint8_t reach = table->reach[home];
-    while (reach > 0 && !has_item_from(table, home + reach, home))
+    while (reach > 0 && !line_has_item_from_home(table, home + reach, home))
         reach--;
     if (reach != table->reach[home])
         __atomic_store_n(&table->reach[home], reach, __ATOMIC_RELEASE);
@@ -195,8 +195,8 @@ void sl_table_erase(struct sl_table *table, uint32_t slot)
         sl_overflow_remove(&table->overflow, id);
         return;
     }
-    __atomic_store_n(&cell->id, SL_ID_VACANT + table->turn % TURNS, __ATOMIC_RELEASE);
-    shrink_reach(table, home_line(table, id));
+    __atomic_store_n(&cell->id, SL_ID_VACANT + table->turn % EPOCHS, __ATOMIC_RELEASE);
+    shrink_probe_range(table, home_line(table, id));
     if (is_block_empty(table, index))
         sl_occupancy_set(&table->occupancy, index, false);
 }
@@ -215,11 +215,11 @@ static void scan_set_last_id(struct scan *scan, uint64_t last_id)
 {
     const struct sl_table *table = scan->table;
     const uint64_t first_line = home_line(table, scan->first_id);
-    uint64_t line = home_line(table, last_id), end = reach_end(table, line);
+    uint64_t line = home_line(table, last_id), end = probe_range_end(table, line);
     /* An earlier home line may reach farther, but not across a cell that was never used. */
     while (line > first_line && line * SL_LINE_CELLS + table->probe_limit > end &&
            load_id(&table->cells[line * SL_LINE_CELLS - 1]) != 0) {
-        const uint64_t earlier_end = reach_end(table, --line);
+        const uint64_t earlier_end = probe_range_end(table, --line);
         end = earlier_end > end ? earlier_end : end;
     }
     scan->last_id = last_id < SL_ID_VACANT ? last_id : SL_ID_VACANT - 1;

@@ -29,17 +29,18 @@
 
 __BEGIN_DECLS
 
-#define SL_PLACE_IN_USE                                                      \
-    0x80000000u /* set in place[slot] while the slot belongs to a known item \
-                 */
+/* Flag in slot_to_cell[]: the slot holds an item. */
+#define SL_PLACE_IN_USE 0x80000000u
 
-/* Ids from here on belong to no item. They mark a cell to be recycled, with the turn (number of the
- * grace period) in which it was forgotten. */
+/*
+ * IDs from this value up are reserved. They mark an erased cell and encode the epoch (grace period
+ * number) in which it was erased.
+ */
 #define SL_ID_VACANT (UINT64_MAX - 15)
 
 struct sl_cell {
     uint64_t id;   /* 0 = never used */
-    uint64_t word; /* 0 = forgotten */
+    uint64_t word; /* 0 = erased */
 };
 
 #define SL_LINE_CELLS (SL_CACHE_LINE / sizeof(struct sl_cell))
@@ -52,14 +53,17 @@ struct sl_table {
     uint32_t cell_count;  /* excluding the overflow area */
     uint32_t *slots;      /* by cell */
     uint8_t *reach;       /* by home line */
-    uint32_t *place; /* writer only, by slot: SL_PLACE_IN_USE | cell index, or the list link of a
-                        free slot (retired.h) */
+    /*
+     * Writer only. For each slot, SL_PLACE_IN_USE plus the cell index, or a list link if the slot
+     * is free (retired.h).
+     */
+    uint32_t *place;
     struct sl_overflow overflow;
     struct sl_occupancy occupancy;
 
     /* Writer only. */
     uint32_t turn __attribute__((aligned(SL_CACHE_LINE))); /* grace periods started */
-    bool is_turning;                                       /* the latest one has not ended */
+    bool is_turning; /* the latest grace period has not ended */
 };
 
 /* IDs that mark unused and vacant cells cannot be stored. */
@@ -68,7 +72,10 @@ static inline bool sl_table_is_valid_id(uint64_t id)
     return id != 0 && id < SL_ID_VACANT;
 }
 
-/* Returns false if the arena is dry or too small. Asserts 5 <= load_percent <= 95. */
+/*
+ * Returns false during a sizing dry run or if the arena is too small. `load_percent` must be 5 to
+ * 95.
+ */
 bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t max_items,
                      uint32_t load_percent);
 
@@ -77,15 +84,17 @@ static inline uint64_t sl_table_home(const struct sl_table *table, uint64_t id)
     return (uint64_t)(((unsigned __int128)id * table->line_count) >> 64) * SL_LINE_CELLS;
 }
 
-/* Reader. The cell of id, NULL if it has none. */
+/* Reader. Return the cell of an ID, or NULL if it is not in the table. */
 const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id);
 
-/* Reader. The word of id by sl_table_find(). */
+/* Reader. Slow path of sl_table_word(): return the state word, or 0 if the ID is absent. */
 uint64_t sl_table_word_found(const struct sl_table *table, uint64_t id);
 
-/* Reader. Searches only the home line, where most items lie. It selects one of the four cells
-   without a branch, which would be mispredicted. false: not in this line, maybe in a later one. (An
-   invalid ID matches a free cell, which the writer may just be filling.) */
+/*
+ * Reader. Search only the ID's home cache line, selecting among its four cells without branches.
+ * Returns false if the caller must do a full lookup. An invalid ID yields word 0, because it can
+ * match a free cell that the writer is filling.
+ */
 static inline bool sl_table_word_at_home(const struct sl_table *table, uint64_t id, uint64_t *word)
 {
     const struct sl_cell *cell = table->cells + sl_table_home(table, id);
@@ -95,8 +104,8 @@ static inline bool sl_table_word_at_home(const struct sl_table *table, uint64_t 
     cell += at;
     if (__builtin_expect(__atomic_load_n(&cell->id, __ATOMIC_ACQUIRE) != id, 0))
         return false;
-    uint64_t held = __atomic_load_n(&cell->word, __ATOMIC_ACQUIRE);
-    *word = sl_table_is_valid_id(id) ? held : 0;
+    uint64_t stored = __atomic_load_n(&cell->word, __ATOMIC_ACQUIRE);
+    *word = sl_table_is_valid_id(id) ? stored : 0;
     return true;
 }
 
@@ -106,39 +115,38 @@ static inline uint64_t sl_table_word(const struct sl_table *table, uint64_t id)
     return sl_table_word_at_home(table, id, &word) ? word : sl_table_word_found(table, id);
 }
 
-/* Reader. */
+/* Reader. Prefetch the ID's home cache line. */
 static inline void sl_table_prefetch(const struct sl_table *table, uint64_t id)
 {
     __builtin_prefetch(table->cells + sl_table_home(table, id));
 }
 
-/* Reader. Prefetches the line after home, where most of the other items lie. Harmless past the
-   last line. */
+/* Reader. Prefetch the line after the home line, which holds most displaced items. */
 static inline void sl_table_prefetch_behind(const struct sl_table *table, uint64_t id)
 {
     __builtin_prefetch(table->cells + sl_table_home(table, id) + SL_LINE_CELLS);
 }
 
-/* Share of a server core's L2 cache that packets leave free. */
+/* Amount of a server core's L2 cache that is assumed to be available for the table. */
 #define SL_TABLE_CACHED_BYTES (1u << 20)
 
-/* The cells exceed a core's own caches, so prefetching saves more time than it takes. */
+/* Return whether the table is large enough for prefetching to pay off. */
 static inline bool sl_table_is_far(const struct sl_table *table)
 {
     return table->cell_count > SL_TABLE_CACHED_BYTES / sizeof(struct sl_cell);
 }
 
-/* Reader. The slot of the cell. */
+/* Reader. Return the slot of a cell. */
 static inline uint32_t sl_table_slot(const struct sl_table *table, const struct sl_cell *cell)
 {
     return __atomic_load_n(&table->slots[cell - table->cells], __ATOMIC_RELAXED);
 }
 
-/* Writer. The cell of a slot; NULL if the slot is free. */
+/* Writer. Return the cell of a slot, or NULL if the slot is free. */
 static inline struct sl_cell *sl_table_cell(const struct sl_table *table, uint32_t slot)
 {
-    uint32_t place = table->place[slot];
-    return place & SL_PLACE_IN_USE ? table->cells + (place & ~SL_PLACE_IN_USE) : NULL;
+    uint32_t entry = table->place[slot];
+    return entry & SL_PLACE_IN_USE ? table->cells + (entry & ~SL_PLACE_IN_USE) : NULL;
 }
 
 struct sl_table_item {
@@ -146,9 +154,10 @@ struct sl_table_item {
     uint32_t slot;
 };
 
-/* Reader. Reads the next known items of first_id..last_id (first_id is not 0), in the order of ids,
- * into an array of SL_TABLE_READ_MOST items, about what a frame holds. Returns how many; 0: there
- * are no more. */
+/*
+ * Reader. Read the first SL_TABLE_READ_MOST items (about one frame's worth) of first_id..last_id in
+ * ID order, and return their number. `first_id` must not be 0.
+ */
 #define SL_TABLE_READ_MOST 48
 uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
                        struct sl_table_item *items);
@@ -156,13 +165,14 @@ uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t
 /* Reader. Prefetches what sl_table_read() reads first. */
 void sl_table_prefetch_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id);
 
-/* Reader. Calls visit for each known item in first_id..last_id once, in no order. It leaves out
- * those that have overflowed. */
+/*
+ * Reader. Call `visit` for each item in first_id..last_id, in unspecified order. Items in the
+ * overflow area are skipped.
+ */
 void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
                     void (*visit)(void *context, uint64_t id, uint64_t word), void *context);
 
-/* Set-up. Takes over the state of `from`, a table with the same parameters, after the arrays were
- * copied. */
+/* Finish cloning `from`, which has the same parameters, after the caller has copied its arrays. */
 void sl_table_adopt(struct sl_table *table, const struct sl_table *from);
 
 /* Writer. Inserts a valid ID that is not in the table. */
@@ -171,10 +181,10 @@ void sl_table_put(struct sl_table *table, uint64_t id, uint64_t word, uint32_t s
 /* Writer. Sets the word of a slot in use. */
 void sl_table_set(struct sl_table *table, uint32_t slot, uint64_t word);
 
-/* Writer. Erases the item in a slot. The caller may then overwrite place[slot]. */
+/* Writer. Erase the item in a slot. The caller may then overwrite slot_to_cell[slot]. */
 void sl_table_erase(struct sl_table *table, uint32_t slot);
 
-/* Writer. Begin and end a grace period for the cells forgotten so far. One at a time. */
+/* Writer. Begin or end the grace period for the cells erased so far. Periods must not overlap. */
 static inline void sl_table_turn_begin(struct sl_table *table)
 {
     table->turn++;

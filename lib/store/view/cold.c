@@ -15,8 +15,8 @@ static size_t record_bytes(size_t text_bytes, bool has_v6, uint8_t tail_bytes)
            (tail_bytes != 0 ? 8 + tail_bytes : 0);
 }
 
-/* Where the signed word is. */
-static const char *signed_at(const struct sl_cold *cold)
+/* Return a pointer to the signed state word, which the signature tail follows. */
+static const char *signed_word_ptr(const struct sl_cold *cold)
 {
     return cold->text + sl_cold_text_bytes(cold) + (cold->v6_port != 0 ? 16 : 0);
 }
@@ -92,7 +92,7 @@ struct sl_identity sl_cold_identity(const struct sl_cold *cold)
         .fields_bytes = cold->fields_bytes,
     };
     if (cold->tail_bytes != 0) {
-        const char *at = signed_at(cold);
+        const char *at = signed_word_ptr(cold);
         memcpy(&identity.signed_last.word, at, sizeof(uint64_t));
         identity.signed_last.tail = (const uint8_t *)at + sizeof(uint64_t);
         identity.signed_last.tail_bytes = cold->tail_bytes;
@@ -102,13 +102,13 @@ struct sl_identity sl_cold_identity(const struct sl_cold *cold)
 
 const uint8_t *sl_cold_key(const struct sl_cold *cold)
 {
-    return cold->tail_bytes == 0 ? NULL : (const uint8_t *)signed_at(cold) + sizeof(uint64_t);
+    return cold->tail_bytes == 0 ? NULL : (const uint8_t *)signed_word_ptr(cold) + sizeof(uint64_t);
 }
 
-uint32_t sl_cold_write_signed(const struct sl_cold *cold, uint8_t *out, uint32_t room_bytes)
+uint32_t sl_cold_write_signed(const struct sl_cold *cold, uint8_t *out, uint32_t capacity)
 {
     struct sl_identity identity = sl_cold_identity(cold);
-    return sl_record_write_signed(out, room_bytes, cold->id, &identity);
+    return sl_record_write_signed(out, capacity, cold->id, &identity);
 }
 
 static bool bytes_equal(const char *a, const char *b, size_t count)
@@ -126,7 +126,7 @@ bool sl_cold_is_signed_so(const struct sl_cold *cold, const struct sl_signed *s)
 {
     if (cold->tail_bytes == 0 || s->tail_bytes == 0)
         return cold->tail_bytes == s->tail_bytes;
-    const char *at = signed_at(cold);
+    const char *at = signed_word_ptr(cold);
     return cold->tail_bytes == s->tail_bytes && memcmp(at, &s->word, sizeof(s->word)) == 0 &&
            memcmp(at + sizeof(s->word), s->tail, s->tail_bytes) == 0;
 }

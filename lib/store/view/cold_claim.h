@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A member's cold record as the parts of its claim. */
+/* Encoding of ALIVE and LEFT records directly from a member's cold record. */
 #include "lib/store/view/cold.h"
 #include "lib/wire/record_packed.h"
 
@@ -20,19 +20,18 @@ static inline struct sl_packed_identity sl_cold_packed(const struct sl_cold *col
 
 /* Like sl_record_write_left(), but signed if the cold record is. */
 static inline uint32_t sl_cold_write_left(const struct sl_cold *cold, uint8_t *out,
-                                          uint32_t room_bytes, uint64_t id, uint64_t word)
+                                          uint32_t capacity, uint64_t id, uint64_t word)
 {
-    return cold != NULL && cold->tail_bytes != 0 ? sl_cold_write_signed(cold, out, room_bytes)
-                                                 : sl_record_write_left(out, room_bytes, id, word);
+    return cold != NULL && cold->tail_bytes != 0 ? sl_cold_write_signed(cold, out, capacity)
+                                                 : sl_record_write_left(out, capacity, id, word);
 }
 
 /* Like sl_record_write_alive(), but signed if the cold record is. */
 static inline uint32_t sl_cold_write_claim(const struct sl_cold *cold, uint8_t *out,
-                                           uint32_t room_bytes, uint64_t id, uint64_t word)
+                                           uint32_t capacity, uint64_t id, uint64_t word)
 {
     if (__builtin_expect(cold->tail_bytes != 0, 0))
-        return sl_cold_write_signed(cold, out, room_bytes);
+        return sl_cold_write_signed(cold, out, capacity);
     const struct sl_packed_identity packed = sl_cold_packed(cold);
-    return sl_record_write_packed(out, room_bytes, id, sl_word_with_status(word, SL_ALIVE),
-                                  &packed);
+    return sl_record_write_packed(out, capacity, id, sl_word_with_status(word, SL_ALIVE), &packed);
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Members whose frames workers refuse before they open them. A small bitmap, which stays in the
- * core's cache, rules out nearly every other sender. Its bits and the list behind it change in
- * place, a word at a time, so readers need no grace period.
+ * Denylist of members whose frames the workers drop before decryption. It is an open-addressing
+ * hash set behind a small bitmap filter that rules out nearly all other senders.
  *
- * Threads: one writer (the engine), any number of readers.
+ * The engine is the only writer. Every update is an atomic 64-bit store, so readers need no RCU
+ * grace period.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,21 +16,24 @@
 __BEGIN_DECLS
 
 struct sl_denied {
-    uint64_t *bits; /* 16 bits per id of max_ids; ids are hashes already */
-    uint64_t *ids;  /* two places per id of max_ids; 0: free */
+    uint64_t *bits; /* filter of 16 * max_ids bits, indexed by the low bits of the ID */
+    uint64_t *ids;  /* hash set of 2 * max_ids entries; 0 marks an empty entry */
     uint32_t bit_mask, place_mask;
     uint32_t count; /* used only by the writer */
 };
 
-#define SL_DENIED_GONE UINT64_MAX /* the place was used, so searches go on behind it */
+#define SL_DENIED_GONE UINT64_MAX /* deleted entry; lookups probe past it */
 
-/* Room for max_ids, a power of two from 4 up. false: the arena is dry or too small. */
+/*
+ * `max_ids` must be a power of two and at least 4. Returns false during a sizing dry run or if the
+ * arena is too small.
+ */
 bool sl_denied_create(struct sl_denied *denied, struct sl_arena *arena, uint32_t max_ids);
 
-/* Denies an id, or allows it again. false: no room, and the id is not denied. */
+/* Add or remove an ID. Returns false if it cannot be added because the list is full. */
 bool sl_denied_set(struct sl_denied *denied, uint64_t id, bool is_denied);
 
-/* Looks at the list itself. */
+/* Search the hash set, bypassing the bitmap filter. */
 bool sl_denied_search(const struct sl_denied *denied, uint64_t id);
 
 static inline bool sl_denied_has(const struct sl_denied *denied, uint64_t id)

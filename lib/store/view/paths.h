@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Which of a member's two addresses a node with two planes sends to. The engine writes what it
- * knows of each path (lib/gossip/node/plane_state.h); any thread that may read the view can choose
- * by that. */
+/*
+ * Path selection for nodes with two network planes. The engine publishes the state of each path
+ * (lib/gossip/node/plane_state.h), and any reader of the view can use it to choose a member's
+ * address.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -12,23 +14,23 @@ __BEGIN_DECLS
 
 enum sl_plane_state {
     SL_PLANE_UP,
-    SL_PLANE_PATCHY, /* it is reported down, but members answer there: each path counts by itself */
-    SL_PLANE_SILENT, /* many members do not answer there */
+    SL_PLANE_PATCHY, /* reported down, but some members reply, so paths are rated individually */
+    SL_PLANE_SILENT, /* many members are unresponsive in this plane */
     SL_PLANE_NO_LINK,
 };
 
-/* A member's byte has the strikes of each path, and the plane in which it answered last. */
+/* Each member has one byte: a failure count per plane, and the plane of its latest reply. */
 #define SL_PATH_FAILURE_BITS 3
 #define SL_PATHS_LAST_IS_B   0x80u
 
-/* The engine stores each field relaxed, and others load it so. */
+/* Written by the engine. All accesses are relaxed atomics. */
 struct sl_paths {
     uint8_t *of_slot;
     uint8_t states[SL_PLANES]; /* enum sl_plane_state */
-    uint8_t last;              /* the plane of the latest answer of any member */
+    uint8_t last;              /* plane of the latest reply from any member */
 };
 
-/* Tests in a row that a path has failed; 0: it is not known to be silent. */
+/* Return the number of consecutive failed tests of a path. */
 static inline uint32_t sl_paths_fail_count(const struct sl_paths *paths, uint32_t slot,
                                            uint32_t plane)
 {
@@ -41,19 +43,19 @@ static inline enum sl_plane_state sl_paths_state(const struct sl_paths *paths, u
     return (enum sl_plane_state)__atomic_load_n(&paths->states[plane], __ATOMIC_RELAXED);
 }
 
-/* Do all paths in this plane count as down? */
+/* Return whether the whole plane is considered down. */
 static inline bool sl_paths_are_all_down(const struct sl_paths *paths, uint32_t plane)
 {
     return sl_paths_state(paths, plane) >= SL_PLANE_SILENT;
 }
 
-/* Is the path silent, or its whole plane down? */
+/* Return whether the path has failed its latest test or its whole plane is down. */
 static inline bool sl_paths_is_down(const struct sl_paths *paths, uint32_t slot, uint32_t plane)
 {
     return sl_paths_are_all_down(paths, plane) || sl_paths_fail_count(paths, slot, plane) != 0;
 }
 
-/* The member's address in a plane; port 0: it and this node have none of one family there. */
+/* Return the member's address in a plane. The port is 0 if there is no common address family. */
 static inline struct sl_endpoint sl_paths_address(const struct sl_fast *fast,
                                                   const struct sl_cold *cold, uint32_t plane)
 {
@@ -67,17 +69,20 @@ static inline struct sl_endpoint sl_paths_address(const struct sl_fast *fast,
     return second;
 }
 
-/* The address of the better path, or that in the plane `wish` if neither is better. is_for_probe:
- * a path that may live is better than a silent one, even if the member is not validated there. Else
- * a validated member always gets an address at which it is validated. Only with two planes. */
+/*
+ * Return the address of the better path, or of the `preferred` plane on a tie. For probes, an
+ * unvalidated path ranks above a failed one. Other frames always use a validated address if there
+ * is one. Requires two planes.
+ */
 struct sl_endpoint sl_paths_choose(const struct sl_fast *fast, uint32_t slot,
-                                   const struct sl_cold *cold, uint32_t wish, bool is_for_probe);
+                                   const struct sl_cold *cold, uint32_t preferred,
+                                   bool is_for_probe);
 
-/* Like sl_paths_choose(), with the plane that answered last as the wish. */
+/* Like sl_paths_choose(), preferring the plane of the latest reply. */
 struct sl_endpoint sl_paths_latest(const struct sl_fast *fast, uint32_t slot,
                                    const struct sl_cold *cold);
 
-/* The address for all frames but probes, with one plane or two; port 0: none. */
+/* Return the destination for frames other than probes. The port is 0 if there is none. */
 static inline struct sl_endpoint sl_paths_usual(const struct sl_fast *fast, uint32_t slot,
                                                 const struct sl_cold *cold)
 {

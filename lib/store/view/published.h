@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Data that the engine publishes for the fast path, beside the view: the engine writes, workers
- * read. */
+/* State other than the view that the engine publishes for the workers. */
 #include <stdint.h>
 
 #include "lib/api/ip_address.h"
@@ -11,10 +10,12 @@
 #include "lib/store/view/denied.h"
 #include "lib/store/view/view.h"
 
-/* Rumors that answers piggyback. Immutable once published; freed by the engine after a grace
- * period. */
+/*
+ * Rumors that workers piggyback on replies. A block is immutable once published, and the engine
+ * reclaims it after a grace period.
+ */
 struct sl_rumor_block {
-    uint64_t number; /* grows by one per block; 0 = never published */
+    uint64_t number; /* sequence number; 0 if never published */
     uint16_t bytes;
     uint16_t record_count;
     uint8_t records[SL_RUMOR_BLOCK_BYTES]; /* most urgent first */
@@ -22,40 +23,49 @@ struct sl_rumor_block {
 
 struct sl_paths; /* paths.h */
 
-/* The fast path's knowledge of its node. Written by the engine; everything except `block`,
- * `denied`, `birth_word`, `pmtu_bytes`, `pmtu_bytes_least`, `bandwidth_limit`, `word_most`,
- * `soft_sixteenths`, `seed_*`, `has_cluster`, `stays_out` and `unreachable_*` is fixed after
- * creation. */
+/*
+ * Node state that the fast path reads. The engine updates the fields whose comments specify a
+ * memory order; the others are constant after creation.
+ */
 struct sl_fast {
     const struct sl_view *view;
-    const struct sl_store
-        *stores[SL_STORE_KINDS];        /* by kind, the view's first; NULL: none of this kind */
+    /* Indexed by enum sl_store_kind. An entry is NULL if the node has no such store. */
+    const struct sl_store *stores[SL_STORE_KINDS];
     const struct sl_view_summary *own;  /* the view's summary */
     const struct sl_rumor_block *block; /* RCU-published; load with acquire; NULL = no rumors */
-    const struct sl_denied *denied; /* load with acquire; NULL = nobody has been denied so far */
+    const struct sl_denied *denied;     /* load with acquire; NULL until a member is denied */
     uint64_t self_id;
-    uint64_t birth_word; /* this life's first word, or one generation below the name's last holder
-                            if that was dead at the join; load relaxed */
-    struct sl_endpoint self_v4, self_v6;   /* the addresses that this node claims */
+    /*
+     * First state word of this generation or, if the name's previous holder was dead at join time,
+     * one generation below that holder's. Load relaxed.
+     */
+    uint64_t birth_word;
+    struct sl_endpoint self_v4, self_v6;   /* advertised addresses */
     struct sl_endpoint bound_v4, bound_v6; /* the local addresses, see struct sl_config */
-    uint32_t signed_news_if_equal; /* a bit for each type of signed records that may be news even if
-                                      its word is held already */
+    /*
+     * Bitmask of the signed record types that can be updates even if their state word equals the
+     * stored one.
+     */
+    uint32_t signed_news_if_equal;
     uint32_t cluster_id;
     uint64_t boot_salt;
     uint32_t frame_bytes;
-    uint32_t pmtu_bytes_least; /* longest frame to be sent to any zone; at most max_udp_payload;
-                                  load relaxed */
+    uint32_t pmtu_bytes_least; /* smallest frame size limit of any zone; load relaxed */
     uint64_t
-        bandwidth_limit; /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
-    uint64_t word_most;  /* greatest word that is accepted now; load relaxed */
-    uint32_t piggyback_bytes_per_second; /* rumors that all lanes' answers may carry */
+        bandwidth_limit; /* current bandwidth limit, RX plus TX bytes per second; load relaxed */
+    uint64_t word_most;  /* highest state word currently accepted; load relaxed */
+    uint32_t piggyback_bytes_per_second; /* piggyback budget shared by all lanes */
     uint32_t message_bandwidth_limit;    /* bytes per second, or 0 if there is no limit */
-    uint32_t soft_sixteenths; /* of the cap: soft state that gives way to repairs; load relaxed */
-    uint64_t *unreachable_zones; /* ids, by index; 0 = none here. Relaxed loads and stores */
-    uint32_t unreachable_end;    /* no zone from this index on was ever unreachable; load relaxed */
-    uint16_t *pmtu_bytes;        /* longest frame to each zone, by its index; load relaxed */
+    /*
+     * Key-value traffic that yields to anti-entropy repairs, in sixteenths of the bandwidth limit.
+     * Load relaxed.
+     */
+    uint32_t soft_sixteenths;
+    uint64_t *unreachable_zones;  /* by zone index: its ID if unreachable, else 0; load relaxed */
+    uint32_t unreachable_end;     /* high-water mark of unreachable_zones; load relaxed */
+    uint16_t *pmtu_bytes;         /* frame size limit by zone index; load relaxed */
     const uint16_t *zone_of_slot; /* load relaxed */
-    const struct sl_paths *paths; /* NULL: this node has one plane */
+    const struct sl_paths *paths; /* NULL if this node has a single plane */
     struct sl_endpoint self_second, bound_second;
     /* The seeds to monitor for a key mismatch, by sl_seed_hash(). Load relaxed. */
     uint32_t seed_count;

@@ -8,7 +8,7 @@
 #include "lib/store/view/cold_claim.h"
 #include "lib/store/view/view_private.h"
 
-/* ---- reads from any thread: no lock, nothing written ---- */
+/* ---- Lookups (lock-free, any thread) ---- */
 
 void sl_view_prefetch_head(const struct sl_view *view)
 {
@@ -25,24 +25,24 @@ const struct sl_cold *sl_view_cold(const struct sl_view *view, uint32_t slot)
     return id == 0 ? NULL : view->shared_cold(view->shared_cold_host, id);
 }
 
-static bool is_set(const uint64_t *bits, uint32_t slot)
+static bool test_bit(const uint64_t *bits, uint32_t slot)
 {
     return (__atomic_load_n(&bits[slot / 64], __ATOMIC_RELAXED) >> slot % 64 & 1) != 0;
 }
 
 bool sl_view_is_validated(const struct sl_view *view, uint32_t slot)
 {
-    return is_set(view->validated, slot);
+    return test_bit(view->validated, slot);
 }
 
 bool sl_view_is_validated_in(const struct sl_view *view, uint32_t slot, uint32_t plane)
 {
-    return is_set(view->validated_in[plane], slot);
+    return test_bit(view->validated_in[plane], slot);
 }
 
 bool sl_view_is_removed(const struct sl_view *view, uint32_t slot)
 {
-    return is_set(view->removed, slot);
+    return test_bit(view->removed, slot);
 }
 
 const struct sl_view_summary *sl_view_summary(const struct sl_view *view)
@@ -74,62 +74,65 @@ bool sl_view_range_next(struct sl_view_range *range, struct sl_view_item *out)
     return true;
 }
 
-/* ---- members as records ---- */
+/* ---- Encoding members as wire records ---- */
 
-static uint32_t write_gone(const struct sl_view *view, const struct sl_item *item, uint64_t self_id,
-                           uint8_t *out, uint32_t room_bytes)
+static uint32_t write_tombstone(const struct sl_view *view, const struct sl_item *item,
+                                uint64_t self_id, uint8_t *out, uint32_t capacity)
 {
     if (sl_word_status(item->word) == SL_LEFT && !sl_view_is_removed(view, item->slot)) {
         const struct sl_cold *cold =
             item->cold != NULL ? item->cold : sl_view_cold(view, item->slot);
-        return sl_cold_write_left(cold, out, room_bytes, item->id, item->word);
+        return sl_cold_write_left(cold, out, capacity, item->id, item->word);
     }
-    return sl_record_write_accusation(out, room_bytes, item->id, item->word, self_id);
+    return sl_record_write_accusation(out, capacity, item->id, item->word, self_id);
 }
 
 static inline uint32_t write_member(const struct sl_view *view, const struct sl_item *item,
-                                    uint64_t self_id, uint8_t *out, uint32_t room_bytes)
+                                    uint64_t self_id, uint8_t *out, uint32_t capacity)
 {
     if (!sl_word_is_live(item->word))
-        return write_gone(view, item, self_id, out, room_bytes);
+        return write_tombstone(view, item, self_id, out, capacity);
     const struct sl_cold *cold = item->cold != NULL ? item->cold : sl_view_cold(view, item->slot);
-    return sl_cold_write_claim(cold, out, room_bytes, item->id, item->word);
+    return sl_cold_write_claim(cold, out, capacity, item->id, item->word);
 }
 
-/* `write` of struct sl_kind: a member's own claim while it is live, even if suspected. */
+/* Implements sl_kind.write. A suspect is written as its ALIVE claim. */
 static uint32_t write_item(const struct sl_store *store, const struct sl_item *item,
-                           uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t room_bytes)
+                           uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t capacity)
 {
     (void)now_ns;
-    return write_member((const struct sl_view *)(const void *)store, item, self_id, out,
-                        room_bytes);
+    return write_member((const struct sl_view *)(const void *)store, item, self_id, out, capacity);
 }
 
-/* A node alone finds some 20 silent members dead in a second, and a liar can give it thousands. So
- * it shares them with other nodes while it has more suspects than this. */
-#define SUSPECTS_KEPT_MAX 256
+/*
+ * Above this number of suspects, none is withheld, so that other nodes share the probing. One node
+ * can declare only about 20 members dead per second, and an adversary can inject thousands.
+ */
+#define WITHHELD_SUSPECTS_MAX 256
 
-/* `is_withheld` of struct sl_kind: one of few suspects that has never answered this node. Nodes
- * that joined after a death have no notice of it, so they would pass the dead member on to each
- * other faster than each finds it dead. If it lives, the nodes that it has answered pass it on. */
+/*
+ * Omit suspects that have never replied to this node from anti-entropy. Nodes that joined after a
+ * member died have no tombstone for it, and would otherwise propagate it faster than they detect
+ * its failure. A live member is still propagated by the nodes that it has replied to.
+ */
 static bool view_is_withheld(const struct sl_store *store, const struct sl_item *item)
 {
     const struct sl_view *view = (const struct sl_view *)(const void *)store;
     return sl_word_status(item->word) == SL_SUSPECT && !sl_view_is_validated(view, item->slot) &&
            __atomic_load_n(&view->summary.count_by_status[SL_SUSPECT], __ATOMIC_RELAXED) <=
-               SUSPECTS_KEPT_MAX;
+               WITHHELD_SUSPECTS_MAX;
 }
 
-static uint32_t write_leaver(const struct sl_view *view, const struct sl_item *item, uint8_t *out,
-                             uint32_t room_bytes)
+static uint32_t write_departed_identity(const struct sl_view *view, const struct sl_item *item,
+                                        uint8_t *out, uint32_t capacity)
 {
     const struct sl_identity identity =
         sl_cold_identity(item->cold != NULL ? item->cold : sl_view_cold(view, item->slot));
-    return sl_record_write_leaver(out, room_bytes, item->id, item->word, &identity);
+    return sl_record_write_leaver(out, capacity, item->id, item->word, &identity);
 }
 
 uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8_t *out,
-                                  uint32_t room_bytes)
+                                  uint32_t capacity)
 {
     struct sl_view_range range;
     struct sl_view_item item;
@@ -143,31 +146,31 @@ uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8
     uint64_t word = last->tail_bytes != 0 ? last->word : sl_word_with_status(item.word, SL_ALIVE);
     if (sl_word_is_live(word))
         word = sl_word_with_status(word, SL_DEAD);
-    return sl_record_write_leaver(out, room_bytes, id, word, &identity);
+    return sl_record_write_leaver(out, capacity, id, word, &identity);
 }
 
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,
-                             uint64_t self_id, uint8_t *out, uint32_t room_bytes)
+                             uint64_t self_id, uint8_t *out, uint32_t capacity)
 {
     struct sl_store_range range;
     struct sl_item item;
     uint32_t at = 0;
     sl_store_range_begin(&range, &view->store, first_id, *last_id);
     while (sl_store_range_next(&range, &item)) {
-        uint32_t bytes = write_member(view, &item, self_id, out + at, room_bytes - at);
+        uint32_t bytes = write_member(view, &item, self_id, out + at, capacity - at);
         if (bytes == 0) {
             *last_id = item.id - 1;
             break;
         }
         at += bytes;
-        /* A node that asks for one member alone may not know it. */
+        /* A node that requests a single member may not know it, so include the identity. */
         if (first_id == *last_id && out[0] == SL_RECORD_LEFT)
-            at += write_leaver(view, &item, out + at, room_bytes - at);
+            at += write_departed_identity(view, &item, out + at, capacity - at);
     }
     return at;
 }
 
-/* ---- members as a kind ---- */
+/* ---- Store callbacks ---- */
 
 _Static_assert(offsetof(struct sl_view, store) == 0, "sl_view_store() relies on it");
 
@@ -182,7 +185,7 @@ static uint64_t hash_claim(const struct sl_cluster *cluster, const void *cold)
     return sl_claim_content_hash(cluster, &identity);
 }
 
-/* DEAD and LEFT are the two statuses with this bit. */
+/* The SL_DEAD bit is set in both DEAD and LEFT. */
 static const struct sl_kind members = {
     .gone_bits = SL_DEAD,
     .status_bits = 2,
@@ -191,11 +194,11 @@ static const struct sl_kind members = {
     .is_withheld = view_is_withheld,
 };
 
-/* ---- set-up ---- */
+/* ---- Setup ---- */
 
 struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_config *config)
 {
-    struct sl_store_config of_store = {
+    struct sl_store_config store_config = {
         .kind = &members,
         .cluster = config->cluster,
         .max_items = config->max_members,
@@ -209,7 +212,7 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
     struct sl_view dry, *view = sl_arena_take(arena, 1, sizeof(*view));
     struct sl_view *v = view != NULL ? view : &dry;
     struct sl_arena *arrays = config->array_arena != NULL ? config->array_arena : arena;
-    bool whole = sl_store_create(&v->store, arrays, &of_store);
+    bool ok = sl_store_create(&v->store, arrays, &store_config);
     v->validated = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->validated));
     v->validated_in[0] = v->validated;
     for (uint32_t plane = 0; config->has_two_planes && plane < SL_PLANES; plane++)
@@ -218,11 +221,11 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
     v->removed = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->removed));
     v->shared_cold = config->shared_cold;
     v->shared_cold_host = config->shared_cold_host;
-    return whole && v->validated != NULL && v->removed != NULL ? view : NULL;
+    return ok && v->validated != NULL && v->removed != NULL ? view : NULL;
 }
 
-/* Workers read the totals beside the summary's other fields, in one cache line. */
-static void publish(struct sl_view *view)
+/* Copy the store's totals into the summary, so that workers read a single cache line. */
+static void publish_totals(struct sl_view *view)
 {
     const struct sl_store_totals *totals = &view->store.totals;
     struct sl_view_summary *s = &view->summary;
@@ -234,7 +237,7 @@ static void publish(struct sl_view *view)
 void sl_view_adopt(struct sl_view *view, const struct sl_view *from)
 {
     sl_store_adopt(&view->store, &from->store);
-    publish(view);
+    publish_totals(view);
     memcpy(view->summary.count_by_status, from->summary.count_by_status,
            sizeof(view->summary.count_by_status));
     view->summary.some_lack_v4 = from->summary.some_lack_v4;
@@ -255,24 +258,24 @@ bool sl_view_awaits_room(const struct sl_view *view)
 
 /* ---- the writer ---- */
 
-static void count_status(struct sl_view *view, uint64_t word, uint32_t change)
+static void adjust_status_count(struct sl_view *view, uint64_t word, uint32_t change)
 {
     uint32_t *count = &view->summary.count_by_status[sl_word_status(word)];
     __atomic_store_n(count, *count + change, __ATOMIC_RELAXED);
 }
 
-static void raise_word(struct sl_view *view, uint32_t slot, uint64_t held, uint64_t word)
+static void advance_word(struct sl_view *view, uint32_t slot, uint64_t stored, uint64_t word)
 {
     sl_store_raise(&view->store, slot, word);
-    if (sl_word_status(held) != sl_word_status(word)) {
-        count_status(view, held, UINT32_MAX);
-        count_status(view, word, 1);
+    if (sl_word_status(stored) != sl_word_status(word)) {
+        adjust_status_count(view, stored, UINT32_MAX);
+        adjust_status_count(view, word, 1);
     }
-    publish(view);
+    publish_totals(view);
 }
 
-/* Call it before readers can see the member. */
-static void note_families(struct sl_view *view, const struct sl_identity *identity)
+/* Must be called before the member becomes visible to readers. */
+static void record_address_families(struct sl_view *view, const struct sl_identity *identity)
 {
     if (!sl_endpoint_is_set(&identity->v4))
         __atomic_store_n(&view->summary.some_lack_v4, true, __ATOMIC_RELAXED);
@@ -287,7 +290,7 @@ static bool has_new_key(const struct sl_identity *identity, const uint8_t *old_k
             memcmp(old_key, identity->signed_last.tail, SL_PUBLIC_KEY_BYTES) != 0);
 }
 
-/* Call it after readers can see the new key. */
+/* Must be called after the new key is visible to readers. */
 static void log_key_change(struct sl_key_log *log, uint32_t slot)
 {
     __atomic_store_n(&log->slots[log->count % SL_KEY_LOG_SIZE], slot, __ATOMIC_RELAXED);
@@ -298,31 +301,31 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
                 const struct sl_identity *identity, uint32_t *slot)
 {
     bool is_shared = view->shared_cold != NULL;
-    struct sl_store_place place;
-    int error = sl_store_reserve(&view->store, id, is_shared ? 0 : sl_cold_bytes(identity), &place);
+    struct sl_store_place reservation;
+    int error =
+        sl_store_reserve(&view->store, id, is_shared ? 0 : sl_cold_bytes(identity), &reservation);
     if (error)
         return error;
     if (!is_shared)
-        sl_cold_write(sl_cold_at(&view->store.pool, place.cold), id, identity);
+        sl_cold_write(sl_cold_at(&view->store.pool, reservation.cold), id, identity);
     if (identity != NULL) /* NULL is possible with shared records */
-        note_families(view, identity);
-    sl_store_add(&view->store, &place, id, word);
-    count_status(view, word, 1);
-    publish(view);
+        record_address_families(view, identity);
+    sl_store_add(&view->store, &reservation, id, word);
+    adjust_status_count(view, word, 1);
+    publish_totals(view);
     if (!is_shared && has_new_key(identity, NULL)) /* it may have been reaped with another key */
-        log_key_change(&view->key_log, place.slot);
-    *slot = place.slot;
+        log_key_change(&view->key_log, reservation.slot);
+    *slot = reservation.slot;
     return 0;
 }
 
-static uint64_t held_word(const struct sl_view *view, uint32_t slot)
+static uint64_t get_state_word(const struct sl_view *view, uint32_t slot)
 {
     const struct sl_cell *cell = sl_table_cell(&view->store.table, slot);
     SL_ASSERT(cell != NULL);
     return cell->word;
 }
 
-/* bits: one per slot. */
 static void set_bit(uint64_t *bits, uint32_t slot, bool is_set)
 {
     uint64_t *word = &bits[slot / 64], bit = 1ull << slot % 64;
@@ -334,7 +337,7 @@ static bool is_removed(const struct sl_view *view, uint32_t slot, uint64_t word)
     return sl_word_status(word) == SL_LEFT && sl_view_is_removed(view, slot);
 }
 
-static void count_removed(struct sl_view *view, bool before, bool after)
+static void adjust_removed_count(struct sl_view *view, bool before, bool after)
 {
     uint32_t *count = &view->summary.removed_count;
     if (before != after)
@@ -343,21 +346,21 @@ static void count_removed(struct sl_view *view, bool before, bool after)
 
 void sl_view_remove(struct sl_view *view, uint32_t slot, uint64_t word)
 {
-    uint64_t held = held_word(view, slot);
-    SL_ASSERT(word >= held && sl_word_status(word) == SL_LEFT);
-    count_removed(view, is_removed(view, slot, held), true);
+    uint64_t stored = get_state_word(view, slot);
+    SL_ASSERT(word >= stored && sl_word_status(word) == SL_LEFT);
+    adjust_removed_count(view, is_removed(view, slot, stored), true);
     set_bit(view->removed, slot, true);
-    if (word > held)
-        raise_word(view, slot, held, word);
+    if (word > stored)
+        advance_word(view, slot, stored, word);
 }
 
 void sl_view_raise(struct sl_view *view, uint32_t slot, uint64_t word)
 {
-    uint64_t held = held_word(view, slot);
-    count_removed(view, is_removed(view, slot, held), false);
+    uint64_t stored = get_state_word(view, slot);
+    adjust_removed_count(view, is_removed(view, slot, stored), false);
     if (sl_word_status(word) == SL_LEFT)
         set_bit(view->removed, slot, false);
-    raise_word(view, slot, held, word);
+    advance_word(view, slot, stored, word);
 }
 
 uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot)
@@ -367,8 +370,8 @@ uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot)
 
 void sl_view_validate_in(struct sl_view *view, uint32_t slot, uint32_t plane)
 {
-    SL_ASSERT(held_word(view, slot) != 0);
-    if (sl_view_is_validated_in(view, slot, plane)) /* usually it is: saves the write */
+    SL_ASSERT(get_state_word(view, slot) != 0);
+    if (sl_view_is_validated_in(view, slot, plane)) /* common case: avoid dirtying the line */
         return;
     set_bit(view->validated_in[plane], slot, true);
     set_bit(view->validated, slot, true);
@@ -385,22 +388,23 @@ void sl_view_validate(struct sl_view *view, uint32_t slot)
         sl_view_validate_in(view, slot, plane);
 }
 
-static void invalidate(struct sl_view *view, uint32_t slot, uint32_t plane)
+static void clear_validation(struct sl_view *view, uint32_t slot, uint32_t plane)
 {
-    const bool is_left = plane_count(view) > 1 && sl_view_is_validated_in(view, slot, plane ^ 1);
-    set_bit(view->validated, slot, is_left);
+    const bool other_is_validated =
+        plane_count(view) > 1 && sl_view_is_validated_in(view, slot, plane ^ 1);
+    set_bit(view->validated, slot, other_is_validated);
     set_bit(view->validated_in[plane], slot, false);
 }
 
-static bool has_moved(const struct sl_cold *held, const struct sl_identity *identity,
-                      uint32_t plane)
+static bool address_differs(const struct sl_cold *stored, const struct sl_identity *identity,
+                            uint32_t plane)
 {
     if (plane != 0) {
-        const struct sl_endpoint before = sl_cold_second(held);
+        const struct sl_endpoint before = sl_cold_second(stored);
         const struct sl_endpoint now = sl_fields_second(identity->fields, identity->fields_bytes);
         return !sl_endpoint_equal(&before, &now);
     }
-    struct sl_identity before = sl_cold_identity(held);
+    struct sl_identity before = sl_cold_identity(stored);
     return !sl_endpoint_equal(&before.v4, &identity->v4) ||
            !sl_endpoint_equal(&before.v6, &identity->v6);
 }
@@ -408,45 +412,45 @@ static bool has_moved(const struct sl_cold *held, const struct sl_identity *iden
 bool sl_view_has_moved(const struct sl_view *view, uint32_t slot,
                        const struct sl_identity *identity)
 {
-    const struct sl_cold *held = sl_view_cold(view, slot);
-    return has_moved(held, identity, 0) || has_moved(held, identity, 1);
+    const struct sl_cold *stored = sl_view_cold(view, slot);
+    return address_differs(stored, identity, 0) || address_differs(stored, identity, 1);
 }
 
 int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identity *identity)
 {
     if (view->shared_cold != NULL)
         return 0;
-    const struct sl_cold *held = sl_view_cold(view, slot);
-    SL_ASSERT(held != NULL);
-    if (sl_cold_equal(held, identity) && sl_cold_is_signed_so(held, &identity->signed_last))
+    const struct sl_cold *stored = sl_view_cold(view, slot);
+    SL_ASSERT(stored != NULL);
+    if (sl_cold_equal(stored, identity) && sl_cold_is_signed_so(stored, &identity->signed_last))
         return 0;
     uint32_t reference = sl_store_cold_take(&view->store, sl_cold_bytes(identity));
     if (reference == 0)
         return -ENOBUFS;
-    sl_cold_write(sl_cold_at(&view->store.pool, reference), held->id, identity);
+    sl_cold_write(sl_cold_at(&view->store.pool, reference), stored->id, identity);
     for (uint32_t plane = 0; plane < plane_count(view); plane++) {
-        if (has_moved(held, identity, plane))
-            invalidate(view, slot, plane);
+        if (address_differs(stored, identity, plane))
+            clear_validation(view, slot, plane);
     }
-    note_families(view, identity);
-    const bool is_new_key = has_new_key(identity, sl_cold_key(held));
+    record_address_families(view, identity);
+    const bool is_new_key = has_new_key(identity, sl_cold_key(stored));
     sl_store_cold_put(&view->store, slot, reference);
     if (is_new_key)
         log_key_change(&view->key_log, slot);
-    publish(view);
+    publish_totals(view);
     return 0;
 }
 
 void sl_view_forget(struct sl_view *view, uint32_t slot)
 {
-    uint64_t word = held_word(view, slot);
+    uint64_t word = get_state_word(view, slot);
     for (uint32_t plane = 0; plane < plane_count(view); plane++)
-        invalidate(view, slot, plane);
-    count_removed(view, is_removed(view, slot, word), false);
+        clear_validation(view, slot, plane);
+    adjust_removed_count(view, is_removed(view, slot, word), false);
     set_bit(view->removed, slot, false);
     sl_store_forget(&view->store, slot);
-    count_status(view, word, UINT32_MAX);
-    publish(view);
+    adjust_status_count(view, word, UINT32_MAX);
+    publish_totals(view);
 }
 
 struct sl_view_summary *sl_view_summary_mutable(struct sl_view *view)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The member table: what one node knows about every other. Members are the first kind of item in a
- * store (lib/store/table/store.h), which explains memory and threads. Beside a member's word and
- * cold record the view holds two bits: validated, and removed by an operator.
+ * The view: this node's member table. It is built on a store; see lib/store/table/store.h for
+ * memory use and threading. In addition to a member's state word and cold record, it tracks whether
+ * the member's address is validated and whether an operator removed the member.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,77 +19,88 @@
 
 __BEGIN_DECLS
 
-/* Finds a member's cold record in a store that many views share (a simulator does this to save
- * memory). The store must know an id for as long as any view holds it. */
+/*
+ * Look up a cold record in storage that several views share, which saves memory in the simulator.
+ * The record must exist for as long as any view contains the member.
+ */
 typedef const struct sl_cold *(*sl_cold_find_fn)(void *host, uint64_t id);
 
 struct sl_view_config {
     struct sl_cluster cluster;
-    uint32_t max_members;  /* slots; live, dead and left members together */
-    uint32_t load_percent; /* 5..95: cells = max_members * 100 / load_percent; on the wire 35, or
-                              65 past SL_MEMBERS_MANY; denser in a simulator */
-    uint32_t member_record_bytes; /* mean room for cold records, in bytes; not 0 */
-    bool keeps_signatures;        /* its cold records may be longer by SL_COLD_SIGNED_BYTES */
-    bool has_two_planes;          /* it holds for each plane whether a member is validated there */
+    uint32_t max_members; /* slots; live, dead and left members together */
+    /*
+     * Hash table load factor, 5 to 95. Real nodes use 35, or 65 above SL_MEMBERS_MANY. The
+     * simulator uses denser tables.
+     */
+    uint32_t load_percent;
+    uint32_t member_record_bytes; /* average pool space per cold record; must not be 0 */
+    bool keeps_signatures;        /* allow SL_COLD_SIGNED_BYTES more per record */
+    bool has_two_planes;          /* track address validation per plane */
     sl_retire_fn retire;
     void *retire_host;
-    sl_cold_find_fn shared_cold; /* NULL: the view keeps its own records. Else it calls this,
-                                    ignores member_record_bytes and the identities given to it,
-                                    and only the engine's thread may read cold records and ranges */
+    /*
+     * If set, the view stores no cold records and calls this instead. It then ignores
+     * member_record_bytes, and only the engine thread may read cold records and ranges.
+     */
+    sl_cold_find_fn shared_cold;
     void *shared_cold_host;
-    struct sl_arena *array_arena; /* holds the arrays; NULL: the main arena */
+    struct sl_arena *array_arena; /* arena for the arrays, or NULL to use the main arena */
 };
 
-/* What the engine publishes for the fast path besides members: single fields, each written by the
-   engine alone with relaxed stores and read by workers. A worker may see a mix of two steps: every
-   use tolerates it. */
+/*
+ * Totals that the engine publishes for the workers. Each field is stored separately with relaxed
+ * ordering, so readers must tolerate an inconsistent snapshot.
+ */
 struct sl_view_summary {
     uint64_t view_hash;          /* sum of item hashes of live members, this node included */
-    uint64_t authority_revision; /* greatest of the hard facts held; 0: there are none */
+    uint64_t authority_revision; /* highest policy record revision, or 0 if there is none */
     uint64_t self_word;
     uint32_t unsettled;
     uint32_t live_count;         /* ALIVE and SUSPECT members, this node included */
     uint32_t member_count;       /* slots in use */
     uint32_t count_by_status[4]; /* slots in use, by enum sl_status */
-    uint32_t removed_count;      /* removed members, among those that are LEFT */
-    bool some_lack_v4,
-        some_lack_v6; /* some member, now or earlier, had no address of that family */
+    uint32_t removed_count;      /* LEFT members that an operator removed */
+    /* Set once any member has been seen without an address of that family. */
+    bool some_lack_v4, some_lack_v6;
 };
 
 struct sl_view; /* opaque, in the arena */
 
-/* ---- set-up ---- */
+/* ---- Setup ---- */
 
-/* Carves a view out of the arena. Returns NULL if the arena is dry or too small. */
+/* Allocate a view. Returns NULL during a sizing dry run or if the arena is too small. */
 struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_config *config);
 
-/* Makes a fresh view hold the members of `from`, which has the same configuration and never forgot
-   a member. Both use a shared store for cold records. The fresh view's array arena must hold a copy
-   of the other's. */
+/*
+ * Finish cloning `from` into a new view, after the caller has copied its array arena. Both must
+ * have the same configuration and use shared_cold, and `from` must never have erased a member.
+ */
 void sl_view_adopt(struct sl_view *view, const struct sl_view *from);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
-/* A view begins with its store. */
+/* The store is the first field of the opaque struct. */
 static inline const struct sl_store *sl_view_store(const struct sl_view *view)
 {
     return (const struct sl_store *)(const void *)view;
 }
 
-/* The word held for id; 0 if it is not known. The stale filter needs nothing else. */
+/* Return a member's state word, or 0 if the member is unknown. */
 static inline uint64_t sl_view_word(const struct sl_view *view, uint64_t id)
 {
     return sl_table_word(&sl_view_store(view)->table, id);
 }
 
-/* The table is so large that prefetching look-ups pays. Constant. */
+/* Return whether the table is large enough for prefetching to pay off. The result is constant. */
 static inline bool sl_view_is_far(const struct sl_view *view)
 {
     return sl_table_is_far(&sl_view_store(view)->table);
 }
 
-/* sl_view_word() for callers with other work to do meanwhile. false: the memory is now being
-   loaded; call sl_view_word() later. */
+/*
+ * Try the fast path of sl_view_word(). On a miss, prefetch the next cache line and return false;
+ * the caller should do other work and then call sl_view_word().
+ */
 static inline bool sl_view_word_or_prefetch(const struct sl_view *view, uint64_t id, uint64_t *word)
 {
     const struct sl_table *table = &sl_view_store(view)->table;
@@ -99,22 +110,22 @@ static inline bool sl_view_word_or_prefetch(const struct sl_view *view, uint64_t
     return false;
 }
 
-/* Prefetches the cell's line, for callers that look up many ids at once. */
+/* Prefetch a member's hash table entry, for bulk lookups. */
 static inline void sl_view_prefetch(const struct sl_view *view, uint64_t id)
 {
     sl_table_prefetch(&sl_view_store(view)->table, id);
 }
 
-/* Prefetches what every use of a view reads. */
+/* Prefetch the view's table descriptor, totals, and summary. */
 void sl_view_prefetch_head(const struct sl_view *view);
 
-/* Finds a known member (word != 0). Returns its slot, or SL_SLOT_NONE; *word may be NULL. */
+/* Return a member's slot, or SL_SLOT_NONE. If `word` is not NULL, also return the state word. */
 static inline uint32_t sl_view_find(const struct sl_view *view, uint64_t id, uint64_t *word)
 {
     return sl_store_find(sl_view_store(view), id, word);
 }
 
-/* The cold record of a slot; NULL if the slot is not in use. */
+/* Return a slot's cold record, or NULL if the slot is free. */
 const struct sl_cold *sl_view_cold(const struct sl_view *view, uint32_t slot);
 
 struct sl_view_item {
@@ -133,11 +144,13 @@ void sl_view_range_begin(struct sl_view_range *range, const struct sl_view *view
                          uint64_t last_id);
 bool sl_view_range_next(struct sl_view_range *range, struct sl_view_item *out);
 
-/* Writes the records of the members in first_id..*last_id in the order of their ids, as many as
-   fit: a member's own claim while it is live, even if suspected. self_id: the accuser of gone ones.
-   *last_id becomes the last id that is covered. Returns the bytes written. */
+/*
+ * Encode as many members of first_id..*last_id as fit, in ID order, and set *last_id to the last ID
+ * covered. Suspects are written as ALIVE. `self_id` is named as the accuser of dead and removed
+ * members. Returns the number of bytes written.
+ */
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,
-                             uint64_t self_id, uint8_t *out, uint32_t room_bytes);
+                             uint64_t self_id, uint8_t *out, uint32_t capacity);
 
 /**
  * Write the identity of a dead or removed member, for a node that never knew it.
@@ -146,16 +159,17 @@ uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint
  *   Bytes written, or 0 if the member is unknown, is live, has left by itself, or does not fit.
  */
 uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8_t *out,
-                                  uint32_t room_bytes);
+                                  uint32_t capacity);
 
-/* Is the member validated: has it answered this node from its present address? Read its cold record
-   first, because a new address is published only after the old one's validation is cleared. */
+/*
+ * Return whether the member has replied to this node from its current address. Read the cold record
+ * before calling this: the writer clears the flag before it publishes a new address.
+ */
 bool sl_view_is_validated(const struct sl_view *view, uint32_t slot);
-/* Is the member validated in this plane, which the view must have? One plane is enough for
-   sl_view_is_validated(). */
+/* Like sl_view_is_validated(), for one specific plane. The view must have that plane. */
 bool sl_view_is_validated_in(const struct sl_view *view, uint32_t slot, uint32_t plane);
 
-/* Did an operator remove this member, whose word has status LEFT? */
+/* Return whether an operator removed the member. Meaningful only if its status is LEFT. */
 bool sl_view_is_removed(const struct sl_view *view, uint32_t slot);
 
 /* The function has its type's name, like stat(), which g++ reports as a shadow. */
@@ -170,47 +184,48 @@ const struct sl_view_summary *sl_view_summary(const struct sl_view *view);
 
 /* ---- the writer: the engine's thread only ---- */
 
-/* Adds a member not yet known (or forgotten). Returns 0 and its slot; -ENOSPC past max_members,
-   -ENOBUFS if no slot or cold record is free (until a grace period ends and maintenance follows, or
-   members are forgotten), -EINVAL if the ID is reserved. */
+/*
+ * Add a member that is not in the view. Returns 0 and sets *slot, or returns an error from
+ * sl_store_reserve().
+ */
 int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
                 const struct sl_identity *identity, uint32_t *slot);
 
-/* Sets a known member's word; it must be greater than the one held. Keeps view_hash, sums and
-   live_count. */
+/* Set a member's state word, which must be greater than the current one, and update the summary. */
 void sl_view_raise(struct sl_view *view, uint32_t slot, uint64_t word);
 
 /* Like sl_view_raise(), for a member that an operator removed. The word has status LEFT and may
  * equal the one that the member itself set. */
 void sl_view_remove(struct sl_view *view, uint32_t slot, uint64_t word);
 
-/* Replaces a known member's cold record (retiring the old one) unless it is equal. 0 or -ENOBUFS.
+/*
+ * Replace a member's cold record if it differs. An address change clears that plane's validation.
+ * Returns 0 or -ENOBUFS.
  */
 int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identity *identity);
 
-/* Bytes of a known member's own cold record; 0 if records are shared. */
+/* Return the size of a member's cold record, or 0 if records are shared. */
 uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot);
 
-/* Slots or records of forgotten members will become free after a grace period. */
+/* Return whether retired slots or records are waiting to be reclaimed. */
 bool sl_view_awaits_room(const struct sl_view *view);
 
-/* A known member is validated in this plane from now on, until its address there changes or it is
-   forgotten. */
+/* Mark a member's address in a plane as validated, until it changes or the member is erased. */
 void sl_view_validate_in(struct sl_view *view, uint32_t slot, uint32_t plane);
 /* Validates a known member in all planes. */
 void sl_view_validate(struct sl_view *view, uint32_t slot);
 
-/* Forgets a member: tombstone, slot free again after a grace period. */
+/* Erase a member. Its slot becomes reusable after a grace period. */
 void sl_view_forget(struct sl_view *view, uint32_t slot);
 
-/* Does this slot (below max_members) belong to this member? If so, *word is set to its word. */
+/* Return whether `slot` (below max_members) holds this ID and, if so, set *word. */
 static inline bool sl_view_slot_is_of(const struct sl_view *view, uint32_t slot, uint64_t id,
                                       uint64_t *word)
 {
     return sl_store_slot_is_of(sl_view_store(view), slot, id, word);
 }
 
-/* The word or id of a slot below max_members; 0 if it is not in use. */
+/* Return the state word or the ID in a slot (below max_members), or 0 if the slot is free. */
 static inline uint64_t sl_view_slot_word(const struct sl_view *view, uint32_t slot)
 {
     return sl_store_slot_word(sl_view_store(view), slot);
@@ -223,12 +238,13 @@ static inline uint64_t sl_view_slot_id(const struct sl_view *view, uint32_t slot
 /* Runs sl_store_maintain() on the view's store. */
 bool sl_view_maintain(struct sl_view *view, uint32_t max_records);
 
-/* Mutable summary for the fields that the engine owns (authority_revision, unsettled, self_word).
-   Store with
-   __atomic relaxed. */
+/*
+ * Return the summary so that the engine can update authority_revision, unsettled, and self_word,
+ * using relaxed atomic stores.
+ */
 struct sl_view_summary *sl_view_summary_mutable(struct sl_view *view);
 
-/* Return true if the identity has other addresses than the member in this slot. */
+/* Return whether the identity's addresses differ from those stored for this slot. */
 bool sl_view_has_moved(const struct sl_view *view, uint32_t slot,
                        const struct sl_identity *identity);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The view's struct, for view.c and tests. */
+/* Definition of struct sl_view, private to this directory and its tests. */
 #include "lib/store/view/key_log.h"
 #include "lib/store/view/view.h"
 
@@ -10,13 +10,12 @@ struct sl_view {
     struct sl_store store; /* first: sl_view_store() relies on it */
     struct sl_view_summary summary __attribute__((aligned(SL_CACHE_LINE)));
 
-    /* read by all, written by the engine as members come and change */
-    uint64_t *validated; /* a bit per slot: its member is validated */
-    /* A bit per slot: its member is validated in that plane. With one plane: `validated`, and NULL.
-     */
+    /* Written by the engine and read by any thread. */
+    uint64_t *validated; /* bitmap by slot: validated in at least one plane */
+    /* Per-plane bitmaps. With a single plane, [0] aliases `validated` and [1] is NULL. */
     uint64_t *validated_in[SL_PLANES];
-    uint64_t *removed; /* a bit per slot, written as its member becomes LEFT, before the word */
-    sl_cold_find_fn shared_cold; /* constant; NULL: the store keeps cold records */
+    uint64_t *removed;           /* bitmap by slot; updated before the state word becomes LEFT */
+    sl_cold_find_fn shared_cold; /* constant; NULL if the store has its own cold records */
     void *shared_cold_host;
     struct sl_key_log key_log;
 };
