@@ -35,7 +35,7 @@ void sl_guard_switch_off(struct sl_guard *guard, const char *reason)
     if (guard->failed != NULL)
         guard->failed(guard->context, reason);
     else
-        fprintf(stderr, "starling: the node is switched off: %s\n", reason);
+        fprintf(stderr, "starling: node disabled after a fatal error: %s\n", reason);
 }
 
 /* Report before unwinding, so that a callback that aborts gets a complete backtrace. */

@@ -4,7 +4,7 @@
 #include "lib/base/bytes.h"
 #include "lib/wire/frame_take.h"
 
-_Static_assert(AT_TAG + 16 == SL_HEADER_SUMMARY_AT, "what is encrypted follows the tag");
+_Static_assert(AT_TAG + 16 == SL_HEADER_SUMMARY_AT, "the ciphertext must follow the tag");
 _Static_assert(SL_PROBE_WORD_AT + 8 == SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, "probe body");
 _Static_assert(AT_SYNC_MOST + 4 == SL_HEADER_BYTES + SL_SYNC_BODY_BYTES, "sync body");
 

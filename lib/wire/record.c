@@ -11,7 +11,7 @@ _Static_assert(SL_RECORD_ALIVE_BYTES_MAX == SL_RECORD_AT_VARIABLE + 4 + 16 + SL_
                                                 SL_ZONE_BYTES_MAX + SL_FIELDS_BYTES_MAX,
                "the longest claim");
 _Static_assert(SL_CLAIM_QUESTION_BYTES + SL_FRAME_RESERVE_BYTES <= SL_FRAME_BYTES_MIN,
-               "a sync answer of the smallest frame limit moves on by one record at least");
+               "the largest claim must fit in a SYNC at the minimum frame size");
 
 bool sl_record_next_prefix(struct sl_record_cursor *cursor, uint8_t *type, uint64_t *id,
                            uint64_t *word, enum sl_wire_error *error)

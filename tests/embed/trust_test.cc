@@ -95,7 +95,7 @@ TEST(EmbeddedTrust, SaysWhichCredentialIsWrong)
          [](Certified &h) { h.options.authority_key = h.options.node_key; }},
         {"options.certificate also needs", [](Certified &h) { h.options.node_key = nullptr; }},
         {"options.certificate also needs", [](Certified &h) { h.options.authority_key = nullptr; }},
-        {"certificate is for name 'a', and this node has 'z'",
+        {"certificate is for name 'a', but this node uses 'z'",
          [](Certified &h) { h.options.name = "z"; }},
     };
     Network network;

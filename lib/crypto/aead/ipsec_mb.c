@@ -11,7 +11,7 @@
 #include "lib/base/assert.h"
 
 _Static_assert(sizeof(struct gcm_key_data) <= SL_AEAD_PREPARED_BYTES_MAX,
-               "a prepared key is as large as sl_aead_key says");
+               "SL_AEAD_PREPARED_BYTES_MAX is too small");
 
 static IMB_MGR *get_manager(const struct sl_aead *aead)
 {

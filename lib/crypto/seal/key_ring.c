@@ -137,7 +137,7 @@ static __attribute__((noinline)) const char *parse_line(const char *line, size_t
         suite_bytes++;
     enum sl_suite suite = parse_suite(line, suite_bytes);
     if (suite == SL_SUITE_NONE)
-        return "it does not begin with AES-128-GCM, AES-256-GCM or ChaCha20-Poly1305";
+        return "unknown cipher suite: expected AES-128-GCM, AES-256-GCM or ChaCha20-Poly1305";
     const char *digits = line + suite_bytes;
     const size_t digits_bytes = trim_whitespace(&digits, bytes - suite_bytes);
     if (!sl_hex_read(digits, digits_bytes, secret, sizeof(secret))) {
@@ -151,8 +151,8 @@ static __attribute__((noinline)) const char *parse_line(const char *line, size_t
     if (error == -EALREADY)
         return "an earlier line has the same key; remove one of them";
     if (error == -EEXIST)
-        return "an earlier key has the same id; make another key";
-    return error == -ENOSPC ? "a node has 4 keys at most; remove one" : NULL;
+        return "an earlier key has the same ID; generate a new key";
+    return error == -ENOSPC ? "too many keys (the maximum is 4); remove one" : NULL;
 }
 
 int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
@@ -170,6 +170,6 @@ int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, c
     }
     if (ring->count == 0)
         return sl_refuse(EBADMSG, errbuf, errbuf_size,
-                         "there is no key in it; write it again, or copy that of another member");
+                         "no keys found; generate a key or copy the key file from another member");
     return 0;
 }

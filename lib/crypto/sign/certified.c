@@ -12,8 +12,8 @@ static int check_field_matches(const char *path, const char *what, const char *c
     if (strcmp(certified, configured) == 0)
         return 0;
     return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
-                     "%s: the certificate is for %s '%s', and this node has '%s'; sign one with "
-                     "`starling cert sign`",
+                     "%s: the certificate is for %s '%s', but this node uses '%s'; issue a new one "
+                     "with `starling cert sign`",
                      path, what, certified, configured);
 }
 
@@ -23,13 +23,11 @@ static int check_validity(const char *path, const struct sl_certificate *c, uint
     if (wall_s > c->until_s)
         return sl_refuse(
             EKEYREJECTED, errbuf, errbuf_size,
-            "%s: the certificate expired %llu days ago; sign another with `starling cert "
-            "sign`",
+            "%s: the certificate expired %llu days ago; issue a new one with `starling cert sign`",
             path, (unsigned long long)((wall_s - c->until_s) / 86400));
     if (wall_s < c->from_s)
         return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
-                         "%s: the certificate is not valid yet; is this machine's clock right?",
-                         path);
+                         "%s: the certificate is not valid yet; check the system clock", path);
     return 0;
 }
 
@@ -54,12 +52,12 @@ static int check_binding(const struct sl_credential_names *names,
     if (!sl_authority_has_key(&own->authority, certificate->authority) ||
         !sl_credential_is_signed(certificate))
         return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
-                         "%s: the authority of %s did not sign this certificate; sign one with "
-                         "`starling cert sign`",
+                         "%s: the authority of %s did not sign this certificate; issue a new one "
+                         "with `starling cert sign`",
                          names->certificate, names->authority);
     if (memcmp(certificate->key, own->key, sizeof(own->key)) != 0)
         return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
-                         "%s: the certificate is for another key than that of %s; sign one with "
+                         "%s: the certificate does not match the key of %s; issue a new one with "
                          "`starling cert sign`",
                          names->certificate, names->node_key);
     if (certificate->certificate.roles != 0)
@@ -101,7 +99,7 @@ int sl_node_credentials_take(const struct sl_credential_set *set, const struct s
     memset(out, 0, sizeof(*out));
     if (!sl_ed25519_start())
         return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
-                         "libsodium does not start; is getrandom() filtered?");
+                         "cannot initialize libsodium; check that getrandom() is allowed");
     sl_ed25519_key(&out->node_key, set->node_key.seed);
     memcpy(out->known.key, sl_ed25519_public(&out->node_key), sizeof(out->known.key));
     return set->has_authority

@@ -134,13 +134,13 @@ static int validate_credential(const struct sl_credential *c, uint32_t seen, cha
 {
     for (uint32_t i = 0; i < FIELDS; i++) {
         if (kind_has_field(c->kind, &fields[i]) && (seen >> i & 1) == 0)
-            return sl_refuse(EBADMSG, errbuf, errbuf_size, "there is no line '%s ...' in it",
-                             fields[i].keyword);
+            return sl_refuse(EBADMSG, errbuf, errbuf_size, "missing field '%s'", fields[i].keyword);
     }
     if (sl_public_key_is_set(c->earlier_key) &&
         sl_signer_id(c->earlier_key) == sl_signer_id(c->key))
         return sl_refuse(EBADMSG, errbuf, errbuf_size,
-                         "both keys begin with the same four digits; remove one, or make another");
+                         "both authority keys start with the same four digits; remove one or "
+                         "generate a new key");
     return 0;
 }
 
@@ -171,7 +171,7 @@ int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *ou
             has_kind = parse_header(line, length, &out->kind);
             if (!has_kind)
                 return sl_refuse(EBADMSG, errbuf, errbuf_size,
-                                 "line %u names no kind of file that this version knows", number);
+                                 "line %u: unknown credential type or version", number);
             continue;
         }
         if (seen != 0 && is_second_authority_header(line, length, out)) {
@@ -181,13 +181,13 @@ int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *ou
         }
         bit = parse_field(line, length, out);
         if (bit == 0 || (seen & bit) != 0)
-            return sl_refuse(EBADMSG, errbuf, errbuf_size, "line %u is malformed, or there twice",
+            return sl_refuse(EBADMSG, errbuf, errbuf_size, "line %u is malformed or duplicated",
                              number);
         seen |= bit;
     }
     out->certificate.signer_id = sl_signer_id(out->authority);
     return has_kind ? validate_credential(out, seen, errbuf, errbuf_size)
-                    : sl_refuse(EBADMSG, errbuf, errbuf_size, "it is empty");
+                    : sl_refuse(EBADMSG, errbuf, errbuf_size, "the credential is empty");
 }
 
 struct sl_authority_keys sl_credential_authority(const struct sl_credential *c)

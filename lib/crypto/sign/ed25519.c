@@ -9,7 +9,7 @@ _Static_assert(sizeof(struct sl_private_key) == crypto_sign_SECRETKEYBYTES &&
                    SL_PRIVATE_KEY_BYTES == crypto_sign_SEEDBYTES &&
                    SL_PUBLIC_KEY_BYTES == crypto_sign_PUBLICKEYBYTES &&
                    SL_SIGNATURE_BYTES == crypto_sign_BYTES,
-               "sizes are libsodium's");
+               "key and signature sizes must match libsodium");
 
 bool sl_ed25519_start(void)
 {

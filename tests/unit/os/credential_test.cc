@@ -137,7 +137,7 @@ TEST_F(Credentials, ANodeRefusesACertificateThatIsNotItsOwnOrNotValid)
     config_.zone[0] = '\0';
     certificate_.key[0] ^= 1;
     sign_again();
-    EXPECT_NE(refusal().find("another key"), std::string::npos);
+    EXPECT_NE(refusal().find("does not match the key"), std::string::npos);
     certificate_.key[0] ^= 1;
     EXPECT_NE(refusal().find("did not sign"), std::string::npos);
 }
