@@ -170,6 +170,6 @@ int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, c
     }
     if (ring->count == 0)
         return sl_refuse(EBADMSG, errbuf, errbuf_size,
-                         "no keys found; generate a key or copy the key file from another member");
+                         "no keys found; restore the file or copy it from another member");
     return 0;
 }

@@ -96,7 +96,7 @@ TEST_F(KeyFile, AFolderOrAnEmptyFileInItsPlaceIsNoReasonToMakeAKey)
     std::string path = dir_.write("empty", "");
     ASSERT_EQ(chmod(path.c_str(), 0600), 0);
     EXPECT_EQ(load(path), -EBADMSG);
-    EXPECT_NE(std::string(why_).find("that of another member"), std::string::npos) << why_;
+    EXPECT_NE(std::string(why_).find("copy it from another member"), std::string::npos) << why_;
 }
 
 TEST_F(KeyFile, IsCreatedOnceWithARandomKey)
