@@ -101,8 +101,11 @@ static int announce(const struct sl_daemon *d)
     char names[SL_FAILED_CHECKS_SIZE] = "";
     uint32_t bytes = 0;
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
-        if (!c->is_passing && !c->is_vip_only && bytes + 1 + strlen(c->name) < sizeof(names))
-            bytes += (uint32_t)sprintf(names + bytes, "%s%s", bytes > 0 ? "," : "", c->name);
+        if (c->is_passing || c->is_vip_only || bytes + 1 + strlen(c->name) >= sizeof(names))
+            continue;
+        if (bytes > 0)
+            names[bytes++] = ',';
+        bytes = (uint32_t)(stpcpy(names + bytes, c->name) - names);
     }
     const struct sl_command command = {
         .run = sl_service_set_failed_checks, .arguments = names, .bytes = bytes};
@@ -173,7 +176,8 @@ static void describe(const struct sl_node_context *node, struct sl_node_info *in
         return;
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
         if (!c->is_passing && c->output[0] == '\0')
-            snprintf(info->waits_for, sizeof(info->waits_for), "check '%s' has no result", c->name);
+            snprintf(info->waits_for, sizeof(info->waits_for), "check '%.*s' has no result",
+                     (int)sizeof(c->name), c->name);
     }
 }
 
