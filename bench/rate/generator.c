@@ -135,7 +135,7 @@ static void neighbor_transmit(void *context, struct rte_mbuf *m)
     transmit(((struct bench_generator *)context)->locker, m);
 }
 
-static void neighbor_rival(void *context, const struct sl_contender *rival)
+static void neighbor_rival(void *context, const struct sl_address_conflict *rival)
 {
     (void)context, (void)rival; /* resolve() reads the state of the address */
 }

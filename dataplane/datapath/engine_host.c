@@ -174,7 +174,7 @@ void sl_engine_host_notify_rival(struct sl_engine_host *h, const struct sl_endpo
 }
 
 /* The MAC address is the event's name, because nothing else is known of the other host. */
-static void port_rival(void *context, const struct sl_contender *rival)
+static void port_rival(void *context, const struct sl_address_conflict *rival)
 {
     const struct sl_engine_port *p = context;
     struct sl_engine_host *h = p->host;

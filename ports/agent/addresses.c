@@ -58,8 +58,8 @@ static bool await_lookups(struct sl_resolver *resolver, struct sl_seed_state *st
            poll(&fd, 1, (int)((deadline_ns - now_ns) / 1000000)) != 0;
 }
 
-/* On any failure the places stay unknown, and the default route decides. */
-static void resolve_seeds(const struct sl_agent *a, struct sl_seed_place (*places)[2])
+/* Resolve the seeds for address selection. If that fails, the default route is used instead. */
+static void resolve_seeds(const struct sl_agent *a, struct sl_seed_place (*seed_addresses)[2])
 {
     const uint64_t deadline_ns = sl_loop_now_ns() + DNS_TIMEOUT_NS;
     struct sl_seed_state states[SL_SEEDS_MAX] = {0};
@@ -74,8 +74,8 @@ static void resolve_seeds(const struct sl_agent *a, struct sl_seed_place (*place
         continue;
     sl_resolver_destroy(resolver);
     for (uint32_t i = 0; i < a->seed_count; i++) {
-        places[i][0] = sl_seed_place_of_name(&states[i], false);
-        places[i][1] = sl_seed_place_of_name(&states[i], true);
+        seed_addresses[i][0] = sl_seed_place_of_name(&states[i], false);
+        seed_addresses[i][1] = sl_seed_place_of_name(&states[i], true);
     }
 }
 
@@ -99,16 +99,16 @@ static int select_address(const struct sl_agent *a, const char *wildcard,
                           const struct sl_endpoint *advertised, struct sl_endpoint *out,
                           char *errbuf)
 {
-    struct sl_seed_place places[SL_SEEDS_MAX][2] = {0};
+    struct sl_seed_place seed_addresses[SL_SEEDS_MAX][2] = {0};
     struct sl_address_query query = {.interface = "",
                                      .seeds = a->seeds,
                                      .seed_count = a->seed_count,
                                      .udp_port = a->seed_port,
-                                     .places = places};
+                                     .places = seed_addresses};
     struct sl_own_address found[2] = {0};
     bool has_numeric_seed = false;
     query.advertised[!sl_endpoint_is_v4(advertised)] = *advertised;
-    resolve_seeds(a, places);
+    resolve_seeds(a, seed_addresses);
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
         if (is_wildcard_for(wildcard, is_v6) && !sl_endpoint_is_set(&query.advertised[!is_v6]))
             found[is_v6] = select_in_family(&query, is_v6, &has_numeric_seed);

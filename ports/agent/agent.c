@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A node of node.h under one mutex, with a thread that gives it frames and time. The program's
- * threads run their own calls under that mutex, and none of its code ever runs under it. */
+/*
+ * The agent (lib/starling/agent.h): a node with its own thread for packets and timers. One mutex
+ * protects the node. API calls run on the application's threads with the mutex held; application
+ * callbacks always run without it.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,16 +21,18 @@
 
 #define MS_NS UINT64_C(1000000)
 
-/* Steps of pools in one go: some milliseconds. A pool among a few thousand members has then changed
- * before the program can read the event that changes it. */
+/*
+ * Maximum pool rebuild steps per call, which take a few milliseconds. With up to a few thousand
+ * members, a pool is then up to date before the application reads the event that changed it.
+ */
 #define POOL_STEPS 512
 
-/* ---- what the node calls ---- */
+/* ---- Node callbacks ---- */
 
-static void lock(void *agent, bool takes)
+static void lock_or_unlock(void *agent, bool acquire)
 {
     struct sl_agent *a = agent;
-    (takes ? pthread_mutex_lock : pthread_mutex_unlock)(&a->mutex);
+    (acquire ? pthread_mutex_lock : pthread_mutex_unlock)(&a->mutex);
 }
 
 static uint64_t read_clock(const struct sl_node *node)
@@ -42,7 +47,7 @@ static void wake_readers(struct sl_agent *a)
     pthread_cond_broadcast(&a->changed);
 }
 
-/* Before there is a node, the result of the start says what is wrong. */
+/* Log sink. Before the node exists, errors are reported through sl_agent_start() instead. */
 static void add_log_line(void *agent, enum sl_log_level level, const char *text)
 {
     struct sl_agent *a = agent;
@@ -53,13 +58,13 @@ static void add_log_line(void *agent, enum sl_log_level level, const char *text)
     wake_readers(a);
 }
 
-static void note_failure(void *agent, const char *why)
+static void log_node_failure(void *agent, const char *reason)
 {
-    add_log_line(agent, SL_LOG_ERROR, why);
+    add_log_line(agent, SL_LOG_ERROR, reason);
 }
 
-/* This may be a thread of the program. */
-static void note_event(void *agent, const struct sl_node_event *event)
+/* May run on an application thread. */
+static void handle_node_event(void *agent, const struct sl_node_event *event)
 {
     const struct sl_log_sink sink = {add_log_line, agent}, *before = sl_log_divert(&sink);
     sl_agent_watch_event(agent, event);
@@ -67,8 +72,10 @@ static void note_event(void *agent, const struct sl_node_event *event)
     wake_readers(agent);
 }
 
-/* true: steps are left. While the seeds have no address, the engine does not know that it is to
- * join, and would put this node into its pools. So would one that has refused all members. */
+/*
+ * Rebuild the pools incrementally, and return true if work remains. Skip this while the seeds are
+ * unresolved or all members have been rejected, because the pools would contain only this node.
+ */
 static bool refresh_pools(struct sl_agent *a)
 {
     bool is_busy = a->node->engine->phase != SL_PHASE_STANDALONE && a->join_error != -EKEYREJECTED;
@@ -122,9 +129,9 @@ static int run_command(struct sl_node *node, sl_command_run_fn run, const void *
     return rc;
 }
 
-/* ---- the threads ---- */
+/* ---- Threads ---- */
 
-static int submit(void *node, const struct sl_command *command)
+static int submit_command(void *node, const struct sl_command *command)
 {
     return run_command(node, command->run, command->arguments, command->bytes);
 }
@@ -137,7 +144,7 @@ static void handle_join_request(struct sl_agent *a)
     pthread_cond_broadcast(&a->changed);
 }
 
-static void serve_node(struct sl_source *source, short ready)
+static void poll_node(struct sl_source *source, short ready)
 {
     struct sl_agent *a = source->context;
     SL_NODE_LOCK(a->node);
@@ -147,7 +154,7 @@ static void serve_node(struct sl_source *source, short ready)
     if (ready != 0)
         sl_agent_udp_receive(a);
     source->due_ns = sl_node_poll(a->node, sl_loop_now_ns());
-    if (refresh_pools(a)) /* other threads get the mutex in between */
+    if (refresh_pools(a)) /* pause so that other threads can acquire the mutex */
         source->due_ns = sl_loop_now_ns() + MS_NS;
     if (sl_node_has_unverified(a->node))
         source->due_ns = 0;
@@ -161,7 +168,7 @@ static void serve_node(struct sl_source *source, short ready)
     wake_readers(a);
 }
 
-static void tick(struct sl_source *source, short ready)
+static void run_housekeeping(struct sl_source *source, short ready)
 {
     struct sl_agent *a = source->context;
     (void)ready;
@@ -172,7 +179,7 @@ static void tick(struct sl_source *source, short ready)
     sl_agent_watch(a);
 }
 
-static void *run_node(void *agent)
+static void *node_thread_main(void *agent)
 {
     struct sl_agent *a = agent;
     const struct sl_log_sink sink = {add_log_line, a};
@@ -182,7 +189,7 @@ static void *run_node(void *agent)
     return NULL;
 }
 
-static void release(struct sl_agent *a)
+static void free_agent(struct sl_agent *a)
 {
     if (a->has_thread)
         pthread_join(a->thread, NULL);
@@ -192,7 +199,7 @@ static void release(struct sl_agent *a)
     while (a->node != NULL && a->node->pools != NULL)
         sl_pool_destroy(a->node->pools);
     if (a->node != NULL)
-        a->node->lock = NULL; /* it is a plain node again */
+        a->node->lock = NULL; /* detach it from the agent so that it can be destroyed */
     sl_node_destroy(a->node);
     if (a->socket.fd >= 0)
         close(a->socket.fd);
@@ -211,31 +218,32 @@ static void *deliver_events(void *agent)
         a->event(a->context, &event);
     if (a->is_abandoned) {
         pthread_detach(pthread_self());
-        release(a);
+        free_agent(a);
     }
     return NULL;
 }
 
-/* ---- the start ---- */
+/* ---- Startup ---- */
 
-/* Copies the node's options, with the agent's functions in place of the program's. */
-static int take_options(struct sl_agent *a, const struct sl_agent_options *o,
-                        struct sl_node_options *n, char *why)
+/* Copy the node options, replacing the application's callbacks with the agent's. */
+static int copy_node_options(struct sl_agent *a, const struct sl_agent_options *o,
+                             struct sl_node_options *n, char *errbuf)
 {
-    if (sl_node_copy_options(o->node, n, why) != 0)
+    if (sl_node_copy_options(o->node, n, errbuf) != 0)
         return -EINVAL;
     if ((o->key_file != NULL) + (n->keys != NULL) + o->is_insecure != 1)
-        return sl_node_refuse(why, "give a key file, which `starling keygen FILE` makes, or keys, "
-                                   "or choose to be insecure; but only one of these");
+        return sl_node_refuse(errbuf,
+                              "give a key file, which `starling keygen FILE` makes, or keys, "
+                              "or choose to be insecure; but only one of these");
     if (n->v4.port != 0 || n->v6.port != 0 || n->second.port != 0)
-        return sl_node_refuse(why, "an agent has one address; set it by options.listen");
+        return sl_node_refuse(errbuf, "an agent has one address; set it by options.listen");
     a->event = n->event;
     a->context = n->context;
     n->is_insecure = o->is_insecure;
     n->context = a;
     n->send = sl_agent_udp_send;
-    n->event = note_event;
-    n->failed = note_failure;
+    n->event = handle_node_event;
+    n->failed = log_node_failure;
     n->random = NULL;
     n->alloc_frame = NULL;
     n->free_frame = n->release = NULL;
@@ -245,7 +253,10 @@ static int take_options(struct sl_agent *a, const struct sl_agent_options *o,
     return 0;
 }
 
-/* Members wait only for the tags that a claim can name before they report this node as up. */
+/*
+ * Limit the number of tags to what the member record can list, because peers wait only for those
+ * before they report this node as up.
+ */
 static int parse_tags(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf)
 {
     const int rc = sl_tags_add(tags, text, errbuf, SL_ERRBUF_SIZE);
@@ -268,22 +279,22 @@ static int publish_tags(struct sl_agent *a, const struct sl_tags_change *tags, c
     return rc;
 }
 
-static int create_node(struct sl_agent *a, const struct sl_agent_options *o, char *why)
+static int create_node(struct sl_agent *a, const struct sl_agent_options *o, char *errbuf)
 {
     char keys[SL_KEY_FILE_BYTES];
     struct sl_node_options node;
     struct sl_tags_change tags = {"", ""};
-    int rc = take_options(a, o, &node, why);
+    int rc = copy_node_options(a, o, &node, errbuf);
     if (rc == 0 && o->tags != NULL)
-        rc = parse_tags(tags.after, o->tags, why);
+        rc = parse_tags(tags.after, o->tags, errbuf);
     if (rc == 0)
-        rc = sl_agent_udp_open(a, o, &node, why);
+        rc = sl_agent_udp_open(a, o, &node, errbuf);
     if (rc == 0 && o->key_file != NULL) {
         node.keys = keys;
-        rc = sl_agent_watch_keys(a, o->key_file, keys, why);
+        rc = sl_agent_watch_keys(a, o->key_file, keys, errbuf);
     }
     if (rc == 0)
-        rc = sl_node_create(&node, sl_loop_now_ns(), &a->node, why);
+        rc = sl_node_create(&node, sl_loop_now_ns(), &a->node, errbuf);
     explicit_bzero(keys, sizeof(keys));
     if (rc == 0)
         rc = sl_udp_set_ip_options(a->socket.fd, !sl_endpoint_is_v4(&node.bound),
@@ -292,30 +303,30 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
         rc = sl_node_monitor_create(a->node, &a->joiner);
     if (rc != 0)
         return rc;
-    a->node->lock = lock;
+    a->node->lock = lock_or_unlock;
     a->node->run = run_command;
     a->node->adopt_pool = adopt_pool;
     a->node->read_clock = read_clock;
     if (sl_node_defer_verification(a->node) != 0)
-        return sl_node_lacks_memory(why);
+        return sl_node_lacks_memory(errbuf);
     SL_LOG(SL_LOG_NOTICE, "'%s' listens at %s", node.name, sl_endpoint_text(&node.bound).text);
-    return tags.after[0] != '\0' ? publish_tags(a, &tags, why) : 0;
+    return tags.after[0] != '\0' ? publish_tags(a, &tags, errbuf) : 0;
 }
 
-/* The threads wait for the mutex, so they see all that is written here. */
+/* The new threads block on the mutex until this function has finished initializing. */
 static int start_threads(struct sl_agent *a)
 {
     const struct sl_joiner_options seeds = {&a->node->engine->config, a->seeds, &a->seed_count,
                                             a->seed_port};
     SL_NODE_LOCK(a->node);
-    a->access = (struct sl_node_access){.context = a->node, .submit = submit};
-    (void)sl_loop_add(&a->loop, &a->socket); /* a new loop has room */
+    a->access = (struct sl_node_access){.context = a->node, .submit = submit_command};
+    (void)sl_loop_add(&a->loop, &a->socket); /* cannot fail on a new loop */
     (void)sl_loop_add(&a->loop, &a->tick);
     int rc = sl_joiner_open(&a->joiner, &a->loop, &a->access, seeds);
     if (rc == 0)
         rc = sl_joiner_renew(&a->joiner, NULL, 0);
     if (rc == 0)
-        rc = -pthread_create(&a->thread, NULL, run_node, a);
+        rc = -pthread_create(&a->thread, NULL, node_thread_main, a);
     a->has_thread = rc == 0;
     if (rc == 0 && a->event != NULL) {
         rc = -pthread_create(&a->event_thread, NULL, deliver_events, a);
@@ -324,13 +335,13 @@ static int start_threads(struct sl_agent *a)
     return rc;
 }
 
-static int start(struct sl_agent *a, const struct sl_agent_options *options, char *why)
+static int init_agent(struct sl_agent *a, const struct sl_agent_options *options, char *errbuf)
 {
     *a = (struct sl_agent){
         .memory = {a, sizeof(*a)},
         .event_fd = -1,
-        .socket = {.fd = -1, .events = POLLIN, .wants_news = true, .run = serve_node, .context = a},
-        .tick = {.fd = -1, .run = tick, .context = a},
+        .socket = {.fd = -1, .events = POLLIN, .wants_news = true, .run = poll_node, .context = a},
+        .tick = {.fd = -1, .run = run_housekeeping, .context = a},
         .mutex = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP,
         .changed = PTHREAD_COND_INITIALIZER,
     };
@@ -338,38 +349,38 @@ static int start(struct sl_agent *a, const struct sl_agent_options *options, cha
     if (rc == 0 && (a->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0)
         rc = -errno;
     if (rc == 0)
-        rc = create_node(a, options, why);
+        rc = create_node(a, options, errbuf);
     return rc != 0 ? rc : start_threads(a);
 }
 
 int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out,
-                   char why[SL_ERRBUF_SIZE])
+                   char errbuf[SL_ERRBUF_SIZE])
 {
-    char sentence[SL_ERRBUF_SIZE] = "";
+    char message[SL_ERRBUF_SIZE] = "";
     if (out == NULL)
-        return sl_node_refuse(why, "the place for the agent is NULL");
+        return sl_node_refuse(errbuf, "the place for the agent is NULL");
     struct sl_secret_memory memory;
     struct sl_agent_options copy;
     *out = NULL;
     if (!SL_SIZED_LOAD(&copy, options, 0, is_insecure))
-        return sl_node_refuse(why, SL_SIZE_ERROR("options.", "sl_agent_options"));
+        return sl_node_refuse(errbuf, SL_SIZE_ERROR("options.", "sl_agent_options"));
     if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
-        return sl_node_lacks_memory(why);
+        return sl_node_lacks_memory(errbuf);
     struct sl_agent *a = *out = memory.at;
     const struct sl_log_sink sink = {add_log_line, a}, *sink_before = sl_log_divert(&sink);
     const sigset_t mask_before = sl_block_signals();
-    const int rc = start(a, &copy, sentence);
+    const int rc = init_agent(a, &copy, message);
     pthread_sigmask(SIG_SETMASK, &mask_before, NULL);
     sl_log_divert(sink_before);
     if (rc == 0)
         return 0;
     sl_agent_destroy(a);
     *out = NULL;
-    (void)sl_node_refuse(why, sentence[0] != '\0' ? sentence : strerror(-rc));
+    (void)sl_node_refuse(errbuf, message[0] != '\0' ? message : strerror(-rc));
     return rc;
 }
 
-/* ---- the program's calls ---- */
+/* ---- API ---- */
 
 /* False in a forked child. */
 static bool is_valid(const struct sl_agent *a)
@@ -377,14 +388,14 @@ static bool is_valid(const struct sl_agent *a)
     return a != NULL && a->memory.at != NULL;
 }
 
-static struct timespec deadline_in(int timeout_ms)
+static struct timespec timeout_to_deadline(int timeout_ms)
 {
     const uint64_t ns =
         timeout_ms < 0 ? UINT64_MAX / 2 : sl_loop_now_ns() + (uint64_t)timeout_ms * MS_NS;
     return (struct timespec){(time_t)(ns / SL_SECOND_NS), (long)(ns % SL_SECOND_NS)};
 }
 
-/* false: the deadline has passed, or the agent has stopped. */
+/* Wait for a state change. Returns false on timeout or if the agent has stopped. */
 static bool await_change(struct sl_agent *a, const struct timespec *deadline)
 {
     return !a->is_stopped &&
@@ -444,9 +455,9 @@ static const char *describe_join_error(const struct sl_agent *a, int error)
     return error == -EINPROGRESS ? "the node is still joining" : "the node has ended";
 }
 
-int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char why[SL_ERRBUF_SIZE])
+int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char errbuf[SL_ERRBUF_SIZE])
 {
-    const struct timespec deadline = deadline_in(timeout_ms);
+    const struct timespec deadline = timeout_to_deadline(timeout_ms);
     if (!is_valid(a))
         return -EBADF;
     SL_NODE_LOCK(a->node);
@@ -454,7 +465,7 @@ int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char why[SL_ERRBUF_
         continue;
     const int rc = admission_result(a);
     if (rc != 0)
-        (void)sl_node_refuse(why, describe_join_error(a, rc));
+        (void)sl_node_refuse(errbuf, describe_join_error(a, rc));
     return rc;
 }
 
@@ -470,7 +481,7 @@ int sl_agent_fd(const struct sl_agent *a)
 
 int sl_agent_next_event(struct sl_agent *a, int timeout_ms, struct sl_node_event *event)
 {
-    const struct timespec deadline = deadline_in(timeout_ms);
+    const struct timespec deadline = timeout_to_deadline(timeout_ms);
     eventfd_t unused;
     if (!is_valid(a))
         return -EBADF;
@@ -491,11 +502,11 @@ int sl_agent_next_event(struct sl_agent *a, int timeout_ms, struct sl_node_event
 
 void sl_agent_stop(struct sl_agent *a, int leave_ms)
 {
-    const struct timespec deadline = deadline_in(leave_ms);
+    const struct timespec deadline = timeout_to_deadline(leave_ms);
     if (!is_valid(a) || !a->has_thread)
         return;
     SL_NODE_LOCK(a->node);
-    /* A node that has not joined might announce the leave of another one with its name. */
+    /* Leave only after joining; otherwise this could announce the leave of a same-named node. */
     if (leave_ms != 0 && join_result(a) == 0)
         (void)sl_node_leave(a->node, 0);
     while (a->node->engine->phase == SL_PHASE_LEAVING && !sl_guard_is_off(&a->node->guard) &&
@@ -519,5 +530,5 @@ void sl_agent_destroy(struct sl_agent *a)
     }
     if (a->has_event_thread)
         pthread_join(a->event_thread, NULL);
-    release(a);
+    free_agent(a);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
+/* State and functions shared by the files that implement the agent. */
 #include <limits.h>
 
 #include "lib/base/refuse.h"
@@ -20,7 +21,7 @@ struct sl_join_request {
 };
 
 struct sl_agent {
-    /* Constant after the start. */
+    /* Constant after startup. */
     struct sl_node *node;
     void (*event)(void *context, const struct sl_node_event *event);
     void *context;
@@ -29,11 +30,13 @@ struct sl_agent {
     pthread_t thread, event_thread;
     bool has_thread, has_event_thread, has_disk_thread;
     char key_path[PATH_MAX];
-    uint16_t seed_port; /* of seeds that name none */
+    uint16_t seed_port; /* default UDP port for seeds */
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1];
 
-    /* The node's thread alone uses these. `disk` owns the three after it while its job runs. */
+    /*
+     * Used only by the node's thread. While a `disk` job runs, it owns the three fields after it.
+     */
     struct sl_loop loop;
     struct sl_source socket, tick;
     struct sl_node_access access;
@@ -44,41 +47,48 @@ struct sl_agent {
     char file_why[SL_KEY_FILE_WHY];
     bool must_retry_keys; /* the last attempt to apply file_keys failed */
 
-    bool is_abandoned; /* the event thread alone uses it: `event` has destroyed the agent */
+    bool is_abandoned; /* event thread only: the callback called sl_agent_destroy() */
 
-    /* Guards the node and all below. Recursive, because the node's functions take it, too. */
+    /* Protects the node and the fields below. Recursive, because node functions also lock it. */
     pthread_mutex_t mutex;
     pthread_cond_t changed; /* there is a new event, or the agent has stopped */
     struct sl_feed_reader cursor;
-    bool is_readable; /* event_fd is */
+    bool is_readable; /* event_fd has been signaled */
     bool must_stop, is_stopped;
     int send_error, logged_send_error; /* the latest errno, other than a full buffer */
     struct sl_join_request *join_request;
-    int join_error; /* 0: no reason is known why the node does not join */
+    int join_error; /* negative errno value that explains a failing join, or 0 */
     char join_why[SL_ERRBUF_SIZE];
 };
 
 /* ---- addresses.c ---- */
 
-/** Store the seeds, and select both addresses, whose ports may be 0. 0, or -errno and a message. */
+/**
+ * Store the seeds and select the local and advertised addresses, whose ports may be 0. Returns 0,
+ * or a negative errno value with a message in @p errbuf.
+ */
 int sl_agent_parse_addresses(struct sl_agent *a, const struct sl_agent_options *options,
                              struct sl_endpoint *local, struct sl_endpoint *advertised,
                              char *errbuf);
 
 /* ---- udp.c ---- */
 
-/* Sets a->socket.fd and the addresses of `node`. 0, or -errno and `why`. */
+/* Open a->socket.fd and set the addresses in `node`. Returns 0, or -errno with a message. */
 int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *options,
-                      struct sl_node_options *node, char *why);
+                      struct sl_node_options *node, char *errbuf);
 void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to);
 /* Passes a burst of waiting frames to the node. */
 void sl_agent_udp_receive(struct sl_agent *a);
 
-/* ---- watch.c: all but the first need the mutex ---- */
+/* ---- watch.c ---- */
 
-/* Reads the key file into `keys`, and starts the thread that follows it. 0, or -errno and `why`. */
+/*
+ * Read the key file into `keys` and start the thread that reloads it. Returns 0, or a negative
+ * errno value with a message in `errbuf`.
+ */
 int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
-                        char *why);
+                        char *errbuf);
+/* Log an event and update the join status. The caller must hold the mutex. */
 void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event);
-/* Call it every SL_KEY_FILE_LOOK_MS. */
+/* Update alarms, keys, and join status. Call every SL_KEY_FILE_LOOK_MS with the mutex held. */
 void sl_agent_watch(struct sl_agent *a);

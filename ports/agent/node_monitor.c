@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Alarms and logging for embedded nodes. */
 #include "ports/agent/node_monitor.h"
 
 #include <errno.h>
@@ -40,14 +41,14 @@ static int read_stats(void *context, struct sl_node_stats *stats)
     return 0;
 }
 
-static int read_refused(void *context, enum sl_drop reason, struct sl_endpoint *from,
-                        uint16_t *key_id)
+static int read_drop_source(void *context, enum sl_drop reason, struct sl_endpoint *from,
+                            uint16_t *key_id)
 {
     const struct sl_node *node = context;
     return sl_refused_take(&node->own->lane.refused[reason], from, key_id);
 }
 
-/* Messages never reach a library's log, so their ring is not read. */
+/* Unicast messages are never logged by the library, so read only the event ring. */
 static int read_event(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out)
 {
     const struct sl_node *node = context;
@@ -58,7 +59,7 @@ static int read_event(void *context, struct sl_event_cursor *cursor, struct sl_f
     return 1;
 }
 
-/* The engine cannot run while its own thread reads. */
+/* No RCU read lock is needed, because the engine cannot run during these reads. */
 static void skip_rcu(void)
 {
 }
@@ -74,7 +75,7 @@ int sl_node_monitor_create(struct sl_node *node, struct sl_joiner *joiner)
         .context = node,
         .info = read_info,
         .stats = read_stats,
-        .refused = read_refused,
+        .refused = read_drop_source,
         .members = read_members,
         .event = read_event,
     };
@@ -99,7 +100,7 @@ void sl_node_monitor_poll(struct sl_node *node)
         sl_monitor_report_failure(&m->reporter.alarms, "an assertion has failed");
         return;
     }
-    /* The census paces itself by the system clock, which need not be a plain node's clock. */
+    /* The member count scan is paced by the system clock, but the application may use another. */
     if (node->read_clock == NULL)
         m->census.due_ns = 0;
     sl_monitor_poll(&m->monitor, now_ns, node->own->zero_ns + now_ns);

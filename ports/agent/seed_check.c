@@ -11,7 +11,7 @@ struct address_set {
     uint32_t count;
 };
 
-static bool contains(const struct address_set *set, const struct sl_endpoint *address)
+static bool set_contains(const struct address_set *set, const struct sl_endpoint *address)
 {
     for (uint32_t i = 0; i < set->count; i++) {
         if (sl_ip_and_port_equal(&set->addresses[i], address))
@@ -30,7 +30,7 @@ static bool add_seed(const struct sl_agent *a, const char *seed, struct address_
         if (sl_endpoint_is_v4(&found[i]) != sl_endpoint_is_v4(&a->node->options.bound))
             continue;
         is_resolved = true;
-        if (set->count < SL_SEEDS_MAX && !contains(set, &found[i]) &&
+        if (set->count < SL_SEEDS_MAX && !set_contains(set, &found[i]) &&
             !sl_self_has_endpoint(a->node->engine, &found[i]))
             set->addresses[set->count++] = found[i];
     }
@@ -42,7 +42,7 @@ static bool has_member_replied(const struct sl_engine *e, const struct address_s
 {
     const struct sl_join *join = &e->sync->join;
     for (uint32_t i = 0; i < join->seed_count; i++) {
-        if (sl_join_seed_is_live(e, i) && contains(set, &join->seeds[i]))
+        if (sl_join_seed_is_live(e, i) && set_contains(set, &join->seeds[i]))
             return true;
     }
     return false;
@@ -56,7 +56,8 @@ static bool has_member_at(const struct sl_engine *e, const struct address_set *s
     sl_view_range_begin(&range, e->view, 1, UINT64_MAX);
     while (sl_view_range_next(&range, &item)) {
         const struct sl_identity member = sl_cold_identity(item.cold);
-        if (sl_word_is_live(item.word) && (contains(set, &member.v4) || contains(set, &member.v6)))
+        if (sl_word_is_live(item.word) &&
+            (set_contains(set, &member.v4) || set_contains(set, &member.v6)))
             return true;
     }
     return false;

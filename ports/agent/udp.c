@@ -1,27 +1,29 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* An agent's socket. It is bound to one address, because members accept a node's frames only from
- * the address that it claims. */
+/*
+ * The agent's UDP socket. It is bound to one address, because peers accept a node's packets only
+ * from its advertised address.
+ */
 #include <errno.h>
 #include <unistd.h>
 
 #include "lib/starling/socket.h"
 #include "ports/agent/agent_private.h"
 
-/* Timers and the program's calls wait for a burst, so it is limited in time as well. */
+/* A burst holds the mutex and delays timers and API calls, so limit both its size and duration. */
 #define BURST_FRAMES 64
 #define BURST_NS     500000
 
 /* Bursts of updates and messages must not displace probes. The kernel may allow less. */
 #define RECEIVE_BUFFER_BYTES (4 << 20)
 
-/* IPv4 has sockets of its own family, because a kernel may lack IPv6. */
+/* Use AF_INET for IPv4 instead of mapped addresses, because the kernel may lack IPv6. */
 union address {
     struct sockaddr any;
     struct sockaddr_in v4;
     struct sockaddr_in6 v6;
 };
 
-static union address address_of(const struct sl_endpoint *endpoint)
+static union address endpoint_to_sockaddr(const struct sl_endpoint *endpoint)
 {
     union address address = {.v6 = sl_endpoint_to_socket(endpoint)};
     if (sl_endpoint_is_v4(endpoint)) {
@@ -31,7 +33,7 @@ static union address address_of(const struct sl_endpoint *endpoint)
     return address;
 }
 
-static struct sl_endpoint endpoint_of(const union address *a)
+static struct sl_endpoint sockaddr_to_endpoint(const union address *a)
 {
     if (a->any.sa_family == AF_INET6)
         return sl_endpoint_from_socket(&a->v6);
@@ -41,7 +43,7 @@ static struct sl_endpoint endpoint_of(const union address *a)
 /* Returns a socket that is bound to *at, or -errno. Replaces port 0 with the actual port. */
 static int open_socket(struct sl_endpoint *at)
 {
-    union address address = address_of(at);
+    union address address = endpoint_to_sockaddr(at);
     socklen_t bytes = sizeof(address);
     const int fd = socket(address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
@@ -51,15 +53,15 @@ static int open_socket(struct sl_endpoint *at)
         close(fd);
         return -error;
     }
-    *at = endpoint_of(&address);
+    *at = sockaddr_to_endpoint(&address);
     return fd;
 }
 
 int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
                       struct sl_node_options *node, char *errbuf)
 {
-    struct sl_endpoint claimed;
-    int rc = sl_agent_parse_addresses(a, o, &node->bound, &claimed, errbuf);
+    struct sl_endpoint advertised;
+    int rc = sl_agent_parse_addresses(a, o, &node->bound, &advertised, errbuf);
     if (rc != 0)
         return rc;
     rc = open_socket(&node->bound);
@@ -70,16 +72,16 @@ int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
     a->socket.fd = rc;
     const int buffer_bytes = RECEIVE_BUFFER_BYTES;
     (void)setsockopt(rc, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof(buffer_bytes));
-    if (claimed.port == 0)
-        claimed.port = node->bound.port;
-    *(sl_endpoint_is_v4(&claimed) ? &node->v4 : &node->v6) = claimed;
+    if (advertised.port == 0)
+        advertised.port = node->bound.port;
+    *(sl_endpoint_is_v4(&advertised) ? &node->v4 : &node->v6) = advertised;
     return 0;
 }
 
 void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
     struct sl_agent *a = agent;
-    const union address address = address_of(to);
+    const union address address = endpoint_to_sockaddr(to);
     if (sendto(a->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0)
         return;
     if (errno == EAGAIN || errno == ENOBUFS)
@@ -94,11 +96,12 @@ void sl_agent_udp_receive(struct sl_agent *a)
     const uint64_t end_ns = sl_loop_now_ns() + BURST_NS;
     for (int i = 0; i < BURST_FRAMES; i++) {
         union address address;
-        socklen_t room = sizeof(address);
-        const ssize_t bytes = recvfrom(a->socket.fd, frame, sizeof(frame), 0, &address.any, &room);
+        socklen_t address_bytes = sizeof(address);
+        const ssize_t bytes =
+            recvfrom(a->socket.fd, frame, sizeof(frame), 0, &address.any, &address_bytes);
         if (bytes < 0)
             return;
-        const struct sl_endpoint from = endpoint_of(&address);
+        const struct sl_endpoint from = sockaddr_to_endpoint(&address);
         sl_node_receive(a->node, sl_loop_now_ns(), frame, (size_t)bytes, sizeof(frame), &from);
         if (sl_loop_now_ns() >= end_ns)
             return;

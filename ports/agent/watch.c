@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Follows an agent's key file, and derives the result of its join from events and alarms. */
+/* Reloads an agent's key file, and derives its join status from events and alarms. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,8 +15,8 @@ static int open_file(void *path)
     return fd < 0 ? -errno : fd;
 }
 
-/* The disk thread's job. */
-static int look_at_file(void *agent)
+/* Runs on the disk thread. */
+static int poll_key_file(void *agent)
 {
     struct sl_agent *a = agent;
     return sl_key_follower_look(&a->key_file, sl_loop_now_ns(), &a->file_keys, a->file_why);
@@ -25,10 +25,10 @@ static int look_at_file(void *agent)
 int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
                         char *errbuf)
 {
-    /* The program may change its working folder. Links stay, because they may be replaced. */
-    char folder[PATH_MAX];
-    const bool is_relative = path[0] != '/' && getcwd(folder, sizeof(folder)) != NULL;
-    if (snprintf(a->key_path, PATH_MAX, "%s%s%s", is_relative ? folder : "", is_relative ? "/" : "",
+    /* Make the path absolute in case of a later chdir(). Keep symlinks, which may be replaced. */
+    char cwd[PATH_MAX];
+    const bool is_relative = path[0] != '/' && getcwd(cwd, sizeof(cwd)) != NULL;
+    if (snprintf(a->key_path, PATH_MAX, "%s%s%s", is_relative ? cwd : "", is_relative ? "/" : "",
                  path) >= PATH_MAX)
         return -ENAMETOOLONG;
     a->key_file = (struct sl_key_follower){.open = open_file,
@@ -39,17 +39,17 @@ int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_F
     if (rc != 0)
         return sl_refuse(-rc, errbuf, SL_ERRBUF_SIZE, "%s", a->file_why);
     sl_key_file_print(&a->file_keys, keys);
-    a->disk = (struct sl_disk_thread){.job = look_at_file, .context = a};
+    a->disk = (struct sl_disk_thread){.job = poll_key_file, .context = a};
     rc = sl_disk_thread_open(&a->disk);
     a->has_disk_thread = rc == 0;
     return rc;
 }
 
-static void follow_keys(struct sl_agent *a)
+static void reload_keys(struct sl_agent *a)
 {
     char keys[SL_KEY_FILE_BYTES];
     int rc = -EINPROGRESS;
-    const bool hangs = sl_disk_thread_take(&a->disk, &rc) && a->disk.began_ns != 0;
+    const bool is_hung = sl_disk_thread_take(&a->disk, &rc) && a->disk.began_ns != 0;
     if (rc == 0 &&
         (a->must_retry_keys || !sl_key_ring_equal(&a->file_keys, a->node->sealing->node.ring))) {
         sl_key_file_print(&a->file_keys, keys);
@@ -60,7 +60,7 @@ static void follow_keys(struct sl_agent *a)
             SL_LOG(SL_LOG_NOTICE, "key file %s has changed: this node seals with %04x", a->key_path,
                    a->file_keys.keys[0].id);
     }
-    const char *error = hangs ? "key file: its file system is not responding" : a->file_why;
+    const char *error = is_hung ? "key file: its file system is not responding" : a->file_why;
     if (rc != -EINPROGRESS && rc != -EAGAIN)
         sl_monitor_report_key_file(&a->node->monitor->reporter.alarms, rc != 0 ? error : NULL);
     if (a->disk.began_ns == 0)
@@ -68,7 +68,7 @@ static void follow_keys(struct sl_agent *a)
 }
 
 /* Return why no seed replies, from the most specific alarm, or 0 if the join is not stuck. */
-static int explain_join(struct sl_agent *a)
+static int explain_join_failure(struct sl_agent *a)
 {
     const struct sl_alarms *alarms = &a->node->monitor->reporter.alarms;
     const struct sl_alarm *joining = sl_alarms_first(alarms, SL_ALARM_NOT_JOINED);
@@ -87,8 +87,8 @@ static int explain_join(struct sl_agent *a)
     return sl_refuse(EHOSTUNREACH, a->join_why, SL_ERRBUF_SIZE, "%s", joining->text);
 }
 
-/* The engine also joins if it has refused all claims in its seed's view. */
-static bool has_refused_all(const struct sl_engine *e)
+/* The engine reports a join even if it rejected every member record as not properly signed. */
+static bool has_rejected_all_members(const struct sl_engine *e)
 {
     return !e->is_seed && sl_view_summary(e->view)->live_count <= 1 &&
            e->counters.drops[SL_DROP_CLAIM_UNSIGNED] > 0;
@@ -98,12 +98,12 @@ void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
 {
     sl_reporter_poll_events(&a->node->monitor->reporter, a->node->own->now_ns);
     if (event->type == SL_EVENT_SELF_JOINED && sl_endpoint_is_set(&event->endpoint) &&
-        has_refused_all(a->node->engine)) {
+        has_rejected_all_members(a->node->engine)) {
         a->join_error = sl_refuse(
             EKEYREJECTED, a->join_why, SL_ERRBUF_SIZE,
             "this node accepts no member's claim; let all members sign, under one authority");
     } else if (event->type == SL_EVENT_SELF_JOINED ||
-               (a->join_error == -EKEYREJECTED && !has_refused_all(a->node->engine))) {
+               (a->join_error == -EKEYREJECTED && !has_rejected_all_members(a->node->engine))) {
         a->join_error = 0;
     } else if (event->type == SL_EVENT_NAME_IN_USE) {
         a->join_error =
@@ -119,7 +119,7 @@ void sl_agent_watch(struct sl_agent *a)
     if (a->node->engine->phase >= SL_PHASE_LEAVING || sl_guard_is_off(&a->node->guard))
         return;
     if (a->has_disk_thread)
-        follow_keys(a);
+        reload_keys(a);
     if (a->send_error != a->logged_send_error)
         SL_LOG(SL_LOG_WARNING,
                "cannot send packets: %s; check the routes, the firewall, and the MTU",
@@ -127,7 +127,7 @@ void sl_agent_watch(struct sl_agent *a)
     a->logged_send_error = a->send_error;
     /* Events set and clear these two errors. */
     if (a->join_error != -EEXIST && a->join_error != -EKEYREJECTED)
-        a->join_error = explain_join(a);
+        a->join_error = explain_join_failure(a);
     /* No event reports the first probe, for which sl_agent_wait_joined() may be waiting. */
     if (a->join_error != 0 || sl_engine_is_unsigned_among_signers(a->node->engine))
         pthread_cond_broadcast(&a->changed);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Locks based on abstract UNIX sockets. */
 #include "ports/device/address_lock.h"
 
 #include <errno.h>
@@ -16,25 +17,25 @@
 #include "ports/os/plain_text.h"
 #include "ports/os/process.h"
 
-#define BACKLOG 128 /* most other nodes whose start can be refused while this one hangs */
+#define BACKLOG 128 /* contenders that can still detect the holder while it is hung */
 #define TRIES   5
 #define TRY_NS  20000000
 
-/* Far below the control socket's bound, because every user may connect to a lock. */
+/* Much lower than the control socket's limit, because any user can connect to a lock. */
 #define WAITING_MAX 16
 
-static bool may_hold(const struct ucred *peer)
+static bool is_trusted_peer(const struct ucred *peer)
 {
     return peer->uid == 0 || peer->uid == geteuid();
 }
 
-/* An abstract name begins with a zero byte and ends without one. */
+/* An abstract socket address: it starts with a NUL byte and is not NUL-terminated. */
 struct name {
     struct sockaddr_un at;
     socklen_t bytes;
 };
 
-__attribute__((format(printf, 1, 2))) static struct name name_from(const char *format, ...)
+__attribute__((format(printf, 1, 2))) static struct name format_lock_name(const char *format, ...)
 {
     struct name name = {.at = {.sun_family = AF_UNIX}};
     va_list arguments;
@@ -45,21 +46,25 @@ __attribute__((format(printf, 1, 2))) static struct name name_from(const char *f
     return name;
 }
 
-/* Returns whether a process of root or of this node's user listens under the name. `who` is set to
- * the listener, whatever its user. The listener notices the connection and reports it. */
-static bool has_holder(const struct name *name, struct sl_process_name *who)
+/*
+ * Return true if a process owned by root or by this user listens on the name. Sets *holder to the
+ * listener, whatever its user. The listener sees the connection and reports the conflict too.
+ */
+static bool has_holder(const struct name *name, struct sl_process_name *holder)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    bool is_there = fd >= 0 && connect(fd, (const struct sockaddr *)&name->at, name->bytes) == 0;
-    const struct ucred peer = is_there ? sl_local_peer(fd) : (struct ucred){0};
-    *who = sl_process_name(peer.pid);
+    bool is_connected =
+        fd >= 0 && connect(fd, (const struct sockaddr *)&name->at, name->bytes) == 0;
+    const struct ucred peer = is_connected ? sl_local_peer(fd) : (struct ucred){0};
+    *holder = sl_process_name(peer.pid);
     if (fd >= 0)
         sl_local_peer_close(fd);
-    return is_there && may_hold(&peer);
+    return is_connected && is_trusted_peer(&peer);
 }
 
-static int refuse(const struct sl_port_spec *port, const struct sl_process_name *holder,
-                  const struct sl_endpoint *address)
+static int report_address_conflict(const struct sl_port_spec *port,
+                                   const struct sl_process_name *holder,
+                                   const struct sl_endpoint *address)
 {
     SL_LOG(SL_LOG_ERROR,
            "port %s: address conflict: %s on this host serves %s already: this node ends; end that "
@@ -68,18 +73,19 @@ static int refuse(const struct sl_port_spec *port, const struct sl_process_name 
     return -EADDRINUSE;
 }
 
-static int refuse_whole(const struct sl_port_spec *port, const struct sl_process_name *holder)
+static int report_device_conflict(const struct sl_port_spec *port,
+                                  const struct sl_process_name *holder)
 {
-    bool is_card = port->kind == SL_PORT_PCI;
+    bool is_pci = port->kind == SL_PORT_PCI;
     SL_LOG(SL_LOG_ERROR,
            "port %s: %s on this host uses %s%s, which only one process can use%s: this node ends; "
            "end that one, or set another %s in port.device",
-           port->text, holder->text, is_card ? "" : "interface ", port->device,
-           is_card ? "" : " with AF_XDP", is_card ? "card" : "interface");
+           port->text, holder->text, is_pci ? "" : "interface ", port->device,
+           is_pci ? "" : " with AF_XDP", is_pci ? "card" : "interface");
     return -EADDRINUSE;
 }
 
-/* Returns 0, -EADDRINUSE without a line of log, or -errno with one. */
+/* Bind and listen. Returns 0 or a negative errno value; all errors but EADDRINUSE are logged. */
 static int bind_name(struct sl_address_lock *lock, const struct sl_port_spec *port,
                      const struct name *name)
 {
@@ -98,10 +104,13 @@ static int bind_name(struct sl_address_lock *lock, const struct sl_port_spec *po
     return -error;
 }
 
-/* Any user can bind the name, but that must not keep a node from starting. A node listens as soon
- * as it has the name. Returns like bind_name(); with -EADDRINUSE, `holder` is a node. */
-static int take(struct sl_address_lock *lock, const struct sl_port_spec *port,
-                const struct name *name, struct sl_process_name *holder)
+/*
+ * Acquire a lock. Any user can bind the name, which must not prevent a node from starting, so
+ * return -EADDRINUSE only if the holder is trusted. Retry in case it is between bind() and
+ * listen().
+ */
+static int acquire_lock(struct sl_address_lock *lock, const struct sl_port_spec *port,
+                        const struct name *name, struct sl_process_name *holder)
 {
     const struct timespec pause = {.tv_nsec = TRY_NS};
     for (int i = 0; i < TRIES; i++) {
@@ -123,15 +132,16 @@ int sl_address_lock_take(struct sl_address_lock *lock, const struct sl_port_spec
     lock->fd = -1;
     if (port->kind != SL_PORT_AF_PACKET && port->kind != SL_PORT_AF_XDP)
         return 0;
-    struct name name =
-        name_from("starlingd %.15s.%u %s", port->device, vlan, sl_endpoint_text(address).text);
+    struct name name = format_lock_name("starlingd %.15s.%u %s", port->device, vlan,
+                                        sl_endpoint_text(address).text);
     struct sl_process_name holder;
-    int rc = take(lock, port, &name, &holder);
-    return rc == -EADDRINUSE ? refuse(port, &holder, address) : rc;
+    int rc = acquire_lock(lock, port, &name, &holder);
+    return rc == -EADDRINUSE ? report_address_conflict(port, &holder, address) : rc;
 }
 
-/* Whether a node serves an address on this interface: a socket then has the name of a lock. */
-static bool is_served(const struct sl_port_spec *port, struct sl_process_name *holder)
+/* Return true if another node holds an address lock on this interface. */
+static bool interface_has_address_lock(const struct sl_port_spec *port,
+                                       struct sl_process_name *holder)
 {
     char line[256], start[40];
     bool found = false;
@@ -141,7 +151,7 @@ static bool is_served(const struct sl_port_spec *port, struct sl_process_name *h
         const char *at = strstr(line, start);
         if (at == NULL)
             continue;
-        struct name name = name_from("%.*s", (int)strcspn(at + 1, "\n"), at + 1);
+        struct name name = format_lock_name("%.*s", (int)strcspn(at + 1, "\n"), at + 1);
         found = has_holder(&name, holder);
     }
     if (sockets != NULL)
@@ -151,29 +161,29 @@ static bool is_served(const struct sl_port_spec *port, struct sl_process_name *h
 
 int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_port_spec *port)
 {
-    struct name name = name_from("starlingd %.15s", port->device);
+    struct name name = format_lock_name("starlingd %.15s", port->device);
     struct sl_process_name holder;
     lock->fd = -1;
     if (port->kind == SL_PORT_AF_PACKET)
-        return has_holder(&name, &holder) ? refuse_whole(port, &holder) : 0;
+        return has_holder(&name, &holder) ? report_device_conflict(port, &holder) : 0;
     if (port->kind != SL_PORT_AF_XDP && port->kind != SL_PORT_PCI)
         return 0;
-    int rc = take(lock, port, &name, &holder);
-    if (rc == 0 && is_served(port, &holder)) {
+    int rc = acquire_lock(lock, port, &name, &holder);
+    if (rc == 0 && interface_has_address_lock(port, &holder)) {
         sl_address_lock_release(lock);
         rc = -EADDRINUSE;
     }
-    return rc == -EADDRINUSE ? refuse_whole(port, &holder) : rc;
+    return rc == -EADDRINUSE ? report_device_conflict(port, &holder) : rc;
 }
 
 #define FENCE_NAME "starlingd/fence"
 
 int sl_address_lock_take_fence(struct sl_address_lock *lock, const struct sl_port_spec *port)
 {
-    const struct name name = name_from(FENCE_NAME);
+    const struct name name = format_lock_name(FENCE_NAME);
     struct sl_process_name holder;
     lock->fd = -1;
-    int rc = take(lock, port, &name, &holder);
+    int rc = acquire_lock(lock, port, &name, &holder);
     if (rc == -EADDRINUSE)
         SL_LOG(SL_LOG_ERROR,
                "%s moves addresses on this host already, which only one node can do: this node "
@@ -185,12 +195,12 @@ int sl_address_lock_take_fence(struct sl_address_lock *lock, const struct sl_por
 int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
                               const char *path)
 {
-    const size_t bytes = strlen(path), most = 90; /* a name has room for the end of a long path */
+    const size_t bytes = strlen(path), max_bytes = 90; /* only the tail of a long path fits */
     const struct name name =
-        name_from("starlingd/file %s", path + (bytes > most ? bytes - most : 0));
+        format_lock_name("starlingd/file %s", path + (bytes > max_bytes ? bytes - max_bytes : 0));
     struct sl_process_name holder;
     lock->fd = -1;
-    int rc = take(lock, port, &name, &holder);
+    int rc = acquire_lock(lock, port, &name, &holder);
     if (rc == -EADDRINUSE)
         SL_LOG(SL_LOG_ERROR,
                "%s writes %s already: this node ends; end that one, or set another `state_file` in "
@@ -201,7 +211,7 @@ int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port
 
 bool sl_address_lock_has_fence(struct sl_process_name *holder)
 {
-    const struct name name = name_from(FENCE_NAME);
+    const struct name name = format_lock_name(FENCE_NAME);
     return has_holder(&name, holder);
 }
 
@@ -213,7 +223,7 @@ pid_t sl_address_lock_refused(const struct sl_address_lock *lock)
         if (fd < 0)
             break;
         struct ucred peer = sl_local_peer(fd);
-        if (may_hold(&peer))
+        if (is_trusted_peer(&peer))
             refused = peer.pid;
         sl_local_peer_close(fd);
     }

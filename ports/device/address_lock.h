@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Lets only one process of a host serve an address on a kernel interface: two would both get all
- * its frames, under one MAC address, so no probe on the wire could distinguish them. The lock is an
- * abstract Unix socket: it belongs to the network namespace, and the kernel frees it however its
- * holder ends. Control thread. */
+/*
+ * Host-wide locks on addresses and devices. Two processes that serve one address on a kernel
+ * interface share a MAC address, so duplicate address detection cannot tell them apart.
+ *
+ * A lock is an abstract UNIX socket: it is scoped to the network namespace, and the kernel releases
+ * it even if the holder crashes. Call these functions on the control thread.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -15,33 +18,41 @@
 __BEGIN_DECLS
 
 struct sl_address_lock {
-    int fd; /* -1: none is needed, as on devices that only one process can open */
+    int fd; /* -1 if no lock is held */
 };
 
-/* Returns 0, or -errno after logging one line. -EADDRINUSE: another node holds the lock, and the
- * line names it. If an unprivileged process holds the name, the node starts without the lock. */
+/*
+ * Lock an address on an AF_PACKET or AF_XDP port. Returns 0, or a negative errno value after
+ * logging the error; -EADDRINUSE means that another node holds the lock. If an unprivileged process
+ * has bound the socket name, this warns and succeeds without the lock.
+ */
 int sl_address_lock_take(struct sl_address_lock *lock, const struct sl_port_spec *port,
                          uint32_t vlan, const struct sl_endpoint *address);
 
-/* Locks the device itself, before any address: a process on AF_XDP or on a PCI card takes all
- * frames, and a second one that only tries to open the device cuts the first off. AF_PACKET
- * processes do not exclude each other, but are refused beside AF_XDP. Returns like
- * sl_address_lock_take(). */
+/*
+ * Lock the device, before locking any address. AF_XDP and PCI ports are exclusive: merely opening
+ * the device a second time would disconnect the first process. AF_PACKET ports can coexist with
+ * each other, but not with AF_XDP. Returns the same values as sl_address_lock_take().
+ */
 int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
-/* Locks the fence of the kernel (ports/modules/lease/fence/), of which a network namespace has one.
- * Returns like sl_address_lock_take(). */
+/*
+ * Lock the kernel VIP fence (ports/modules/lease/fence/), which exists once per network namespace.
+ * Returns the same values as sl_address_lock_take().
+ */
 int sl_address_lock_take_fence(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
-/* Locks a group's file. Returns like sl_address_lock_take(). */
+/* Lock a VIP group's state file. Returns the same values as sl_address_lock_take(). */
 int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
                               const char *path);
 
-/* Whether a running node holds the fence's lock. */
+/* Return true if a running node holds the fence lock, and identify it in *holder. */
 bool sl_address_lock_has_fence(struct sl_process_name *holder);
 
-/* A process that was refused since the last call, 0: none. Ignores processes of users other than
-   root and our own, because anybody may connect. */
+/*
+ * Return the PID of a process that tried to acquire the lock since the last call, or 0. Anyone can
+ * connect to the socket, so only root and this process's user count.
+ */
 pid_t sl_address_lock_refused(const struct sl_address_lock *lock);
 
 void sl_address_lock_release(struct sl_address_lock *lock);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The differences between the DPDK versions that Starling compiles with: 22.11 and later. */
+/* Compatibility wrappers for the supported DPDK versions (22.11 and later). */
 #include <rte_ip.h>
 #include <rte_telemetry.h>
 #include <rte_version.h>
@@ -8,8 +8,7 @@
 
 __BEGIN_DECLS
 
-/* The 16 bytes of an address in an IPv6 header, whose type is an array before 24.11 and a struct
- * since. */
+/* Access IPv6 header addresses as bytes. DPDK 24.11 changed their type from array to struct. */
 static inline const uint8_t *sl_ipv6_source(const struct rte_ipv6_hdr *ip)
 {
     return (const uint8_t *)&ip->src_addr;
@@ -20,7 +19,7 @@ static inline const uint8_t *sl_ipv6_destination(const struct rte_ipv6_hdr *ip)
     return (const uint8_t *)&ip->dst_addr;
 }
 
-/* DPDK's function has another name since 23.03. */
+/* DPDK 23.03 renamed this function. */
 static inline int sl_telemetry_add_uint(struct rte_tel_data *dict, const char *name, uint64_t value)
 {
 #if RTE_VERSION < RTE_VERSION_NUM(23, 3, 0, 0)

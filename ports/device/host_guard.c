@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Netlink scan for addresses and routes that depend on an interface. */
 #include "ports/device/host_guard.h"
 
 #include <arpa/inet.h>
@@ -41,7 +42,8 @@ struct scan {
 };
 
 /* After a retry the handler sees some entries twice, which is harmless. */
-static int dump(struct sl_netlink_request *request, sl_netlink_each_fn handler, struct scan *scan)
+static int dump_with_retry(struct sl_netlink_request *request, sl_netlink_each_fn handler,
+                           struct scan *scan)
 {
     int rc = -EAGAIN;
     for (int i = 0; i < DUMP_ATTEMPTS && rc == -EAGAIN; i++)
@@ -49,7 +51,7 @@ static int dump(struct sl_netlink_request *request, sl_netlink_each_fn handler, 
     return rc;
 }
 
-/* ---- the interfaces that depend on a device ---- */
+/* ---- Interfaces stacked on the device ---- */
 
 static void add_link(void *context, const struct nlmsghdr *message)
 {
@@ -74,15 +76,15 @@ static void add_link(void *context, const struct nlmsghdr *message)
     scan->links[scan->link_count++] = link;
 }
 
-static void mark_with_uppers(struct scan *scan, uint32_t index)
+static void mark_link_and_upper_devices(struct scan *scan, uint32_t index)
 {
     for (size_t i = 0; i < scan->link_count && index != 0; i++) {
         struct link *link = &scan->links[i];
         if (link->is_affected || (link->index != index && link->parent != index))
             continue;
         link->is_affected = true;
-        mark_with_uppers(scan, link->index);
-        mark_with_uppers(scan, link->master);
+        mark_link_and_upper_devices(scan, link->index);
+        mark_link_and_upper_devices(scan, link->master);
     }
 }
 
@@ -94,8 +96,8 @@ static int load_links(struct scan *scan, const char *interface)
     size_t kept = 0;
 
     sl_netlink_begin(&request, RTM_GETLINK, NLM_F_DUMP, &any, sizeof(any));
-    const int rc = dump(&request, add_link, scan);
-    mark_with_uppers(scan, if_nametoindex(interface));
+    const int rc = dump_with_retry(&request, add_link, scan);
+    mark_link_and_upper_devices(scan, if_nametoindex(interface));
     for (size_t i = 0; i < scan->link_count; i++) {
         if (scan->links[i].is_affected)
             scan->links[kept++] = scan->links[i];
@@ -114,7 +116,7 @@ static const struct link *find_link(const struct scan *scan, uint32_t index)
     return NULL;
 }
 
-/* ---- the nexthop objects that lead to them ---- */
+/* ---- Nexthop objects that use those interfaces ---- */
 
 static const struct link *find_nexthop_link(const struct scan *scan, uint32_t id)
 {
@@ -161,13 +163,13 @@ static int load_nexthops(struct scan *scan)
     sl_netlink_begin(&request, RTM_GETNEXTHOP, NLM_F_DUMP, &any, sizeof(any));
     /* A group may precede its members. Groups do not nest, so two passes find them all. */
     for (int pass = 0; pass < 2 && rc == 0; pass++)
-        rc = dump(&request, add_nexthop, scan);
+        rc = dump_with_retry(&request, add_nexthop, scan);
     return rc == -EOPNOTSUPP ? 0 : rc; /* before Linux 5.3 */
 }
 
-/* ---- what the host has on them ---- */
+/* ---- Addresses and routes ---- */
 
-static bool has_use(const struct scan *scan)
+static bool is_in_use(const struct scan *scan)
 {
     return scan->use[0] != '\0';
 }
@@ -193,7 +195,7 @@ static bool has_tcp_connection(const uint8_t ip[16])
 static void scan_addresses(struct scan *scan, bool is_v6, const uint8_t *wanted)
 {
     const struct sl_address_list list = sl_own_address_list(is_v6);
-    for (uint32_t i = 0; i < list.count && !has_use(scan); i++) {
+    for (uint32_t i = 0; i < list.count && !is_in_use(scan); i++) {
         const struct link *link = find_link(scan, list.all[i].about.ifa_index);
         const uint8_t *ip = list.all[i].address.ip;
         char text[INET6_ADDRSTRLEN];
@@ -240,7 +242,8 @@ static void handle_route(void *context, const struct nlmsghdr *message)
     uint8_t prefix[16] = {0};
     char text[INET6_ADDRSTRLEN];
 
-    if (has_use(scan) || route->rtm_type != RTN_UNICAST || (!is_v6 && route->rtm_family != AF_INET))
+    if (is_in_use(scan) || route->rtm_type != RTN_UNICAST ||
+        (!is_v6 && route->rtm_family != AF_INET))
         return;
     const struct link *link = find_route_link(scan, message);
     sl_netlink_get(sl_netlink_find(message, sizeof(*route), RTA_DST), prefix, is_v6 ? 16 : 4);
@@ -257,7 +260,7 @@ static int scan_routes(struct scan *scan)
     const struct rtmsg any = {.rtm_family = AF_UNSPEC};
     struct sl_netlink_request request;
     sl_netlink_begin(&request, RTM_GETROUTE, NLM_F_DUMP, &any, sizeof(any));
-    return dump(&request, handle_route, scan);
+    return dump_with_retry(&request, handle_route, scan);
 }
 
 static int scan_interface(struct scan *scan, const char *interface)
@@ -269,7 +272,7 @@ static int scan_interface(struct scan *scan, const char *interface)
         snprintf(scan->use, sizeof(scan->use), "Open vSwitch on %.15s", interface);
     scan_addresses(scan, false, NULL);
     scan_addresses(scan, true, NULL);
-    if (has_use(scan))
+    if (is_in_use(scan))
         return 0;
     rc = load_nexthops(scan);
     return rc != 0 ? rc : scan_routes(scan);
@@ -288,7 +291,7 @@ static int check_interface(const struct sl_port_spec *spec, const char *interfac
             -rc, errbuf, errbuf_size,
             "port %s: cannot determine whether the host uses %s: %s; allow netlink sockets",
             spec->text, interface, strerror(-rc));
-    if (!has_use(&scan))
+    if (!is_in_use(&scan))
         return 0;
     if (spec->kind == SL_PORT_AF_XDP)
         snprintf(advice, sizeof(advice),
@@ -325,5 +328,5 @@ bool sl_kernel_has_address(const char *interface, const uint8_t *v4, const uint8
         scan_addresses(&scan, true, v6);
     free(scan.links);
     memcpy(use, scan.use, sizeof(scan.use));
-    return has_use(&scan);
+    return is_in_use(&scan);
 }

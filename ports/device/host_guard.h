@@ -51,8 +51,10 @@ int sl_host_guard_check(const struct sl_port_spec *spec, char *errbuf, size_t er
 bool sl_kernel_has_address(const char *interface, const uint8_t *v4, const uint8_t *v6,
                            char use[SL_HOST_USE_SIZE]);
 
-/* The advice for that case. It never suggests removing the address: somebody may be logged in
- * through it, or the default route may need it. */
+/*
+ * Advice for an address conflict with the kernel. It does not suggest removing the kernel's
+ * address, because an SSH session or the default route may depend on it.
+ */
 #define SL_OWN_ADDRESS                                                                          \
     "set port.device = udp to share the host's address, or give the node an unused address on " \
     "that network"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Facts about a kernel interface that DPDK's drivers do not pass on. Control thread. */
+/* Kernel interface settings that DPDK's drivers do not expose. Call on the control thread. */
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,14 +11,18 @@ __BEGIN_DECLS
 
 /* Returns 0 if the kernel does not report an MTU. */
 uint16_t sl_interface_mtu(const char *name);
-/* 0 or -errno. */
+/* Returns 0 or a negative errno value. */
 int sl_interface_set_mtu(const char *name, uint16_t mtu);
-/* Whether its frames have MAC addresses, unlike those of loopback, tun and WireGuard. Returns true
- * if the kernel does not report it. */
+/*
+ * Return true for an Ethernet interface, as opposed to loopback, tun, or WireGuard. Also returns
+ * true if the query fails.
+ */
 bool sl_interface_has_ethernet(const char *name);
 uint32_t sl_interface_receive_queues(const char *name);
-/* Whether frames for an af_xdp port that reads `queues` may come to other receive queues. A card
- * with steering rules is assumed to steer them. SL_UNREAD_QUEUES is the advice. */
+/*
+ * Return true if packets may arrive on RX queues other than the first `queues`, where an AF_XDP
+ * port would miss them. If the NIC has ntuple rules, they are assumed to be correct.
+ */
 bool sl_interface_has_unread_queues(const char *name, uint32_t queues);
 #define SL_UNREAD_QUEUES                                                                         \
     "raise workers.count, steer the node's packets to its queues (`ethtool -N`), or reduce the " \

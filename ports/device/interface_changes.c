@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Reversible changes to a kernel interface. */
 #include "ports/device/interface_changes.h"
 
 #include <errno.h>

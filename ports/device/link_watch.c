@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* rtnetlink link monitor. */
 #include "ports/device/link_watch.h"
 
 #include <errno.h>
@@ -12,25 +13,25 @@
 #include "ports/os/log.h"
 #include "ports/os/netlink.h"
 
-#define DUMPS_AT_ONCE 2 /* the next run reads the last one */
+#define DUMPS_AT_ONCE 2 /* per call; the reply to the last one is read by the next call */
 
-/* State of one interface, as a message reports it. */
+/* Interface state parsed from an RTM_NEWLINK or RTM_DELLINK message. */
 struct link_state {
     unsigned index;
     bool deleted, up, lower_up;
     const char *name;
-    unsigned mtu;     /* 0: not reported */
-    uint32_t program; /* id of its XDP program; 0: none */
+    unsigned mtu;     /* 0 if not reported */
+    uint32_t program; /* XDP program ID, or 0 */
     const struct rte_ether_addr *mac;
 };
 
-static bool stands_on_interface(const struct sl_port_spec *spec)
+static bool uses_kernel_interface(const struct sl_port_spec *spec)
 {
     return spec->kind == SL_PORT_AF_PACKET || spec->kind == SL_PORT_AF_XDP;
 }
 
-/* Asks for the state of all interfaces; the answer arrives like news. */
-static void ask_all(int fd)
+/* Request the state of all interfaces. The replies are handled like notifications. */
+static void request_link_dump(int fd)
 {
     const struct ifinfomsg any = {.ifi_family = AF_UNSPEC};
     struct sl_netlink_request request;
@@ -43,7 +44,7 @@ int sl_link_watch_open(struct sl_link_watch *w, const struct sl_port_spec *spec)
     memset(w, 0, sizeof(*w));
     w->fd = -1;
     w->is_machines = spec->kind == SL_PORT_UDP;
-    if (!stands_on_interface(spec) && !w->is_machines)
+    if (!uses_kernel_interface(spec) && !w->is_machines)
         return 0;
     w->packet_bytes = spec->packet_bytes;
     memcpy(w->interface, spec->device, strnlen(spec->device, sizeof(w->interface) - 1));
@@ -63,7 +64,7 @@ void sl_link_watch_start(struct sl_link_watch *w, struct sl_port *port)
     if (w->fd < 0 || w->is_machines)
         return;
     w->index = if_nametoindex(w->interface);
-    if (if_indextoname(w->index, w->name) == NULL) /* port.device may have another of its names */
+    if (if_indextoname(w->index, w->name) == NULL) /* port.device may be an altname */
         memcpy(w->name, w->interface, sizeof(w->name));
     w->mac = (struct rte_ether_addr){{0}};
     w->gone = w->index == 0;
@@ -71,26 +72,26 @@ void sl_link_watch_start(struct sl_link_watch *w, struct sl_port *port)
     w->addresses_changed = true;
     port->trusts_kernel = true;
     __atomic_store_n(&port->kernel_link, w->gone ? SL_LINK_GONE : SL_LINK_UP, __ATOMIC_RELAXED);
-    ask_all(w->fd);
-    sl_link_watch_run(w, port); /* the answer is there as soon as the question was sent */
+    request_link_dump(w->fd);
+    sl_link_watch_run(w, port); /* the kernel queues the reply during send() */
 }
 
-/* A bridge also uses these message types, for interfaces that join and leave it. */
-static bool is_of_interface(const struct nlmsghdr *header)
+/* Ignore AF_BRIDGE messages, which use the same types for bridge port changes. */
+static bool is_link_message(const struct nlmsghdr *header)
 {
     const struct ifinfomsg *info = mnl_nlmsg_get_payload(header);
     return (header->nlmsg_type == RTM_NEWLINK || header->nlmsg_type == RTM_DELLINK) &&
            info->ifi_family == AF_UNSPEC;
 }
 
-static void note_addresses(struct sl_link_watch *w, const struct nlmsghdr *header)
+static void handle_address_message(struct sl_link_watch *w, const struct nlmsghdr *header)
 {
     const struct ifaddrmsg *info = mnl_nlmsg_get_payload(header);
     if (header->nlmsg_type == RTM_NEWADDR || header->nlmsg_type == RTM_DELADDR)
         w->addresses_changed |= w->is_machines || info->ifa_index == w->index;
 }
 
-static struct link_state read_message(const struct nlmsghdr *header)
+static struct link_state parse_link_message(const struct nlmsghdr *header)
 {
     const struct ifinfomsg *info = mnl_nlmsg_get_payload(header);
     const struct nlattr *name = sl_netlink_find(header, sizeof(*info), IFLA_IFNAME);
@@ -111,8 +112,8 @@ static struct link_state read_message(const struct nlmsghdr *header)
     return state;
 }
 
-/* A port that keeps the interface's former MAC address would get no frames. */
-static void note_mac(struct sl_link_watch *w, const struct rte_ether_addr *mac)
+/* After a MAC address change, the port must be reopened or it would receive nothing. */
+static void update_mac(struct sl_link_watch *w, const struct rte_ether_addr *mac)
 {
     if (mac == NULL)
         return;
@@ -122,8 +123,8 @@ static void note_mac(struct sl_link_watch *w, const struct rte_ether_addr *mac)
         w->replaced |= !rte_is_same_ether_addr(&w->mac, mac);
 }
 
-/* The port stays on its interface, whatever that is called. */
-static void note_name(struct sl_link_watch *w, const char *name)
+/* The port keeps working after a rename, but warn that the next start would fail. */
+static void update_name(struct sl_link_watch *w, const char *name)
 {
     if (name[0] == '\0' || strcmp(name, w->name) == 0)
         return;
@@ -138,21 +139,22 @@ static void note_name(struct sl_link_watch *w, const char *name)
         SL_LOG(SL_LOG_NOTICE, "interface %s has its name back", w->interface);
 }
 
-/* Short packets still pass, so nothing else shows where the long ones are lost. */
-static void note_mtu(struct sl_link_watch *w, unsigned mtu)
+/* Warn if the MTU becomes too small. Probes still pass, so the loss would be hard to diagnose. */
+static void update_mtu(struct sl_link_watch *w, unsigned mtu)
 {
-    bool is_short = mtu != 0 && mtu < w->packet_bytes;
-    if (is_short && !w->is_short)
+    bool too_small = mtu != 0 && mtu < w->packet_bytes;
+    if (too_small && !w->is_short)
         SL_LOG(SL_LOG_WARNING,
                "interface %s has MTU %u now, and this node's packets have up to %u bytes: longer "
                "ones are lost; run `ip link set %s mtu %u`",
                w->name, mtu, w->packet_bytes, w->name, w->packet_bytes);
-    else if (!is_short && w->is_short)
+    else if (!too_small && w->is_short)
         SL_LOG(SL_LOG_NOTICE, "interface %s takes this node's longest packets again", w->name);
-    w->is_short = is_short;
+    w->is_short = too_small;
 }
 
-static void note(struct sl_link_watch *w, struct sl_port *port, const struct link_state *state)
+static void apply_link_state(struct sl_link_watch *w, struct sl_port *port,
+                             const struct link_state *state)
 {
     enum sl_link link = state->up && state->lower_up ? SL_LINK_UP : SL_LINK_DOWN;
     if (state->index != w->index) {
@@ -165,9 +167,9 @@ static void note(struct sl_link_watch *w, struct sl_port *port, const struct lin
         w->gone = true;
         link = SL_LINK_GONE;
     } else {
-        note_mac(w, state->mac);
-        note_name(w, state->name);
-        note_mtu(w, state->mtu);
+        update_mac(w, state->mac);
+        update_name(w, state->name);
+        update_mtu(w, state->mtu);
         w->program = state->program;
         if (w->own_program == 0)
             w->own_program = w->program;
@@ -175,8 +177,8 @@ static void note(struct sl_link_watch *w, struct sl_port *port, const struct lin
     __atomic_store_n(&port->kernel_link, link, __ATOMIC_RELAXED);
 }
 
-/* Messages were lost: a dump shows only interfaces that exist, so this checks whether ours does. */
-static void catch_up(struct sl_link_watch *w, struct sl_port *port)
+/* Recover from a netlink overflow. A dump does not report deletions, so check for that first. */
+static void resync_after_overflow(struct sl_link_watch *w, struct sl_port *port)
 {
     char name[IF_NAMESIZE];
     struct link_state state = {.index = w->index, .deleted = true};
@@ -184,8 +186,8 @@ static void catch_up(struct sl_link_watch *w, struct sl_port *port)
     if (w->is_machines)
         return;
     if (if_indextoname(w->index, name) == NULL)
-        note(w, port, &state);
-    ask_all(w->fd);
+        apply_link_state(w, port, &state);
+    request_link_dump(w->fd);
 }
 
 struct listener {
@@ -193,27 +195,27 @@ struct listener {
     struct sl_port *port;
 };
 
-static void take_message(void *context, const struct nlmsghdr *header)
+static void handle_netlink_message(void *context, const struct nlmsghdr *header)
 {
     const struct listener *l = context;
-    note_addresses(l->watch, header);
-    if (!is_of_interface(header))
+    handle_address_message(l->watch, header);
+    if (!is_link_message(header))
         return;
     if (l->watch->is_machines) {
-        l->watch->addresses_changed = true; /* an address without a link is useless */
+        l->watch->addresses_changed = true; /* link state affects which addresses are usable */
         return;
     }
-    const struct link_state state = read_message(header);
-    note(l->watch, l->port, &state);
+    const struct link_state state = parse_link_message(header);
+    apply_link_state(l->watch, l->port, &state);
 }
 
 void sl_link_watch_run(struct sl_link_watch *w, struct sl_port *port)
 {
     struct listener l = {w, port};
     for (int i = 0; i < DUMPS_AT_ONCE && w->fd >= 0 &&
-                    sl_netlink_take_news(w->fd, take_message, &l) == -ENOBUFS;
+                    sl_netlink_take_news(w->fd, handle_netlink_message, &l) == -ENOBUFS;
          i++)
-        catch_up(w, port);
+        resync_after_overflow(w, port);
 }
 
 void sl_link_watch_close(struct sl_link_watch *w)

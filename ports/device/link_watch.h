@@ -1,38 +1,42 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Follows the kernel's reports about the port's interface (rtnetlink): carrier lost, interface
- * deleted, another one made under its name. DPDK's drivers on kernel interfaces report none of it.
- * Control thread. */
+/*
+ * Monitors the port's kernel interface through rtnetlink for carrier loss, deletion, and
+ * replacement, which the af_packet and af_xdp drivers do not report. Runs on the control thread.
+ */
 #include <net/if.h>
 #include <stdbool.h>
 
 #include "ports/device/port.h"
 
 struct sl_link_watch {
-    int fd;                      /* netlink socket; -1: the port's driver reports by itself */
-    char interface[IF_NAMESIZE]; /* its name in the port's specification */
-    char name[IF_NAMESIZE];      /* its name now: udev and people rename interfaces */
-    unsigned index;              /* the interface that the port was opened on */
-    unsigned packet_bytes;       /* longest IP packet of the port */
+    int fd;                      /* netlink socket, or -1 if the driver reports link state */
+    char interface[IF_NAMESIZE]; /* name in the configuration */
+    char name[IF_NAMESIZE];      /* current name, which differs after a rename */
+    unsigned index;              /* ifindex that the port was opened on */
+    unsigned packet_bytes;       /* largest IP packet that the port uses */
     bool is_short;               /* the interface's MTU is below packet_bytes */
-    uint32_t own_program;        /* id of the first XDP program that the interface had; 0: none */
-    uint32_t program;            /* id of the XDP program that it has now */
+    uint32_t own_program;        /* ID of the first XDP program seen on the interface, or 0 */
+    uint32_t program;            /* ID of the XDP program currently attached, or 0 */
     struct rte_ether_addr mac;
-    bool is_machines;       /* udp: all interfaces' addresses matter, and no link */
+    bool is_machines;       /* udp port: monitor the addresses of all interfaces instead */
     bool gone;              /* the interface was deleted, or moved to another network namespace */
-    bool addresses_changed; /* the kernel's addresses changed since this was cleared */
-    bool features_changed;  /* the features may have changed since this was cleared */
-    bool replaced; /* another interface has the name and is up, or this one has another MAC */
+    bool addresses_changed; /* set when kernel addresses change; the caller clears it */
+    bool features_changed;  /* set when offloads may have changed; the caller clears it */
+    bool replaced;          /* the interface was recreated, or its MAC address changed */
 };
 
-/* Call it before the port opens, so that no change is missed. 0, or -errno after logging one line.
- * `fd` stays -1 for a kind of port without a kernel interface. */
+/*
+ * Subscribe to link notifications. Call this before opening the port, so that no change is missed.
+ * For PCI, memif, and ring ports, `fd` stays -1. Returns 0, or a negative errno value after logging
+ * the error.
+ */
 int sl_link_watch_open(struct sl_link_watch *watch, const struct sl_port_spec *spec);
 
-/* After the port was opened, or opened anew: watches the interface that it is on now. */
+/* Start tracking the port's current interface. Call this each time the port is opened. */
 void sl_link_watch_start(struct sl_link_watch *watch, struct sl_port *port);
 
-/* Reads the kernel's news, if `fd` is readable, and notes them in the port. */
+/* Process pending netlink notifications and update the port's link state. Does not block. */
 void sl_link_watch_run(struct sl_link_watch *watch, struct sl_port *port);
 
 void sl_link_watch_close(struct sl_link_watch *watch);

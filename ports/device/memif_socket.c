@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* memif control socket checks. */
 #include "ports/device/memif_socket.h"
 
 #include <libgen.h>
@@ -24,13 +25,13 @@ bool sl_memif_is_abstract(const struct sl_port_spec *spec)
            strstr(spec->options, "socket-abstract=no") == NULL;
 }
 
-int sl_memif_dial(const char *path, const void *none)
+int sl_memif_dial(const char *path, const void *unused)
 {
-    (void)none;
+    (void)unused;
     return sl_socket_file_dial(path, SOCK_SEQPACKET);
 }
 
-/* The driver insists on a folder that it may write, even as a client. */
+/* The driver requires a writable directory, even for a client. */
 bool sl_memif_may_connect(const struct sl_port_spec *spec)
 {
     char path[sizeof(spec->device)];
@@ -38,8 +39,7 @@ bool sl_memif_may_connect(const struct sl_port_spec *spec)
     return access(spec->device, W_OK) == 0 && access(dirname(path), R_OK | W_OK) == 0;
 }
 
-/* Waits for the greeting, because a server that fails to send it frees memory that it still
- * uses. */
+/* Wait for HELLO before closing: a DPDK server that fails to send it has a use-after-free. */
 bool sl_memif_is_served(const struct sl_port_spec *spec)
 {
     struct pollfd greeting = {.fd = sl_broker_run(sl_memif_dial, spec->device, NULL),

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* ICMP echo over kernel sockets. */
 #include "ports/device/ping.h"
 #include "ports/os/own_address.h"
 
@@ -15,7 +16,7 @@
 
 #include "lib/api/macros.h"
 
-/* ---- sockets ---- */
+/* ---- Sockets ---- */
 
 /* A process may open a datagram ICMP socket if net.ipv4.ping_group_range includes its group. */
 static int open_socket(int family, int protocol, bool *is_raw)
@@ -32,7 +33,7 @@ void sl_ping_open(struct sl_ping *p)
     *p = (struct sl_ping){.v4_fd = open_socket(AF_INET, IPPROTO_ICMP, &is_raw)};
     p->v4_is_raw = is_raw;
     p->v6_fd = open_socket(AF_INET6, IPPROTO_ICMPV6, &is_raw);
-    /* The token must differ from those of other processes on the machine. */
+    /* The token must differ from those of other processes on this host. */
     if (getrandom(&p->token, sizeof(p->token), 0) != (ssize_t)sizeof(p->token))
         p->token = (uint64_t)getpid() << 32;
 }
@@ -50,16 +51,16 @@ void sl_ping_close(struct sl_ping *p)
     close_socket(&p->v6_fd);
 }
 
-/* ---- questions ---- */
+/* ---- Requests ---- */
 
-/* An echo request or its answer, in both families. */
+/* An ICMP or ICMPv6 echo message. */
 struct echo {
     uint8_t type, code;
     uint16_t checksum, id, sequence;
     uint8_t token[8];
 };
 
-/* RFC 1071. Over IPv6, and for unprivileged sockets, the kernel sets it. */
+/* RFC 1071 checksum. The kernel overwrites it for ICMPv6 and for unprivileged sockets. */
 static uint16_t checksum(const struct echo *echo)
 {
     uint16_t words[sizeof(*echo) / 2];
@@ -71,7 +72,7 @@ static uint16_t checksum(const struct echo *echo)
     return (uint16_t) ~(sum + (sum >> 16));
 }
 
-static struct echo question(const struct sl_ping_host *host, uint8_t type)
+static struct echo build_echo_request(const struct sl_ping_host *host, uint8_t type)
 {
     struct echo echo = {
         .type = type, .id = htons((uint16_t)getpid()), .sequence = htons((uint16_t)host->token)};
@@ -82,7 +83,7 @@ static struct echo question(const struct sl_ping_host *host, uint8_t type)
 
 static void send_v4(const struct sl_ping *p, const struct sl_ping_host *host)
 {
-    const struct echo echo = question(host, ICMP_ECHO);
+    const struct echo echo = build_echo_request(host, ICMP_ECHO);
     struct sockaddr_in to = {.sin_family = AF_INET};
     memcpy(&to.sin_addr, host->at.ip + sizeof(SL_V4_PREFIX), sizeof(to.sin_addr));
     if (p->v4_fd >= 0)
@@ -91,7 +92,7 @@ static void send_v4(const struct sl_ping *p, const struct sl_ping_host *host)
 
 static void send_v6(const struct sl_ping *p, const struct sl_ping_host *host)
 {
-    const struct echo echo = question(host, ICMP6_ECHO_REQUEST);
+    const struct echo echo = build_echo_request(host, ICMP6_ECHO_REQUEST);
     struct sockaddr_in6 to = {.sin6_family = AF_INET6};
     memcpy(&to.sin6_addr, host->at.ip, sizeof(to.sin6_addr));
     if (sl_ip_is_link_local(host->at.ip))
@@ -100,7 +101,7 @@ static void send_v6(const struct sl_ping *p, const struct sl_ping_host *host)
         (void)sendto(p->v6_fd, &echo, sizeof(echo), 0, (const struct sockaddr *)&to, sizeof(to));
 }
 
-static struct sl_ping_host *find(struct sl_ping *p, const struct sl_endpoint *at)
+static struct sl_ping_host *find_host(struct sl_ping *p, const struct sl_endpoint *at)
 {
     for (uint32_t i = 0; i < SL_PING_HOSTS_MAX; i++) {
         if (p->hosts[i].asked_ns != 0 && sl_ip_equal(&p->hosts[i].at, at))
@@ -109,23 +110,22 @@ static struct sl_ping_host *find(struct sl_ping *p, const struct sl_endpoint *at
     return NULL;
 }
 
-/* ---- answers ---- */
+/* ---- Replies ---- */
 
-/* Ignores late answers to earlier requests, and answers to other programs. */
-static void note(struct sl_ping *p, const struct sl_endpoint *from, const struct echo *answer,
-                 uint64_t now_ns)
+/* Record a reply, unless it is for an earlier request or another process. */
+static void record_reply(struct sl_ping *p, const struct sl_endpoint *from,
+                         const struct echo *reply, uint64_t now_ns)
 {
-    struct sl_ping_host *host = find(p, from);
-    if (host != NULL && memcmp(answer->token, &host->token, sizeof(host->token)) == 0)
+    struct sl_ping_host *host = find_host(p, from);
+    if (host != NULL && memcmp(reply->token, &host->token, sizeof(host->token)) == 0)
         host->answered_ns = now_ns;
 }
 
-/* Reads all waiting answers. */
 static void receive_v4(struct sl_ping *p, uint64_t now_ns)
 {
     uint8_t packet[128];
     struct sockaddr_in from;
-    struct echo answer;
+    struct echo reply;
     socklen_t bytes = sizeof(from);
     ssize_t got;
     while (p->v4_fd >= 0 && (got = recvfrom(p->v4_fd, packet, sizeof(packet), 0,
@@ -134,41 +134,41 @@ static void receive_v4(struct sl_ping *p, uint64_t now_ns)
         const size_t at = p->v4_is_raw ? (packet[0] & 15u) * 4u : 0;
         const struct sl_endpoint sender = sl_endpoint_v4((const uint8_t *)&from.sin_addr, 0);
         bytes = sizeof(from);
-        if ((size_t)got < at + sizeof(answer))
+        if ((size_t)got < at + sizeof(reply))
             continue;
-        memcpy(&answer, packet + at, sizeof(answer));
-        if (answer.type == ICMP_ECHOREPLY)
-            note(p, &sender, &answer, now_ns);
+        memcpy(&reply, packet + at, sizeof(reply));
+        if (reply.type == ICMP_ECHOREPLY)
+            record_reply(p, &sender, &reply, now_ns);
     }
 }
 
 static void receive_v6(struct sl_ping *p, uint64_t now_ns)
 {
-    struct echo answer;
+    struct echo reply;
     struct sockaddr_in6 from;
     socklen_t bytes = sizeof(from);
     ssize_t got;
-    while (p->v6_fd >= 0 && (got = recvfrom(p->v6_fd, &answer, sizeof(answer), 0,
+    while (p->v6_fd >= 0 && (got = recvfrom(p->v6_fd, &reply, sizeof(reply), 0,
                                             (struct sockaddr *)&from, &bytes)) > 0) {
         const struct sl_endpoint sender = sl_endpoint_v6(from.sin6_addr.s6_addr, 0);
-        if ((size_t)got == sizeof(answer) && answer.type == ICMP6_ECHO_REPLY)
-            note(p, &sender, &answer, now_ns);
+        if ((size_t)got == sizeof(reply) && reply.type == ICMP6_ECHO_REPLY)
+            record_reply(p, &sender, &reply, now_ns);
         bytes = sizeof(from);
     }
 }
 
-static void receive(struct sl_ping *p, uint64_t now_ns)
+static void receive_replies(struct sl_ping *p, uint64_t now_ns)
 {
     receive_v4(p, now_ns);
     receive_v6(p, now_ns);
 }
 
-/* ---- interface ---- */
+/* ---- API ---- */
 
 void sl_ping_ask(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_ns)
 {
-    receive(p, now_ns); /* to make room for the answer */
-    struct sl_ping_host *host = find(p, at);
+    receive_replies(p, now_ns); /* drain the socket buffers so that the reply fits */
+    struct sl_ping_host *host = find_host(p, at);
     if (host == NULL)
         host = &p->hosts[p->next++ % SL_PING_HOSTS_MAX];
     *host = (struct sl_ping_host){.at = *at, .asked_ns = now_ns, .token = ++p->token};
@@ -180,12 +180,12 @@ void sl_ping_ask(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_n
 
 bool sl_ping_has_answered(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_ns)
 {
-    receive(p, now_ns);
-    const struct sl_ping_host *host = find(p, at);
+    receive_replies(p, now_ns);
+    const struct sl_ping_host *host = find_host(p, at);
     return host != NULL && host->answered_ns != 0;
 }
 
-/* ---- gateways and links ---- */
+/* ---- Gateway and interface lookup ---- */
 
 #define ROUTE_IS_UP       1u
 #define ROUTE_HAS_GATEWAY 2u
@@ -221,9 +221,9 @@ static bool read_v6_route(const char *line, uint32_t link, struct sl_endpoint *o
     return true;
 }
 
-static bool find_route(const char *path, uint32_t link,
-                       bool (*read_route)(const char *, uint32_t, struct sl_endpoint *),
-                       struct sl_endpoint *out)
+static bool find_default_gateway(const char *path, uint32_t link,
+                                 bool (*read_route)(const char *, uint32_t, struct sl_endpoint *),
+                                 struct sl_endpoint *out)
 {
     char line[256];
     bool found = false;
@@ -240,8 +240,8 @@ uint32_t sl_ping_gateways(struct sl_ping *p, uint32_t link,
                           struct sl_endpoint out[SL_PING_GATEWAYS_MAX])
 {
     p->link = link;
-    uint32_t count = find_route("/proc/net/route", link, read_v4_route, &out[0]);
-    return count + find_route("/proc/net/ipv6_route", link, read_v6_route, &out[count]);
+    uint32_t count = find_default_gateway("/proc/net/route", link, read_v4_route, &out[0]);
+    return count + find_default_gateway("/proc/net/ipv6_route", link, read_v6_route, &out[count]);
 }
 
 static bool is_in_network(const uint8_t *ip, const struct sl_listed_address *one)

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Checks by ICMP echo (RFC 792, RFC 4443) whether other machines are reachable, for a node on the
- * machine's own address. One thread owns it once it is open. */
+/*
+ * ICMP echo client (RFC 792, RFC 4443), with which a node on kernel sockets checks whether other
+ * hosts are reachable. After it is opened, only one thread may use it.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,40 +11,42 @@
 
 __BEGIN_DECLS
 
-#define SL_PING_HOSTS_MAX 16 /* asked at a time; a further one replaces the oldest */
+#define SL_PING_HOSTS_MAX 16 /* concurrent targets; the oldest is replaced */
 
 struct sl_ping_host {
-    struct sl_endpoint at; /* the port does not matter */
+    struct sl_endpoint at; /* the port is ignored */
     uint64_t asked_ns, answered_ns;
-    uint64_t token; /* the request's token, which its answer repeats */
+    uint64_t token; /* payload of the latest request, echoed in the reply */
 };
 
 #define SL_PING_GATEWAYS_MAX 2 /* one per family */
 
 struct sl_ping {
-    int v4_fd, v6_fd; /* -1: this process may not send such echo requests */
+    int v4_fd, v6_fd; /* -1 if the socket could not be opened */
     bool v4_is_raw;
-    uint64_t token; /* the last request's token; the first is random */
-    uint32_t link;  /* index of the interface on which link-local addresses are */
+    uint64_t token; /* incremented for each request, from a random start */
+    uint32_t link;  /* ifindex used as the scope of link-local addresses */
     uint32_t next;
     struct sl_ping_host hosts[SL_PING_HOSTS_MAX];
 };
 
-/* Call it before the process drops its privileges. */
+/* Open the sockets. Call this before dropping privileges. */
 void sl_ping_open(struct sl_ping *ping);
 void sl_ping_close(struct sl_ping *ping);
 
 void sl_ping_ask(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t now_ns);
 
-/* Returns whether the host has answered the last request. */
+/* Return true if the host has replied to the latest request. */
 bool sl_ping_has_answered(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t now_ns);
 
-/* Finds the gateways of the default routes over the interface of this index, and returns how many
- * there are. */
+/*
+ * Find the default gateways on the interface with index `link`, and return their number. Also makes
+ * that interface the scope for link-local targets.
+ */
 uint32_t sl_ping_gateways(struct sl_ping *ping, uint32_t link,
                           struct sl_endpoint out[SL_PING_GATEWAYS_MAX]);
 
-/* The index of the interface whose network has the address; 0 if there is none. */
+/* Return the index of the interface whose subnet contains the address, or 0 if there is none. */
 uint32_t sl_ping_link_of(const struct sl_endpoint *at);
 
 __END_DECLS

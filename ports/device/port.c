@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* ethdev configuration, start, and teardown. */
 #include "ports/device/port.h"
 
 #include <errno.h>
@@ -22,21 +23,21 @@
 
 static bool any_left_open;
 
-/* One line: which port, what failed, why, what to do. */
-static int failed(const struct sl_port_config *config, int error, const char *what,
-                  const char *hint)
+/* Log an error with a hint on how to fix it, and return `error`. */
+static int log_port_error(const struct sl_port_config *config, int error, const char *what,
+                          const char *hint)
 {
     SL_LOG(SL_LOG_ERROR, "port %s: %s: %s; %s", config->spec.text, what, strerror(-error), hint);
     return error;
 }
 
-static bool on_interface(const struct sl_port_config *config)
+static bool uses_kernel_interface(const struct sl_port_config *config)
 {
     return config->spec.kind == SL_PORT_AF_PACKET || config->spec.kind == SL_PORT_AF_XDP;
 }
 
-/* The kernel decides by the limit, by the process's rights, and by what is locked already. */
-static bool may_lock(size_t bytes)
+/* Test by trying: the result depends on RLIMIT_MEMLOCK, capabilities, and current usage. */
+static bool can_lock_memory(size_t bytes)
 {
     void *memory =
         mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_LOCKED, -1, 0);
@@ -46,12 +47,12 @@ static bool may_lock(size_t bytes)
     return true;
 }
 
-/* Logs why a step failed that needs locked memory, which drivers do not name as the cause. */
-static int failed_to_share(const struct sl_port_config *config, size_t locked_bytes, int error,
-                           const char *what, const char *hint)
+/* Like log_port_error(), but first check for the memlock limit, which drivers do not report. */
+static int log_memlock_or_port_error(const struct sl_port_config *config, size_t locked_bytes,
+                                     int error, const char *what, const char *hint)
 {
-    if (!on_interface(config) || may_lock(locked_bytes))
-        return failed(config, error, what, hint);
+    if (!uses_kernel_interface(config) || can_lock_memory(locked_bytes))
+        return log_port_error(config, error, what, hint);
     SL_LOG(SL_LOG_ERROR,
            "port %s: this process may not lock %zu MB of memory, which each queue needs; start it "
            "with `ulimit -l unlimited` (LimitMEMLOCK=infinity in a unit, --ulimit memlock=-1 for a "
@@ -60,7 +61,7 @@ static int failed_to_share(const struct sl_port_config *config, size_t locked_by
     return error;
 }
 
-/* The kernel's rings of one queue, for both directions. */
+/* Return the size of the af_packet RX and TX rings of one queue. */
 static size_t ring_bytes(const struct sl_port_config *config)
 {
     return 2 * (size_t)SL_PORT_RING_FRAMES * sl_port_spec_room(&config->spec);
@@ -72,7 +73,7 @@ static size_t pool_bytes(const struct rte_mempool *pool)
     return (size_t)pool->size * (pool->header_size + pool->elt_size + pool->trailer_size);
 }
 
-static int find(struct sl_port *port, const struct sl_port_config *config)
+static int find_or_create_device(struct sl_port *port, const struct sl_port_config *config)
 {
     if (config->spec.kind == SL_PORT_RING)
         return sl_port_ring_create(port, config);
@@ -81,15 +82,15 @@ static int find(struct sl_port *port, const struct sl_port_config *config)
     char name[64];
     sl_port_spec_device_name(&config->spec, name, sizeof(name));
     if (rte_eth_dev_get_port_by_name(name, &port->ethdev_id) != 0)
-        return failed_to_share(config, ring_bytes(config), -ENODEV,
-                               "DPDK brought up no such device",
-                               "see the driver's errors above; if there are none, the "
-                               "driver is missing: apt install librte-meta-net");
+        return log_memlock_or_port_error(config, ring_bytes(config), -ENODEV,
+                                         "DPDK brought up no such device",
+                                         "see the driver's errors above; if there are none, the "
+                                         "driver is missing: apt install librte-meta-net");
     return 0;
 }
 
-/* Software drivers that offer checksums compute them on the CPU, and slower than we do. */
-static bool has_hardware(const struct sl_port_config *config)
+/* Use offloads only on real NICs. Virtual drivers compute checksums more slowly than we do. */
+static bool is_pci_port(const struct sl_port_config *config)
 {
     return config->spec.kind == SL_PORT_PCI;
 }
@@ -98,13 +99,13 @@ static void choose_offloads(struct sl_port *port, const struct sl_port_config *c
                             const struct rte_eth_dev_info *info, struct rte_eth_conf *conf)
 {
     const uint64_t rx = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
-    if (has_hardware(config) && (info->rx_offload_capa & rx) == rx) {
+    if (is_pci_port(config) && (info->rx_offload_capa & rx) == rx) {
         conf->rxmode.offloads |= rx;
         port->rx_checksum = true;
     }
-    /* No chained mbufs: they take many drivers off their fastest transmit path. */
+    /* Do not enable MULTI_SEGS, which disables the fastest TX path in many drivers. */
     const uint64_t sums = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
-    const uint64_t tx = has_hardware(config) ? sums & info->tx_offload_capa : 0;
+    const uint64_t tx = is_pci_port(config) ? sums & info->tx_offload_capa : 0;
     conf->txmode.offloads = tx;
     port->tx_checksum_ipv4 = tx & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM;
     port->tx_checksum_udp = tx & RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
@@ -125,7 +126,7 @@ static const char *receive_queue_hint(const struct sl_port_config *config, int e
 static int set_up_queues(const struct sl_port *port, const struct sl_port_config *config,
                          const struct rte_eth_dev_info *info)
 {
-    /* Keeps descriptors near the device. */
+    /* Allocate the descriptor rings on the device's NUMA node. */
     unsigned socket = (unsigned)rte_eth_dev_socket_id(port->ethdev_id);
     uint16_t rx = config->rx_descriptors != 0 ? config->rx_descriptors : SL_PORT_DESCRIPTORS;
     uint16_t tx = config->tx_descriptors != 0 ? config->tx_descriptors : SL_PORT_DESCRIPTORS;
@@ -136,19 +137,20 @@ static int set_up_queues(const struct sl_port *port, const struct sl_port_config
     }
     int error = rte_eth_dev_adjust_nb_rx_tx_desc(port->ethdev_id, &rx, &tx);
     if (error)
-        return failed(config, error, "cannot fit the descriptor counts",
-                      "change port.rx_descriptors and port.tx_descriptors");
+        return log_port_error(config, error, "cannot fit the descriptor counts",
+                              "change port.rx_descriptors and port.tx_descriptors");
     for (uint16_t q = 0; q < port->queues; q++) {
         error = rte_eth_rx_queue_setup(port->ethdev_id, q, rx, socket, NULL, config->pool[q]);
         if (error)
-            return failed_to_share(config, pool_bytes(config->pool[q]), error,
-                                   "cannot set up a receive queue",
-                                   receive_queue_hint(config, error));
+            return log_memlock_or_port_error(config, pool_bytes(config->pool[q]), error,
+                                             "cannot set up a receive queue",
+                                             receive_queue_hint(config, error));
         if (config->spec.kind == SL_PORT_MEMIF)
             sl_memif_guard_add(port->ethdev_id, SL_MEMIF_RX, q);
         error = rte_eth_tx_queue_setup(port->ethdev_id, q, tx, socket, NULL);
         if (error)
-            return failed(config, error, "cannot set up a transmit queue", "try fewer workers");
+            return log_port_error(config, error, "cannot set up a transmit queue",
+                                  "try fewer workers");
         if (config->spec.kind == SL_PORT_MEMIF)
             sl_memif_guard_add(port->ethdev_id, SL_MEMIF_TX, q);
     }
@@ -171,19 +173,21 @@ static int set_mtu(struct sl_port *port, const struct sl_port_config *config)
         return 0;
     if (port->changes.index != 0)
         error = sl_interface_changes_set_mtu(&port->changes, config->mtu);
-    if (error == 0 && !on_interface(config))
+    if (error == 0 && !uses_kernel_interface(config))
         error = rte_eth_dev_set_mtu(port->ethdev_id, config->mtu);
     if (error != 0 && error != -ENOTSUP)
-        return failed(config, error, "cannot set the MTU", "choose a smaller one or leave it 0");
+        return log_port_error(config, error, "cannot set the MTU",
+                              "choose a smaller one or leave it 0");
     return 0;
 }
 
-static int configure(struct sl_port *port, const struct sl_port_config *config)
+static int configure_device(struct sl_port *port, const struct sl_port_config *config)
 {
     struct rte_eth_dev_info info;
     int error = rte_eth_dev_info_get(port->ethdev_id, &info);
     if (error)
-        return failed(config, error, "cannot read what the device offers", "try another port kind");
+        return log_port_error(config, error, "cannot read what the device offers",
+                              "try another port kind");
     snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
     if (port->queues > info.max_rx_queues || port->queues > info.max_tx_queues) {
         SL_LOG(SL_LOG_ERROR, "port %s: %u workers need as many queue pairs, the device has %u; %s",
@@ -193,14 +197,14 @@ static int configure(struct sl_port *port, const struct sl_port_config *config)
     }
     struct rte_eth_conf conf;
     memset(&conf, 0, sizeof(conf));
-    conf.rxmode.mtu = on_interface(config) ? 0 : config->mtu;
+    conf.rxmode.mtu = uses_kernel_interface(config) ? 0 : config->mtu;
     conf.intr_conf.rmv = (*info.dev_flags & RTE_ETH_DEV_INTR_RMV) != 0;
     choose_offloads(port, config, &info, &conf);
     sl_steer_configure(&conf, &info, port->queues);
     error = rte_eth_dev_configure(port->ethdev_id, port->queues, port->queues, &conf);
     if (error)
-        return failed(config, error, "the device refuses its configuration",
-                      "try fewer workers or a smaller MTU");
+        return log_port_error(config, error, "the device refuses its configuration",
+                              "try fewer workers or a smaller MTU");
     error = set_mtu(port, config);
     if (error)
         return error;
@@ -211,13 +215,13 @@ static int configure(struct sl_port *port, const struct sl_port_config *config)
 static unsigned interface_index(const struct sl_port_config *config)
 {
     char name[IF_NAMESIZE];
-    if (on_interface(config))
+    if (uses_kernel_interface(config))
         return if_nametoindex(config->spec.device);
     return sl_interface_of_pci(&config->spec, 0, name) ? if_nametoindex(name) : 0;
 }
 
-/* AF_XDP takes single receive queues from the kernel: frames on the others do not reach us. */
-static void warn_of_other_queues(const struct sl_port_config *config)
+/* AF_XDP binds to individual RX queues, so packets on the other queues never reach the node. */
+static void warn_if_unread_queues(const struct sl_port_config *config)
 {
     uint32_t queues = sl_interface_receive_queues(config->spec.device);
     if (config->spec.kind == SL_PORT_AF_XDP && queues > config->queues)
@@ -228,61 +232,68 @@ static void warn_of_other_queues(const struct sl_port_config *config)
                config->queues, config->udp_port);
 }
 
-static int read_policies(struct sl_port *port, const struct sl_port_config *config)
+static int read_mac_and_mtu(struct sl_port *port, const struct sl_port_config *config)
 {
     int error = rte_eth_macaddr_get(port->ethdev_id, &port->mac);
     if (error)
-        return failed(config, error, "cannot read the MAC address", "try another port kind");
+        return log_port_error(config, error, "cannot read the MAC address",
+                              "try another port kind");
     if (port->ring[0] != NULL)
         sl_port_ring_mac(port);
     error = rte_eth_dev_get_mtu(port->ethdev_id, &port->mtu);
     if (error)
-        return failed(config, error, "cannot read the MTU", "set one");
-    uint16_t kernel = on_interface(config) ? sl_interface_mtu(config->spec.device) : 0;
+        return log_port_error(config, error, "cannot read the MTU", "set one");
+    uint16_t kernel = uses_kernel_interface(config) ? sl_interface_mtu(config->spec.device) : 0;
     if (kernel)
         port->mtu = kernel;
     return 0;
 }
 
-static int watch_faults(struct sl_port *port, const struct sl_port_config *config)
+static int subscribe_to_faults(struct sl_port *port, const struct sl_port_config *config)
 {
     if (port->ring[0] != NULL)
         return 0;
-    if (has_hardware(config))
+    if (is_pci_port(config))
         sl_port_fault_handle_sigbus();
     const int error = sl_port_fault_subscribe(port);
-    return error ? failed(config, error, "cannot subscribe to device events", "raise eal.memory")
+    return error ? log_port_error(config, error, "cannot subscribe to device events",
+                                  "raise eal.memory")
                  : 0;
 }
 
-static int start(struct sl_port *port, const struct sl_port_config *config, int other_doorbell)
+static int start_device(struct sl_port *port, const struct sl_port_config *config,
+                        int other_doorbell)
 {
-    /* Starting overwrites the interface's flag with ethdev's own. */
-    if (on_interface(config) && sl_interface_is_promiscuous(config->spec.device))
+    /* rte_eth_dev_start() would otherwise clear the interface's promiscuous flag. */
+    if (uses_kernel_interface(config) && sl_interface_is_promiscuous(config->spec.device))
         rte_eth_promiscuous_enable(port->ethdev_id);
     int error = rte_eth_dev_start(port->ethdev_id);
     if (error == -1 && config->spec.kind == SL_PORT_MEMIF) /* the driver gives no errno */
-        return failed(config, -ENOTCONN, "cannot reach a server at this socket",
-                      "start it first and let this user write the socket, or add ,role=server");
+        return log_port_error(
+            config, -ENOTCONN, "cannot reach a server at this socket",
+            "start it first and let this user write the socket, or add ,role=server");
     if (error)
-        return failed(config, error, "the device does not start", "see the driver's lines above");
+        return log_port_error(config, error, "the device does not start",
+                              "see the driver's lines above");
     if (config->spec.kind == SL_PORT_MEMIF)
         sl_memif_guard_start(port->ethdev_id);
-    error = read_policies(port, config);
+    error = read_mac_and_mtu(port, config);
     if (error == 0 && config->spec.kind == SL_PORT_UDP)
         error = sl_port_udp_attach(port);
     if (error)
         return error;
     sl_rx_filter_apply(port, config);
-    warn_of_other_queues(config);
+    warn_if_unread_queues(config);
     sl_kernel_missed_start(&port->kernel_missed, &config->spec);
     if (port->queues == 1)
         port->doorbell_fd = port->udp[0] != NULL ? sl_udp_socket_bell(port->udp[0])
                                                  : sl_doorbell_find(&config->spec, other_doorbell);
     sl_rss_read(&port->spread, port->ethdev_id, port->queues, config->udp_port);
-    /* A software device's rules would run on our CPU, or in the kernel; and a rule has its own
-     * table of queues, which cannot be read. */
-    if (has_hardware(config) && !port->spread.known)
+    /*
+     * Use rte_flow only as a fallback on real NICs. Virtual devices evaluate rules in software, and
+     * a rule has its own redirection table, which cannot be read back.
+     */
+    if (is_pci_port(config) && !port->spread.known)
         sl_steer_start(port->ethdev_id, config->spec.text, config->udp_port, port->queues);
     return 0;
 }
@@ -292,19 +303,19 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
     memset(port, 0, sizeof(*port));
     port->queues = config->queues;
     port->keeps_mbufs = config->spec.kind == SL_PORT_AF_XDP;
-    int error = find(port, config);
+    int error = find_or_create_device(port, config);
     if (error)
         return error;
     port->is_open = true;
     const int other_doorbell = sl_doorbell_of_other(&config->spec);
     port->changes.index = interface_index(config);
-    error = configure(port, config);
+    error = configure_device(port, config);
     if (config->spec.kind == SL_PORT_AF_XDP)
         port->xdp_program = sl_xdp_program_id(port->changes.index);
     if (!error)
-        error = watch_faults(port, config);
+        error = subscribe_to_faults(port, config);
     if (!error)
-        error = start(port, config, other_doorbell);
+        error = start_device(port, config, other_doorbell);
     if (error)
         sl_port_close(port);
     return error;
@@ -362,10 +373,12 @@ int sl_port_replug(const struct sl_port_config *config)
         sl_port_spec_eal_argument(&config->spec, config->queues, argument, sizeof(argument));
     const char *arguments = error ? NULL : strchr(argument, ',');
     if (arguments == NULL)
-        return failed(config, -ENOTSUP, "only a virtual device can be made anew", "start again");
+        return log_port_error(config, -ENOTSUP, "only a virtual device can be made anew",
+                              "start again");
     rte_eal_hotplug_remove("vdev", name);
     error = rte_eal_hotplug_add("vdev", name, arguments + 1);
-    return error ? failed(config, error, "the driver does not take the interface that is there now",
-                          "see `ip link`, then start again")
+    return error ? log_port_error(config, error,
+                                  "the driver does not take the interface that is there now",
+                                  "see `ip link`, then start again")
                  : 0;
 }

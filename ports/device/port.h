@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* One Ethernet device, brought up for gossip: a queue pair per worker, steering, offloads. Control
-   thread only, except the burst calls that workers make with ethdev_id and their queue. */
+/*
+ * ethdev setup: one queue pair per worker, RSS, and checksum offloads. Unless noted otherwise, call
+ * these functions on the control thread. Workers use ethdev_id directly for RX and TX bursts.
+ */
 #include <rte_ether.h>
 #include <rte_mempool.h>
 #include <stdbool.h>
@@ -19,7 +21,7 @@ __BEGIN_DECLS
 struct rte_ring;
 struct rte_eth_rxtx_callback;
 
-#define SL_PORT_SPARES_MAX 15 /* UDP ports that only later tries of probes leave from */
+#define SL_PORT_SPARES_MAX 15 /* extra source ports, to vary the ECMP path of probe retries */
 #define SL_PORT_VIPS_MAX   90
 
 /** Default ring size. mlx5 and i40e prefer 256, which lasts only 85 us at 3 Mpps. */
@@ -30,25 +32,25 @@ struct sl_port_config {
     uint16_t queues;         /* queue pairs: one per worker */
     uint16_t rx_descriptors; /* 0 selects SL_PORT_DESCRIPTORS */
     uint16_t tx_descriptors;
-    uint16_t mtu;                             /* 0 = leave the device's */
-    uint16_t udp_port;                        /* first gossip port (struct sl_net) */
-    uint16_t ecmp_ports;                      /* they follow those of the queues */
+    uint16_t mtu;        /* 0 keeps the device's MTU */
+    uint16_t udp_port;   /* first gossip port (struct sl_net) */
+    uint16_t ecmp_ports; /* number of ECMP source ports, after the per-queue ports */
     struct rte_mempool *pool[SL_WORKERS_MAX]; /* per queue, on the worker's NUMA node */
     struct sl_own_address v4, v6;             /* the node's addresses */
-    const uint8_t *vips6[SL_PORT_VIPS_MAX];   /* further IPv6 addresses that it may serve */
+    const uint8_t *vips6[SL_PORT_VIPS_MAX];   /* IPv6 VIPs that the node may own */
     uint32_t vip6_count;
-    uint8_t dscp; /* udp: the DSCP that the kernel writes */
+    uint8_t dscp; /* for the udp port type only */
 };
 
 enum sl_link {
     SL_LINK_UP,
-    SL_LINK_DOWN, /* no carrier, switched off, or nobody at the other end (memif) */
+    SL_LINK_DOWN, /* no carrier, administratively down, or no memif peer */
     SL_LINK_GONE, /* the kernel's interface was deleted */
 };
 
 struct sl_port_counts {
     uint64_t received;
-    uint64_t missed; /* dropped by the device, or the kernel before it: a queue was full */
+    uint64_t missed; /* dropped by the NIC or the kernel because a queue was full */
 };
 
 /** Counts of device events; see port_fault.h. */
@@ -65,20 +67,20 @@ struct sl_port {
     bool rx_checksum;      /* the device marks bad IPv4 and UDP checksums */
     bool tx_checksum_ipv4; /* the device fills in the IPv4 header checksum */
     bool tx_checksum_udp;  /* the device fills in the UDP checksum */
-    struct sl_rss spread;  /* which queue an answer will come to */
-    bool keeps_mbufs; /* the driver does not give its buffers back on close (af_xdp's fill ring), so
-                         the pool is then not whole */
-    int doorbell_fd;  /* readable when a frame has come; 0: unknown, or more queues than one */
-    bool is_lost;     /* closed: it is being opened again, or that has failed so far */
-    uint64_t missed_earlier; /* missed on the devices that this port was opened on before */
+    struct sl_rss spread;  /* predicts the RX queue of a reply */
+    /* The driver does not return all mbufs to the pool on close (af_xdp's fill ring). */
+    bool keeps_mbufs;
+    int doorbell_fd;         /* readable when a packet arrives; 0 if unavailable or multi-queue */
+    bool is_lost;            /* closed after a fault, and not yet reopened */
+    uint64_t missed_earlier; /* missed packets from before the port was last reopened */
     struct sl_kernel_missed kernel_missed;
     bool trusts_kernel;   /* `kernel_link` overrides the driver's link state */
-    uint32_t kernel_link; /* enum sl_link; the control thread writes (link_watch.h), any reads */
+    uint32_t kernel_link; /* enum sl_link; written by the control thread, read by any */
     char driver[32];
-    struct rte_ring *ring[SL_WORKERS_MAX]; /* ring kind: what queue i sends it also receives */
+    struct rte_ring *ring[SL_WORKERS_MAX]; /* ring and udp ports: TX loops back to RX */
     struct sl_udp_socket *udp[SL_WORKERS_MAX];
-    struct sl_udp_socket *udp_spares[SL_PORT_SPARES_MAX]; /* queue 0 has them, too */
-    uint16_t first_spare, spare_count; /* their first UDP port, and how many are open */
+    struct sl_udp_socket *udp_spares[SL_PORT_SPARES_MAX]; /* ECMP sockets, served by queue 0 */
+    uint16_t first_spare, spare_count; /* first ECMP port, and number of sockets */
     const struct rte_eth_rxtx_callback *udp_receive[SL_WORKERS_MAX], *udp_send[SL_WORKERS_MAX];
 
     struct sl_interface_changes changes;
@@ -92,12 +94,16 @@ struct sl_port {
     struct sl_port_counts sampled_counts;
 };
 
-/* Finds the device by its spec (for ring: creates it), configures and starts it. Returns 0 or
-   -errno after logging one line that names the spec and what to do. */
+/*
+ * Find or create the device, then configure and start it. Returns 0, or a negative errno value
+ * after logging the error.
+ */
 int sl_port_open(struct sl_port *port, const struct sl_port_config *config);
 
-/* Stops and closes; all mbufs still in the device's rings return to their pools, unless
- * keeps_mbufs. Does nothing to a port that is not open. */
+/*
+ * Stop and close the port, if it is open. Unless keeps_mbufs is set, the mbufs in the device's
+ * rings return to their pools.
+ */
 void sl_port_close(struct sl_port *port);
 
 /**
@@ -110,25 +116,28 @@ bool sl_port_any_left_open(void);
  */
 void sl_port_release(struct sl_port *port, const struct sl_port_spec *spec);
 
-/* Removes a closed port's virtual device, and has its driver recreate it on the interface that has
- * the name now. Open the port afterwards. Returns 0, or -errno after logging one line. */
+/*
+ * Remove and recreate a closed port's vdev, so that it attaches to the interface that now has the
+ * configured name. Call sl_port_open() afterward. Returns 0, or a negative errno value after
+ * logging the error.
+ */
 int sl_port_replug(const struct sl_port_config *config);
 
-/* Any thread. */
+/* Safe to call from any thread. */
 static inline bool sl_port_is_lost(const struct sl_port *port)
 {
     return __atomic_load_n(&port->is_lost, __ATOMIC_RELAXED);
 }
 
-/* udp: the errno if this machine sends none of the node's frames; else 0. Any thread. */
+/* For a udp port on which every send is failing, return the errno value; else 0. Thread-safe. */
 int sl_port_refusal(const struct sl_port *port);
 
-/* Returns the link's state, from the kernel's reports or else from the driver. Any thread. */
+/* Return the link state. Persistent send failures count as link down. Thread-safe. */
 enum sl_link sl_port_link(const struct sl_port *port);
-/* Like sl_port_link(), but also up while this machine refuses to send the port's frames. */
+/* Like sl_port_link(), but ignoring send failures. */
 enum sl_link sl_port_carrier(const struct sl_port *port);
 
-/* Frames so far. Any thread, but always on the copy of the port that receives. */
+/* Return the RX counters. Thread-safe, but `port` must be the copy that the workers use. */
 struct sl_port_counts sl_port_counts(struct sl_port *port);
 
 /** Query the driver for the link state of @p port. May block: never call it on a polling core. */

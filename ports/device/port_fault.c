@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Device reset and removal events. */
 #include "ports/device/port_fault.h"
 
 #include <errno.h>

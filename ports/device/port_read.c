@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads a running port's state. This is separate from port.c, because nodes on other programs'
- * ports must not link our drivers. */
+/*
+ * Link state and counters of a running port. This is separate from port.c so that applications that
+ * embed a node on their own ports do not have to link our drivers.
+ */
 #include <rte_ethdev.h>
 
 #include "ports/device/port.h"

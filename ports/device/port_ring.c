@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Loopback ports on net_ring. */
 #include "ports/device/port_ring.h"
 
 #include <errno.h>
@@ -24,15 +25,15 @@ static void free_rings(struct sl_port *port)
     }
 }
 
-/* Two ring ports in a process need two names. */
+/* Choose a device name that no other ring port in this process uses. */
 static void choose_name(char *name, size_t bytes)
 {
-    uint16_t taken;
+    uint16_t existing_id;
     for (unsigned i = 0; i < RTE_MAX_ETHPORTS; i++) {
         char ethdev[RTE_ETH_NAME_MAX_LEN];
         snprintf(name, bytes, "starling%u", i);
         snprintf(ethdev, sizeof(ethdev), "net_ring_%s", name);
-        if (rte_eth_dev_get_port_by_name(ethdev, &taken) != 0)
+        if (rte_eth_dev_get_port_by_name(ethdev, &existing_id) != 0)
             return;
     }
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Background sampling of link state and statistics. */
 #include "ports/device/port_sampler.h"
 
 #include <errno.h>

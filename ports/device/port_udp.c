@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Kernel UDP sockets as an ethdev. */
 #include "ports/device/port_udp.h"
 
 #include <errno.h>
@@ -13,7 +14,7 @@
 #include "ports/device/port_ring.h"
 #include "ports/os/log.h"
 
-static int open_failed(const struct sl_port_config *config, uint16_t port, int error)
+static int log_open_error(const struct sl_port_config *config, uint16_t port, int error)
 {
     if (error == -EADDRINUSE)
         SL_LOG(SL_LOG_ERROR,
@@ -46,20 +47,20 @@ static int open_sockets(struct sl_port *port, const struct sl_port_config *confi
         udp.pool = config->pool[q];
         int error = sl_udp_socket_open(&port->udp[q], &udp);
         if (error)
-            return open_failed(config, udp.port, error);
+            return log_open_error(config, udp.port, error);
     }
     udp.pool = config->pool[0];
     udp.is_spare = true;
     port->first_spare = (uint16_t)(config->udp_port + port->queues);
     while (port->spare_count < config->ecmp_ports) {
-        struct sl_udp_socket **spare = &port->udp_spares[port->spare_count];
+        struct sl_udp_socket **ecmp = &port->udp_spares[port->spare_count];
         udp.port = (uint16_t)(port->first_spare + port->spare_count);
-        int error = sl_udp_socket_open(spare, &udp);
+        int error = sl_udp_socket_open(ecmp, &udp);
         port->spare_count = (uint16_t)(port->spare_count + (error == 0));
         if (error == 0)
-            error = sl_udp_socket_ring_for(port->udp[0], *spare);
+            error = sl_udp_socket_ring_for(port->udp[0], *ecmp);
         if (error)
-            return open_failed(config, udp.port, error);
+            return log_open_error(config, udp.port, error);
     }
     return 0;
 }
@@ -70,81 +71,80 @@ int sl_port_udp_create(struct sl_port *port, const struct sl_port_config *config
     if (error)
         return error;
     sl_port_ring_mac(port);
-    port->trusts_kernel = true; /* the control thread reports whether the machine has an address */
+    port->trusts_kernel = true; /* the control thread sets link state from the host's addresses */
     error = open_sockets(port, config);
     if (error)
         sl_port_udp_destroy(port);
     return error;
 }
 
-/* The rings bring back the packets that were sent. */
-static void free_sent(struct rte_ring *ring, struct rte_mbuf **first, uint16_t count)
+/* Transmitted mbufs loop back through the ring, so free them on the RX side. */
+static void free_sent_mbufs(struct rte_ring *ring, struct rte_mbuf **first, uint16_t count)
 {
     struct rte_mbuf *more[SL_UDP_BURST];
     unsigned left;
     rte_pktmbuf_free_bulk(first, count);
     do {
-        unsigned taken = rte_ring_dequeue_burst(ring, (void **)more, SL_UDP_BURST, &left);
-        rte_pktmbuf_free_bulk(more, taken);
+        unsigned dequeued = rte_ring_dequeue_burst(ring, (void **)more, SL_UDP_BURST, &left);
+        rte_pktmbuf_free_bulk(more, dequeued);
     } while (left > 0);
 }
 
-static uint16_t on_receive(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *packets[],
-                           uint16_t count, uint16_t room, void *context)
+static uint16_t rx_callback(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *packets[],
+                            uint16_t count, uint16_t max_count, void *context)
 {
     const struct sl_port *port = context;
     (void)ethdev_id;
     if (count > 0)
-        free_sent(port->ring[queue], packets, count);
-    count = sl_udp_socket_receive(port->udp[queue], packets, room);
-    for (uint16_t i = 0; queue == 0 && i < port->spare_count && count < room; i++)
+        free_sent_mbufs(port->ring[queue], packets, count);
+    count = sl_udp_socket_receive(port->udp[queue], packets, max_count);
+    for (uint16_t i = 0; queue == 0 && i < port->spare_count && count < max_count; i++)
         count = (uint16_t)(count + sl_udp_socket_receive(port->udp_spares[i], packets + count,
-                                                         (uint16_t)(room - count)));
+                                                         (uint16_t)(max_count - count)));
     return count;
 }
 
 /* Sends each packet through the socket of its source port. */
-static uint16_t send_with_spares(const struct sl_port *port, struct rte_mbuf *packets[],
-                                 uint16_t count)
+static uint16_t send_by_source_port(const struct sl_port *port, struct rte_mbuf *packets[],
+                                    uint16_t count)
 {
     uint16_t done = 0, sent = 1;
     while (done < count && sent > 0) {
         const uint16_t from = sl_udp_socket_source_port(packets[done]);
-        const uint16_t spare = (uint16_t)(from - port->first_spare);
+        const uint16_t ecmp = (uint16_t)(from - port->first_spare);
         uint16_t run = 1;
         while (done + run < count && sl_udp_socket_source_port(packets[done + run]) == from)
             run++;
-        sent =
-            sl_udp_socket_send(spare < port->spare_count ? port->udp_spares[spare] : port->udp[0],
-                               packets + done, run);
+        sent = sl_udp_socket_send(ecmp < port->spare_count ? port->udp_spares[ecmp] : port->udp[0],
+                                  packets + done, run);
         done = (uint16_t)(done + sent);
     }
     return done;
 }
 
-static uint16_t on_send(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *packets[],
-                        uint16_t count, void *context)
+static uint16_t tx_callback(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *packets[],
+                            uint16_t count, void *context)
 {
     const struct sl_port *port = context;
     (void)ethdev_id;
     if (queue == 0 && port->spare_count > 0)
-        return send_with_spares(port, packets, count);
+        return send_by_source_port(port, packets, count);
     return sl_udp_socket_send(port->udp[queue], packets, count);
 }
 
 int sl_port_udp_attach(struct sl_port *port)
 {
     for (uint16_t q = 0; q < port->queues; q++) {
-        port->udp_receive[q] = rte_eth_add_rx_callback(port->ethdev_id, q, on_receive, port);
-        port->udp_send[q] = rte_eth_add_tx_callback(port->ethdev_id, q, on_send, port);
+        port->udp_receive[q] = rte_eth_add_rx_callback(port->ethdev_id, q, rx_callback, port);
+        port->udp_send[q] = rte_eth_add_tx_callback(port->ethdev_id, q, tx_callback, port);
         if (port->udp_receive[q] == NULL || port->udp_send[q] == NULL)
             return -rte_errno;
     }
     return 0;
 }
 
-/* Removes the callbacks, which the next device with this number would otherwise inherit. */
-static void detach(struct sl_port *port)
+/* Remove the callbacks, which the next device with this port ID would otherwise inherit. */
+static void remove_callbacks(struct sl_port *port)
 {
     for (uint16_t q = 0; q < port->queues; q++) {
         if (port->udp_receive[q] != NULL)
@@ -158,7 +158,7 @@ static void detach(struct sl_port *port)
 
 void sl_port_udp_destroy(struct sl_port *port)
 {
-    detach(port);
+    remove_callbacks(port);
     while (port->spare_count > 0)
         sl_udp_socket_close(port->udp_spares[--port->spare_count]);
     for (uint16_t q = 0; q < port->queues && port->udp[q] != NULL; q++) {

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The `udp` kind: the kernel's UDP sockets behind a device of DPDK's, whose callbacks are the
- * sockets. So workers and captures use it as any other device. Internal to port.c and port_read.c.
+ * The `udp` port type: a net_ring device whose RX and TX callbacks use kernel UDP sockets. Workers
+ * and packet capture treat it like any other ethdev. Internal to ports/device.
  */
 #include "ports/device/port.h"
 
-/* Opens the sockets and makes the device. Returns 0 or -errno after logging. */
+/* Create the device and open the sockets. Returns 0, or -errno after logging the error. */
 int sl_port_udp_create(struct sl_port *port, const struct sl_port_config *config);
 
-/* Puts the sockets behind the device, which has started. 0 or -errno. */
+/* Install the RX and TX callbacks on a started device. Returns 0 or a negative errno value. */
 int sl_port_udp_attach(struct sl_port *port);
 
 /* Closes the sockets and frees the stopped device. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* With -Dprecompile=true: a file that includes DPDK's headers takes four times as long to compile
- * as one that does not. None of ours is here: a missing #include of those would go unnoticed. */
+/*
+ * Precompiled header for -Dprecompile=true; DPDK's headers quadruple a file's compile time. Do not
+ * add Starling headers, because that would hide missing includes.
+ */
 #include <rte_ethdev.h>

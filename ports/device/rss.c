@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* RSS prediction and flow steering. */
 #include "ports/device/rss.h"
 
 #include <string.h>
@@ -12,26 +13,27 @@
 #include "lib/base/bytes.h"
 #include "ports/os/log.h"
 
-#define SPREADS (RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_NONFRAG_IPV6_UDP)
+#define RSS_UDP_TYPES (RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_NONFRAG_IPV6_UDP)
 
 #define KEY_BYTES_MAX 64
 #define V4_WORDS      3 /* source, destination, ports */
 #define V6_WORDS      9
 
-static bool read_key(struct sl_rss *s, uint16_t ethdev_id, const struct rte_eth_dev_info *info)
+static bool read_rss_key(struct sl_rss *s, uint16_t ethdev_id, const struct rte_eth_dev_info *info)
 {
     uint8_t key[KEY_BYTES_MAX];
     struct rte_eth_rss_conf conf = {.rss_key = key, .rss_key_len = sizeof(key)};
     memset(key, 0, sizeof(key));
     uint8_t bytes = info->hash_key_size != 0 ? info->hash_key_size : sizeof(s->key);
     if (bytes < sizeof(s->key) || bytes > sizeof(key) ||
-        rte_eth_dev_rss_hash_conf_get(ethdev_id, &conf) != 0 || (conf.rss_hf & SPREADS) != SPREADS)
+        rte_eth_dev_rss_hash_conf_get(ethdev_id, &conf) != 0 ||
+        (conf.rss_hf & RSS_UDP_TYPES) != RSS_UDP_TYPES)
         return false;
     rte_convert_rss_key((const uint32_t *)key, s->key, sizeof(s->key));
     return s->key[0] != 0;
 }
 
-static bool read_table(struct sl_rss *s, uint16_t ethdev_id, uint16_t size)
+static bool read_reta(struct sl_rss *s, uint16_t ethdev_id, uint16_t size)
 {
     struct rte_eth_rss_reta_entry64 groups[SL_RSS_TABLE_MAX / RTE_ETH_RETA_GROUP_SIZE];
     if (size < RTE_ETH_RETA_GROUP_SIZE || size > SL_RSS_TABLE_MAX || !rte_is_power_of_2(size))
@@ -47,15 +49,15 @@ static bool read_table(struct sl_rss *s, uint16_t ethdev_id, uint16_t size)
     return true;
 }
 
-static void compute_changes(struct sl_rss *s)
+static void compute_hash_deltas(struct sl_rss *s)
 {
     for (uint16_t i = 0; i < s->ports; i++) {
         uint32_t tuple[V6_WORDS] = {0};
-        uint32_t turned = (uint32_t)s->first_port ^ (uint32_t)(s->first_port + i);
-        tuple[V4_WORDS - 1] = turned;
+        uint32_t flipped_bits = (uint32_t)s->first_port ^ (uint32_t)(s->first_port + i);
+        tuple[V4_WORDS - 1] = flipped_bits;
         s->change_v4[i] = rte_softrss_be(tuple, V4_WORDS, (const uint8_t *)s->key);
         tuple[V4_WORDS - 1] = 0;
-        tuple[V6_WORDS - 1] = turned;
+        tuple[V6_WORDS - 1] = flipped_bits;
         s->change_v6[i] = rte_softrss_be(tuple, V6_WORDS, (const uint8_t *)s->key);
     }
 }
@@ -65,18 +67,18 @@ void sl_rss_read(struct sl_rss *s, uint16_t ethdev_id, uint16_t queues, uint16_t
     struct rte_eth_dev_info info;
     memset(s, 0, sizeof(*s));
     if (queues < 2 || rte_eth_dev_info_get(ethdev_id, &info) != 0 ||
-        !read_key(s, ethdev_id, &info) || !read_table(s, ethdev_id, info.reta_size))
+        !read_rss_key(s, ethdev_id, &info) || !read_reta(s, ethdev_id, info.reta_size))
         return;
     s->first_port = first_port;
     s->ports =
         (uint16_t)RTE_MIN(SL_RSS_PORTS_PER_QUEUE * (uint32_t)queues, UINT16_MAX + 1u - first_port);
-    compute_changes(s);
+    compute_hash_deltas(s);
     s->known = true;
 }
 
-/* The hash of the answer, which goes from `to` to `local` and the first port. */
-static uint32_t hash_of_answer(const struct sl_rss *s, const uint8_t *local,
-                               const struct sl_endpoint *to, bool is_v4)
+/* Compute the RSS hash of a reply from `to`, addressed to `local` and first_port. */
+static uint32_t compute_reply_hash(const struct sl_rss *s, const uint8_t *local,
+                                   const struct sl_endpoint *to, bool is_v4)
 {
     uint32_t tuple[V6_WORDS], words = 0;
     const uint8_t *from = is_v4 ? to->ip + sizeof(SL_V4_PREFIX) : to->ip;
@@ -93,15 +95,15 @@ uint16_t sl_rss_port(const struct sl_rss *s, const uint8_t *local, const struct 
                      uint16_t queue)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
-    const uint32_t *changes = is_v4 ? s->change_v4 : s->change_v6;
-    uint32_t hash = hash_of_answer(s, local, to, is_v4);
+    const uint32_t *deltas = is_v4 ? s->change_v4 : s->change_v6;
+    uint32_t hash = compute_reply_hash(s, local, to, is_v4);
     for (uint16_t i = 0; i < s->ports; i++)
-        if (s->queue_of[(hash ^ changes[i]) & s->table_mask] == queue)
+        if (s->queue_of[(hash ^ deltas[i]) & s->table_mask] == queue)
             return (uint16_t)(s->first_port + i);
     return (uint16_t)(s->first_port + queue);
 }
 
-/* ---- steering ---- */
+/* ---- Flow steering ---- */
 
 #define RSS_WANTED (RTE_ETH_RSS_IP | RTE_ETH_RSS_UDP)
 
@@ -115,9 +117,9 @@ void sl_steer_configure(struct rte_eth_conf *conf, const struct rte_eth_dev_info
     conf->rx_adv_conf.rss_conf.rss_hf = fields;
 }
 
-/* One family, one UDP port, all queues. Returns 0 or a negative errno with the driver's words. */
-static int add_rule(uint16_t ethdev_id, enum rte_flow_item_type family, uint16_t udp_port,
-                    uint16_t queues, struct rte_flow_error *error)
+/* Add a rule for one address family and UDP port. Returns 0, or -errno with details in *error. */
+static int add_flow_rule(uint16_t ethdev_id, enum rte_flow_item_type family, uint16_t udp_port,
+                         uint16_t queues, struct rte_flow_error *error)
 {
     uint16_t queue[SL_WORKERS_MAX];
     for (uint16_t i = 0; i < queues; i++)
@@ -132,11 +134,11 @@ static int add_rule(uint16_t ethdev_id, enum rte_flow_item_type family, uint16_t
         {.type = RTE_FLOW_ITEM_TYPE_END},
     };
     const struct rte_flow_action_queue one = {.index = 0};
-    const struct rte_flow_action_rss spread = {
+    const struct rte_flow_action_rss rss = {
         .types = RSS_WANTED, .queue_num = queues, .queue = queue};
     const struct rte_flow_action actions[] = {
         {.type = queues > 1 ? RTE_FLOW_ACTION_TYPE_RSS : RTE_FLOW_ACTION_TYPE_QUEUE,
-         .conf = queues > 1 ? (const void *)&spread : (const void *)&one},
+         .conf = queues > 1 ? (const void *)&rss : (const void *)&one},
         {.type = RTE_FLOW_ACTION_TYPE_END},
     };
     int failed = rte_flow_validate(ethdev_id, &attributes, pattern, actions, error);
@@ -153,7 +155,7 @@ void sl_steer_start(uint16_t ethdev_id, const char *name, uint16_t first_port, u
     for (uint16_t i = 0; i < queues; i++) {
         for (unsigned f = 0; f < RTE_DIM(families); f++) {
             int failed =
-                add_rule(ethdev_id, families[f], (uint16_t)(first_port + i), queues, &error);
+                add_flow_rule(ethdev_id, families[f], (uint16_t)(first_port + i), queues, &error);
             if (failed == 0)
                 continue;
             SL_LOG(SL_LOG_INFO, "port %s: the device does not steer by UDP port (%s); %s", name,

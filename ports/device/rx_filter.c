@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Multicast filters for IPv6 neighbor discovery. */
 #include "ports/device/rx_filter.h"
 
 #include <errno.h>

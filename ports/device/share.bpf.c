@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The kernel runs this XDP program for each frame that an interface receives. Frames for the node's
- * addresses go to the node, and all others to the kernel, which has other addresses there. */
+/*
+ * XDP program for shared interfaces. It redirects packets for the node's addresses to the AF_XDP
+ * socket, and passes all others to the kernel.
+ */
 #include <linux/bpf.h>
 #include <linux/icmpv6.h>
 #include <linux/if_ether.h>
@@ -18,7 +20,7 @@ struct {
     __type(value, __u32);
 } xsks_map SEC(".maps");
 
-/* share.c replaces these 20 bytes by the node's IPv4 address and its IPv6 address. */
+/* share.c replaces this placeholder with the node's IPv4 and IPv6 addresses. */
 const volatile char addresses[20] __attribute__((aligned(4))) = "the node's addresses";
 
 struct arp {
@@ -34,39 +36,38 @@ struct discovery {
     __u8 target[16];
 };
 
-static __always_inline int is_mine(const void *address, unsigned first, unsigned bytes)
+static __always_inline int is_node_address(const void *address, unsigned first, unsigned bytes)
 {
-    const __u16 *is = address;
+    const __u16 *words = address;
     const volatile __u16 *mine = (const volatile __u16 *)(addresses + first);
     for (unsigned i = 0; i < bytes / 2; i++)
-        if (is[i] != mine[i])
+        if (words[i] != mine[i])
             return 0;
     return 1;
 }
 
-/* If the sender's address is the node's, another host uses the address, too. */
+/* Also match the sender address, so that the node can detect address conflicts. */
 static __always_inline int is_arp_for_node(const struct arp *arp, const void *end)
 {
     return (const void *)(arp + 1) <= end &&
-           (is_mine(arp->target, 0, 4) || is_mine(arp->sender, 0, 4));
+           (is_node_address(arp->target, 0, 4) || is_node_address(arp->sender, 0, 4));
 }
 
 static __always_inline int is_ipv4_for_node(const struct iphdr *ip, const void *end)
 {
-    return (const void *)(ip + 1) <= end && is_mine(&ip->daddr, 0, 4);
+    return (const void *)(ip + 1) <= end && is_node_address(&ip->daddr, 0, 4);
 }
 
-/* Neighbors ask a group for the node's MAC address. Another host that uses the node's address
- * announces that to a group, too. */
+/* Neighbor solicitations and conflicting advertisements are multicast, so match their target. */
 static __always_inline int is_ipv6_for_node(const struct discovery *nd, const void *end)
 {
     if ((const void *)(&nd->ip + 1) > end)
         return 0;
-    if (is_mine(&nd->ip.daddr, 4, 16))
+    if (is_node_address(&nd->ip.daddr, 4, 16))
         return 1;
     return (const void *)(nd + 1) <= end && nd->ip.nexthdr == IPPROTO_ICMPV6 &&
            (nd->icmp.icmp6_type == SOLICITATION || nd->icmp.icmp6_type == ADVERTISEMENT) &&
-           is_mine(nd->target, 4, 16);
+           is_node_address(nd->target, 4, 16);
 }
 
 SEC("xdp")

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Preparation of the XDP program for shared interfaces. */
 #include "ports/device/share.h"
 
 #include <errno.h>
@@ -10,26 +11,27 @@
 #include "lib/base/assert.h"
 #include "ports/os/log.h"
 
-/* share.bpf.c as clang compiled it. The array is empty if the build had no clang. */
+/* Object code of share.bpf.c. The array is empty if clang was not available at build time. */
 static const uint8_t program[] = {
 #if __has_include("ports/device/share_program.inc")
 #include "ports/device/share_program.inc"
 #endif
 };
 
-#define PLACE       "the node's addresses"
-#define PLACE_BYTES (sizeof(PLACE) - 1) /* an IPv4 and an IPv6 address */
+#define PLACEHOLDER       "the node's addresses"
+#define PLACEHOLDER_BYTES (sizeof(PLACEHOLDER) - 1) /* an IPv4 and an IPv6 address */
 
-/* DPDK's driver takes a program only as a file. */
-static int write_program(const uint8_t addresses[PLACE_BYTES])
+/* Write the patched program to a memfd, because the af_xdp driver loads it from a path. */
+static int write_program(const uint8_t addresses[PLACEHOLDER_BYTES])
 {
-    const uint8_t *place = memmem(program, sizeof(program), PLACE, PLACE_BYTES);
-    SL_ASSERT(place != NULL);
+    const uint8_t *placeholder = memmem(program, sizeof(program), PLACEHOLDER, PLACEHOLDER_BYTES);
+    SL_ASSERT(placeholder != NULL);
     int fd = memfd_create("starling_share", MFD_CLOEXEC);
     if (fd < 0)
         return -errno;
     if (write(fd, program, sizeof(program)) == (ssize_t)sizeof(program) &&
-        pwrite(fd, addresses, PLACE_BYTES, place - program) == (ssize_t)PLACE_BYTES)
+        pwrite(fd, addresses, PLACEHOLDER_BYTES, placeholder - program) ==
+            (ssize_t)PLACEHOLDER_BYTES)
         return fd;
     int error = errno;
     close(fd);
@@ -38,7 +40,7 @@ static int write_program(const uint8_t addresses[PLACE_BYTES])
 
 int sl_share_prepare(struct sl_port_spec *spec, const uint8_t v4[4], const uint8_t v6[16])
 {
-    uint8_t addresses[PLACE_BYTES] = {0};
+    uint8_t addresses[PLACEHOLDER_BYTES] = {0};
     if (!spec->is_shared)
         return 0;
     if (sizeof(program) == 0) {

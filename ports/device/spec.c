@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Port specifications: parsing, conversion to EAL arguments, and preflight checks. */
 #include "ports/device/spec.h"
 
 #include <ctype.h>
@@ -44,7 +45,7 @@ static bool parse_kind(const char *text, size_t bytes, enum sl_port_kind *kind)
 }
 
 /* Follows the rules of the kernel's dev_valid_name(). */
-static bool is_interface(const char *name)
+static bool is_valid_interface_name(const char *name)
 {
     if (strlen(name) >= IFNAMSIZ || strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
         return false;
@@ -55,8 +56,8 @@ static bool is_interface(const char *name)
     return name[0] != '\0';
 }
 
-/* Domain:bus:device.function; the domain may be left out, as lspci does. */
-static bool complete_pci(struct sl_port_spec *spec)
+/* Validate a PCI address and add the domain if it is omitted, as in lspci's output. */
+static bool normalize_pci_address(struct sl_port_spec *spec)
 {
     unsigned domain = 0, bus, device, function;
     int end = 0;
@@ -74,19 +75,20 @@ static bool complete_pci(struct sl_port_spec *spec)
     return true;
 }
 
-/* Returns what is wrong with the device, or NULL. */
+/* Validate the device part. Returns a description of the error, or NULL. */
 static const char *check_device(struct sl_port_spec *spec)
 {
     switch (spec->kind) {
     case SL_PORT_UDP:
-        return spec->device[0] == '\0' || is_interface(spec->device)
+        return spec->device[0] == '\0' || is_valid_interface_name(spec->device)
                    ? NULL
                    : "not an interface name (1 to 15 characters)";
     case SL_PORT_PCI:
-        return complete_pci(spec) ? NULL : "not a PCI address like 0000:3b:00.0";
+        return normalize_pci_address(spec) ? NULL : "not a PCI address like 0000:3b:00.0";
     case SL_PORT_AF_PACKET:
     case SL_PORT_AF_XDP:
-        return is_interface(spec->device) ? NULL : "not an interface name (1 to 15 characters)";
+        return is_valid_interface_name(spec->device) ? NULL
+                                                     : "not an interface name (1 to 15 characters)";
     case SL_PORT_MEMIF:
         return spec->device[0] == '/' ? NULL : "not an absolute socket path";
     case SL_PORT_RING:
@@ -95,8 +97,8 @@ static const char *check_device(struct sl_port_spec *spec)
     return "unknown kind";
 }
 
-/* Takes the word "shared" from the beginning of an af_xdp port's options. */
-static const char *read_shared(struct sl_port_spec *spec, const char *options)
+/* Consume a leading "shared" in an af_xdp port's options, and return the remaining options. */
+static const char *parse_shared_flag(struct sl_port_spec *spec, const char *options)
 {
     size_t bytes = strcspn(options, ",");
     const char *rest = options + bytes;
@@ -107,8 +109,8 @@ static const char *read_shared(struct sl_port_spec *spec, const char *options)
     return rest;
 }
 
-/* key=value[,key=value...], each part at least a character. */
-static bool are_options(const char *options)
+/* Check for the form key=value[,key=value...], with nonempty keys and values. */
+static bool are_valid_options(const char *options)
 {
     while (*options) {
         size_t key = strcspn(options, "=,");
@@ -134,8 +136,8 @@ static int copy_part(char *out, size_t out_bytes, const char *from, size_t bytes
     return 0;
 }
 
-/* Writes what a text of unknown kind probably meant; "" if nothing is near. */
-static void suggest(const char *text, size_t kind_bytes, char *out, size_t out_bytes)
+/* Write a "did you mean" hint for an unknown port kind, or "" if there is no close match. */
+static void suggest_kind(const char *text, size_t kind_bytes, char *out, size_t out_bytes)
 {
     struct sl_port_spec meant = {.kind = SL_PORT_PCI};
     char word[32] = "";
@@ -152,15 +154,16 @@ static void suggest(const char *text, size_t kind_bytes, char *out, size_t out_b
     }
     if (best == UINT32_MAX &&
         copy_part(meant.device, sizeof(meant.device), text, strlen(text)) == 0 &&
-        complete_pci(&meant))
+        normalize_pci_address(&meant))
         snprintf(out, out_bytes, "did you mean pci:%s? ", meant.device);
 }
 
-static int refuse_kind(const char *text, size_t kind_bytes, char *why, size_t why_bytes)
+static int report_unknown_kind(const char *text, size_t kind_bytes, char *errbuf,
+                               size_t errbuf_size)
 {
     char meant[128];
-    suggest(text, kind_bytes, meant, sizeof(meant));
-    return sl_refuse(EINVAL, why, why_bytes, "port \"%.64s\": unknown kind \"%.*s\"; %s" FORMS,
+    suggest_kind(text, kind_bytes, meant, sizeof(meant));
+    return sl_refuse(EINVAL, errbuf, errbuf_size, "port \"%.64s\": unknown kind \"%.*s\"; %s" FORMS,
                      text, (int)(kind_bytes < 32 ? kind_bytes : 32), text, meant);
 }
 
@@ -181,7 +184,8 @@ void sl_port_spec_redact(char *text)
     }
 }
 
-int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, size_t why_bytes)
+int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf,
+                       size_t errbuf_size)
 {
     char shown[sizeof(spec->text)];
     snprintf(shown, sizeof(shown), "%s", text);
@@ -189,46 +193,47 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, s
     memset(spec, 0, sizeof(*spec));
     size_t length = strlen(text);
     size_t kind = strcspn(text, ":,");
-    if (text[kind] == '\0' && !parse_kind(text, kind, &spec->kind) && is_interface(text)) {
+    if (text[kind] == '\0' && !parse_kind(text, kind, &spec->kind) &&
+        is_valid_interface_name(text)) {
         spec->kind = SL_PORT_UDP;
         memcpy(spec->device, text, length);
         strcpy(spec->text, shown);
         return 0;
     }
     if (!parse_kind(text, kind, &spec->kind))
-        return refuse_kind(shown, strcspn(shown, ":,"), why, why_bytes);
+        return report_unknown_kind(shown, strcspn(shown, ":,"), errbuf, errbuf_size);
 
     const char *device = text + kind + (text[kind] == ':');
     size_t device_bytes = strcspn(device, ",");
     const char *options = device + device_bytes;
     if (*options == ',' && *++options == '\0')
-        return sl_refuse(EINVAL, why, why_bytes, "port \"%.64s\": nothing after the comma; " FORMS,
-                         shown);
-    options = read_shared(spec, options);
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
+                         "port \"%.64s\": nothing after the comma; " FORMS, shown);
+    options = parse_shared_flag(spec, options);
     strcpy(spec->text, shown);
     if (length >= sizeof(spec->text) ||
         copy_part(spec->device, sizeof(spec->device), device, device_bytes) ||
         copy_part(spec->options, sizeof(spec->options), options, strlen(options)))
         return sl_refuse(
-            EINVAL, why, why_bytes,
+            EINVAL, errbuf, errbuf_size,
             "port \"%.64s...\": too long; a device has at most %zu characters, options %zu", shown,
             sizeof(spec->device) - 1, sizeof(spec->options) - 1);
     const char *wrong = check_device(spec);
     if (wrong) {
         sl_port_spec_redact(spec->device);
-        return sl_refuse(EINVAL, why, why_bytes, "port \"%.64s\": \"%s\" is %s; " FORMS, shown,
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "port \"%.64s\": \"%s\" is %s; " FORMS, shown,
                          spec->device, wrong);
     }
-    if (!are_options(spec->options)) {
+    if (!are_valid_options(spec->options)) {
         sl_port_spec_redact(spec->options);
-        return sl_refuse(EINVAL, why, why_bytes,
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "port \"%.64s\": options \"%.64s\" are not option=value; " FORMS, shown,
                          spec->options);
     }
     return 0;
 }
 
-/* ---- in DPDK's terms: names, room in buffers, arguments for EAL ---- */
+/* ---- Device names, buffer sizes, and EAL arguments ---- */
 
 const char *sl_port_spec_driver(const struct sl_port_spec *spec)
 {
@@ -254,8 +259,8 @@ struct argument {
     size_t bytes, used;
 };
 
-static __attribute__((format(printf, 2, 3))) void append(struct argument *a, const char *format,
-                                                         ...)
+static __attribute__((format(printf, 2, 3))) void append_format(struct argument *a,
+                                                                const char *format, ...)
 {
     if (a->used >= a->bytes)
         return;
@@ -290,19 +295,17 @@ static unsigned option_number(const struct sl_port_spec *spec, const char *key)
     return value != NULL ? (unsigned)strtoul(value, NULL, 10) : 0;
 }
 
-/* Adds our value unless the operator gave one: drivers differ in which of two equal keys they
- * take. */
+/* Append a devarg unless the user set it. Drivers differ in how they handle duplicate keys. */
 static void append_default(struct argument *a, const struct sl_port_spec *spec, const char *key,
                            unsigned value)
 {
     if (!has_option(spec, key))
-        append(a, ",%s=%u", key, value);
+        append_format(a, ",%s=%u", key, value);
 }
 
 #define PACKET_BYTES_DEFAULT 1500
 #define LINK_BYTES           18 /* Ethernet and a VLAN tag */
-/* The kernel's own header (TPACKET2_HDRLEN) and the gap up to the IP header stand before a
- * frame. */
+/* Per-frame overhead in an af_packet ring: TPACKET2_HDRLEN plus alignment padding. */
 #define RING_HEADER_BYTES    96
 #define RING_FRAME_BYTES     2048
 #define RING_BLOCK_BYTES     4096 /* blocks are whole pages, and hold whole frames */
@@ -313,7 +316,7 @@ static unsigned packet_bytes(const struct sl_port_spec *spec)
     return spec->packet_bytes ? spec->packet_bytes : PACKET_BYTES_DEFAULT;
 }
 
-/* The driver drops longer frames, and does not count them. */
+/* Return the af_packet frame size. The driver silently drops packets that do not fit. */
 static unsigned ring_frame_bytes(const struct sl_port_spec *spec)
 {
     unsigned needed = packet_bytes(spec) + LINK_BYTES + RING_HEADER_BYTES;
@@ -324,15 +327,15 @@ static unsigned ring_frame_bytes(const struct sl_port_spec *spec)
 
 unsigned sl_port_spec_room(const struct sl_port_spec *spec)
 {
-    unsigned room = packet_bytes(spec) + LINK_BYTES;
+    unsigned size = packet_bytes(spec) + LINK_BYTES;
     if (spec->kind == SL_PORT_AF_PACKET) {
         unsigned ours = ring_frame_bytes(spec), given = option_number(spec, "framesz");
         return given > ours ? given : ours;
     }
-    return spec->kind == SL_PORT_AF_XDP ? room + XDP_HEADROOM : room;
+    return spec->kind == SL_PORT_AF_XDP ? size + XDP_HEADROOM : size;
 }
 
-static void append_ring(struct argument *a, const struct sl_port_spec *spec)
+static void append_ring_devargs(struct argument *a, const struct sl_port_spec *spec)
 {
     unsigned frame = ring_frame_bytes(spec);
     append_default(a, spec, "blocksz", frame < RING_BLOCK_BYTES ? RING_BLOCK_BYTES : frame);
@@ -346,25 +349,24 @@ static void append_device(struct argument *a, const struct sl_port_spec *spec, u
     sl_port_spec_device_name(spec, name, sizeof(name));
     switch (spec->kind) {
     case SL_PORT_PCI:
-        append(a, "--allow=%s", name);
+        append_format(a, "--allow=%s", name);
         break;
     case SL_PORT_AF_PACKET:
-        append(a, "--vdev=%s,iface=%s", name, spec->device);
+        append_format(a, "--vdev=%s,iface=%s", name, spec->device);
         append_default(a, spec, "qpairs", queues);
-        append_ring(a, spec);
+        append_ring_devargs(a, spec);
         break;
     case SL_PORT_AF_XDP:
-        append(a, "--vdev=%s,iface=%s", name, spec->device);
+        append_format(a, "--vdev=%s,iface=%s", name, spec->device);
         append_default(a, spec, "start_queue", 0);
         append_default(a, spec, "queue_count", queues);
         if (spec->is_shared)
-            append(a, ",xdp_prog=%s", spec->program);
+            append_format(a, ",xdp_prog=%s", spec->program);
         break;
     case SL_PORT_MEMIF:
-        append(a, "--vdev=%s,socket=%s", name, spec->device);
+        append_format(a, "--vdev=%s,socket=%s", name, spec->device);
         if (!has_option(spec, "socket-abstract"))
-            append(a,
-                   ",socket-abstract=no"); /* the driver's default is no path in the file system */
+            append_format(a, ",socket-abstract=no"); /* the driver defaults to an abstract socket */
         break;
     case SL_PORT_UDP:
     case SL_PORT_RING:
@@ -376,50 +378,51 @@ int sl_port_spec_eal_argument(const struct sl_port_spec *spec, unsigned queues, 
                               size_t out_bytes)
 {
     struct argument a = {out, out_bytes, 0};
-    append(&a, "%s", "");
+    append_format(&a, "%s", "");
     append_device(&a, spec, queues);
     if (spec->options[0] && spec->kind != SL_PORT_RING && spec->kind != SL_PORT_UDP)
-        append(&a, ",%s", spec->options);
+        append_format(&a, ",%s", spec->options);
     return a.used < out_bytes ? 0 : -ENAMETOOLONG;
 }
 
-/* ---- checks ---- */
+/* ---- Preflight checks ---- */
 
-struct answer {
+struct check_context {
     const struct sl_port_spec *spec;
-    char *why;
+    char *errbuf;
     size_t bytes;
 };
 
-static __attribute__((format(printf, 3, 4))) int fail(const struct answer *a, int error,
-                                                      const char *format, ...)
+static __attribute__((format(printf, 3, 4))) int fail_check(const struct check_context *a,
+                                                            int error, const char *format, ...)
 {
-    int used = snprintf(a->why, a->bytes, "port %s: ", a->spec->text);
+    int used = snprintf(a->errbuf, a->bytes, "port %s: ", a->spec->text);
     if (used >= 0 && (size_t)used < a->bytes) {
         va_list arguments;
         va_start(arguments, format);
-        vsnprintf(a->why + used, a->bytes - (size_t)used, format, arguments);
+        vsnprintf(a->errbuf + used, a->bytes - (size_t)used, format, arguments);
         va_end(arguments);
     }
     return -error;
 }
 
-static int check_interface_exists(const struct answer *a)
+static int check_interface_exists(const struct check_context *a)
 {
     const char *name = a->spec->device;
     return if_nametoindex(name) != 0
                ? 0
-               : fail(a, ENODEV, "no interface %s in this network namespace; see `ip link`", name);
+               : fail_check(a, ENODEV, "no interface %s in this network namespace; see `ip link`",
+                            name);
 }
 
-static int check_interface(const struct answer *a)
+static int check_interface(const struct check_context *a)
 {
     const char *name = a->spec->device;
     int error = check_interface_exists(a);
     if (error)
         return error;
     if (!sl_interface_has_ethernet(name))
-        return fail(
+        return fail_check(
             a, EINVAL,
             "interface %s carries no Ethernet frames (a loopback, a tunnel?); name one that "
             "does, see `ip link`",
@@ -429,20 +432,21 @@ static int check_interface(const struct answer *a)
 
 /* When the driver closes a port, it removes any XDP program from the interface, even a foreign one
  * that kept the port from opening. */
-static int check_xdp(const struct answer *a)
+static int check_xdp(const struct check_context *a)
 {
     const char *name = a->spec->device,
                *attached = sl_xdp_program_foreign(name, a->spec->is_shared);
     if (attached == NULL)
         return 0;
-    return fail(a, EBUSY,
-                "interface %s has the XDP program of another program, such as a firewall; use "
-                "af_packet:%s, which works beside it, or if nobody needs it, unload it: `ip link "
-                "set dev %s %s off`",
-                name, name, name, attached);
+    return fail_check(
+        a, EBUSY,
+        "interface %s has the XDP program of another program, such as a firewall; use "
+        "af_packet:%s, which works beside it, or if nobody needs it, unload it: `ip link "
+        "set dev %s %s off`",
+        name, name, name, attached);
 }
 
-static int check_socket(const struct answer *a, int family, const char *rights)
+static int check_socket(const struct check_context *a, int family, const char *rights)
 {
     int fd = socket(family, SOCK_RAW | SOCK_CLOEXEC, 0);
     if (fd >= 0) {
@@ -451,23 +455,23 @@ static int check_socket(const struct answer *a, int family, const char *rights)
     }
     int error = errno;
     if (error == EPERM)
-        return fail(a, error, "no permission; run as root or with %s", rights);
+        return fail_check(a, error, "no permission; run as root or with %s", rights);
     if (error == EAFNOSUPPORT)
-        return fail(a, error, "this kernel has no such sockets; use another kind of port");
-    return fail(a, error, "cannot open a raw socket: %s", strerror(error));
+        return fail_check(a, error, "this kernel has no such sockets; use another kind of port");
+    return fail_check(a, error, "cannot open a raw socket: %s", strerror(error));
 }
 
-static int check_memif(const struct answer *a)
+static int check_memif(const struct check_context *a)
 {
     char path[sizeof(a->spec->device)];
     memcpy(path, a->spec->device, sizeof(path));
-    const char *folder = dirname(path);
-    if (access(folder, sl_memif_is_server(a->spec) ? W_OK | X_OK : X_OK) == 0)
+    const char *directory = dirname(path);
+    if (access(directory, sl_memif_is_server(a->spec) ? W_OK | X_OK : X_OK) == 0)
         return 0;
-    return fail(
+    return fail_check(
         a, errno,
         "folder %s: %s; the socket needs a folder that exists and that this process may use",
-        folder, strerror(errno));
+        directory, strerror(errno));
 }
 
 /* Kernel drivers that DPDK can share a device with (mlx), or that pass a device to user space. */
@@ -482,19 +486,19 @@ static int is_usable_driver(const char *driver)
     return 0;
 }
 
-static int check_pci(const struct answer *a)
+static int check_pci(const struct check_context *a)
 {
     const char *device = a->spec->device;
     char path[128], target[256];
     snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s", device);
     if (access(path, F_OK) != 0)
-        return fail(a, ENODEV, "no PCI device %s; see `lspci -D`", device);
+        return fail_check(a, ENODEV, "no PCI device %s; see `lspci -D`", device);
     snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/driver", device);
     ssize_t length = readlink(path, target, sizeof(target) - 1);
     target[length < 0 ? 0 : length] = '\0';
     const char *driver = basename(target);
     if (length < 0 || !is_usable_driver(driver))
-        return fail(
+        return fail_check(
             a, EBUSY,
             "%s is bound to %s; run `systemctl enable --now starling-bind@%s`, which lends it to "
             "this node unless the machine is reached by it",
@@ -502,32 +506,31 @@ static int check_pci(const struct answer *a)
     return 0;
 }
 
-/* A frame, the kernel's headroom and DPDK's heads of a buffer share a page of 4,096 bytes. */
+/* A packet, the XDP headroom, and the mbuf overhead must fit in one 4,096-byte page. */
 #define XDP_PACKET_BYTES_MAX 3300
 
-/* The operator's own options for the driver stay as they are, but must have room for the
- * packets. */
-static int check_length(const struct answer *a)
+/* Check that the largest packet fits the port type and any user-supplied framesz. */
+static int check_packet_size(const struct check_context *a)
 {
     const struct sl_port_spec *spec = a->spec;
     const char *given = strstr(spec->options, "framesz=");
     if (spec->kind == SL_PORT_AF_XDP && spec->packet_bytes > XDP_PACKET_BYTES_MAX)
-        return fail(a, EMSGSIZE,
-                    "this kind of port carries packets of at most %u bytes, not %u; lower "
-                    "max_udp_payload and mtu or use af_packet",
-                    XDP_PACKET_BYTES_MAX, spec->packet_bytes);
+        return fail_check(a, EMSGSIZE,
+                          "this kind of port carries packets of at most %u bytes, not %u; lower "
+                          "max_udp_payload and mtu or use af_packet",
+                          XDP_PACKET_BYTES_MAX, spec->packet_bytes);
     if (spec->kind == SL_PORT_AF_PACKET && given != NULL &&
         strtoul(given + strlen("framesz="), NULL, 10) < sl_port_spec_room(spec))
-        return fail(a, EMSGSIZE,
-                    "framesz is too small for packets of %u bytes; leave it out or set %u",
-                    spec->packet_bytes, sl_port_spec_room(spec));
+        return fail_check(a, EMSGSIZE,
+                          "framesz is too small for packets of %u bytes; leave it out or set %u",
+                          spec->packet_bytes, sl_port_spec_room(spec));
     return 0;
 }
 
-int sl_port_spec_check(const struct sl_port_spec *spec, char *why, size_t why_bytes)
+int sl_port_spec_check(const struct sl_port_spec *spec, char *errbuf, size_t errbuf_size)
 {
-    const struct answer a = {spec, why, why_bytes};
-    int error = check_length(&a);
+    const struct check_context a = {spec, errbuf, errbuf_size};
+    int error = check_packet_size(&a);
     if (error)
         return error;
     switch (spec->kind) {

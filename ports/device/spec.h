@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A port as an operator writes it: KIND:DEVICE[,OPTION=VALUE...]. */
+/* Parsing and validation of port specifications: KIND:DEVICE[,OPTION=VALUE...]. */
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/cdefs.h>
@@ -20,43 +20,50 @@ enum sl_port_kind {
 
 struct sl_port_spec {
     enum sl_port_kind kind;
-    char device[64];   /* PCI address, interface, socket path; empty for ring */
-    char options[128]; /* handed to the driver as they stand; may be empty. memif's zero-copy=yes
-                          also needs EAL's --single-file-segments */
-    char text[192];    /* for display: as written, but with secrets masked */
-    bool is_shared;    /* the kernel uses the interface, too */
-    char program[32];  /* the XDP program's file, if shared (share.h); empty as parsed */
-    unsigned number;   /* among this process's ports of the kind; 0 as parsed */
-    unsigned packet_bytes; /* longest IP packet to send and receive; 0 as parsed: 1,500 */
+    char device[64]; /* PCI address, interface, socket path; empty for ring */
+    /*
+     * Devargs, passed to the driver unchanged. memif's zero-copy=yes also needs the EAL option
+     * --single-file-segments.
+     */
+    char options[128];
+    char text[192];        /* for display: as written, but with secrets masked */
+    bool is_shared;        /* the kernel uses the interface, too */
+    char program[32];      /* path of the XDP program; set by sl_share_prepare() */
+    unsigned number;       /* vdev name suffix; set by the caller after parsing */
+    unsigned packet_bytes; /* largest IP packet; set by the caller, or 0 for 1,500 */
 };
 
-/* Returns 0, or -EINVAL and a sentence in `errbuf` that names what is wrong and the forms that are
- * right. */
-int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf, size_t why_bytes);
+/* Parse a specification. Returns 0, or -EINVAL with a message in `errbuf`. */
+int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf,
+                       size_t errbuf_size);
 
 /** Replace the value of each `secret=` option in @p text with an asterisk, in place. */
 void sl_port_spec_redact(char *text);
 
-/* Before EAL starts, because EAL's own messages do not help an operator: does the device exist, may
-   this process open it, does this kind of port carry packets that long? Returns 0, or -errno and a
-   sentence in `errbuf` that says what to do. Opens and closes sockets; changes nothing. */
-int sl_port_spec_check(const struct sl_port_spec *spec, char *errbuf, size_t why_bytes);
-
-/* The driver of a virtual device that EAL makes, such as "net_memif"; NULL for udp, pci and ring.
+/*
+ * Check that the device exists, can be opened, and supports the packet size. Call this before EAL
+ * initialization, whose errors are less helpful. Has no side effects. Returns 0, or a negative
+ * errno value with a message in `errbuf`.
  */
+int sl_port_spec_check(const struct sl_port_spec *spec, char *errbuf, size_t errbuf_size);
+
+/* Return the vdev driver name, such as "net_memif", or NULL for udp, pci, and ring ports. */
 const char *sl_port_spec_driver(const struct sl_port_spec *spec);
 
-/* The name under which ethdev knows the device; empty for ring, whose name is chosen at open. */
+/* Format the ethdev name. It does not apply to ring and udp ports, which are named when opened. */
 void sl_port_spec_device_name(const struct sl_port_spec *spec, char *out, size_t out_bytes);
 
-/* The EAL arguments that bring the device up (`--vdev=...` or `-a ...`) for `queues` queue pairs,
-   written to `out` as one argument; empty for kinds created after EAL start (ring). Returns 0 or
-   -ENAMETOOLONG. */
+/*
+ * Format the EAL argument (--vdev or --allow) for a device with `queues` queue pairs. It is empty
+ * for ring and udp ports, which are created later. Returns 0 or -ENAMETOOLONG.
+ */
 int sl_port_spec_eal_argument(const struct sl_port_spec *spec, unsigned queues, char *out,
                               size_t out_bytes);
 
-/* Bytes that a packet buffer must have behind its headroom; with less, the driver refuses it or
-   drops longer frames. */
+/*
+ * Return the minimum mbuf data size, excluding headroom. With less, the driver rejects the pool or
+ * drops large packets.
+ */
 unsigned sl_port_spec_room(const struct sl_port_spec *spec);
 
 __END_DECLS

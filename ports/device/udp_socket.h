@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A worker's UDP sockets, one for each address family, as a queue of packets: the kernel has the
- * address, routes and neighbors. Received datagrams get the headers that they would have on a link
- * of the node's own, and sent packets lose theirs, so that there is only one packet path above.
- * Owner: one thread, after it was opened.
+ * Presents a worker's IPv4 and IPv6 UDP sockets as an mbuf queue pair. Received datagrams get
+ * synthetic Ethernet, IP, and UDP headers, and the headers of transmitted packets are stripped, so
+ * that the code above needs only one packet path. Unless noted otherwise, only the owning worker
+ * may use an open socket.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,55 +16,59 @@
 
 __BEGIN_DECLS
 
-#define SL_UDP_BURST 32 /* datagrams that one system call takes or gives */
+#define SL_UDP_BURST 32 /* maximum datagrams per system call */
 
 struct sl_udp_config {
-    struct sl_own_address v4, v6; /* the machine's addresses */
+    struct sl_own_address v4, v6; /* local addresses to bind to */
     uint16_t port;
-    /* The kernel chooses the port on the wire, so that none is taken from another program. Packets
-     * still have `port`. The socket is read seldom, unless it has just sent something. */
+    /*
+     * An ECMP socket binds to an ephemeral port, to avoid conflicts with other programs; mbufs
+     * still carry `port`. It is polled infrequently unless it has just sent a packet.
+     */
     bool is_spare;
     uint8_t dscp;
-    char interface[16]; /* packets come and go only there; empty: as the kernel's routes say */
+    char interface[16]; /* for SO_BINDTODEVICE; empty to use any interface */
     struct rte_ether_addr mac;
     struct rte_mempool *pool;
 };
 
 struct sl_udp_socket; /* opaque */
 
-/* 0, or -errno: EADDRINUSE: another process has this address and port. */
+/* Open and bind the sockets. Returns 0 or a negative errno value, such as -EADDRINUSE. */
 int sl_udp_socket_open(struct sl_udp_socket **s, const struct sl_udp_config *config);
 void sl_udp_socket_close(struct sl_udp_socket *s);
 
-/* Receives up to `room` packets, like rte_eth_rx_burst(). */
-uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t room);
+/* Receive up to max_count packets, like rte_eth_rx_burst(). */
+uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packets,
+                               uint16_t max_count);
 
-/* Sends packets, which the caller keeps. Returns how many were consumed: fewer than `count` if the
- * kernel has no room. Packets that the kernel refuses are counted. */
+/*
+ * Send packets without freeing them. Returns the number consumed, which is less than `count` if the
+ * socket buffer is full. Packets that fail with other errors are consumed and counted.
+ */
 uint16_t sl_udp_socket_send(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t count);
 
-/* Returns whether `ip` (in the form of struct sl_endpoint) lately answered "port unreachable". */
+/* Return true if `ip` (IPv4-mapped or IPv6) sent ICMP port unreachable in the last 5 s. */
 bool sl_udp_socket_is_refused(const struct sl_udp_socket *s, const uint8_t ip[16]);
 
-/* The errno with which this machine has refused to send anything for a second; else 0. Any thread.
- */
+/* Return the errno value if all sends have failed for at least 1 s, or else 0. Thread-safe. */
 int sl_udp_socket_refusal(const struct sl_udp_socket *s);
 
-/* Readable when a datagram has come. */
+/* Return a descriptor that is readable when a datagram has arrived. */
 int sl_udp_socket_bell(const struct sl_udp_socket *s);
 
 struct sl_udp_counts {
     uint64_t received;
-    uint64_t missed;  /* datagrams for which the kernel had no room */
-    uint64_t refused; /* packets that the kernel did not send: no route, a firewall */
+    uint64_t missed;  /* dropped because the receive buffer was full */
+    uint64_t refused; /* send failures, for example no route or a firewall rule */
 };
 
-/* Any thread. */
+/* Safe to call from any thread. */
 struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *s);
 
-/* Makes the bell of `socket` ring for the datagrams of `other` as well. 0 or -errno. */
+/* Make the poll descriptor of `socket` also signal datagrams on `other`. Returns 0 or -errno. */
 int sl_udp_socket_ring_for(struct sl_udp_socket *socket, const struct sl_udp_socket *other);
-/* The source port of a packet that is to be sent; 0 if it is not UDP. */
+/* Return the UDP source port of an outgoing packet, or 0 if it is not UDP. */
 uint16_t sl_udp_socket_source_port(const struct rte_mbuf *packet);
 
 __END_DECLS

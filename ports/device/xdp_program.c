@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* XDP program queries through rtnetlink and bpf(). */
 #include "ports/device/xdp_program.h"
 
 #include <libmnl/libmnl.h>
@@ -23,26 +24,26 @@ static const struct mode {
              [XDP_ATTACHED_HW] = {"xdpoffload", XDP_FLAGS_HW_MODE}};
 
 struct attached {
-    char name[BPF_OBJ_NAME_LEN]; /* "": there is no program, or this process may not ask */
+    char name[BPF_OBJ_NAME_LEN]; /* empty if there is no program or the query is denied */
     const struct mode *mode;
     uint32_t id;
 };
 
-static void read_name(uint32_t id, char name[BPF_OBJ_NAME_LEN])
+static void read_program_name(uint32_t id, char name[BPF_OBJ_NAME_LEN])
 {
     struct bpf_prog_info about = {0};
     union bpf_attr by_id = {.prog_id = id};
     int fd = (int)syscall(SYS_bpf, BPF_PROG_GET_FD_BY_ID, &by_id, sizeof(by_id));
-    union bpf_attr ask = {
+    union bpf_attr query = {
         .info = {.bpf_fd = (uint32_t)fd, .info_len = sizeof(about), .info = (uintptr_t)&about}};
     if (fd < 0)
         return;
-    if (syscall(SYS_bpf, BPF_OBJ_GET_INFO_BY_FD, &ask, sizeof(ask)) == 0)
+    if (syscall(SYS_bpf, BPF_OBJ_GET_INFO_BY_FD, &query, sizeof(query)) == 0)
         memcpy(name, about.name, sizeof(about.name));
     close(fd);
 }
 
-static void take_link(void *context, const struct nlmsghdr *message)
+static void parse_xdp_attributes(void *context, const struct nlmsghdr *message)
 {
     struct attached *a = context;
     const struct nlattr *xdp = sl_netlink_find(message, sizeof(struct ifinfomsg), IFLA_XDP);
@@ -56,53 +57,53 @@ static void take_link(void *context, const struct nlmsghdr *message)
     a->id = id;
 }
 
-static struct attached query_attached(unsigned index)
+static struct attached query_attached_program(unsigned index)
 {
     const struct ifinfomsg link = {.ifi_index = (int)index};
     struct sl_netlink_request request;
     struct attached a = {"", NULL, 0};
     sl_netlink_begin(&request, RTM_GETLINK, 0, &link, sizeof(link));
     if (link.ifi_index != 0)
-        sl_netlink_ask_once(&request, take_link, &a);
+        sl_netlink_ask_once(&request, parse_xdp_attributes, &a);
     return a;
 }
 
 uint32_t sl_xdp_program_id(unsigned index)
 {
-    return query_attached(index).id;
+    return query_attached_program(index).id;
 }
 
-static struct attached find_attached(const char *interface)
+static struct attached find_attached_program(const char *interface)
 {
-    struct attached a = query_attached(if_nametoindex(interface));
+    struct attached a = query_attached_program(if_nametoindex(interface));
     if (a.id != 0)
-        read_name(a.id, a.name);
+        read_program_name(a.id, a.name);
     return a;
 }
 
-static bool is_nodes(const struct attached *a)
+static bool is_starling_program(const struct attached *a)
 {
     return strcmp(a->name, "starling_share") == 0; /* the function in share.bpf.c */
 }
 
 /* libxdp shares these two programs among processes, and one may be left from a killed process. */
-static bool is_librarys(const struct attached *a)
+static bool is_libxdp_program(const struct attached *a)
 {
     return strcmp(a->name, "xsk_def_prog") == 0 || strcmp(a->name, "xdp_dispatcher") == 0;
 }
 
 const char *sl_xdp_program_foreign(const char *interface, bool is_shared)
 {
-    struct attached a = find_attached(interface);
-    if (a.name[0] == '\0' || is_nodes(&a) || (!is_shared && is_librarys(&a)))
+    struct attached a = find_attached_program(interface);
+    if (a.name[0] == '\0' || is_starling_program(&a) || (!is_shared && is_libxdp_program(&a)))
         return NULL;
     return a.mode->word;
 }
 
 int sl_xdp_program_remove_left(const char *interface)
 {
-    struct attached a = find_attached(interface);
-    if (!is_nodes(&a))
+    struct attached a = find_attached_program(interface);
+    if (!is_starling_program(&a))
         return 0;
     const struct ifinfomsg link = {.ifi_index = (int)if_nametoindex(interface)};
     struct sl_netlink_request request;

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Local address selection. */
 #include "ports/dns/address_select.h"
 
 #include <string.h>
 
-/* Takes the lowest address, because name servers change the order. */
+/* Pick the lowest address for a stable result, because DNS servers rotate their records. */
 struct sl_seed_place sl_seed_place_of_name(const struct sl_seed_state *state, bool is_v6)
 {
-    struct sl_seed_place place = {.exists = false};
+    struct sl_seed_place address = {.exists = false};
     uint32_t others = is_v6 ? state->v6 : state->v4;
     for (uint32_t i = 0; i < state->count; i++) {
         const struct sl_endpoint *e = &state->found[i];
@@ -14,11 +15,11 @@ struct sl_seed_place sl_seed_place_of_name(const struct sl_seed_state *state, bo
             continue;
         if (sl_seed_is_loopback(e))
             others--;
-        else if (place.at.port == 0 || memcmp(e->ip, place.at.ip, sizeof(e->ip)) < 0)
-            place.at = *e;
+        else if (address.at.port == 0 || memcmp(e->ip, address.at.ip, sizeof(e->ip)) < 0)
+            address.at = *e;
     }
-    place.exists = others > 0;
-    return place;
+    address.exists = others > 0;
+    return address;
 }
 
 struct sl_seed_place sl_address_locate_seed(const struct sl_address_query *q, uint32_t index,
@@ -47,12 +48,12 @@ static struct sl_address_choice select_by_route(const struct sl_address_query *q
     bool has_route = false, needs_family = q->seed_count == 0;
     for (uint32_t i = 0; i < q->seed_count && !has_route; i++) {
         const uint32_t index = (q->attempt + i) % q->seed_count;
-        const struct sl_seed_place place =
+        const struct sl_seed_place address =
             sl_address_locate_seed(q, index, is_v6, has_numeric_seed);
-        needs_family |= place.exists;
-        if (!place.exists || place.at.port == 0)
+        needs_family |= address.exists;
+        if (!address.exists || address.at.port == 0)
             continue;
-        c = (struct sl_address_choice){sl_own_address_find(q->interface, is_v6, &place.at),
+        c = (struct sl_address_choice){sl_own_address_find(q->interface, is_v6, &address.at),
                                        "the machine sends from it to the seed ", q->seeds[index]};
         has_route = c.own.set && !c.own.is_guess;
     }

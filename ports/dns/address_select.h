@@ -6,10 +6,10 @@
 
 __BEGIN_DECLS
 
-/* What a seed's name stands for in one family. */
+/* The address of a seed in one address family. */
 struct sl_seed_place {
-    bool exists;           /* the name has an address of this family that is another host's */
-    struct sl_endpoint at; /* one of them; port 0: not known */
+    bool exists;           /* the seed has, or may have, a remote address in this family */
+    struct sl_endpoint at; /* one such address; the port is 0 if it is unknown */
 };
 
 /** The inputs of a selection. Arrays of two are indexed by family, IPv4 first. */
@@ -20,7 +20,7 @@ struct sl_address_query {
     uint32_t seed_count;
     uint16_t udp_port;
     const struct sl_seed_place (*places)[2]; /**< DNS results for each seed, or NULL. */
-    uint32_t attempt; /**< The seed to try first; past the last seed, the local address. */
+    uint32_t attempt; /**< Seed to try first. Larger values select a local address by index. */
     bool is_named;    /**< A seed's name resolves to loopback, and so denotes this host. */
 };
 
@@ -29,7 +29,7 @@ struct sl_address_choice {
     const char *reason, *seed; /**< Concatenated, they explain the choice. */
 };
 
-/** Summarize a DNS result for sl_address_query::places. */
+/** Summarize a DNS result for sl_address_query::seed_addresses. */
 struct sl_seed_place sl_seed_place_of_name(const struct sl_seed_state *state, bool is_v6);
 
 /** Return a seed's address in one family. Set @p has_numeric_seed if the seed is not a name. */

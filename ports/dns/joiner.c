@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Seed resolution and join retries. */
 #include "ports/dns/joiner.h"
 
 #include <errno.h>
@@ -6,15 +7,16 @@
 
 #include "ports/os/log.h"
 
-/* Messages quote a whole seed. */
+/* Large enough for a message that quotes a seed. */
 #define ERRBUF_SIZE 512
 
-static int join(struct sl_engine *engine, uint64_t now_ns, const void *seeds, uint32_t bytes)
+static int run_join_command(struct sl_engine *engine, uint64_t now_ns, const void *seeds,
+                            uint32_t bytes)
 {
     return sl_engine_join(engine, now_ns, seeds, bytes / sizeof(struct sl_endpoint));
 }
 
-static void joined(void *context, uint64_t seeds, int result)
+static void handle_join_result(void *context, uint64_t seeds, int result)
 {
     struct sl_joiner *j = context;
     if (result == 0)
@@ -25,12 +27,12 @@ static void joined(void *context, uint64_t seeds, int result)
                strerror(-result));
 }
 
-static int joiner_pass(struct sl_joiner *j, const struct sl_endpoint *seeds, uint32_t count)
+static int submit_seeds(struct sl_joiner *j, const struct sl_endpoint *seeds, uint32_t count)
 {
-    struct sl_command command = {.run = join,
+    struct sl_command command = {.run = run_join_command,
                                  .arguments = seeds,
                                  .bytes = count * (uint32_t)sizeof(*seeds),
-                                 .done = joined,
+                                 .done = handle_join_result,
                                  .context = j,
                                  .token = count};
     int rc = j->node->submit(j->node->context, &command);
@@ -40,10 +42,12 @@ static int joiner_pass(struct sl_joiner *j, const struct sl_endpoint *seeds, uin
     return rc;
 }
 
-/* Whether the engine already has these seeds, in any order, because name servers change the order.
- * No endpoint occurs twice. */
-static bool joiner_has_passed(const struct sl_joiner *j, const struct sl_endpoint *seeds,
-                              uint32_t count)
+/*
+ * Return true if the engine already has this set of endpoints, which must not contain duplicates.
+ * Ignore the order, because DNS servers rotate their records.
+ */
+static bool are_seeds_submitted(const struct sl_joiner *j, const struct sl_endpoint *seeds,
+                                uint32_t count)
 {
     uint32_t same = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -53,9 +57,8 @@ static bool joiner_has_passed(const struct sl_joiner *j, const struct sl_endpoin
     return same == count && same == j->passed_count;
 }
 
-/* Resolves the names again: every SL_JOINER_EVERY_NS, or sooner if one has no address or the node
- * is alone. */
-static void joiner_refresh(struct sl_joiner *j, uint64_t now_ns)
+/* Re-resolve the names if one is unresolved, the node is isolated, or a refresh is due. */
+static void refresh_names(struct sl_joiner *j, uint64_t now_ns)
 {
     bool wanted = j->alone || sl_resolver_lacks_names(j->resolver);
     if (wanted || now_ns - j->refreshed_ns >= SL_JOINER_EVERY_NS) {
@@ -68,10 +71,12 @@ static void joiner_refresh(struct sl_joiner *j, uint64_t now_ns)
         j->retry_ns = j->options.config->join_retry_max_ns;
 }
 
-/* A node whose only seed is itself begins a cluster at once, and its own name usually resolves
- * first. So its own addresses wait for the other names, for a limited time. */
-static bool joiner_awaits_names(struct sl_joiner *j, const struct sl_endpoint *seeds,
-                                uint32_t count)
+/*
+ * A node whose only seed is itself bootstraps a cluster immediately, and its own name usually
+ * resolves first. If all endpoints so far are its own, wait briefly for the other names.
+ */
+static bool should_wait_for_other_seeds(struct sl_joiner *j, const struct sl_endpoint *seeds,
+                                        uint32_t count)
 {
     const struct sl_config *c = j->options.config;
     const struct sl_endpoint own[] = {c->v4,       c->v6,       c->second,
@@ -86,25 +91,26 @@ static bool joiner_awaits_names(struct sl_joiner *j, const struct sl_endpoint *s
     return sl_loop_now_ns() < j->names_until_ns;
 }
 
-static void joiner_run(struct sl_source *source, short ready)
+static void poll_joiner(struct sl_source *source, short ready)
 {
     struct sl_joiner *j = source->context;
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t now_ns = sl_loop_now_ns();
     if (now_ns >= source->due_ns)
-        joiner_refresh(j, now_ns);
+        refresh_names(j, now_ns);
     if (ready == 0 && !j->refused)
         return;
     j->results++;
     if (!sl_resolver_lacks_names(j->resolver))
         j->names_until_ns = 0;
     uint32_t count = sl_resolver_take(j->resolver, seeds);
-    /* An empty list would begin a new cluster: names that do not resolve are no reason for that. */
-    j->refused = count > 0 && !joiner_has_passed(j, seeds, count) &&
-                 (joiner_awaits_names(j, seeds, count) || joiner_pass(j, seeds, count) != 0);
+    /* Never submit an empty list here: a DNS failure must not bootstrap a new cluster. */
+    j->refused =
+        count > 0 && !are_seeds_submitted(j, seeds, count) &&
+        (should_wait_for_other_seeds(j, seeds, count) || submit_seeds(j, seeds, count) != 0);
 }
 
-static void joiner_end(struct sl_source *source)
+static void close_joiner(struct sl_source *source)
 {
     struct sl_joiner *j = source->context;
     sl_resolver_destroy(j->resolver);
@@ -121,13 +127,13 @@ int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_no
     j->source = (struct sl_source){.fd = sl_resolver_fd(j->resolver),
                                    .events = POLLIN,
                                    .due_ns = UINT64_MAX,
-                                   .run = joiner_run,
-                                   .close = joiner_end,
+                                   .run = poll_joiner,
+                                   .close = close_joiner,
                                    .context = j};
     return sl_loop_add(loop, &j->source);
 }
 
-static int joiner_resolve(struct sl_joiner *j, const char *const *seeds, uint32_t count)
+static int start_resolving(struct sl_joiner *j, const char *const *seeds, uint32_t count)
 {
     char errbuf[ERRBUF_SIZE];
     int rc = sl_resolver_set(j->resolver, seeds, count, errbuf, sizeof(errbuf));
@@ -140,10 +146,10 @@ static int joiner_resolve(struct sl_joiner *j, const char *const *seeds, uint32_
     j->refreshed_ns = sl_loop_now_ns();
     j->names_until_ns = j->refreshed_ns + SL_SECOND_NS;
     j->source.due_ns = count > 0 ? j->refreshed_ns + j->retry_ns : UINT64_MAX;
-    return count > 0 ? 0 : joiner_pass(j, NULL, 0);
+    return count > 0 ? 0 : submit_seeds(j, NULL, 0);
 }
 
-static bool is_among(const char *seed, const char *const *seeds, uint32_t count)
+static bool list_contains_seed(const char *seed, const char *const *seeds, uint32_t count)
 {
     bool found = false;
     for (uint32_t i = 0; i < count; i++)
@@ -151,8 +157,10 @@ static bool is_among(const char *seed, const char *const *seeds, uint32_t count)
     return found;
 }
 
-/* The latest seeds come first, because one configured name may fill all of the engine's places. An
- * added name without an address is dropped, or a typing error would be an alarm for ever. */
+/*
+ * Put the newest seeds first, because one configured name may fill all of the engine's seed slots.
+ * Drop added names that failed to resolve, or a typo would raise a permanent alarm.
+ */
 int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t added_count)
 {
     const uint32_t configured_count = *j->options.seed_count;
@@ -164,7 +172,7 @@ int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t adde
         all[count] = added[count];
     for (uint32_t i = 0; i < j->added_count; i++) {
         const bool is_full = count + configured_count >= SL_SEEDS_MAX;
-        if (is_among(old[i].text, added, added_count))
+        if (list_contains_seed(old[i].text, added, added_count))
             continue;
         if (is_full || (old[i].error != 0 && old[i].count == 0))
             SL_LOG(SL_LOG_NOTICE, "join: the added seed '%s' is dropped, because %s", old[i].text,
@@ -174,7 +182,7 @@ int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t adde
     }
     for (uint32_t i = 0; i < configured_count; i++)
         all[count + i] = j->options.seeds[i];
-    const int error = joiner_resolve(j, all, count + configured_count);
+    const int error = start_resolving(j, all, count + configured_count);
     if (error != -EINVAL)
         j->added_count = count;
     return error;
@@ -189,11 +197,11 @@ void sl_joiner_note_move(struct sl_joiner *j)
     j->source.due_ns = sl_loop_now_ns();
 }
 
-void sl_joiner_note_alone(struct sl_joiner *j, bool alone)
+void sl_joiner_note_alone(struct sl_joiner *j, bool is_isolated)
 {
-    if (alone && !j->alone && j->source.due_ns != UINT64_MAX) {
+    if (is_isolated && !j->alone && j->source.due_ns != UINT64_MAX) {
         j->retry_ns = j->options.config->join_retry_min_ns;
         j->source.due_ns = sl_loop_now_ns() + j->retry_ns;
     }
-    j->alone = alone;
+    j->alone = is_isolated;
 }

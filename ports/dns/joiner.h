@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Resolves the seeds and passes their endpoints to the engine as they become known. Names are
- * resolved again every SL_JOINER_EVERY_NS, because their addresses change. Retries come sooner
- * (join_retry_max at the latest) while a name has no address, and while this node knows no live
- * member, because the seeds may have moved. A source of the control thread's loop.
+ * Resolves the seeds and submits their endpoints to the engine as they become known. Names are
+ * re-resolved every SL_JOINER_EVERY_NS. While a name is unresolved or the node is isolated, retries
+ * use exponential backoff up to join_retry_max instead. Runs in the control thread's event loop.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,46 +17,49 @@ __BEGIN_DECLS
 
 #define SL_JOINER_EVERY_NS (60ull * SL_SECOND_NS)
 
-/* What these point to must outlive the joiner. Call sl_joiner_renew() after a change of seeds. */
+/* The referenced data must outlive the joiner. Call sl_joiner_renew() after the seeds change. */
 struct sl_joiner_options {
     const struct sl_config *config;
     const char (*seeds)[SL_SEED_BYTES_MAX + 1];
     const uint32_t *seed_count;
-    uint32_t udp_port; /* of seeds without a port */
+    uint32_t udp_port; /* default UDP port for seeds */
 };
 
 struct sl_joiner {
-    struct sl_source source; /* due at the next resolution; never: no seeds */
+    struct sl_source source; /* resolver descriptor and retry timer */
     const struct sl_node_access *node;
     struct sl_resolver *resolver;
     struct sl_joiner_options options;
     bool alone;
-    uint32_t added_count; /* the resolver's first seeds, which are not from the options */
-    uint64_t results;     /* grows whenever the resolver has something new */
-    bool refused;         /* the engine has not got the endpoints that are known */
-    uint64_t retry_ns;    /* until a name without an address is looked up again */
+    uint32_t added_count; /* seeds added at run time, which precede the configured ones */
+    uint64_t results;     /* incremented each time resolver results are processed */
+    bool refused;         /* the known endpoints still have to be submitted */
+    uint64_t retry_ns;    /* current backoff interval */
     uint64_t refreshed_ns;
-    uint64_t names_until_ns; /* the node's own addresses wait this long for those of other seeds */
-    /* The seeds that the engine has. If it got the same seeds again, it would start to join
-     * anew. */
+    uint64_t names_until_ns; /* deadline for waiting for seeds other than this node */
+    /* Endpoints last submitted. Submitting them again would needlessly restart the join. */
     uint32_t passed_count;
     struct sl_endpoint passed[SL_SEEDS_MAX];
 };
 
-/* Adds itself to the loop. node: takes the commands. 0 or -errno after logging one line. */
+/* Initialize the joiner and add it to the loop. Returns 0 or a negative errno value. */
 int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_node_access *node,
                    struct sl_joiner_options options);
 
-/* Begins to resolve the options' seeds, up to SL_SEEDS_MAX `added` ones, and those added before.
- * Without any, this node begins the cluster. 0, -EINVAL after logging one line, or the node's
- * refusal. */
+/*
+ * Start resolving the configured seeds, up to SL_SEEDS_MAX `added` seeds, and those added earlier.
+ * If there are none, bootstrap a new cluster. Returns 0, -EINVAL after logging an invalid seed
+ * list, or the error from submitting the command.
+ */
 int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t added_count);
 
-/* Passes the seeds to the engine again, because the node has another address: it may be one of them
- * now, or reach those that did not answer. */
+/*
+ * Resubmit the seeds after the node's address has changed. The node may now be a seed itself, or be
+ * able to reach seeds that did not respond before.
+ */
 void sl_joiner_note_move(struct sl_joiner *j);
 
-/* Whether this node knows no other living member. */
-void sl_joiner_note_alone(struct sl_joiner *j, bool alone);
+/* Report whether this node knows no other live member. Becoming isolated resets the backoff. */
+void sl_joiner_note_alone(struct sl_joiner *j, bool is_isolated);
 
 __END_DECLS

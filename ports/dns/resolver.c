@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Threaded getaddrinfo() for seed names. */
 #include "ports/dns/resolver.h"
 
 #include <errno.h>
@@ -16,7 +17,7 @@
 
 #include "ports/os/log.h"
 
-static struct sl_endpoint endpoint_of(const struct addrinfo *found, uint16_t port)
+static struct sl_endpoint addrinfo_to_endpoint(const struct addrinfo *found, uint16_t port)
 {
     struct sl_endpoint endpoint = {.port = 0};
     if (found->ai_family == AF_INET) {
@@ -31,15 +32,15 @@ static struct sl_endpoint endpoint_of(const struct addrinfo *found, uint16_t por
     return endpoint;
 }
 
-int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t room)
+int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t max_count)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_DGRAM}, *found = NULL;
     uint32_t count = 0;
     int error = getaddrinfo(host, NULL, &hints, &found);
     if (error)
         return error;
-    for (const struct addrinfo *at = found; at != NULL && count < room; at = at->ai_next) {
-        out[count] = endpoint_of(at, port);
+    for (const struct addrinfo *at = found; at != NULL && count < max_count; at = at->ai_next) {
+        out[count] = addrinfo_to_endpoint(at, port);
         count += out[count].port != 0;
     }
     freeaddrinfo(found);
@@ -48,21 +49,23 @@ int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t
 
 struct target {
     struct sl_seed seed;
-    int error; /* the last lookup's EAI_ code; 0 = found, or not looked up yet */
-    bool looked_up;
-    bool busy; /* a lookup is under way */
+    int error; /* EAI_ code of the last lookup, or 0 */
+    bool has_result;
+    bool busy; /* a lookup is in progress */
     uint32_t count;
     struct sl_endpoint found[SL_SEEDS_MAX];
 };
 
-/* Shared by the control thread and the lookup threads; the last user frees it. The mutex guards
-   everything below it. */
+/*
+ * Shared by the control thread and the lookup threads, and reference-counted. The mutex protects
+ * the fields after it.
+ */
 struct sl_resolver {
     sl_lookup_fn lookup;
     uint16_t default_port;
     int event_fd;
     pthread_mutex_t mutex;
-    uint32_t users;
+    uint32_t refcount;
     uint64_t version; /* counts changes of `targets`; older results are ignored */
     uint32_t count;
     struct target targets[SL_SEEDS_MAX];
@@ -77,9 +80,9 @@ struct lookup {
 };
 
 /* Drops one reference. The caller holds the mutex; this unlocks it. */
-static void release(struct sl_resolver *r)
+static void unref_and_unlock(struct sl_resolver *r)
 {
-    bool last = --r->users == 0;
+    bool last = --r->refcount == 0;
     pthread_mutex_unlock(&r->mutex);
     if (!last)
         return;
@@ -88,10 +91,10 @@ static void release(struct sl_resolver *r)
     free(r);
 }
 
-static void announce_result(struct sl_resolver *r)
+static void signal_result(struct sl_resolver *r)
 {
     uint64_t one = 1;
-    /* Fails only if 2^64 - 2 results wait; the fd is readable then, too. */
+    /* This fails only if the eventfd counter is full, in which case it is already readable. */
     if (write(r->event_fd, &one, sizeof(one)) < 0)
         return;
 }
@@ -106,16 +109,16 @@ static void *lookup_main(void *argument)
     if (r->version == l->version) {
         struct target *target = &r->targets[l->index];
         target->busy = false;
-        target->looked_up = true;
+        target->has_result = true;
         target->error = count > 0 ? 0 : count == 0 ? EAI_NONAME : count;
         if (count > 0) {
             target->count = (uint32_t)count;
             memcpy(target->found, found, (size_t)count * sizeof(found[0]));
         }
-        announce_result(r);
+        signal_result(r);
     }
     free(l);
-    release(r);
+    unref_and_unlock(r);
     return NULL;
 }
 
@@ -135,30 +138,32 @@ static int start_thread(struct lookup *l)
     return -error;
 }
 
-/* Lookups for replaced seeds may hang, so the number of threads is bounded. Past it, a name is
- * looked up at the next refresh. */
-static void look_up(struct sl_resolver *r, uint32_t index)
+/*
+ * Start a lookup thread. Lookups for replaced seeds may hang, so the number of threads is limited;
+ * at the limit, the name waits for the next refresh.
+ */
+static void start_lookup(struct sl_resolver *r, uint32_t index)
 {
     struct target *target = &r->targets[index];
-    if (target->seed.numeric || target->busy || r->users > SL_SEEDS_MAX)
+    if (target->seed.numeric || target->busy || r->refcount > SL_SEEDS_MAX)
         return;
     struct lookup *l = malloc(sizeof(*l));
     if (l != NULL)
         *l = (struct lookup){r, index, r->version, target->seed};
     if (l == NULL || start_thread(l) != 0) {
         free(l);
-        target->looked_up = true;
+        target->has_result = true;
         target->error = EAI_MEMORY;
         return;
     }
     target->busy = true;
-    r->users++;
+    r->refcount++;
 }
 
-static void look_all_up(struct sl_resolver *r)
+static void start_all_lookups(struct sl_resolver *r)
 {
     for (uint32_t i = 0; i < r->count; i++)
-        look_up(r, i);
+        start_lookup(r, i);
 }
 
 int sl_resolver_create(struct sl_resolver **out, uint16_t default_port, sl_lookup_fn lookup)
@@ -168,7 +173,7 @@ int sl_resolver_create(struct sl_resolver **out, uint16_t default_port, sl_looku
     if (r != NULL) {
         r->lookup = lookup != NULL ? lookup : sl_lookup;
         r->default_port = default_port;
-        r->users = 1;
+        r->refcount = 1;
         r->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
         error = r->event_fd < 0 ? -errno : 0;
     }
@@ -191,7 +196,7 @@ void sl_resolver_destroy(struct sl_resolver *r)
         return;
     pthread_mutex_lock(&r->mutex);
     r->version++;
-    release(r);
+    unref_and_unlock(r);
 }
 
 int sl_resolver_fd(const struct sl_resolver *r)
@@ -200,15 +205,15 @@ int sl_resolver_fd(const struct sl_resolver *r)
 }
 
 int sl_resolver_set(struct sl_resolver *r, const char *const *seeds, uint32_t count, char *errbuf,
-                    size_t why_bytes)
+                    size_t errbuf_size)
 {
     struct sl_seed parsed[SL_SEEDS_MAX];
     if (count > SL_SEEDS_MAX) {
-        snprintf(errbuf, why_bytes, "%u seeds are more than %d", count, SL_SEEDS_MAX);
+        snprintf(errbuf, errbuf_size, "%u seeds are more than %d", count, SL_SEEDS_MAX);
         return -EINVAL;
     }
     for (uint32_t i = 0; i < count; i++) {
-        int error = sl_seed_parse(seeds[i], r->default_port, &parsed[i], errbuf, why_bytes);
+        int error = sl_seed_parse(seeds[i], r->default_port, &parsed[i], errbuf, errbuf_size);
         if (error)
             return error;
     }
@@ -221,8 +226,8 @@ int sl_resolver_set(struct sl_resolver *r, const char *const *seeds, uint32_t co
         r->targets[i].found[0] = parsed[i].endpoint;
         r->targets[i].count = parsed[i].numeric ? 1 : 0;
     }
-    look_all_up(r);
-    announce_result(r); /* addresses need not wait for names */
+    start_all_lookups(r);
+    signal_result(r); /* numeric seeds are available immediately */
     pthread_mutex_unlock(&r->mutex);
     return 0;
 }
@@ -230,29 +235,29 @@ int sl_resolver_set(struct sl_resolver *r, const char *const *seeds, uint32_t co
 void sl_resolver_refresh(struct sl_resolver *r)
 {
     pthread_mutex_lock(&r->mutex);
-    look_all_up(r);
+    start_all_lookups(r);
     pthread_mutex_unlock(&r->mutex);
 }
 
 uint32_t sl_resolver_take(struct sl_resolver *r, struct sl_endpoint out[SL_SEEDS_MAX])
 {
     uint64_t results;
-    uint32_t taken = 0;
+    uint32_t total = 0;
     pthread_mutex_lock(&r->mutex);
     if (read(r->event_fd, &results, sizeof(results)) < 0)
         results = 0; /* nothing new */
     for (uint32_t i = 0; i < r->count; i++) {
         const struct target *target = &r->targets[i];
-        for (uint32_t j = 0; j < target->count && taken < SL_SEEDS_MAX; j++) {
+        for (uint32_t j = 0; j < target->count && total < SL_SEEDS_MAX; j++) {
             bool known = false;
-            for (uint32_t k = 0; k < taken; k++)
+            for (uint32_t k = 0; k < total; k++)
                 known |= sl_endpoint_equal(&out[k], &target->found[j]);
             if (!known)
-                out[taken++] = target->found[j];
+                out[total++] = target->found[j];
         }
     }
     pthread_mutex_unlock(&r->mutex);
-    return taken;
+    return total;
 }
 
 uint32_t sl_resolver_find(struct sl_resolver *r, const char *seed,
@@ -277,7 +282,7 @@ uint32_t sl_resolver_states(struct sl_resolver *r, struct sl_seed_state out[SL_S
     uint32_t count = r->count;
     for (uint32_t i = 0; i < count; i++) {
         const struct target *target = &r->targets[i];
-        out[i] = (struct sl_seed_state){.looking_up = !target->seed.numeric && !target->looked_up,
+        out[i] = (struct sl_seed_state){.looking_up = !target->seed.numeric && !target->has_result,
                                         .error = target->error};
         memcpy(out[i].text, target->seed.text, sizeof(out[i].text));
         for (uint32_t j = 0; j < target->count; j++) {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Turns seeds from text into endpoints. Addresses need no lookup. Each DNS name is looked up in a
- * thread of its own, because a lookup may block for many seconds, and other names must not wait for
- * it. Unless stated otherwise, all calls come from the control thread.
+ * Asynchronous seed resolver. Each DNS lookup runs on its own thread, because it can block for many
+ * seconds and must not delay the others. Unless noted otherwise, call these functions on the
+ * control thread.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,54 +19,62 @@ __BEGIN_DECLS
 
 struct sl_resolver; /* opaque */
 
-/* Looks up a name: writes all its addresses of both families, with `port`, but at most `room`.
-   Returns how many, or an EAI_ code (negative). Called from several threads; may block. */
+/*
+ * Resolve a name to at most max_count IPv4 and IPv6 endpoints with the given port. Returns their
+ * number, or a negative EAI_ code. May block, and must be thread-safe.
+ */
 typedef int (*sl_lookup_fn)(const char *host, uint16_t port, struct sl_endpoint *out,
-                            uint32_t room);
+                            uint32_t max_count);
 
-/* lookup: NULL = getaddrinfo(). default_port: of seeds without a port. Returns 0 or -errno after
-   logging one line. */
+/*
+ * Create a resolver. default_port applies to seeds without a port. If `lookup` is NULL, sl_lookup()
+ * is used. Returns 0, or a negative errno value after logging the error.
+ */
 int sl_resolver_create(struct sl_resolver **resolver, uint16_t default_port, sl_lookup_fn lookup);
 
-/* Returns at once, even during lookups, whose threads end by themselves. NULL is allowed. */
+/* Release the resolver, which may be NULL, without waiting for pending lookups. */
 void sl_resolver_destroy(struct sl_resolver *resolver);
 
-/* Readable when sl_resolver_take() has something new. */
+/* Return a descriptor that is readable when there are new results. */
 int sl_resolver_fd(const struct sl_resolver *resolver);
 
-/* Replaces the seeds and starts to resolve them. Returns 0, or -EINVAL with a sentence in `errbuf`
-   and nothing changed. */
+/*
+ * Replace the seeds and start resolving them. Returns 0, or -EINVAL with a message in `errbuf`, in
+ * which case nothing changes.
+ */
 int sl_resolver_set(struct sl_resolver *resolver, const char *const *seeds, uint32_t count,
-                    char *errbuf, size_t why_bytes);
+                    char *errbuf, size_t errbuf_size);
 
-/* Looks all names up again. */
+/* Resolve all names again. */
 void sl_resolver_refresh(struct sl_resolver *resolver);
 
-/* Whether a seed has no known address. */
+/* Return true if any seed has no known address. */
 bool sl_resolver_lacks_names(struct sl_resolver *resolver);
 
-/* Writes all endpoints known now, each once, and makes the fd unreadable. A name whose lookup fails
-   keeps its former endpoints. Returns how many. */
+/*
+ * Copy all known endpoints, without duplicates, and return their number. Resets the descriptor. A
+ * name keeps its previous endpoints if a lookup fails.
+ */
 uint32_t sl_resolver_take(struct sl_resolver *resolver, struct sl_endpoint out[SL_SEEDS_MAX]);
 
 /** Copy the known endpoints of one seed, and return their number. Any thread may call this. */
 uint32_t sl_resolver_find(struct sl_resolver *resolver, const char *seed,
                           struct sl_endpoint out[SL_SEEDS_MAX]);
 
-/* State of a seed. */
+/* Resolution status of one seed. */
 struct sl_seed_state {
     char text[SL_SEED_BYTES_MAX + 1];
-    bool looking_up; /* its first lookup is under way */
-    int error;       /* the last lookup's EAI_ code; 0 = found */
-    uint32_t v4, v6; /* endpoints known of each family */
+    bool looking_up; /* the first lookup has not finished */
+    int error;       /* EAI_ code of the last lookup, or 0 */
+    uint32_t v4, v6; /* number of known endpoints per family */
     uint32_t count;  /* entries in `found`, which holds the first endpoints */
     struct sl_endpoint found[SL_SEED_ADDRESSES];
 };
 
-/* All seeds in their order. Returns how many. */
+/* Copy the status of every seed, in order, and return the number of seeds. */
 uint32_t sl_resolver_states(struct sl_resolver *resolver, struct sl_seed_state out[SL_SEEDS_MAX]);
 
 /* An sl_lookup_fn for DNS and /etc/hosts, through getaddrinfo(). Blocks. */
-int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t room);
+int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t max_count);
 
 __END_DECLS

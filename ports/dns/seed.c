@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Seed parser. */
 #include "ports/dns/seed.h"
 
 #include <arpa/inet.h>
@@ -13,9 +14,9 @@
 
 #define FORMS "write an address, [IPv6]:port, a DNS name, or name:port"
 
-static int refuse(const char *text, const char *what, char *why, size_t why_bytes)
+static int report_invalid_seed(const char *text, const char *what, char *errbuf, size_t errbuf_size)
 {
-    snprintf(why, why_bytes, "seed '%.80s': %s; " FORMS, text, what);
+    snprintf(errbuf, errbuf_size, "seed '%.80s': %s; " FORMS, text, what);
     return -EINVAL;
 }
 
@@ -31,8 +32,10 @@ static bool parse_port(const char *text, uint16_t *port)
     return true;
 }
 
-/* Letters, digits, '-', '_' and '.', and at least one letter, because "10.0.0" is a mistyped
-   address, which the resolver would read as 10.0.0.0 (inet_aton's forms). */
+/*
+ * Require at least one letter. Otherwise getaddrinfo() would accept a mistyped address such as
+ * "10.0.0" as 10.0.0.0.
+ */
 static bool is_dns_name(const char *host)
 {
     bool letter = false;
@@ -80,7 +83,7 @@ static bool ends_in_port(const char *text, uint16_t port)
     return bytes > end_bytes && strcmp(text + bytes - end_bytes, end) == 0;
 }
 
-static bool is_usable(const struct sl_endpoint *e)
+static bool is_unicast(const struct sl_endpoint *e)
 {
     static const uint8_t zero[16];
     if (sl_endpoint_is_v4(e)) {
@@ -90,8 +93,8 @@ static bool is_usable(const struct sl_endpoint *e)
     return memcmp(e->ip, zero, sizeof(zero)) != 0 && e->ip[0] != 0xff;
 }
 
-int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed, char *why,
-                  size_t why_bytes)
+int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed, char *errbuf,
+                  size_t errbuf_size)
 {
     const char *port;
     uint8_t address[16];
@@ -99,24 +102,25 @@ int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed,
     memset(seed, 0, sizeof(*seed));
     if (strlen(text) > SL_SEED_BYTES_MAX || !sl_host_port_split(text, seed->host, &port) ||
         seed->host[0] == '\0')
-        return refuse(text, "not an address or name", why, why_bytes);
+        return report_invalid_seed(text, "not an address or name", errbuf, errbuf_size);
     memcpy(seed->text, text, strlen(text) + 1);
     seed->port = default_port;
     if (port != NULL && !parse_port(port, &seed->port))
-        return refuse(text, "the port must be 1 to 65535", why, why_bytes);
+        return report_invalid_seed(text, "the port must be 1 to 65535", errbuf, errbuf_size);
     seed->numeric = true;
     if (text[0] != '[' && port == NULL && ends_in_port(text, default_port))
-        return refuse(text, "an IPv6 address with a port needs brackets", why, why_bytes);
+        return report_invalid_seed(text, "an IPv6 address with a port needs brackets", errbuf,
+                                   errbuf_size);
     if (inet_pton(AF_INET6, seed->host, address) == 1)
         seed->endpoint = sl_endpoint_v6(address, seed->port);
     else if (text[0] == '[')
-        return refuse(text, "brackets hold an IPv6 address", why, why_bytes);
+        return report_invalid_seed(text, "brackets hold an IPv6 address", errbuf, errbuf_size);
     else if (inet_pton(AF_INET, seed->host, address) == 1)
         seed->endpoint = sl_endpoint_v4(address, seed->port);
     else
         seed->numeric = false;
-    if (seed->numeric ? !is_usable(&seed->endpoint) : !is_dns_name(seed->host))
-        return refuse(text, "not a unicast address or DNS name", why, why_bytes);
+    if (seed->numeric ? !is_unicast(&seed->endpoint) : !is_dns_name(seed->host))
+        return report_invalid_seed(text, "not a unicast address or DNS name", errbuf, errbuf_size);
     return 0;
 }
 

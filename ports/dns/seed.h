@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A seed as an operator writes it: 192.0.2.1, 2001:db8::1, [2001:db8::1]:7947, a DNS name, or
- * name:port. Pure functions. */
+/*
+ * Parsing of seeds: 192.0.2.1, 2001:db8::1, [2001:db8::1]:7947, a DNS name, or name:port. The
+ * functions are stateless and do not use DNS.
+ */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,9 +23,9 @@ struct sl_seed {
     struct sl_endpoint endpoint; /* unset for a name */
 };
 
-/* Returns 0, or -EINVAL with a sentence in `why` that names the error and the correct forms. */
-int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed, char *why,
-                  size_t why_bytes);
+/* Parse a seed. Returns 0, or -EINVAL with a message in `errbuf`. */
+int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed, char *errbuf,
+                  size_t errbuf_size);
 
 /** Validate a seed and append it to a list of up to SL_SEEDS_MAX. Return like sl_seed_parse(). */
 int sl_seed_append(char (*seeds)[SL_SEED_BYTES_MAX + 1], uint32_t *count, const char *text,
@@ -32,7 +34,7 @@ int sl_seed_append(char (*seeds)[SL_SEED_BYTES_MAX + 1], uint32_t *count, const 
 /** Split HOST, HOST:PORT, IPV6, or [IPV6]:PORT. The host may be empty, and *port may be NULL. */
 bool sl_host_port_split(const char *text, char host[SL_HOST_BYTES_MAX + 1], const char **port);
 
-/* Debian resolves a machine's own name to 127.0.1.1, which shows no way to other hosts. */
+/* Detect loopback results, such as the 127.0.1.1 that Debian assigns to the host's own name. */
 bool sl_seed_is_loopback(const struct sl_endpoint *e);
 
 __END_DECLS

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* ARP encoding and decoding. */
 #include "ports/net/arp.h"
 
 #include <rte_arp.h>
@@ -7,16 +8,16 @@
 #include "lib/base/assert.h"
 #include "ports/net/link.h"
 
-static const struct rte_ether_addr everybody = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
+static const struct rte_ether_addr broadcast_mac = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 
-static struct rte_arp_hdr *put_question(const struct sl_net *net, struct rte_mbuf *m,
-                                        const uint8_t target[4],
-                                        const struct rte_ether_addr *to_mac)
+static struct rte_arp_hdr *build_request(const struct sl_net *net, struct rte_mbuf *m,
+                                         const uint8_t target[4],
+                                         const struct rte_ether_addr *to_mac)
 {
     uint16_t at = sl_link_bytes(net);
     uint8_t *frame = (uint8_t *)rte_pktmbuf_append(m, (uint16_t)(at + sizeof(struct rte_arp_hdr)));
     SL_ASSERT(frame != NULL);
-    sl_link_put(net, frame, to_mac ? to_mac : &everybody, RTE_ETHER_TYPE_ARP);
+    sl_link_put(net, frame, to_mac ? to_mac : &broadcast_mac, RTE_ETHER_TYPE_ARP);
 
     struct rte_arp_hdr *arp = (struct rte_arp_hdr *)(frame + at);
     arp->arp_hardware = rte_cpu_to_be_16(RTE_ARP_HRD_ETHER);
@@ -34,16 +35,18 @@ static struct rte_arp_hdr *put_question(const struct sl_net *net, struct rte_mbu
 void sl_arp_ask(const struct sl_net *net, struct rte_mbuf *m, const uint8_t target[4],
                 const struct rte_ether_addr *to_mac)
 {
-    put_question(net, m, target, to_mac);
+    build_request(net, m, target, to_mac);
 }
 
 void sl_arp_probe(const struct sl_net *net, struct rte_mbuf *m)
 {
-    put_question(net, m, net->v4.address, NULL)->arp_data.arp_sip = 0;
+    build_request(net, m, net->v4.address, NULL)->arp_data.arp_sip = 0;
 }
 
-/* RFC 5227, 1.1: a probe goes to everybody and names the host that sends it. Switches that track
- * hosts send unicast, or in another host's name; they do not claim the address. */
+/*
+ * An ARP probe is a broadcast with the sender's own MAC address (RFC 5227, section 1.1). This
+ * excludes the device tracking probes of switches, which are unicast or use another host's MAC.
+ */
 static bool is_probe(const struct rte_ether_hdr *ether, const struct rte_arp_hdr *arp)
 {
     return arp->arp_data.arp_sip == 0 && rte_is_broadcast_ether_addr(&ether->dst_addr) &&
@@ -54,21 +57,20 @@ struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_
                                      const struct sl_net_l3 *l3)
 {
     const struct rte_arp_hdr *arp = rte_pktmbuf_mtod_offset(m, const struct rte_arp_hdr *, l3->at);
-    struct sl_neighbor_claim claim;
-    memcpy(claim.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
-    memcpy(claim.ip + sizeof(SL_V4_PREFIX), &arp->arp_data.arp_sip, 4);
-    claim.mac = arp->arp_data.arp_sha;
-    claim.has_mac = rte_is_valid_assigned_ether_addr(&claim.mac);
-    claim.is_v4 = true;
-    claim.overrides = true;
-    claim.probes_me =
-        claim.has_mac && is_probe(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *), arp);
-    claim.answers_probe = arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REPLY) &&
-                          arp->arp_data.arp_tip == 0 &&
-                          rte_is_same_ether_addr(&arp->arp_data.arp_tha, &net->mac);
-    claim.asks_me = claim.has_mac && arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REQUEST) &&
-                    memcmp(&arp->arp_data.arp_tip, net->v4.address, 4) == 0;
-    return claim;
+    struct sl_neighbor_claim msg;
+    memcpy(msg.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
+    memcpy(msg.ip + sizeof(SL_V4_PREFIX), &arp->arp_data.arp_sip, 4);
+    msg.mac = arp->arp_data.arp_sha;
+    msg.has_mac = rte_is_valid_assigned_ether_addr(&msg.mac);
+    msg.is_v4 = true;
+    msg.overrides = true;
+    msg.probes_me = msg.has_mac && is_probe(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *), arp);
+    msg.answers_probe = arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REPLY) &&
+                        arp->arp_data.arp_tip == 0 &&
+                        rte_is_same_ether_addr(&arp->arp_data.arp_tha, &net->mac);
+    msg.asks_me = msg.has_mac && arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REQUEST) &&
+                  memcmp(&arp->arp_data.arp_tip, net->v4.address, 4) == 0;
+    return msg;
 }
 
 void sl_arp_answer(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_l3 *l3)

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* ARP messages (RFC 826): built, read, answered. Internal to the neighbor table. */
+/* Building and parsing of ARP messages (RFC 826). */
 #include "ports/net/claim.h"
 #include "ports/net/net.h"
 
-/* Writes the question for `target` (IPv4) into an empty mbuf; to_mac NULL asks everybody. */
+/* Build a request for `target` in an empty mbuf. If to_mac is NULL, it is a broadcast. */
 void sl_arp_ask(const struct sl_net *net, struct rte_mbuf *m, const uint8_t target[4],
                 const struct rte_ether_addr *to_mac);
 
-/* Asks everybody whether my address is in use, without claiming it (RFC 5227, 2.1.1). */
+/* Build an ARP probe for the node's own address in an empty mbuf (RFC 5227, section 2.1.1). */
 void sl_arp_probe(const struct sl_net *net, struct rte_mbuf *m);
 
-/* Reads a classified ARP frame. */
+/* Parse an ARP packet that sl_net_classify() has validated. */
 struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_mbuf *m,
                                      const struct sl_net_l3 *l3);
 
-/* Turns a question for my address into its answer. */
+/* Convert a request for the node's address into a reply, in place. */
 void sl_arp_answer(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_l3 *l3);

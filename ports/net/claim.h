@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The content of an ARP or neighbor discovery frame, in one form for both. */
+/* Common representation of a parsed ARP or neighbor discovery message. */
 #include <rte_ether.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 struct sl_neighbor_claim {
-    uint8_t ip[16]; /* mapped form for IPv4 */
+    uint8_t ip[16]; /* IPv6 or IPv4-mapped */
     struct rte_ether_addr mac;
     bool is_v4;
-    bool has_mac;   /* else the frame says nothing about `ip` */
-    bool probes_me; /* asks whether my address is free (RFC 5227, RFC 4862): `mac` wants it */
-    bool overrides; /* may replace another MAC that we know (RFC 4861, 7.2.5); ARP always does */
-    bool answers_probe; /* an ARP answer to a host without an address: to our probe, maybe late */
-    bool asks_me;       /* a question for an address of mine */
-    bool to_many;       /* not to this node's MAC address alone */
+    bool has_mac;       /* the message binds `ip` to `mac` */
+    bool probes_me;     /* `mac` is running duplicate address detection on our address */
+    bool overrides;     /* may replace a cached MAC (RFC 4861, 7.2.5); always set for ARP */
+    bool answers_probe; /* an ARP reply to our own probe, possibly late */
+    bool asks_me;       /* a request for one of our addresses */
+    bool to_many;       /* sent to a multicast or broadcast MAC address */
 };

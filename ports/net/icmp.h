@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Answers to ICMP echo requests. */
+/* ICMP and ICMPv6 echo responder. */
 #include "ports/net/net.h"
 
 __BEGIN_DECLS

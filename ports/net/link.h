@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Common parts of all frames that we send, up to the IP header. Internal to the network layer. */
+/* Helpers that write Ethernet, VLAN, and IPv6 headers on transmit. */
 #include <rte_ether.h>
 #include <rte_ip.h>
 #include <rte_mbuf.h>
@@ -9,16 +9,16 @@
 
 __BEGIN_DECLS
 
-#define SL_ND_HOP_LIMIT 255 /* proves that no router passed it on (RFC 4861, 6.1) */
+#define SL_ND_HOP_LIMIT 255 /* proves that the packet was not routed (RFC 4861, 6.1) */
 
-/* The bytes before the IP header: 18 with our tag, 14 without. */
+/* Return the L2 header length: 18 with a VLAN tag, or 14 without. */
 static inline uint16_t sl_link_bytes(const struct sl_net *net)
 {
     return (uint16_t)(sizeof(struct rte_ether_hdr) +
                       (net->vlan_id ? sizeof(struct rte_vlan_hdr) : 0));
 }
 
-/* The tag's priority follows the DSCP's class selector, as bridges map it by default. */
+/* Return the VLAN TCI. The priority is the DSCP class selector, the usual default mapping. */
 static inline rte_be16_t sl_link_tag(const struct sl_net *net)
 {
     return rte_cpu_to_be_16((uint16_t)(net->vlan_id | (net->dscp >> 3) << 13));
@@ -49,14 +49,16 @@ static inline void sl_link_put_v6(const struct sl_net *net, struct rte_ipv6_hdr 
     ip->hop_limits = hop_limit;
 }
 
-/* Clears the offload flags, because a received mbuf carries the receive flags. The flags about the
- * buffer's origin stay, because some drivers attach their own buffer and need it back. */
+/*
+ * Clear the RX offload flags of an mbuf that is reused for TX. Keep the attachment flags, because
+ * some drivers attach their own buffers and need them back.
+ */
 static inline void sl_link_clear_offloads(struct rte_mbuf *m)
 {
     m->ol_flags &= RTE_MBUF_F_EXTERNAL | RTE_MBUF_F_INDIRECT;
 }
 
-/* One segment of `bytes`, with no offload asked for. */
+/* Set the length of a single-segment mbuf and clear its offload flags. */
 static inline void sl_link_set_length(struct rte_mbuf *m, uint16_t bytes)
 {
     m->data_len = bytes;

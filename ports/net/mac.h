@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A MAC address as one word, which threads can share, and as text. */
+/* MAC address formatting, and packing into a uint64_t for atomic access. */
 #include <rte_ether.h>
 #include <stdint.h>
 #include <stdio.h>

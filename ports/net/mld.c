@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* MLDv1 reports (RFC 2710). */
 #include "ports/net/mld.h"
 
 #include <netinet/in.h>
@@ -20,7 +21,7 @@ struct mld_message {
 /* A Hop-by-Hop header with the Router Alert option for MLD (RFC 2711), padded to 8 bytes. */
 static const uint8_t router_alert[8] = {IPPROTO_ICMPV6, 0, 5, 2, 0, 0, 1, 0};
 
-static void append(struct rte_mbuf *m, const void *data, uint16_t size)
+static void append_bytes(struct rte_mbuf *m, const void *data, uint16_t size)
 {
     void *tail = rte_pktmbuf_append(m, size);
     SL_ASSERT(tail != NULL);
@@ -48,8 +49,8 @@ void sl_mld_send_report(const struct sl_net *net, const struct sl_neighbor_host 
     const struct rte_ether_addr mac = sl_nd_group_mac(report.group);
     sl_link_set_length(m, sl_link_bytes(net));
     sl_link_put(net, rte_pktmbuf_mtod(m, uint8_t *), &mac, RTE_ETHER_TYPE_IPV6);
-    append(m, &ip, sizeof(ip));
-    append(m, router_alert, sizeof(router_alert));
-    append(m, &report, sizeof(report));
+    append_bytes(m, &ip, sizeof(ip));
+    append_bytes(m, router_alert, sizeof(router_alert));
+    append_bytes(m, &report, sizeof(report));
     host->transmit(host->context, m);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* IPv6 neighbor discovery messages (RFC 4861): built, read, answered. Internal to the network
- * layer. */
+/* Building and parsing of IPv6 neighbor discovery messages (RFC 4861). */
 #include <rte_byteorder.h>
 #include <stdint.h>
 #include <string.h>
@@ -16,17 +15,16 @@ __BEGIN_DECLS
 #define SL_ND_SOLICITATION    135
 #define SL_ND_ADVERTISEMENT   136
 
-/* Solicitation and advertisement have one layout; options follow. */
+/* Common layout of neighbor solicitations and advertisements. Options follow it. */
 struct sl_nd_message {
     uint8_t type;
     uint8_t code;
     rte_be16_t checksum;
-    rte_be32_t flags; /* advertisement: router, solicited, override, from the top */
+    rte_be32_t flags; /* advertisements: Router, Solicited, and Override in the top bits */
     uint8_t target[16];
 } __attribute__((packed));
 
-/* RFC 4291, appendix A: fe80::/64 and the MAC, with its universal bit inverted and fffe in the
- * middle. */
+/* Derive the link-local address from a MAC address (modified EUI-64; RFC 4291, appendix A). */
 static inline void sl_nd_link_local(uint8_t address[16], const struct rte_ether_addr *mac)
 {
     memset(address, 0, 16);
@@ -39,7 +37,7 @@ static inline void sl_nd_link_local(uint8_t address[16], const struct rte_ether_
     memcpy(address + 13, mac->addr_bytes + 3, 3);
 }
 
-/* ff02::1, or the solicited-node group of an address of mine. */
+/* Return true for ff02::1 and for the solicited-node groups of the node's addresses. */
 static inline bool sl_nd_is_my_group(const struct sl_net *net, const uint8_t group[16])
 {
     static const uint8_t all_nodes[16] = {0xff, 0x02, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
@@ -57,20 +55,20 @@ void sl_nd_solicited_group(uint8_t group[16], const uint8_t target[16]);
 /** Return the MAC address of the multicast @p group (RFC 2464, section 7). */
 struct rte_ether_addr sl_nd_group_mac(const uint8_t group[16]);
 
-/* Writes the question for `target` into an empty mbuf; to_mac NULL: to its solicited-node group. */
+/* Build a solicitation for `target` in an empty mbuf. If to_mac is NULL, it is multicast. */
 void sl_nd_ask(const struct sl_net *net, struct rte_mbuf *m, const uint8_t target[16],
                const struct rte_ether_addr *to_mac);
 
-/* Asks everybody whether my `address` is in use, without claiming it (RFC 4862, 5.4.2). */
+/* Build a duplicate address detection probe in an empty mbuf (RFC 4862, section 5.4.2). */
 void sl_nd_probe(const struct sl_net *net, struct rte_mbuf *m, const uint8_t address[16]);
 
-/* Reads a classified neighbor discovery frame. */
+/* Parse a neighbor discovery packet that sl_net_classify() has validated. */
 struct sl_neighbor_claim sl_nd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3);
 
-/* Turns a question for an address of mine into its answer. */
+/* Convert a solicitation for one of the node's addresses into an advertisement, in place. */
 void sl_nd_answer(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_l3 *l3);
 
-/* Writes an unsolicited advertisement of my `address` into an empty mbuf. */
+/* Build an unsolicited advertisement for `address` in an empty mbuf. */
 void sl_nd_announce(const struct sl_net *net, struct rte_mbuf *m, const uint8_t address[16]);
 
 __END_DECLS

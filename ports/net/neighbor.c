@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Neighbor cache state machine. */
 #include "ports/net/neighbor.h"
 
 #include <rte_malloc.h>
@@ -12,9 +13,9 @@
 
 #define REACHABLE_NS     30000000000ull /* RFC 4861's REACHABLE_TIME */
 #define SWEEP_NS         50000000ull
-#define SWEEP_SLOTS      64 /* the whole table in 6.4 s */
+#define SWEEP_SLOTS      64 /* per sweep; covers the whole table in 6.4 s */
 #define RETRIES_PER_TICK 64
-/* However many false claims come in, we ask a neighbor at most this often. */
+/* Minimum interval between verifications of an entry, which limits the effect of spoofed ARP. */
 #define CONTEST_NS       250000000ull
 
 struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
@@ -33,7 +34,7 @@ struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
     n->table.seed = (uint32_t)rte_rand();
     n->net = net;
     n->host = *host;
-    TAILQ_INIT(&n->asking);
+    TAILQ_INIT(&n->soliciting);
     TAILQ_INIT(&n->contested);
     return n;
 }
@@ -66,8 +67,9 @@ uint64_t sl_neighbors_unanswered(const struct sl_neighbors *n)
     return __atomic_load_n(&n->unanswered, __ATOMIC_RELAXED);
 }
 
-static bool send_resolved(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_endpoint *to,
-                          const uint8_t next_hop[16], uint8_t lane)
+static bool send_with_external_resolver(struct sl_neighbors *n, struct rte_mbuf *m,
+                                        const struct sl_endpoint *to, const uint8_t next_hop[16],
+                                        uint8_t lane)
 {
     struct rte_ether_addr mac;
     if (!n->host.resolve(n->host.context, next_hop, &mac)) {
@@ -88,7 +90,7 @@ bool sl_neighbor_send(struct sl_neighbors *n, struct rte_mbuf *m, const struct s
         return false;
     }
     if (n->host.resolve != NULL)
-        return send_resolved(n, m, to, next_hop, lane);
+        return send_with_external_resolver(n, m, to, next_hop, lane);
     struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, next_hop);
     if (!e)
         e = sl_neighbor_entry_add(n, next_hop, now_ns);
@@ -128,10 +130,10 @@ uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop
     return e != NULL ? e->confirmed_ns : 0;
 }
 
-static void confirm(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                    const struct rte_ether_addr *mac, uint64_t now_ns)
+static void confirm_entry(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+                          const struct rte_ether_addr *mac, uint64_t now_ns)
 {
-    struct sl_contender rival = {.mac = e->rival};
+    struct sl_address_conflict conflict = {.mac = e->rival};
     sl_neighbor_entry_stop_asking(n, e);
     e->state = SL_NEIGHBOR_REACHABLE;
     e->confirmed_ns = now_ns;
@@ -141,14 +143,17 @@ static void confirm(struct sl_neighbors *n, struct sl_neighbor_entry *e,
     if (rte_is_zero_ether_addr(&e->rival) || reported)
         return;
     e->rival_reported_ns = now_ns;
-    sl_neighbor_table_ip(&n->table, sl_neighbor_entry_slot(n, e), rival.ip);
-    n->host.rival(n->host.context, &rival);
+    sl_neighbor_table_ip(&n->table, sl_neighbor_entry_slot(n, e), conflict.ip);
+    n->host.rival(n->host.context, &conflict);
 }
 
-/* The known MAC keeps the address while it answers, else one false frame would cut us off. If it is
- * silent, the new MAC gets the address and is itself asked at once. */
-static void contradict(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                       const struct rte_ether_addr *mac, uint64_t now_ns)
+/*
+ * Handle a message that contradicts the cached MAC address. Keep the cached one as long as it
+ * responds, or a single spoofed packet could divert our traffic. Otherwise switch to the new one
+ * and verify it immediately.
+ */
+static void handle_mac_mismatch(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+                                const struct rte_ether_addr *mac, uint64_t now_ns)
 {
     if (e->state == SL_NEIGHBOR_CONTESTED)
         return;
@@ -172,10 +177,10 @@ uint32_t sl_neighbors_bystanders(const struct sl_neighbors *n, uint8_t out[SL_BY
     return count;
 }
 
-static void note_bystander(struct sl_neighbors *n, const uint8_t ip[16])
+static void record_seen_host(struct sl_neighbors *n, const uint8_t ip[16])
 {
     static const uint8_t none[4];
-    if (memcmp(ip + 12, none, sizeof(none)) == 0) /* a host without an address, yet */
+    if (memcmp(ip + 12, none, sizeof(none)) == 0) /* the sender has no address yet */
         return;
     uint32_t count = RTE_MIN(n->bystander_count, (uint32_t)SL_BYSTANDERS_MAX);
     for (uint32_t i = 0; i < count; i++) {
@@ -185,34 +190,34 @@ static void note_bystander(struct sl_neighbors *n, const uint8_t ip[16])
     memcpy(n->bystanders[n->bystander_count++ % SL_BYSTANDERS_MAX], ip, sizeof(n->bystanders[0]));
 }
 
-/* Learns only next hops that we asked for: claims of bystanders take no room in the table. */
-static void learn(struct sl_neighbors *n, const struct sl_neighbor_claim *claim, uint64_t now_ns)
+/* Update existing entries only, so that unsolicited messages cannot fill the table. */
+static void learn_mac(struct sl_neighbors *n, const struct sl_neighbor_claim *msg, uint64_t now_ns)
 {
-    struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, claim->ip);
+    struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, msg->ip);
     if (!e) {
-        note_bystander(n, claim->ip);
+        record_seen_host(n, msg->ip);
         return;
     }
     struct rte_ether_addr known;
     if (e->state == SL_NEIGHBOR_RESOLVING)
-        sl_neighbor_table_set_mac(&n->table, sl_neighbor_entry_slot(n, e), &claim->mac);
+        sl_neighbor_table_set_mac(&n->table, sl_neighbor_entry_slot(n, e), &msg->mac);
     sl_neighbor_table_mac(&n->table, sl_neighbor_entry_slot(n, e), &known);
-    if (rte_is_same_ether_addr(&known, &claim->mac))
-        confirm(n, e, &known, now_ns);
-    else if (claim->overrides)
-        contradict(n, e, &claim->mac, now_ns);
+    if (rte_is_same_ether_addr(&known, &msg->mac))
+        confirm_entry(n, e, &known, now_ns);
+    else if (msg->overrides)
+        handle_mac_mismatch(n, e, &msg->mac, now_ns);
 }
 
 void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_net_l3 *l3,
                        uint64_t now_ns)
 {
-    struct sl_neighbor_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(n->net, m, l3);
-    claim.to_many =
+    struct sl_neighbor_claim msg = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(n->net, m, l3);
+    msg.to_many =
         rte_is_multicast_ether_addr(&rte_pktmbuf_mtod(m, const struct rte_ether_hdr *)->dst_addr);
-    sl_address_guard_note(n, &claim, now_ns);
-    if (claim.has_mac)
-        learn(n, &claim, now_ns);
-    if (!claim.asks_me || n->guard.state != SL_ADDRESS_HELD) {
+    sl_address_guard_note(n, &msg, now_ns);
+    if (msg.has_mac)
+        learn_mac(n, &msg, now_ns);
+    if (!msg.asks_me || n->guard.state != SL_ADDRESS_HELD) {
         rte_pktmbuf_free(m);
         return;
     }
@@ -223,7 +228,8 @@ void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct 
     n->host.transmit(n->host.context, m);
 }
 
-static void retry(struct sl_neighbors *n, const struct sl_neighbor_queue *queue, uint64_t now_ns)
+static void retry_requests(struct sl_neighbors *n, const struct sl_neighbor_queue *queue,
+                           uint64_t now_ns)
 {
     for (unsigned i = 0; i < RETRIES_PER_TICK; i++) {
         struct sl_neighbor_entry *e = TAILQ_FIRST(queue);
@@ -235,7 +241,7 @@ static void retry(struct sl_neighbors *n, const struct sl_neighbor_queue *queue,
         }
         sl_neighbor_entry_stop_asking(n, e);
         if (e->tries == SL_NEIGHBOR_UNICAST && e->state == SL_NEIGHBOR_CONTESTED)
-            e->state = SL_NEIGHBOR_REFRESHING; /* the known MAC is silent: everybody is asked */
+            e->state = SL_NEIGHBOR_REFRESHING; /* unicast failed, so fall back to broadcast */
         sl_neighbor_entry_ask(n, e, now_ns);
     }
 }
@@ -246,8 +252,8 @@ static uint64_t first_retry_ns(const struct sl_neighbor_queue *queue)
     return first ? first->retry_ns : UINT64_MAX;
 }
 
-/* Only the slots show use by workers, so each call looks at a part of them. */
-static void sweep(struct sl_neighbors *n, uint64_t now_ns)
+/* Scan part of the table for entries that workers have used, and refresh the stale ones. */
+static void sweep_entries(struct sl_neighbors *n, uint64_t now_ns)
 {
     for (unsigned i = 0; i < SWEEP_SLOTS; i++) {
         struct sl_neighbor_entry *e = &n->entry[n->sweep_at];
@@ -275,15 +281,15 @@ uint64_t sl_neighbor_tick(struct sl_neighbors *n, uint64_t now_ns)
     if (n->guard.state == SL_ADDRESS_TAKEN)
         return next_ns;
     if (now_ns >= n->sweep_ns && n->known > 0) {
-        sweep(n, now_ns);
+        sweep_entries(n, now_ns);
         n->sweep_ns = now_ns + SWEEP_NS;
     }
-    retry(n, &n->contested, now_ns);
-    retry(n, &n->asking, now_ns);
+    retry_requests(n, &n->contested, now_ns);
+    retry_requests(n, &n->soliciting, now_ns);
     if (n->known == 0)
         return next_ns;
     next_ns = RTE_MIN(next_ns, n->sweep_ns);
-    return RTE_MIN(next_ns, RTE_MIN(first_retry_ns(&n->contested), first_retry_ns(&n->asking)));
+    return RTE_MIN(next_ns, RTE_MIN(first_retry_ns(&n->contested), first_retry_ns(&n->soliciting)));
 }
 
 static void announce_v6(struct sl_neighbors *n, const uint8_t address[16])
@@ -299,7 +305,7 @@ void sl_neighbor_announce(struct sl_neighbors *n)
 {
     struct rte_mbuf *m = n->net->v4.set ? n->host.allocate(n->host.context) : NULL;
     if (m) {
-        /* A request for oneself is an announcement (RFC 5227, 3). */
+        /* An ARP announcement is a request for our own address (RFC 5227, section 3). */
         sl_arp_ask(n->net, m, n->net->v4.address, NULL);
         n->host.transmit(n->host.context, m);
     }

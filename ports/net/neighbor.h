@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Next hops' MAC addresses: ARP (RFC 826) and IPv6 neighbor discovery (RFC 4861), resolved by
- * ourselves because the kernel does not see the port's frames. One owner (the engine's core)
- * writes; workers look up lock-free. Addresses in the mapped form of struct sl_endpoint.
+ * Neighbor cache: resolves next hops with ARP (RFC 826) and IPv6 neighbor discovery (RFC 4861),
+ * because the port bypasses the kernel. IPv4 addresses are in IPv4-mapped form.
+ *
+ * The engine thread owns the cache, and only it may call these functions unless noted otherwise.
+ * Workers perform lock-free lookups.
  */
 #include <rte_ether.h>
 #include <rte_mbuf.h>
@@ -14,89 +16,101 @@
 
 __BEGIN_DECLS
 
-#define SL_NEIGHBORS_MAX 4096 /* on-link next hops; a further one replaces the longest unused */
+#define SL_NEIGHBORS_MAX 4096 /* nominal capacity; a full bucket evicts its LRU entry */
 #define SL_NEIGHBOR_HOLD 2    /* packets held per unresolved next hop */
 
-#define SL_BYSTANDERS_MAX 4 /* most hosts that are remembered although nothing is sent to them */
+#define SL_BYSTANDERS_MAX 4 /* hosts remembered from ARP and ND traffic without a cache entry */
 
 struct sl_neighbors; /* opaque */
 
-/* A second MAC address that claims an address: this node's, or a neighbor's whose first one still
- * answers. */
-struct sl_contender {
+/*
+ * An address conflict: `mac` claims an address of this node, or of a neighbor whose cached MAC
+ * address still responds.
+ */
+struct sl_address_conflict {
     uint8_t ip[16];
     struct rte_ether_addr mac;
     bool mine;
 };
 
-/* The host's functions by which the table sends, and reports rivals (once each). Owner's thread. */
+/* Callbacks for sending packets and reporting address conflicts, called on the engine thread. */
 struct sl_neighbor_host {
     void *context;
     struct rte_mbuf *(*allocate)(void *context);
     void (*transmit)(void *context, struct rte_mbuf *m);
-    void (*rival)(void *context, const struct sl_contender *rival);
-    /* Set by a program that shares its address with this node and resolves next hops itself; any
-     * thread may call it. It returns false if the MAC is not known now. If NULL, this table
-     * resolves next hops and answers for the address. */
+    void (*rival)(void *context, const struct sl_address_conflict *conflict);
+    /*
+     * Optional external resolver, for an application that shares its address with the node and
+     * handles ARP and ND itself. Returns false if the MAC address is unknown. Must be thread-safe.
+     */
     bool (*resolve)(void *context, const uint8_t next_hop[16], struct rte_ether_addr *mac);
 };
 
 enum sl_address_state {
     SL_ADDRESS_HELD,
-    SL_ADDRESS_ASKING, /* probing; this node does not answer for it yet */
-    SL_ADDRESS_TAKEN,  /* another host has it: this node only probes again */
+    SL_ADDRESS_ASKING, /* duplicate address detection is in progress */
+    SL_ADDRESS_TAKEN,  /* another host uses it; the node only retries the probes */
 };
 
 struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
                                          const struct sl_neighbor_host *host);
 void sl_neighbors_destroy(struct sl_neighbors *n); /* frees held packets */
 
-/* Owner, or any thread while the owner is stopped: frees held packets. Known MACs and pending
- * requests stay. */
+/*
+ * Free the packets that await resolution, but keep the entries. Any thread may call this while the
+ * engine is stopped.
+ */
 void sl_neighbors_drop_held(struct sl_neighbors *n);
 
-/* Any thread: the MAC of a next hop, if resolved. */
+/* Look up a next hop's MAC address. Returns false if it is unresolved. Thread-safe. */
 bool sl_neighbor_find(const struct sl_neighbors *n, const uint8_t next_hop[16],
                       struct rte_ether_addr *mac);
 
-/* Owner: sends `m` (payload only, no headers yet) to `to`, wrapping it; resolves the next hop first
-   if need be, holding the packet meanwhile. Takes the mbuf. Returns false (and frees it) if it can
-   neither be sent nor held. */
+/*
+ * Add headers to the payload in `m` and send it, or queue it until the next hop is resolved. Always
+ * consumes the mbuf. Returns false if the packet was dropped.
+ */
 bool sl_neighbor_send(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_endpoint *to,
                       uint8_t lane, uint64_t now_ns);
 
-/* Owner: begins to resolve a next hop that sl_neighbor_find() did not find. */
+/* Start resolving a next hop that sl_neighbor_find() did not find. */
 void sl_neighbor_resolve(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns);
 
-/* Owner: a next hop seems silent, maybe because it has another MAC now. The known one is asked, and
- * if it does not answer, everybody is. */
+/*
+ * Reverify an unresponsive next hop, whose MAC address may have changed. Sends unicast requests
+ * first, then broadcasts.
+ */
 void sl_neighbor_doubt(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns);
 
-/* Owner: lists hosts that were lately seen on the link, and to which nothing is sent. Returns how
- * many. */
+/* List recently seen on-link hosts that had no cache entry, and return their number. */
 uint32_t sl_neighbors_bystanders(const struct sl_neighbors *n, uint8_t out[SL_BYSTANDERS_MAX][16]);
 
-/* Owner: when the next hop last answered a question for its MAC; 0: never, or it is not known. */
+/* Return when the next hop's MAC address was last confirmed, or 0 if it never was. */
 uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop[16]);
 
-/* Owner: an ARP or neighbor discovery frame, classified. Answers requests in place, learns,
- * releases held packets. Takes the mbuf. */
+/*
+ * Handle a classified ARP or ND packet: update the cache, send any queued packets, and reply to
+ * requests. Consumes the mbuf.
+ */
 void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_net_l3 *l3,
                        uint64_t now_ns);
 
-/* Owner: retries, refreshes entries in use before they go stale, and gives up. Returns the next
- * deadline, UINT64_MAX for none until the next send. */
+/*
+ * Retry requests, refresh entries that are in use, and remove those that failed. Returns the next
+ * deadline, or UINT64_MAX if nothing is due before the next send.
+ */
 uint64_t sl_neighbor_tick(struct sl_neighbors *n, uint64_t now_ns);
 
-/* Any thread: held packets freed so far because their next hop did not answer. */
+/* Return the number of queued packets dropped because resolution failed. Thread-safe. */
 uint64_t sl_neighbors_unanswered(const struct sl_neighbors *n);
 
-/* Owner, before the first turn: probes whether our addresses are free, then announces them. On a
- * reopened port it announces them at once. */
+/*
+ * Start duplicate address detection, after which the addresses are announced. Call this before the
+ * first tick. On a reopened port, it announces them immediately.
+ */
 void sl_neighbor_start(struct sl_neighbors *n, uint64_t now_ns);
 
-/* Owner: announces our own address to the link (gratuitous ARP, unsolicited neighbor
- * advertisement). */
+/* Send a gratuitous ARP and unsolicited neighbor advertisements for the node's addresses. */
 void sl_neighbor_announce(struct sl_neighbors *n);
 
 __END_DECLS

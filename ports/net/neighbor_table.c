@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Neighbor table storage and entry management. */
 #include "ports/net/neighbor_table.h"
 
 #include <string.h>
@@ -27,9 +28,10 @@ bool sl_neighbor_table_find(const struct sl_neighbor_table *t, const uint8_t ip[
     memcpy(wanted, ip, sizeof(wanted));
     struct sl_neighbor_slot *s = &t->slot[sl_neighbor_table_bucket(t, ip)];
     for (unsigned i = 0; i < SL_NEIGHBOR_WAYS; i++, s++) {
-        /* If the MAC word is the same before and after, the address read in between belongs to it:
-           the owner withdraws the word first and never reuses one, because it counts
-           replacements. */
+        /*
+         * Seqlock-style read: if `mac` is unchanged afterward, the IP address belongs to it. The
+         * writer invalidates `mac` and increments its reuse counter before changing the address.
+         */
         uint64_t before = __atomic_load_n(&s->mac, __ATOMIC_ACQUIRE);
         uint64_t low = __atomic_load_n(&s->ip[0], __ATOMIC_ACQUIRE);
         uint64_t high = __atomic_load_n(&s->ip[1], __ATOMIC_ACQUIRE);
@@ -92,15 +94,18 @@ bool sl_neighbor_table_take_used(struct sl_neighbor_table *t, uint32_t slot)
     return __atomic_exchange_n(&t->slot[slot].used, 0, __ATOMIC_RELAXED) != 0;
 }
 
-/* ---- entries ---- */
+/* ---- Entries ---- */
 
-/* Retries faster than RFC 1122's once a second, but not for longer, because a lost request must not
- * cost an edge cluster its detection time. */
+/*
+ * Retry interval. It is shorter than RFC 1122's one second, because a lost request would otherwise
+ * use up the failure detection time of a fast cluster.
+ */
 #define RETRY_NS 250000000ull
 
-static struct sl_neighbor_queue *queue_of(struct sl_neighbors *n, const struct sl_neighbor_entry *e)
+static struct sl_neighbor_queue *select_retry_queue(struct sl_neighbors *n,
+                                                    const struct sl_neighbor_entry *e)
 {
-    return e->state == SL_NEIGHBOR_CONTESTED ? &n->contested : &n->asking;
+    return e->state == SL_NEIGHBOR_CONTESTED ? &n->contested : &n->soliciting;
 }
 
 static bool is_v4(const uint8_t ip[16])
@@ -117,7 +122,7 @@ void sl_neighbor_entry_ask(struct sl_neighbors *n, struct sl_neighbor_entry *e, 
         to = &mac;
 
     struct rte_mbuf *m = n->host.allocate(n->host.context);
-    if (m) { /* without a buffer, the next try may find one */
+    if (m) { /* if out of mbufs, rely on the next retry */
         uint8_t ip[16];
         sl_neighbor_table_ip(&n->table, sl_neighbor_entry_slot(n, e), ip);
         if (is_v4(ip))
@@ -127,15 +132,15 @@ void sl_neighbor_entry_ask(struct sl_neighbors *n, struct sl_neighbor_entry *e, 
         n->host.transmit(n->host.context, m);
     }
     e->tries++;
-    /* Until it is clear who has the address, its holder may be out of reach. */
+    /* Retry a contested entry sooner, because its traffic may be going to the wrong MAC. */
     e->retry_ns = now_ns + (e->state == SL_NEIGHBOR_CONTESTED ? SL_ADDRESS_PROBE_NS : RETRY_NS);
-    TAILQ_INSERT_TAIL(queue_of(n, e), e, asking);
+    TAILQ_INSERT_TAIL(select_retry_queue(n, e), e, retry_link);
 }
 
 void sl_neighbor_entry_stop_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e)
 {
     if (sl_neighbor_entry_is_asking(e))
-        TAILQ_REMOVE(queue_of(n, e), e, asking);
+        TAILQ_REMOVE(select_retry_queue(n, e), e, retry_link);
 }
 
 void sl_neighbor_entry_start_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e,
@@ -149,17 +154,17 @@ void sl_neighbor_entry_start_asking(struct sl_neighbors *n, struct sl_neighbor_e
 
 void sl_neighbor_entry_forget(struct sl_neighbors *n, struct sl_neighbor_entry *e)
 {
-    static const uint8_t nobody[16];
+    static const uint8_t unspecified[16];
     sl_neighbor_entry_stop_asking(n, e);
     __atomic_store_n(&n->unanswered, n->unanswered + e->held_count, __ATOMIC_RELAXED);
     sl_neighbor_entry_drop_held(e);
-    sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), nobody);
+    sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), unspecified);
     memset(e, 0, sizeof(*e));
     n->known--;
 }
 
-/* A free slot of the address's bucket, else its longest unused. */
-static struct sl_neighbor_entry *make_room(struct sl_neighbors *n, const uint8_t ip[16])
+/* Return a free entry in the address's bucket, evicting the least recently used if necessary. */
+static struct sl_neighbor_entry *alloc_entry(struct sl_neighbors *n, const uint8_t ip[16])
 {
     struct sl_neighbor_entry *first = &n->entry[sl_neighbor_table_bucket(&n->table, ip)];
     struct sl_neighbor_entry *oldest = first;
@@ -176,7 +181,7 @@ static struct sl_neighbor_entry *make_room(struct sl_neighbors *n, const uint8_t
 struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const uint8_t ip[16],
                                                 uint64_t now_ns)
 {
-    struct sl_neighbor_entry *e = make_room(n, ip);
+    struct sl_neighbor_entry *e = alloc_entry(n, ip);
     sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), ip);
     n->known++;
     sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_RESOLVING, now_ns);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Next hop -> MAC, read by any thread while one thread writes. Internal to the neighbor layer.
+ * Storage for the neighbor cache: an eight-way set-associative table from IP to MAC address, with
+ * one writer and lock-free readers. A full bucket evicts its least recently used entry. Entries
+ * never move, so the slot index identifies an entry.
  *
- * Buckets of eight slots, two to a cache line; a full bucket makes room by forgetting its
- * longest unused entry, so nothing moves and a slot's number is an entry's name for its life.
+ * Except for sl_neighbor_table_find(), only the engine thread may call these functions.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,13 +19,13 @@
 __BEGIN_DECLS
 
 #define SL_NEIGHBOR_WAYS  8
-#define SL_NEIGHBOR_SLOTS (2 * SL_NEIGHBORS_MAX) /* half full at most: few buckets overflow */
+#define SL_NEIGHBOR_SLOTS (2 * SL_NEIGHBORS_MAX) /* 50% nominal load, so few buckets overflow */
 #define SL_NEIGHBOR_NONE  UINT32_MAX
 
 struct sl_neighbor_slot {
-    uint64_t ip[2]; /* the owner writes, with `mac` invalid */
-    uint64_t mac;   /* VALID | replacements of this slot (15 bits) | MAC (48 bits); owner writes */
-    uint32_t used;  /* any thread sets it if it is clear; the owner clears it */
+    uint64_t ip[2]; /* written only while `mac` is invalid */
+    uint64_t mac;   /* VALID bit | 15-bit reuse counter | 48-bit MAC address */
+    uint32_t used;  /* set by readers, cleared by the engine thread */
     uint32_t pad;
 };
 
@@ -33,40 +34,40 @@ struct sl_neighbor_table {
     uint32_t seed;
 };
 
-/* Any thread. */
+/* Look up a MAC address and mark the slot as used. Lock-free and safe on any thread. */
 bool sl_neighbor_table_find(const struct sl_neighbor_table *t, const uint8_t ip[16],
                             struct rte_ether_addr *mac);
 
-/* Owner. The first slot of the address's bucket. */
+/* Return the index of the first slot in the address's bucket. */
 uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *t, const uint8_t ip[16]);
 
-/* Owner. The slot that holds `ip`, valid or not, or SL_NEIGHBOR_NONE. */
+/* Return the slot that holds `ip`, resolved or not, or SL_NEIGHBOR_NONE. */
 uint32_t sl_neighbor_table_lookup(const struct sl_neighbor_table *t, const uint8_t ip[16]);
 
-/* Owner. Gives the slot to another address, without a MAC yet; all zero frees it. */
+/* Assign a slot to an address and invalidate its MAC. An all-zero address frees the slot. */
 void sl_neighbor_table_assign(struct sl_neighbor_table *t, uint32_t slot, const uint8_t ip[16]);
 
-/* Owner. Sets the slot's MAC address. */
+/* Set the slot's MAC address and make it visible to readers. */
 void sl_neighbor_table_set_mac(struct sl_neighbor_table *t, uint32_t slot,
                                const struct rte_ether_addr *mac);
 bool sl_neighbor_table_mac(const struct sl_neighbor_table *t, uint32_t slot,
                            struct rte_ether_addr *mac);
 void sl_neighbor_table_ip(const struct sl_neighbor_table *t, uint32_t slot, uint8_t ip[16]);
 
-/* Owner. Returns whether the slot was used since the last call. */
+/* Return true if a reader has used the slot since the last call. */
 bool sl_neighbor_table_take_used(struct sl_neighbor_table *t, uint32_t slot);
 
-/* ---- entries: only for the owner, because workers only read the table ---- */
+/* ---- Resolution state (engine thread only) ---- */
 
-#define SL_NEIGHBOR_TRIES   4 /* questions before a next hop is given up */
-#define SL_NEIGHBOR_UNICAST 2 /* questions that go to the known MAC; the rest are broadcast */
+#define SL_NEIGHBOR_TRIES   4 /* requests before an entry is removed */
+#define SL_NEIGHBOR_UNICAST 2 /* unicast requests before falling back to broadcast */
 
 enum sl_neighbor_state {
     SL_NEIGHBOR_FREE,
-    SL_NEIGHBOR_RESOLVING,  /* no MAC, questions under way */
+    SL_NEIGHBOR_RESOLVING,  /* MAC unknown; requests in progress */
     SL_NEIGHBOR_REACHABLE,  /* MAC known; refreshed if used past REACHABLE_NS */
-    SL_NEIGHBOR_REFRESHING, /* MAC known, questions under way */
-    SL_NEIGHBOR_CONTESTED,  /* another MAC claims the address: the known one is asked quickly */
+    SL_NEIGHBOR_REFRESHING, /* MAC known; requests in progress */
+    SL_NEIGHBOR_CONTESTED,  /* MAC in doubt; being verified with fast unicast requests */
 };
 
 struct sl_neighbor_held {
@@ -75,23 +76,22 @@ struct sl_neighbor_held {
     uint8_t lane;
 };
 
-/* The owner's part of a slot: open questions, and frames that wait for the answer. */
+/* Per-slot state that only the engine thread uses: retries and queued packets. */
 struct sl_neighbor_entry {
-    TAILQ_ENTRY(sl_neighbor_entry) asking;
+    TAILQ_ENTRY(sl_neighbor_entry) retry_link;
     enum sl_neighbor_state state;
     uint8_t tries;
     uint8_t held_count;
     uint64_t retry_ns;
     uint64_t confirmed_ns;
     uint64_t last_used_ns;
-    uint64_t contested_ns;       /* when a claim of another MAC last made us ask */
-    struct rte_ether_addr rival; /* the other MAC; zero: none since the known one was found gone */
+    uint64_t contested_ns;       /* when a conflicting message last triggered verification */
+    struct rte_ether_addr rival; /* all zero if there is no conflict */
     uint64_t rival_reported_ns;
     struct sl_neighbor_held held[SL_NEIGHBOR_HOLD];
 };
 
-/* Sorted by retry_ns. That is also the order of insertion, because all entries wait equally
- * long. */
+/* Retry queue. All its entries have the same timeout, so FIFO order is also deadline order. */
 TAILQ_HEAD(sl_neighbor_queue, sl_neighbor_entry);
 
 struct sl_neighbors {
@@ -100,18 +100,18 @@ struct sl_neighbors {
     struct sl_neighbor_host host;
     struct sl_address_guard guard;
     struct sl_neighbor_entry *entry;
-    struct sl_neighbor_queue asking, contested;
+    struct sl_neighbor_queue soliciting, contested;
     uint32_t known; /* entries not SL_NEIGHBOR_FREE */
     uint8_t bystanders[SL_BYSTANDERS_MAX][16];
-    uint32_t bystander_count; /* total so far; the next replaces the oldest */
+    uint32_t bystander_count; /* total recorded; the ring's write index before wrapping */
     uint32_t sweep_at;
     uint64_t sweep_ns;
-    uint64_t unanswered; /* owner writes, any thread reads */
+    uint64_t unanswered; /* readable by any thread */
 };
 
 struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const uint8_t ip[16]);
 
-/* Takes a free slot of the address's bucket, else its longest unused, and asks. */
+/* Create an entry, evicting the bucket's LRU entry if necessary, and start resolving it. */
 struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const uint8_t ip[16],
                                                 uint64_t now_ns);
 
@@ -124,7 +124,7 @@ void sl_neighbor_entry_stop_asking(struct sl_neighbors *n, struct sl_neighbor_en
 void sl_neighbor_entry_start_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                                     enum sl_neighbor_state state, uint64_t now_ns);
 
-/* Keeps a frame until the MAC is known, and owns it from here. false: no room, it was dropped. */
+/* Queue a packet until the MAC is resolved. If the queue is full, free it and return false. */
 bool sl_neighbor_entry_hold(struct sl_neighbor_entry *e, struct rte_mbuf *m,
                             const struct sl_endpoint *to, uint8_t lane);
 void sl_neighbor_entry_release_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,

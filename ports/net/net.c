@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Packet classification and header construction on the fast path. */
 #include "ports/net/net.h"
 
 #include <netinet/in.h>
@@ -19,22 +20,21 @@
 #include "ports/net/nd.h"
 #include "ports/net/source.h"
 
-/* ---- receiving ---- */
+/* ---- Receive ---- */
 
 #define VLAN_ID_MASK    0x0fff
 #define V4_NO_OPTIONS   0x45
 #define V4_HEADER_WORDS 4 /* bytes per unit of the header length field */
 
-static inline enum sl_net_kind drop(struct sl_net_rx *rx, enum sl_drop reason)
+static inline enum sl_net_kind drop_packet(struct sl_net_rx *rx, enum sl_drop reason)
 {
     rx->drop = reason;
     return SL_NET_DROP;
 }
 
-/* The device's verdict on a checksum counts only if the port was asked to check: a ring hands over
-   its sender's flags. */
-static inline bool is_verified(const struct sl_net *net, const struct rte_mbuf *m, uint64_t mask,
-                               uint64_t good)
+/* Trust the checksum flags only if RX offload is enabled; net_ring passes on the sender's flags. */
+static inline bool is_checksum_verified(const struct sl_net *net, const struct rte_mbuf *m,
+                                        uint64_t mask, uint64_t good)
 {
     return net->rx_checksum && (m->ol_flags & mask) == good;
 }
@@ -46,7 +46,7 @@ static inline bool is_bfd(const struct sl_net *net, const struct rte_udp_hdr *ud
                               udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_MULTIHOP));
 }
 
-/* Whether a packet to another IP address may be BFD. The sessions check its address later. */
+/* Check whether a packet for a foreign IP address may be BFD. Session lookup validates it later. */
 static bool may_be_bfd(const struct sl_net *net, bool to_my_mac, uint8_t upper, const void *at,
                        uint32_t bytes)
 {
@@ -54,20 +54,22 @@ static bool may_be_bfd(const struct sl_net *net, bool to_my_mac, uint8_t upper, 
            is_bfd(net, (const struct rte_udp_hdr *)at);
 }
 
-/* A direct neighbor's packets have passed no router (RFC 5881, 5), so nobody else can load the
- * engine's core with them. Echo packets may have passed one: the neighbor. Multihop sessions check
- * the TTL themselves. */
+/*
+ * Enforce TTL 255 for single-hop BFD (RFC 5881, section 5), so that off-link hosts cannot load the
+ * engine core. Echo packets have been forwarded once, by the neighbor. Multihop sessions check the
+ * TTL themselves.
+ */
 static enum sl_net_kind classify_bfd(const struct sl_net *net, struct sl_net_rx *rx,
                                      const struct rte_udp_hdr *udp, uint8_t ttl)
 {
     if (!is_bfd(net, udp))
-        return drop(rx, SL_DROP_NOT_GOSSIP);
+        return drop_packet(rx, SL_DROP_NOT_GOSSIP);
     bool is_echo = udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_ECHO);
     if (udp->dst_port != rte_cpu_to_be_16(SL_BFD_PORT_MULTIHOP) &&
         ttl < SL_BFD_TTL_DIRECT - (is_echo ? 1 : 0))
-        return drop(rx, SL_DROP_BFD_TTL);
+        return drop_packet(rx, SL_DROP_BFD_TTL);
     if (is_echo && rte_be_to_cpu_16(udp->dgram_len) > sizeof(*udp) + SL_BFD_PACKET_BYTES_MAX)
-        return drop(rx, SL_DROP_BFD_LENGTH);
+        return drop_packet(rx, SL_DROP_BFD_LENGTH);
     return SL_NET_BFD;
 }
 
@@ -76,7 +78,7 @@ static inline enum sl_net_kind classify_udp(const struct sl_net *net, struct sl_
 {
     if (unlikely(bytes < sizeof(*udp) || rte_be_to_cpu_16(udp->dgram_len) != bytes ||
                  udp->src_port == 0))
-        return drop(rx, SL_DROP_IP_MALFORMED);
+        return drop_packet(rx, SL_DROP_IP_MALFORMED);
     uint16_t nth = (uint16_t)(rte_be_to_cpu_16(udp->dst_port) - net->udp_port);
     if (unlikely(nth >= net->udp_ports))
         return classify_bfd(net, rx, udp, ttl);
@@ -85,8 +87,8 @@ static inline enum sl_net_kind classify_udp(const struct sl_net *net, struct sl_
     return SL_NET_GOSSIP;
 }
 
-static inline enum sl_net_kind classify_v4_upper(const struct sl_net *net, const struct rte_mbuf *m,
-                                                 struct sl_net_rx *rx, struct rte_ipv4_hdr *ip)
+static inline enum sl_net_kind classify_v4_l4(const struct sl_net *net, const struct rte_mbuf *m,
+                                              struct sl_net_rx *rx, struct rte_ipv4_hdr *ip)
 {
     uint32_t bytes = (uint32_t)rte_be_to_cpu_16(ip->total_length) - (uint32_t)sizeof(*ip);
     if (likely(ip->next_proto_id == IPPROTO_UDP)) {
@@ -94,66 +96,69 @@ static inline enum sl_net_kind classify_v4_upper(const struct sl_net *net, const
         enum sl_net_kind kind = classify_udp(net, rx, udp, bytes, ip->time_to_live);
         if (unlikely(kind == SL_NET_DROP))
             return kind;
-        /* Zero over IPv4: its sender computed none (RFC 768). */
+        /* Over IPv4, zero means that the sender omitted the checksum (RFC 768). */
         if (udp->dgram_cksum != 0 && (!net->is_sealed || kind == SL_NET_BFD) &&
-            !is_verified(net, m, RTE_MBUF_F_RX_L4_CKSUM_MASK, RTE_MBUF_F_RX_L4_CKSUM_GOOD) &&
+            !is_checksum_verified(net, m, RTE_MBUF_F_RX_L4_CKSUM_MASK,
+                                  RTE_MBUF_F_RX_L4_CKSUM_GOOD) &&
             unlikely(!sl_sum_v4_is_sound(ip, udp, bytes)) &&
             !sl_sum_v4_is_unfinished(ip, udp->dgram_cksum, bytes))
-            return drop(rx, SL_DROP_CHECKSUM);
+            return drop_packet(rx, SL_DROP_CHECKSUM);
         rx->from.port = rte_be_to_cpu_16(udp->src_port);
         return kind;
     }
     if (ip->next_proto_id != IPPROTO_ICMP)
-        return drop(rx, SL_DROP_NOT_GOSSIP);
+        return drop_packet(rx, SL_DROP_NOT_GOSSIP);
     const struct rte_icmp_hdr *icmp = (const struct rte_icmp_hdr *)(ip + 1);
     if (bytes < sizeof(*icmp))
-        return drop(rx, SL_DROP_IP_MALFORMED);
+        return drop_packet(rx, SL_DROP_IP_MALFORMED);
     if (!sl_sum_is_sound(icmp, bytes))
-        return drop(rx, SL_DROP_CHECKSUM);
+        return drop_packet(rx, SL_DROP_CHECKSUM);
     if (icmp->icmp_type != ICMP_ECHO || icmp->icmp_code != 0)
-        return drop(rx, SL_DROP_NOT_GOSSIP);
+        return drop_packet(rx, SL_DROP_NOT_GOSSIP);
     return SL_NET_ECHO;
 }
 
-/* Counts a packet whose end is missing. No link carries a packet that exceeds the MTU, so a kernel
- * has merged several into one, and the driver's buffer has cut that off. */
-static enum sl_net_kind drop_isolated(const struct sl_net *net, struct sl_net_rx *rx, uint8_t upper,
-                                      uint32_t bytes)
+/*
+ * Drop a truncated or malformed packet. A UDP packet larger than the MTU must have been coalesced
+ * by GRO and then truncated by the driver, so it gets its own drop reason.
+ */
+static enum sl_net_kind drop_truncated(const struct sl_net *net, struct sl_net_rx *rx,
+                                       uint8_t upper, uint32_t bytes)
 {
     bool is_merged = upper == IPPROTO_UDP && bytes > net->mtu && net->mtu != 0;
-    return drop(rx, is_merged ? SL_DROP_GRO_COALESCED : SL_DROP_IP_MALFORMED);
+    return drop_packet(rx, is_merged ? SL_DROP_GRO_COALESCED : SL_DROP_IP_MALFORMED);
 }
 
 static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struct rte_mbuf *m,
                                            struct sl_net_rx *rx, bool to_my_mac)
 {
     struct rte_ipv4_hdr *ip = rte_pktmbuf_mtod_offset(m, struct rte_ipv4_hdr *, rx->l3.at);
-    uint32_t room = (uint32_t)m->data_len - rx->l3.at;
-    if (unlikely(room < sizeof(*ip)))
-        return drop(rx, SL_DROP_IP_MALFORMED);
+    uint32_t available = (uint32_t)m->data_len - rx->l3.at;
+    if (unlikely(available < sizeof(*ip)))
+        return drop_packet(rx, SL_DROP_IP_MALFORMED);
     uint32_t total = rte_be_to_cpu_16(ip->total_length);
     uint32_t header = (ip->version_ihl & 15u) * V4_HEADER_WORDS;
     if (unlikely(ip->version_ihl >> 4 != 4 || header < sizeof(*ip) || total < header ||
-                 total > room))
-        return drop_isolated(net, rx, ip->next_proto_id, total);
+                 total > available))
+        return drop_truncated(net, rx, ip->next_proto_id, total);
 
     if (unlikely(!to_my_mac || !net->v4.set || memcmp(&ip->dst_addr, net->v4.address, 4) != 0) &&
         !may_be_bfd(net, to_my_mac, ip->next_proto_id, ip + 1, total - header))
-        return drop(rx, SL_DROP_IP_NOT_LOCAL);
+        return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
     if (unlikely(ip->version_ihl != V4_NO_OPTIONS ||
                  (ip->fragment_offset &
                   rte_cpu_to_be_16(RTE_IPV4_HDR_MF_FLAG | RTE_IPV4_HDR_OFFSET_MASK))))
-        return drop(rx, SL_DROP_IP_FRAGMENT);
-    if (!is_verified(net, m, RTE_MBUF_F_RX_IP_CKSUM_MASK, RTE_MBUF_F_RX_IP_CKSUM_GOOD) &&
+        return drop_packet(rx, SL_DROP_IP_FRAGMENT);
+    if (!is_checksum_verified(net, m, RTE_MBUF_F_RX_IP_CKSUM_MASK, RTE_MBUF_F_RX_IP_CKSUM_GOOD) &&
         unlikely(!sl_sum_v4_header_is_sound(ip)))
-        return drop(rx, SL_DROP_CHECKSUM);
-    /* Only a socket has a loopback address, and there the kernel has checked the source. */
+        return drop_packet(rx, SL_DROP_CHECKSUM);
+    /* A node on loopback uses kernel sockets, so the kernel has already checked the source. */
     if (unlikely(!sl_source_is_v4(ip->src_addr)) && net->v4.address[0] != IN_LOOPBACKNET)
-        return drop(rx, SL_DROP_IP_MALFORMED);
+        return drop_packet(rx, SL_DROP_IP_MALFORMED);
 
     rx->l3.is_v6 = false;
     rx->from = sl_endpoint_v4((const uint8_t *)&ip->src_addr, 0);
-    return classify_v4_upper(net, m, rx, ip);
+    return classify_v4_l4(net, m, rx, ip);
 }
 
 static inline bool is_my_v6(const struct sl_net *net, const uint8_t address[16])
@@ -161,15 +166,15 @@ static inline bool is_my_v6(const struct sl_net *net, const uint8_t address[16])
     return memcmp(address, net->v6.address, 16) == 0 || memcmp(address, net->link_local, 16) == 0;
 }
 
-/* Neighbor discovery comes to one of us, or to a group that we are in. */
+/* Validate an ND message, and drop solicitations for other hosts. */
 static enum sl_net_kind classify_nd(const struct sl_net *net, struct sl_net_rx *rx,
                                     const struct rte_ipv6_hdr *ip, uint32_t bytes)
 {
     const struct sl_nd_message *nd = (const struct sl_nd_message *)(ip + 1);
     if (bytes < sizeof(*nd) || nd->code != 0 || ip->hop_limits != SL_ND_HOP_LIMIT)
-        return drop(rx, SL_DROP_IP_MALFORMED);
+        return drop_packet(rx, SL_DROP_IP_MALFORMED);
     if (nd->type == SL_ND_SOLICITATION && !is_my_v6(net, nd->target))
-        return drop(rx, SL_DROP_IP_NOT_LOCAL);
+        return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
     return SL_NET_NEIGHBOUR;
 }
 
@@ -178,21 +183,21 @@ static enum sl_net_kind classify_icmp6(const struct sl_net *net, struct sl_net_r
 {
     const struct rte_icmp_hdr *icmp = (const struct rte_icmp_hdr *)(ip + 1);
     if (bytes < sizeof(*icmp))
-        return drop(rx, SL_DROP_IP_MALFORMED);
+        return drop_packet(rx, SL_DROP_IP_MALFORMED);
     if (!sl_sum_v6_is_sound(ip, icmp, bytes))
-        return drop(rx, SL_DROP_CHECKSUM);
+        return drop_packet(rx, SL_DROP_CHECKSUM);
     if (icmp->icmp_type == SL_ND_SOLICITATION || icmp->icmp_type == SL_ND_ADVERTISEMENT)
         return classify_nd(net, rx, ip, bytes);
     if (!to_me)
-        return drop(rx, SL_DROP_IP_NOT_LOCAL);
+        return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
     if (!sl_source_is_v6(sl_ipv6_source(ip)))
-        return drop(rx, SL_DROP_IP_MALFORMED);
+        return drop_packet(rx, SL_DROP_IP_MALFORMED);
     if (icmp->icmp_type != SL_ICMP6_ECHO_REQUEST || icmp->icmp_code != 0)
-        return drop(rx, SL_DROP_NOT_GOSSIP);
+        return drop_packet(rx, SL_DROP_NOT_GOSSIP);
     return SL_NET_ECHO;
 }
 
-static inline bool is_extension(uint8_t next_header)
+static inline bool is_extension_header(uint8_t next_header)
 {
     return next_header == IPPROTO_HOPOPTS || next_header == IPPROTO_ROUTING ||
            next_header == IPPROTO_FRAGMENT || next_header == IPPROTO_DSTOPTS;
@@ -207,14 +212,14 @@ static inline enum sl_net_kind classify_v6_udp(const struct sl_net *net, const s
     if (unlikely(kind == SL_NET_DROP))
         return kind;
     if (unlikely(!sl_source_is_v6(sl_ipv6_source(ip))))
-        return drop(rx, SL_DROP_IP_MALFORMED);
+        return drop_packet(rx, SL_DROP_IP_MALFORMED);
     /* Over IPv6 the checksum is not optional (RFC 8200, 8.1), whatever the device reports. */
     if (unlikely(udp->dgram_cksum == 0) ||
         ((!net->is_sealed || kind == SL_NET_BFD) &&
-         !is_verified(net, m, RTE_MBUF_F_RX_L4_CKSUM_MASK, RTE_MBUF_F_RX_L4_CKSUM_GOOD) &&
+         !is_checksum_verified(net, m, RTE_MBUF_F_RX_L4_CKSUM_MASK, RTE_MBUF_F_RX_L4_CKSUM_GOOD) &&
          unlikely(!sl_sum_v6_is_sound(ip, udp, bytes)) &&
          !sl_sum_v6_is_unfinished(ip, udp->dgram_cksum, bytes)))
-        return drop(rx, SL_DROP_CHECKSUM);
+        return drop_packet(rx, SL_DROP_CHECKSUM);
     rx->from.port = rte_be_to_cpu_16(udp->src_port);
     return kind;
 }
@@ -223,12 +228,12 @@ static inline enum sl_net_kind classify_v6(const struct sl_net *net, const struc
                                            struct sl_net_rx *rx, bool to_my_mac)
 {
     struct rte_ipv6_hdr *ip = rte_pktmbuf_mtod_offset(m, struct rte_ipv6_hdr *, rx->l3.at);
-    uint32_t room = (uint32_t)m->data_len - rx->l3.at;
-    if (unlikely(room < sizeof(*ip)))
-        return drop(rx, SL_DROP_IP_MALFORMED);
+    uint32_t available = (uint32_t)m->data_len - rx->l3.at;
+    if (unlikely(available < sizeof(*ip)))
+        return drop_packet(rx, SL_DROP_IP_MALFORMED);
     uint32_t bytes = rte_be_to_cpu_16(ip->payload_len);
-    if (unlikely(rte_be_to_cpu_32(ip->vtc_flow) >> 28 != 6 || bytes > room - sizeof(*ip)))
-        return drop_isolated(net, rx, ip->proto, bytes);
+    if (unlikely(rte_be_to_cpu_32(ip->vtc_flow) >> 28 != 6 || bytes > available - sizeof(*ip)))
+        return drop_truncated(net, rx, ip->proto, bytes);
 
     const uint8_t *to = sl_ipv6_destination(ip);
     bool to_me = to_my_mac && is_my_v6(net, to);
@@ -236,7 +241,7 @@ static inline enum sl_net_kind classify_v6(const struct sl_net *net, const struc
         to_me = true;
     bool to_my_group = to[0] == 0xff && sl_nd_is_my_group(net, to);
     if (unlikely(!net->v6.set || (!to_me && !to_my_group)))
-        return drop(rx, SL_DROP_IP_NOT_LOCAL);
+        return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
 
     rx->l3.is_v6 = true;
     rx->from = sl_endpoint_v6(sl_ipv6_source(ip), 0);
@@ -245,12 +250,12 @@ static inline enum sl_net_kind classify_v6(const struct sl_net *net, const struc
     if (ip->proto == IPPROTO_ICMPV6)
         return classify_icmp6(net, rx, ip, bytes, to_me);
     if (!to_me)
-        return drop(rx, SL_DROP_IP_NOT_LOCAL);
-    return drop(rx, is_extension(ip->proto) ? SL_DROP_IP_FRAGMENT : SL_DROP_NOT_GOSSIP);
+        return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
+    return drop_packet(rx,
+                       is_extension_header(ip->proto) ? SL_DROP_IP_FRAGMENT : SL_DROP_NOT_GOSSIP);
 }
 
-/* Passes to the owner: questions for me, answers to me, announcements (sender and target the same),
- * and claims to my address. */
+/* Accept ARP packets whose target or sender is our address, and gratuitous ARP. */
 static enum sl_net_kind classify_arp(const struct sl_net *net, const struct rte_mbuf *m,
                                      struct sl_net_rx *rx)
 {
@@ -260,14 +265,14 @@ static enum sl_net_kind classify_arp(const struct sl_net *net, const struct rte_
         arp->arp_hardware != rte_cpu_to_be_16(RTE_ARP_HRD_ETHER) ||
         arp->arp_protocol != rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV4) ||
         arp->arp_hlen != RTE_ETHER_ADDR_LEN || arp->arp_plen != sizeof(rte_be32_t))
-        return drop(rx, SL_DROP_L2_MALFORMED);
+        return drop_packet(rx, SL_DROP_L2_MALFORMED);
     rx->l3.is_v6 = false;
     const struct rte_arp_ipv4 *data = &arp->arp_data;
-    uint32_t mine;
-    memcpy(&mine, net->v4.address, sizeof(mine));
+    uint32_t local_ip;
+    memcpy(&local_ip, net->v4.address, sizeof(local_ip));
     if (!net->v4.set ||
-        (data->arp_tip != mine && data->arp_tip != data->arp_sip && data->arp_sip != mine))
-        return drop(rx, SL_DROP_IP_NOT_LOCAL);
+        (data->arp_tip != local_ip && data->arp_tip != data->arp_sip && data->arp_sip != local_ip))
+        return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
     return SL_NET_NEIGHBOUR;
 }
 
@@ -276,20 +281,20 @@ enum sl_net_kind sl_net_classify(const struct sl_net *net, struct rte_mbuf *m, s
     const struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, const struct rte_ether_hdr *);
     if (unlikely(m->nb_segs != 1 || m->data_len < sizeof(*ether) ||
                  rte_is_multicast_ether_addr(&ether->src_addr)))
-        return drop(rx, SL_DROP_L2_MALFORMED);
+        return drop_packet(rx, SL_DROP_L2_MALFORMED);
     rx->l3.at = sizeof(*ether);
     rte_be16_t type = ether->ether_type;
-    uint16_t vlan_id = 0; /* a priority tag, identifier 0, is no VLAN either (802.1Q, 6.9.1) */
+    uint16_t vlan_id = 0; /* a priority tag (VID 0) counts as untagged (802.1Q, 6.9.1) */
     if (type == rte_cpu_to_be_16(RTE_ETHER_TYPE_VLAN)) {
         const struct rte_vlan_hdr *tag = (const struct rte_vlan_hdr *)(ether + 1);
         rx->l3.at = sizeof(*ether) + sizeof(*tag);
         if (unlikely(m->data_len < rx->l3.at))
-            return drop(rx, SL_DROP_L2_MALFORMED);
+            return drop_packet(rx, SL_DROP_L2_MALFORMED);
         vlan_id = rte_be_to_cpu_16(tag->vlan_tci) & VLAN_ID_MASK;
         type = tag->eth_proto;
     }
     if (unlikely(vlan_id != net->vlan_id))
-        return drop(rx, SL_DROP_NOT_GOSSIP);
+        return drop_packet(rx, SL_DROP_NOT_GOSSIP);
 
     bool to_my_mac = rte_is_same_ether_addr(&ether->dst_addr, &net->mac);
     if (type == rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV4))
@@ -298,14 +303,14 @@ enum sl_net_kind sl_net_classify(const struct sl_net *net, struct rte_mbuf *m, s
         return classify_v6(net, m, rx, to_my_mac);
     if (type == rte_cpu_to_be_16(RTE_ETHER_TYPE_ARP))
         return classify_arp(net, m, rx);
-    return drop(rx, SL_DROP_NOT_GOSSIP);
+    return drop_packet(rx, SL_DROP_NOT_GOSSIP);
 }
 
-/* ---- sending ---- */
+/* ---- Transmit ---- */
 
-/* Fills in checksums; the headers are in place, with zero checksums. */
-static inline void finish_v4(const struct sl_net *net, struct rte_mbuf *m, struct rte_ipv4_hdr *ip,
-                             uint16_t l2_bytes, uint16_t udp_bytes)
+/* Compute or offload the checksums. The headers must be complete, with zero checksum fields. */
+static inline void set_checksums_v4(const struct sl_net *net, struct rte_mbuf *m,
+                                    struct rte_ipv4_hdr *ip, uint16_t l2_bytes, uint16_t udp_bytes)
 {
     struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(ip + 1);
     uint64_t flags = 0;
@@ -321,12 +326,12 @@ static inline void finish_v4(const struct sl_net *net, struct rte_mbuf *m, struc
     else
         ip->hdr_checksum = (uint16_t)~sl_sum_fold(sl_sum_fresh(ip, sizeof(*ip)));
     m->ol_flags |= flags;
-    if (flags != 0) /* else the mbuf's second cache line stays untouched */
+    if (flags != 0) /* otherwise avoid touching the mbuf's second cache line */
         m->tx_offload = l2_bytes | (uint64_t)sizeof(*ip) << RTE_MBUF_L2_LEN_BITS;
 }
 
-static inline void finish_v6(const struct sl_net *net, struct rte_mbuf *m, struct rte_ipv6_hdr *ip,
-                             uint16_t l2_bytes, uint16_t udp_bytes)
+static inline void set_checksums_v6(const struct sl_net *net, struct rte_mbuf *m,
+                                    struct rte_ipv6_hdr *ip, uint16_t l2_bytes, uint16_t udp_bytes)
 {
     struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(ip + 1);
     if (net->tx_checksum_udp) {
@@ -339,10 +344,12 @@ static inline void finish_v6(const struct sl_net *net, struct rte_mbuf *m, struc
     }
 }
 
-/* Writes whole words, as sl_sum_fresh() reads them. No identification: never fragmented (RFC
- * 6864). */
-static inline void put_v4(const struct sl_net *net, struct rte_ipv4_hdr *ip, uint16_t udp_bytes,
-                          uint32_t from, uint32_t to)
+/*
+ * Write the header in words that match the loads in sl_sum_fresh(). The IP ID can be zero because
+ * DF is set (RFC 6864).
+ */
+static inline void write_ipv4_header(const struct sl_net *net, struct rte_ipv4_hdr *ip,
+                                     uint16_t udp_bytes, uint32_t from, uint32_t to)
 {
     uint8_t *at = (uint8_t *)ip;
     uint64_t start = (uint64_t)RTE_IPV4_VHL_DEF << 56 | (uint64_t)net->dscp << 50;
@@ -353,7 +360,8 @@ static inline void put_v4(const struct sl_net *net, struct rte_ipv4_hdr *ip, uin
     sl_be32_store(at + 16, to);
 }
 
-static inline void put_udp(struct rte_udp_hdr *udp, uint16_t from, uint16_t to, uint16_t udp_bytes)
+static inline void write_udp_header(struct rte_udp_hdr *udp, uint16_t from, uint16_t to,
+                                    uint16_t udp_bytes)
 {
     sl_be64_store((uint8_t *)udp,
                   (uint64_t)from << 48 | (uint64_t)to << 32 | (uint64_t)udp_bytes << 16);
@@ -377,20 +385,21 @@ void sl_net_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_
         memcpy(&ip->src_addr, &ip->dst_addr, 16);
         memcpy(&ip->dst_addr, rx->from.ip, 16);
         struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(ip + 1);
-        put_udp(udp, rte_be_to_cpu_16(udp->dst_port), rx->from.port, udp_bytes);
-        finish_v6(net, m, ip, rx->l3.at, udp_bytes);
+        write_udp_header(udp, rte_be_to_cpu_16(udp->dst_port), rx->from.port, udp_bytes);
+        set_checksums_v6(net, m, ip, rx->l3.at, udp_bytes);
         return;
     }
     struct rte_ipv4_hdr *ip = (struct rte_ipv4_hdr *)l3;
     sl_link_set_length(m, (uint16_t)(rx->l3.at + sizeof(*ip) + udp_bytes));
     struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(ip + 1);
-    put_v4(net, ip, udp_bytes, rte_be_to_cpu_32(ip->dst_addr), rte_be_to_cpu_32(ip->src_addr));
-    put_udp(udp, rte_be_to_cpu_16(udp->dst_port), rx->from.port, udp_bytes);
-    finish_v4(net, m, ip, rx->l3.at, udp_bytes);
+    write_ipv4_header(net, ip, udp_bytes, rte_be_to_cpu_32(ip->dst_addr),
+                      rte_be_to_cpu_32(ip->src_addr));
+    write_udp_header(udp, rte_be_to_cpu_16(udp->dst_port), rx->from.port, udp_bytes);
+    set_checksums_v4(net, m, ip, rx->l3.at, udp_bytes);
 }
 
-static uint16_t source_port(const struct sl_net *net, const struct sl_endpoint *to, bool is_v4,
-                            uint8_t lane)
+static uint16_t select_source_port(const struct sl_net *net, const struct sl_endpoint *to,
+                                   bool is_v4, uint8_t lane)
 {
     if (likely(net->spread == NULL))
         return (uint16_t)(net->udp_port + lane);
@@ -410,20 +419,20 @@ void sl_net_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_e
     sl_link_clear_offloads(m);
 
     struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(frame + l2_bytes + l3_bytes);
-    put_udp(udp, source_port(net, to, is_v4, lane), to->port, udp_bytes);
+    write_udp_header(udp, select_source_port(net, to, is_v4, lane), to->port, udp_bytes);
     sl_link_put(net, frame, next_hop, is_v4 ? RTE_ETHER_TYPE_IPV4 : RTE_ETHER_TYPE_IPV6);
     if (is_v4) {
         struct rte_ipv4_hdr *ip = (struct rte_ipv4_hdr *)(frame + l2_bytes);
-        put_v4(net, ip, udp_bytes, sl_be32_load(net->v4.address),
-               sl_be32_load(to->ip + sizeof(SL_V4_PREFIX)));
-        finish_v4(net, m, ip, l2_bytes, udp_bytes);
+        write_ipv4_header(net, ip, udp_bytes, sl_be32_load(net->v4.address),
+                          sl_be32_load(to->ip + sizeof(SL_V4_PREFIX)));
+        set_checksums_v4(net, m, ip, l2_bytes, udp_bytes);
         return;
     }
     struct rte_ipv6_hdr *ip = (struct rte_ipv6_hdr *)(frame + l2_bytes);
     sl_link_put_v6(net, ip, IPPROTO_UDP, udp_bytes, net->hop_limit);
     memcpy(&ip->src_addr, net->v6.address, 16);
     memcpy(&ip->dst_addr, to->ip, 16);
-    finish_v6(net, m, ip, l2_bytes, udp_bytes);
+    set_checksums_v6(net, m, ip, l2_bytes, udp_bytes);
 }
 
 void sl_net_unwrap(struct rte_mbuf *m, const struct sl_net_rx *rx, uint16_t payload_bytes)

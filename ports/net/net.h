@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The layers below a gossip frame: Ethernet, 802.1Q, IPv4, IPv6, UDP. Runs on worker cores; touches
- * only the packet and the read-only `struct sl_net`. Checksums are the device's job if the port
- * offers it, else computed here: verified on every frame that the device did not verify, filled in
- * on every frame sent.
+ * Ethernet, 802.1Q, IPv4, IPv6, and UDP processing for gossip packets. Runs on worker cores, and
+ * accesses only the packet and the read-only struct sl_net. Checksums are offloaded if the port
+ * supports it, and computed in software otherwise.
  */
 #include <rte_ether.h>
 #include <rte_mbuf.h>
@@ -17,7 +16,7 @@
 
 __BEGIN_DECLS
 
-/* Ethernet + 802.1Q + IPv6 + UDP: headroom that a fresh frame needs. */
+/* Headroom needed for the Ethernet, 802.1Q, IPv6, and UDP headers. */
 #define SL_NET_HEADERS_MAX (14 + 4 + 40 + 8)
 
 struct sl_served; /* served.h */
@@ -35,31 +34,34 @@ struct sl_net {
     struct rte_ether_addr mac;
     struct sl_net_family v4, v6;
     uint8_t link_local[16]; /* fe80::/64 from the MAC (RFC 4291, appendix A) */
-    uint16_t vlan_id;       /* 0 = untagged; else only frames with this tag are mine */
+    uint16_t vlan_id;       /* the only VLAN accepted, or 0 for untagged */
     uint8_t dscp;           /* 0..63; 48 = CS6 */
     uint8_t hop_limit;
-    uint16_t udp_port;  /* frames to udp_port .. udp_port + udp_ports - 1 are gossip; lane i sends
-                           from udp_port + i, or as `spread` says */
-    uint16_t udp_ports; /* at least one per lane, and then the spare ones */
-    const struct sl_rss *spread;    /* NULL: the receive queue of answers is unknown */
-    const struct sl_served *served; /* addresses of groups on this port; NULL: none */
+    /* First of udp_ports gossip ports. Lane i sends from udp_port + i, unless `rss` is set. */
+    uint16_t udp_port;
+    uint16_t udp_ports;             /* at least one per lane, plus the ECMP ports */
+    const struct sl_rss *spread;    /* for source port selection; NULL if RSS is unknown */
+    const struct sl_served *served; /* VIPs served on this port, or NULL */
     uint16_t mtu;
-    uint16_t plane; /* of the port, as in struct sl_endpoint */
-    /* All frames are sealed, so received UDP checksums are not checked: the tags prove more. Sent
-     * frames still have checksums, because NAT routers and hosts on the way need them. */
+    uint16_t plane; /* the port's network plane, as in struct sl_endpoint */
+    /*
+     * Encryption is on, so skip UDP checksum verification for gossip; the AEAD tag is stronger.
+     * Transmitted packets still need checksums for NAT devices and kernel receivers.
+     */
     bool is_sealed;
-    /* Another program has the same IP addresses, and gets all packets except gossip (mine.h). */
+    /* An application shares the IP addresses, and receives everything but gossip and BFD. */
     bool shares_address;
-    bool takes_bfd; /* BFD packets to my MAC, whatever their IP address: the kernel may have it */
+    /* Accept BFD packets for our MAC with any destination IP, which may be the kernel's. */
+    bool takes_bfd;
     bool rx_checksum, tx_checksum_ipv4, tx_checksum_udp; /* copied from struct sl_port */
-    uint8_t ecmp_ports; /* UDP ports for copies of later tries (lib/embed/spare.h) */
+    uint8_t ecmp_ports; /* number of extra source ports for probe retries */
 };
 
 enum sl_net_kind {
     SL_NET_GOSSIP,    /* payload is a gossip frame */
-    SL_NET_NEIGHBOUR, /* ARP or neighbor discovery: for the neighbor table's owner */
-    SL_NET_BFD,       /* for the core that has the sessions: bfd.h */
-    SL_NET_ECHO,      /* ICMP or ICMPv6 echo request to me */
+    SL_NET_NEIGHBOUR, /* ARP or neighbor discovery, for the engine thread */
+    SL_NET_BFD,       /* BFD, for the core that runs the sessions */
+    SL_NET_ECHO,      /* ICMP or ICMPv6 echo request for this node */
     SL_NET_DROP,      /* reason in `drop` */
 };
 
@@ -70,32 +72,33 @@ struct sl_net_l3 {
 };
 
 struct sl_net_rx {
-    uint8_t *payload; /* GOSSIP: the frame */
+    uint8_t *payload; /* the UDP payload, for SL_NET_GOSSIP */
     uint16_t payload_bytes;
     struct sl_net_l3 l3;
     enum sl_drop drop;
     struct sl_endpoint from;
 };
 
-/* Parses one received mbuf (first segment only; chained mbufs are dropped as malformed). The only
-   function that decides what a packet is: the others below, and those for ICMP, ARP and neighbor
-   discovery, rely on its result. */
+/*
+ * Parse, validate, and classify a received packet. Chained mbufs are dropped as malformed. The
+ * functions below and the ICMP, ARP, and ND code rely on this validation.
+ */
 enum sl_net_kind sl_net_classify(const struct sl_net *net, struct rte_mbuf *m,
                                  struct sl_net_rx *rx);
 
-/* Turns a received GOSSIP mbuf, whose payload was replaced by payload_bytes of answer, into the
-   datagram back to its sender: addresses and ports swapped, lengths, DSCP, hop limit and checksums
-   set. */
+/*
+ * Convert a received gossip packet into a reply, in place. The caller must already have written
+ * payload_bytes of reply. Swaps addresses and ports, and sets lengths, DSCP, hop limit, and
+ * checksums.
+ */
 void sl_net_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_rx *rx,
                   uint16_t payload_bytes);
 
-/* Puts headers before a payload that starts at the mbuf's data and is pkt_len long. `lane` selects
- * the source port. */
+/* Prepend Ethernet, IP, and UDP headers to the payload in `m`. `lane` selects the source port. */
 void sl_net_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,
                  const struct rte_ether_addr *next_hop, uint8_t lane);
 
-/* Strips a received GOSSIP mbuf down to its payload (payload_bytes long), for relaying with
- * sl_net_wrap(). */
+/* Strip the headers from a received gossip packet, so that sl_net_wrap() can relay it. */
 void sl_net_unwrap(struct rte_mbuf *m, const struct sl_net_rx *rx, uint16_t payload_bytes);
 
 __END_DECLS

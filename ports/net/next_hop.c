@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Next-hop selection. */
 #include <rte_byteorder.h>
 #include <string.h>
 
 #include "ports/net/net.h"
 #include "ports/net/next_hop.h"
 
-/* Whether the eight bytes at a and at b have the same first `bits`. */
-static bool share_prefix(const uint8_t *a, const uint8_t *b, unsigned bits)
+/* Compare the first `bits` bits, at most 64, of two 8-byte values. */
+static bool prefix_equal(const uint8_t *a, const uint8_t *b, unsigned bits)
 {
     uint64_t x, y;
     memcpy(&x, a, sizeof(x));
@@ -19,9 +20,9 @@ static bool is_on_link_v6(const struct sl_net_family *f, const uint8_t to[16])
     if (sl_ip_is_link_local(to))
         return true;
     if (f->prefix_bits <= 64)
-        return share_prefix(to, f->address, f->prefix_bits);
-    return share_prefix(to, f->address, 64) &&
-           share_prefix(to + 8, f->address + 8, f->prefix_bits - 64u);
+        return prefix_equal(to, f->address, f->prefix_bits);
+    return prefix_equal(to, f->address, 64) &&
+           prefix_equal(to + 8, f->address + 8, f->prefix_bits - 64u);
 }
 
 static bool is_on_link_v4(const struct sl_net_family *f, const uint8_t to[4])

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The neighbor that a packet is handed to. */
+/* Next-hop selection from the port's prefix and default gateway. */
 #include "ports/net/net.h"
 
 __BEGIN_DECLS
 
-/* The address to resolve for `to`: itself if on the link, else the gateway; false if there is
- * neither. */
+/* Set next_hop to `to` if it is on-link, or to the gateway. Returns false if there is no route. */
 bool sl_net_next_hop(const struct sl_net *net, const struct sl_endpoint *to, uint8_t next_hop[16]);
 
-/* The gateways of IPv4 and IPv6. Returns how many there are. */
+/* Copy the configured IPv4 and IPv6 gateways, and return their number. */
 uint8_t sl_net_gateways(const struct sl_net *net, uint8_t out[2][16]);
 
 __END_DECLS

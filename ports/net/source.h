@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Which source addresses a packet may have: an answer to any other would reach nobody, or
- * everybody. */
+/* Martian source filtering: replies to these addresses would be undeliverable or multicast. */
 #include <netinet/in.h>
 #include <rte_byteorder.h>
 #include <stdbool.h>
@@ -16,12 +15,11 @@ static inline bool sl_source_is_v4(rte_be32_t address)
     return first != 0 && first != IN_LOOPBACKNET && first < 224;
 }
 
-/* Refuses mapped addresses too: they are IPv4 in disguise, and must not come from the wire as a
- * member's (RFC 4291, 2.5.5.2). */
+/* Also reject IPv4-mapped sources, which could impersonate IPv4 members (RFC 4291, 2.5.5.2). */
 static inline bool sl_source_is_v6(const uint8_t address[16])
 {
-    static const uint8_t nobody[15] = {0};
+    static const uint8_t zeros[15] = {0};
     if (address[0] == 0xff || memcmp(address, SL_V4_PREFIX, sizeof(SL_V4_PREFIX)) == 0)
         return false;
-    return memcmp(address, nobody, sizeof(nobody)) != 0 || address[15] > 1;
+    return memcmp(address, zeros, sizeof(zeros)) != 0 || address[15] > 1;
 }

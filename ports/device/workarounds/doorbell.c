@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Substitute for RX interrupts on af_packet and af_xdp. */
 #include "ports/device/workarounds/doorbell.h"
 
 #include "ports/device/workarounds/driver_socket.h"
@@ -11,10 +12,10 @@ int sl_doorbell_of_other(const struct sl_port_spec *spec)
     return fd;
 }
 
-int sl_doorbell_find(const struct sl_port_spec *spec, int of_other)
+int sl_doorbell_find(const struct sl_port_spec *spec, int exclude_fd)
 {
     int fds[2] = {0, 0};
     sl_driver_sockets_find(spec, fds, 2);
-    const int fd = fds[0] != of_other ? fds[0] : fds[1];
+    const int fd = fds[0] != exclude_fd ? fds[0] : fds[1];
     return fd > 0 ? fd : 0;
 }

@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The descriptor that becomes readable when a frame arrives; an idle core waits on it. DPDK's
- * drivers on kernel interfaces do not expose it, but it can be found among this process's
- * descriptors. Internal to port.c. Control thread. */
+/*
+ * A doorbell is a descriptor that becomes readable when a packet arrives, so that an idle core can
+ * sleep on it. The af_packet and af_xdp drivers do not expose their sockets, so we search the
+ * process's descriptors. Internal to port.c; runs on the control thread.
+ */
 #include "ports/device/spec.h"
 
-/* Returns the doorbell of a started device with one receive queue, or 0 if it has none. The driver
- * keeps the descriptor: only poll() it for POLLIN. */
-int sl_doorbell_find(const struct sl_port_spec *spec, int of_other);
+/*
+ * Return the doorbell of a started single-queue device, skipping exclude_fd, or 0 if there is none.
+ * The driver owns the descriptor, so use it only with poll().
+ */
+int sl_doorbell_find(const struct sl_port_spec *spec, int exclude_fd);
 
-/* An AF_XDP socket does not show its interface. So this function, called before a port's queues are
- * set up, returns the socket of the node's other port, for sl_doorbell_find(); 0: there is none. */
+/*
+ * Return the AF_XDP socket of the node's other port, or 0. An AF_XDP socket does not reveal its
+ * interface, so call this before setting up the queues and pass the result as exclude_fd.
+ */
 int sl_doorbell_of_other(const struct sl_port_spec *spec);

@@ -11,8 +11,10 @@
 
 #define LIBRARY_PREFIX "/librte_"
 
-/* The ports whose drivers are loaded, up to a NULL; NULL: all drivers. It changes only while the
- * process has one thread that loads libraries. */
+/*
+ * NULL-terminated list of the ports whose drivers may be loaded, or NULL to allow all. It changes
+ * only while no other thread loads libraries.
+ */
 static const struct sl_port_spec *const *limited_to;
 
 /* `file` is a library's file name without the prefix, such as "net_memif.so.23.0". */
@@ -22,8 +24,11 @@ static bool is_driver(const char *file, const char *driver)
            file[strlen(driver)] == '.';
 }
 
-/* Only DPDK knows which driver fits a PCI card. A driver's bus is loaded with the driver. */
-static bool is_needed(const char *path)
+/*
+ * A PCI port needs all drivers, because only DPDK knows which one matches. Bus libraries are loaded
+ * as dependencies of their drivers.
+ */
+static bool is_library_needed(const char *path)
 {
     const char *name = strrchr(path, '/');
     if (limited_to == NULL || name == NULL ||
@@ -46,5 +51,5 @@ void sl_driver_filter_set(const struct sl_port_spec *const *specs)
 void *dlopen(const char *path, int flags)
 {
     void *(*next)(const char *, int) = dlsym(RTLD_NEXT, "dlopen");
-    return next(path != NULL && is_needed(path) ? path : NULL, flags);
+    return next(path != NULL && is_library_needed(path) ? path : NULL, flags);
 }

@@ -12,14 +12,14 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
-static bool is_of_family(int fd, int family)
+static bool has_socket_family(int fd, int family)
 {
     int domain = AF_UNSPEC;
     socklen_t bytes = sizeof(domain);
     return getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &bytes) == 0 && domain == family;
 }
 
-static bool is_bound_to(int fd, const char *interface)
+static bool is_bound_to_interface(int fd, const char *interface)
 {
     struct sockaddr_ll address;
     socklen_t bytes = sizeof(address);
@@ -27,14 +27,14 @@ static bool is_bound_to(int fd, const char *interface)
            address.sll_ifindex == (int)if_nametoindex(interface);
 }
 
-static bool receives(int fd, const struct sl_port_spec *spec)
+static bool is_driver_socket(int fd, const struct sl_port_spec *spec)
 {
     if (spec->kind == SL_PORT_AF_XDP)
-        return is_of_family(fd, AF_XDP);
-    return is_of_family(fd, AF_PACKET) && is_bound_to(fd, spec->device);
+        return has_socket_family(fd, AF_XDP);
+    return has_socket_family(fd, AF_PACKET) && is_bound_to_interface(fd, spec->device);
 }
 
-unsigned sl_driver_sockets_find(const struct sl_port_spec *spec, int *fds, unsigned most)
+unsigned sl_driver_sockets_find(const struct sl_port_spec *spec, int *fds, unsigned max_count)
 {
     unsigned found = 0;
     if (spec->kind != SL_PORT_AF_PACKET && spec->kind != SL_PORT_AF_XDP)
@@ -42,10 +42,10 @@ unsigned sl_driver_sockets_find(const struct sl_port_spec *spec, int *fds, unsig
     DIR *open_files = opendir("/proc/self/fd");
     if (open_files == NULL)
         return 0;
-    for (struct dirent *e = readdir(open_files); e != NULL && found < most;
+    for (struct dirent *e = readdir(open_files); e != NULL && found < max_count;
          e = readdir(open_files)) {
         int fd = atoi(e->d_name);
-        if (receives(fd, spec))
+        if (is_driver_socket(fd, spec))
             fds[found++] = fd;
     }
     closedir(open_files);

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The sockets by which DPDK's drivers on kernel interfaces receive. The drivers do not show them,
- * but they are descriptors of this process. Internal to port.c's helpers. Control thread.
+ * Locates the private sockets of the af_packet and af_xdp drivers by scanning /proc/self/fd.
+ * Internal to ports/device; runs on the control thread.
  */
 #include "ports/device/spec.h"
 
-/* Finds up to `most` sockets of a started device, and returns how many; 0 for a kind of port that
- * has none. The driver keeps the sockets. */
-unsigned sl_driver_sockets_find(const struct sl_port_spec *spec, int *fds, unsigned most);
+/*
+ * Find up to max_count sockets of a started device, and return their number, which is 0 for other
+ * port types. The driver still owns the sockets.
+ */
+unsigned sl_driver_sockets_find(const struct sl_port_spec *spec, int *fds, unsigned max_count);

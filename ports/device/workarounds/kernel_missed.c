@@ -9,9 +9,9 @@
 
 #include "ports/device/workarounds/driver_socket.h"
 
-static uint64_t packet_take(int fd)
+static uint64_t read_and_clear_drops(int fd)
 {
-    struct tpacket_stats stats; /* reading it sets it back to 0 */
+    struct tpacket_stats stats;
     socklen_t bytes = sizeof(stats);
     return getsockopt(fd, SOL_PACKET, PACKET_STATISTICS, &stats, &bytes) == 0 ? stats.tp_drops : 0;
 }
@@ -25,12 +25,12 @@ void sl_kernel_missed_start(struct sl_kernel_missed *m, const struct sl_port_spe
 
 uint64_t sl_kernel_missed_read(struct sl_kernel_missed *m)
 {
-    uint64_t taken = 0;
+    uint64_t drops = 0;
     if (m->count == 0)
         return 0;
     for (unsigned i = 0; i < m->count; i++)
-        taken += packet_take(m->fd[i]);
-    return __atomic_add_fetch(&m->taken, taken, __ATOMIC_RELAXED);
+        drops += read_and_clear_drops(m->fd[i]);
+    return __atomic_add_fetch(&m->taken, drops, __ATOMIC_RELAXED);
 }
 
 void sl_kernel_missed_stop(struct sl_kernel_missed *m)

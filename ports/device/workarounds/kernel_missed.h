@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Frames that the kernel dropped because a ring of af_packet's driver was full, which that driver
- * does not count. Internal to port.c. The control thread starts and stops; any thread reads.
+ * Counts the packets that the kernel drops when an af_packet RX ring is full, which the driver does
+ * not report. Start and stop it on the control thread; any thread may read it.
  */
 #include <stdint.h>
 
@@ -14,7 +14,7 @@ __BEGIN_DECLS
 struct sl_kernel_missed {
     unsigned count;
     int fd[SL_WORKERS_MAX]; /* the driver's sockets */
-    uint64_t taken; /* the atomic sum of all reads, because each read resets the kernel's count */
+    uint64_t taken; /* accumulated atomically, because reading resets the kernel's counter */
 };
 
 /* Starts counting on a started device. Counts nothing for other kinds of port. */

@@ -24,22 +24,24 @@
 
 enum { MESSAGE_CONNECT = 6, MESSAGE_DISCONNECT = 8 }; /* a message's first byte */
 
-/* A client's descriptors that the driver would never close if the handshake ended now: those of
- * regions, and that of a ring which it refuses. Only DPDK's interrupt thread has any. */
+/*
+ * Client descriptors that the driver would leak if the handshake ended now: those of memory regions
+ * and of rejected rings. Used only on DPDK's interrupt thread.
+ */
 static __thread struct {
     int connection, fd;
-} loose[64];
-static __thread unsigned loose_count;
+} pending_fds[64];
+static __thread unsigned pending_count;
 
-static void note_message(int connection, uint8_t type)
+static void track_handshake_message(int connection, uint8_t type)
 {
-    for (unsigned i = loose_count; i-- > 0;) {
-        if (loose[i].connection != connection)
+    for (unsigned i = pending_count; i-- > 0;) {
+        if (pending_fds[i].connection != connection)
             continue;
         if (type == MESSAGE_DISCONNECT)
-            close(loose[i].fd);
+            close(pending_fds[i].fd);
         if (type == MESSAGE_DISCONNECT || type == MESSAGE_CONNECT)
-            loose[i] = loose[--loose_count];
+            pending_fds[i] = pending_fds[--pending_count];
     }
 }
 
@@ -68,8 +70,8 @@ static int real_fd_set(void *handle, int fd)
 
 int sl_memif_intercept_fd_set(void *handle, int fd)
 {
-    if (loose_count > 0 && loose[loose_count - 1].fd == fd) /* the ring is accepted */
-        loose_count--;
+    if (pending_count > 0 && pending_fds[pending_count - 1].fd == fd) /* the ring is accepted */
+        pending_count--;
     sl_memif_guard_set_fd(handle, fd);
     return real_fd_set(handle, fd);
 }
@@ -79,7 +81,7 @@ ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
 {
     if (!is_memif_channel(fd))
         return syscall(SYS_sendmsg, fd, message, flags);
-    note_message(fd, *(const uint8_t *)message->msg_iov[0].iov_base);
+    track_handshake_message(fd, *(const uint8_t *)message->msg_iov[0].iov_base);
     const ssize_t bytes = syscall(SYS_sendmsg, fd, message, flags);
     const bool is_closed = bytes < 0 && (errno == EPIPE || errno == ECONNRESET);
     return is_closed ? (ssize_t)message->msg_iov[0].iov_len : bytes;
@@ -94,12 +96,13 @@ ssize_t recvmsg(int fd, struct msghdr *message, int flags)
     for (struct cmsghdr *c = CMSG_FIRSTHDR(message); bytes > 0 && c != NULL;
          c = CMSG_NXTHDR(message, c)) {
         if (c->cmsg_level == SOL_SOCKET && c->cmsg_type == SCM_RIGHTS &&
-            loose_count < RTE_DIM(loose)) {
-            loose[loose_count].connection = fd;
-            memcpy(&loose[loose_count++].fd, CMSG_DATA(c), sizeof(int));
+            pending_count < RTE_DIM(pending_fds)) {
+            pending_fds[pending_count].connection = fd;
+            memcpy(&pending_fds[pending_count++].fd, CMSG_DATA(c), sizeof(int));
         }
     }
-    note_message(fd, bytes > 0 ? *(uint8_t *)message->msg_iov[0].iov_base : MESSAGE_DISCONNECT);
+    track_handshake_message(fd, bytes > 0 ? *(uint8_t *)message->msg_iov[0].iov_base
+                                          : MESSAGE_DISCONNECT);
     return bytes;
 }
 #endif

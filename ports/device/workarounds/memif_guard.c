@@ -16,28 +16,28 @@
 #include "lib/api/limits.h"
 #include "lib/base/assert.h"
 
-#define LOOK_US 50
-#define CLOSED  UINT16_MAX /* in the place of a device's id */
+#define POLL_US 50
+#define CLOSED  UINT16_MAX /* overwrites the port ID to signal completion */
 
 struct queue {
     /* The control thread writes these before the first burst. */
     const void *handle __attribute__((aligned(RTE_CACHE_LINE_SIZE)));
-    eth_rx_burst_t driver_burst; /* both ways have this type */
+    eth_rx_burst_t driver_burst; /* RX and TX bursts have the same signature */
     void *driver_queue;
     uint16_t ethdev_id;
     bool has_ring;    /* DPDK's interrupt thread writes, the worker reads */
     bool is_in_burst; /* the worker writes, DPDK's interrupt thread reads */
 };
 
-static struct way {
+static struct direction {
     struct queue queues[SL_WORKERS_MAX];
-    void *pointers[SL_WORKERS_MAX]; /* to the queues, as DPDK's bursts take them */
-} ways[RTE_MAX_ETHPORTS * SL_MEMIF_WAYS];
+    void *pointers[SL_WORKERS_MAX]; /* replaces the queue data array in rte_eth_fp_ops */
+} directions[RTE_MAX_ETHPORTS * SL_MEMIF_WAYS];
 
 static __thread const void *last_handle;
 
 /* A ring is mapped only when the link comes up, at the end of the handshake. */
-static bool is_usable(const struct queue *q)
+static bool is_ring_mapped(const struct queue *q)
 {
     struct rte_eth_link link;
     return __atomic_load_n(&q->has_ring, __ATOMIC_SEQ_CST) &&
@@ -47,39 +47,43 @@ static bool is_usable(const struct queue *q)
 static uint16_t guarded_burst(void *queue, struct rte_mbuf **packets, uint16_t count)
 {
     struct queue *q = queue;
-    if (!__atomic_load_n(&q->has_ring, __ATOMIC_RELAXED)) /* so note_ring() waits for one burst */
+    /* Check before setting is_in_burst, so that set_ring_state() waits for at most one burst. */
+    if (!__atomic_load_n(&q->has_ring, __ATOMIC_RELAXED))
         return 0;
     __atomic_store_n(&q->is_in_burst, true, __ATOMIC_SEQ_CST);
-    count = is_usable(q) ? q->driver_burst(q->driver_queue, packets, count) : 0;
+    count = is_ring_mapped(q) ? q->driver_burst(q->driver_queue, packets, count) : 0;
     __atomic_store_n(&q->is_in_burst, false, __ATOMIC_RELEASE);
     return count;
 }
 
-void sl_memif_guard_add(uint16_t ethdev_id, enum sl_memif_way way, uint16_t queue)
+void sl_memif_guard_add(uint16_t ethdev_id, enum sl_memif_way direction, uint16_t queue)
 {
-    struct queue *q = &ways[ethdev_id * SL_MEMIF_WAYS + way].queues[queue];
+    struct queue *q = &directions[ethdev_id * SL_MEMIF_WAYS + direction].queues[queue];
     SL_ASSERT(last_handle != NULL);
     q->ethdev_id = ethdev_id;
     __atomic_store_n(&q->has_ring, false, __ATOMIC_RELAXED);
     __atomic_store_n(&q->handle, last_handle, __ATOMIC_RELEASE);
 }
 
-static void guard_way(struct way *way, eth_rx_burst_t *burst, struct rte_ethdev_qdata *queues)
+static void wrap_burst_function(struct direction *direction, eth_rx_burst_t *burst,
+                                struct rte_ethdev_qdata *queues)
 {
-    for (unsigned i = 0; i < SL_WORKERS_MAX && way->queues[i].handle != NULL; i++) {
-        way->queues[i].driver_burst = *burst;
-        way->queues[i].driver_queue = queues->data[i];
-        way->pointers[i] = &way->queues[i];
+    for (unsigned i = 0; i < SL_WORKERS_MAX && direction->queues[i].handle != NULL; i++) {
+        direction->queues[i].driver_burst = *burst;
+        direction->queues[i].driver_queue = queues->data[i];
+        direction->pointers[i] = &direction->queues[i];
     }
     *burst = guarded_burst;
-    queues->data = way->pointers;
+    queues->data = direction->pointers;
 }
 
 void sl_memif_guard_start(uint16_t ethdev_id)
 {
     struct rte_eth_fp_ops *ops = &rte_eth_fp_ops[ethdev_id];
-    guard_way(&ways[ethdev_id * SL_MEMIF_WAYS + SL_MEMIF_RX], &ops->rx_pkt_burst, &ops->rxq);
-    guard_way(&ways[ethdev_id * SL_MEMIF_WAYS + SL_MEMIF_TX], &ops->tx_pkt_burst, &ops->txq);
+    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_WAYS + SL_MEMIF_RX], &ops->rx_pkt_burst,
+                        &ops->rxq);
+    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_WAYS + SL_MEMIF_TX], &ops->tx_pkt_burst,
+                        &ops->txq);
 }
 
 static void close_device(void *argument)
@@ -95,21 +99,22 @@ void sl_memif_guard_close(uint16_t ethdev_id)
     if (rte_eal_alarm_set(1, close_device, &ethdev_id) != 0)
         close_device(&ethdev_id);
     while (__atomic_load_n(&ethdev_id, __ATOMIC_ACQUIRE) != CLOSED)
-        usleep(LOOK_US);
+        usleep(POLL_US);
 }
 
-static void note_ring(struct queue *q, bool has_ring)
+static void set_ring_state(struct queue *q, bool has_ring)
 {
     __atomic_store_n(&q->has_ring, has_ring, __ATOMIC_SEQ_CST);
     while (!has_ring && __atomic_load_n(&q->is_in_burst, __ATOMIC_SEQ_CST))
-        usleep(LOOK_US);
+        usleep(POLL_US);
 }
 
 void sl_memif_guard_set_fd(const void *handle, int fd)
 {
     last_handle = handle;
-    for (struct way *way = ways; way < ways + RTE_DIM(ways); way++)
-        for (struct queue *q = way->queues; q < way->queues + SL_WORKERS_MAX; q++)
+    for (struct direction *direction = directions; direction < directions + RTE_DIM(directions);
+         direction++)
+        for (struct queue *q = direction->queues; q < direction->queues + SL_WORKERS_MAX; q++)
             if (__atomic_load_n(&q->handle, __ATOMIC_ACQUIRE) == handle)
-                note_ring(q, fd >= 0);
+                set_ring_state(q, fd >= 0);
 }

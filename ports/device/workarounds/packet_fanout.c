@@ -13,42 +13,42 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* The group's number in the option's value; the other bits say how the kernel spreads frames. */
-#define NUMBER 0xffffu
+/* Group ID bits of the PACKET_FANOUT value. The other bits hold the mode and flags. */
+#define GROUP_ID_MASK 0xffffu
 
-static int set_option(int fd, int level, int option, const void *value, socklen_t bytes)
+static int real_setsockopt(int fd, int level, int option, const void *value, socklen_t bytes)
 {
     return (int)syscall(SYS_setsockopt, fd, level, option, value, bytes);
 }
 
-/* The index of the interface that a packet socket is bound to; 0: none. */
-static int interface_of(int fd)
+/* Return the ifindex that a packet socket is bound to, or 0. */
+static int get_bound_ifindex(int fd)
 {
     struct sockaddr_ll address = {.sll_ifindex = 0};
     socklen_t bytes = sizeof(address);
     return getsockname(fd, (struct sockaddr *)&address, &bytes) == 0 ? address.sll_ifindex : 0;
 }
 
-/* Joins the group of the port's earlier queues, if there are any. Control thread. */
-static int join_group(int fd, uint32_t wanted)
+/* Join the fanout group of the port's earlier queues, or create one. Runs on the control thread. */
+static int join_fanout_group(int fd, uint32_t wanted)
 {
     static int member = -1; /* the socket that joined last; it may be closed, or another port's */
     uint32_t group = 0;
     socklen_t bytes = sizeof(group);
     if (getsockopt(member, SOL_PACKET, PACKET_FANOUT, &group, &bytes) != 0 ||
-        interface_of(member) != interface_of(fd))
+        get_bound_ifindex(member) != get_bound_ifindex(fd))
         group = 0;
-    wanted &= ~NUMBER;
-    wanted |= group != 0 ? group & NUMBER : (uint32_t)PACKET_FANOUT_FLAG_UNIQUEID << 16;
+    wanted &= ~GROUP_ID_MASK;
+    wanted |= group != 0 ? group & GROUP_ID_MASK : (uint32_t)PACKET_FANOUT_FLAG_UNIQUEID << 16;
     member = fd;
-    return set_option(fd, SOL_PACKET, PACKET_FANOUT, &wanted, sizeof(wanted));
+    return real_setsockopt(fd, SOL_PACKET, PACKET_FANOUT, &wanted, sizeof(wanted));
 }
 
 int setsockopt(int fd, int level, int option, const void *value, socklen_t bytes)
 {
     uint32_t wanted;
     if (level != SOL_PACKET || option != PACKET_FANOUT || bytes != sizeof(wanted))
-        return set_option(fd, level, option, value, bytes);
+        return real_setsockopt(fd, level, option, value, bytes);
     memcpy(&wanted, value, sizeof(wanted));
-    return join_group(fd, wanted);
+    return join_fanout_group(fd, wanted);
 }

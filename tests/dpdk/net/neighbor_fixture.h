@@ -40,7 +40,7 @@ class Neighbor : public testing::Test
         rte_pktmbuf_free(m);
     }
 
-    static void note_rival(void *context, const sl_contender *rival)
+    static void note_rival(void *context, const sl_address_conflict *rival)
     {
         static_cast<Neighbor *>(context)->rivals.push_back(*rival);
     }
@@ -140,7 +140,7 @@ class Neighbor : public testing::Test
     MbufPool pool{16383};
     sl_net net = node();
     std::vector<Bytes> sent;
-    std::vector<sl_contender> rivals;
+    std::vector<sl_address_conflict> rivals;
     sl_neighbors *table;
     uint64_t now;
 };
