@@ -232,11 +232,10 @@ static int copy_node_options(struct sl_agent *a, const struct sl_agent_options *
     if (sl_node_copy_options(o->node, n, errbuf) != 0)
         return -EINVAL;
     if ((o->key_file != NULL) + (n->keys != NULL) + o->is_insecure != 1)
-        return sl_node_refuse(errbuf,
-                              "give a key file, which `starling keygen FILE` makes, or keys, "
-                              "or choose to be insecure; but only one of these");
+        return sl_node_refuse(errbuf, "set exactly one of: a key file (create it with `starling "
+                                      "keygen FILE`), keys, or insecure mode");
     if (n->v4.port != 0 || n->v6.port != 0 || n->second.port != 0)
-        return sl_node_refuse(errbuf, "an agent has one address; set it by options.listen");
+        return sl_node_refuse(errbuf, "an agent has one address; set it with options.listen");
     a->event = n->event;
     a->context = n->context;
     n->is_insecure = o->is_insecure;
@@ -309,7 +308,7 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
     a->node->read_clock = read_clock;
     if (sl_node_defer_verification(a->node) != 0)
         return sl_node_lacks_memory(errbuf);
-    SL_LOG(SL_LOG_NOTICE, "'%s' listens at %s", node.name, sl_endpoint_text(&node.bound).text);
+    SL_LOG(SL_LOG_NOTICE, "'%s' is listening on %s", node.name, sl_endpoint_text(&node.bound).text);
     return tags.after[0] != '\0' ? publish_tags(a, &tags, errbuf) : 0;
 }
 
@@ -358,7 +357,7 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
 {
     char message[SL_ERRBUF_SIZE] = "";
     if (out == NULL)
-        return sl_node_refuse(errbuf, "the place for the agent is NULL");
+        return sl_node_refuse(errbuf, "argument 'agent' must not be NULL");
     struct sl_secret_memory memory;
     struct sl_agent_options copy;
     *out = NULL;
@@ -452,7 +451,7 @@ static const char *describe_join_error(const struct sl_agent *a, int error)
     if (error == -EKEYREJECTED)
         return "no member probes this node, which lacks the signature or certificate that they "
                "have; give it a node key and, if they use an authority, a certificate";
-    return error == -EINPROGRESS ? "the node is still joining" : "the node has ended";
+    return error == -EINPROGRESS ? "the node is still joining" : "the node has stopped";
 }
 
 int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char errbuf[SL_ERRBUF_SIZE])

@@ -67,7 +67,7 @@ int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
     rc = open_socket(&node->bound);
     if (rc < 0)
         return sl_refuse(-rc, errbuf, SL_ERRBUF_SIZE,
-                         "cannot listen at '%.80s': %s; choose another address or port",
+                         "cannot listen on '%.80s': %s; choose another address or port",
                          o->listen != NULL ? o->listen : ":7947", strerror(-rc));
     a->socket.fd = rc;
     const int buffer_bytes = RECEIVE_BUFFER_BYTES;

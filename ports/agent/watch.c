@@ -57,7 +57,7 @@ static void reload_keys(struct sl_agent *a)
         explicit_bzero(keys, sizeof(keys));
         a->must_retry_keys = rc != 0;
         if (rc == 0)
-            SL_LOG(SL_LOG_NOTICE, "key file %s has changed: this node seals with %04x", a->key_path,
+            SL_LOG(SL_LOG_NOTICE, "key file %s has changed; the primary key is %04x", a->key_path,
                    a->file_keys.keys[0].id);
     }
     const char *error = is_hung ? "key file: its file system is not responding" : a->file_why;
@@ -99,17 +99,17 @@ void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
     sl_reporter_poll_events(&a->node->monitor->reporter, a->node->own->now_ns);
     if (event->type == SL_EVENT_SELF_JOINED && sl_endpoint_is_set(&event->endpoint) &&
         has_rejected_all_members(a->node->engine)) {
-        a->join_error = sl_refuse(
-            EKEYREJECTED, a->join_why, SL_ERRBUF_SIZE,
-            "this node accepts no member's claim; let all members sign, under one authority");
+        a->join_error = sl_refuse(EKEYREJECTED, a->join_why, SL_ERRBUF_SIZE,
+                                  "this node rejected the records of all members; enable signing "
+                                  "on all members, with the same authority");
     } else if (event->type == SL_EVENT_SELF_JOINED ||
                (a->join_error == -EKEYREJECTED && !has_rejected_all_members(a->node->engine))) {
         a->join_error = 0;
     } else if (event->type == SL_EVENT_NAME_IN_USE) {
-        a->join_error =
-            sl_refuse(EEXIST, a->join_why, SL_ERRBUF_SIZE,
-                      "the member at %s has the name '%s'; end it, or give this node another name",
-                      sl_endpoint_text(&event->endpoint).text, a->node->engine->config.name);
+        a->join_error = sl_refuse(
+            EEXIST, a->join_why, SL_ERRBUF_SIZE,
+            "the member at %s already has the name '%s'; stop it, or give this node another name",
+            sl_endpoint_text(&event->endpoint).text, a->node->engine->config.name);
     }
 }
 

@@ -67,8 +67,8 @@ static int report_address_conflict(const struct sl_port_spec *port,
                                    const struct sl_endpoint *address)
 {
     SL_LOG(SL_LOG_ERROR,
-           "port %s: address conflict: %s on this host serves %s already: this node ends; end that "
-           "one, or set another port.address",
+           "port %s: address conflict: %s on this host already serves %s; stop it, or change "
+           "port.address",
            port->text, holder->text, sl_endpoint_text(address).text);
     return -EADDRINUSE;
 }
@@ -78,10 +78,10 @@ static int report_device_conflict(const struct sl_port_spec *port,
 {
     bool is_pci = port->kind == SL_PORT_PCI;
     SL_LOG(SL_LOG_ERROR,
-           "port %s: %s on this host uses %s%s, which only one process can use%s: this node ends; "
-           "end that one, or set another %s in port.device",
+           "port %s: %s on this host uses %s%s, which only one process can use%s; stop it, or set "
+           "another %s in port.device",
            port->text, holder->text, is_pci ? "" : "interface ", port->device,
-           is_pci ? "" : " with AF_XDP", is_pci ? "card" : "interface");
+           is_pci ? "" : " with AF_XDP", is_pci ? "NIC" : "interface");
     return -EADDRINUSE;
 }
 
@@ -99,8 +99,8 @@ static int bind_name(struct sl_address_lock *lock, const struct sl_port_spec *po
     if (fd >= 0)
         close(fd);
     if (error != EADDRINUSE)
-        SL_LOG(SL_LOG_ERROR, "port %s: cannot lock the address: %s; are Unix sockets filtered?",
-               port->text, strerror(error));
+        SL_LOG(SL_LOG_ERROR, "port %s: cannot lock the address: %s; allow UNIX sockets", port->text,
+               strerror(error));
     return -error;
 }
 
@@ -120,8 +120,8 @@ static int acquire_lock(struct sl_address_lock *lock, const struct sl_port_spec 
         nanosleep(&pause, NULL);
     }
     SL_LOG(SL_LOG_WARNING,
-           "port %s: %s, which is not a node, has taken the name of this node's lock: starts "
-           "without the lock; end that process (`ss -xap | grep starlingd`)",
+           "port %s: %s, which is not a node, has bound this node's lock socket; starting without "
+           "the lock; stop that process (`ss -xap | grep starlingd`)",
            port->text, holder->text);
     return 0;
 }
@@ -186,8 +186,8 @@ int sl_address_lock_take_fence(struct sl_address_lock *lock, const struct sl_por
     int rc = acquire_lock(lock, port, &name, &holder);
     if (rc == -EADDRINUSE)
         SL_LOG(SL_LOG_ERROR,
-               "%s moves addresses on this host already, which only one node can do: this node "
-               "ends; end that one, or give all groups to it",
+               "%s already manages VIPs on this host, which only one node can do; stop it, or move "
+               "all VIP groups to it",
                holder.text);
     return rc;
 }
@@ -202,9 +202,7 @@ int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port
     lock->fd = -1;
     int rc = acquire_lock(lock, port, &name, &holder);
     if (rc == -EADDRINUSE)
-        SL_LOG(SL_LOG_ERROR,
-               "%s writes %s already: this node ends; end that one, or set another `state_file` in "
-               "[vip]",
+        SL_LOG(SL_LOG_ERROR, "%s already writes %s; stop it, or change `state_file` in [vip]",
                holder.text, path);
     return rc;
 }

@@ -52,8 +52,7 @@ int sl_link_watch_open(struct sl_link_watch *w, const struct sl_port_spec *spec)
     if (w->fd >= 0)
         return 0;
     const int error = w->fd;
-    SL_LOG(SL_LOG_ERROR,
-           "port %s: cannot ask the kernel for the link's state: %s; is netlink filtered?",
+    SL_LOG(SL_LOG_ERROR, "port %s: cannot monitor the link state: %s; allow netlink sockets",
            spec->text, strerror(-error));
     sl_link_watch_close(w);
     return error;
@@ -132,11 +131,11 @@ static void update_name(struct sl_link_watch *w, const char *name)
     w->addresses_changed = true;
     if (if_nametoindex(w->interface) != w->index)
         SL_LOG(SL_LOG_WARNING,
-               "interface %s is called %s now: this node goes on there, but looks for %s at its "
-               "next start; give the interface its name back, or write the new one in `device`",
+               "interface %s was renamed to %s; the node keeps running, but will need %s when it "
+               "restarts; restore the name, or update `device`",
                w->interface, name, w->interface);
     else
-        SL_LOG(SL_LOG_NOTICE, "interface %s has its name back", w->interface);
+        SL_LOG(SL_LOG_NOTICE, "interface %s has its original name again", w->interface);
 }
 
 /* Warn if the MTU becomes too small. Probes still pass, so the loss would be hard to diagnose. */
@@ -145,11 +144,11 @@ static void update_mtu(struct sl_link_watch *w, unsigned mtu)
     bool too_small = mtu != 0 && mtu < w->packet_bytes;
     if (too_small && !w->is_short)
         SL_LOG(SL_LOG_WARNING,
-               "interface %s has MTU %u now, and this node's packets have up to %u bytes: longer "
-               "ones are lost; run `ip link set %s mtu %u`",
+               "interface %s now has MTU %u, but this node's packets are up to %u bytes, so large "
+               "ones are dropped; run `ip link set %s mtu %u`",
                w->name, mtu, w->packet_bytes, w->name, w->packet_bytes);
     else if (!too_small && w->is_short)
-        SL_LOG(SL_LOG_NOTICE, "interface %s takes this node's longest packets again", w->name);
+        SL_LOG(SL_LOG_NOTICE, "the MTU of interface %s is large enough again", w->name);
     w->is_short = too_small;
 }
 

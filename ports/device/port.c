@@ -83,7 +83,7 @@ static int find_or_create_device(struct sl_port *port, const struct sl_port_conf
     sl_port_spec_device_name(&config->spec, name, sizeof(name));
     if (rte_eth_dev_get_port_by_name(name, &port->ethdev_id) != 0)
         return log_memlock_or_port_error(config, ring_bytes(config), -ENODEV,
-                                         "DPDK brought up no such device",
+                                         "DPDK did not create the device",
                                          "see the driver's errors above; if there are none, the "
                                          "driver is missing: apt install librte-meta-net");
     return 0;
@@ -116,7 +116,7 @@ static void choose_offloads(struct sl_port *port, const struct sl_port_config *c
 static const char *receive_queue_hint(const struct sl_port_config *config, int error)
 {
     if (error == -EBUSY)
-        return "another process holds it";
+        return "another process is using it";
     return config->spec.kind == SL_PORT_AF_XDP
                ? "if the MTU is above 3300, set the interface's MTU to 1500 (with a veth, also at "
                  "its other end), or use af_packet; else try fewer workers"
@@ -137,7 +137,7 @@ static int set_up_queues(const struct sl_port *port, const struct sl_port_config
     }
     int error = rte_eth_dev_adjust_nb_rx_tx_desc(port->ethdev_id, &rx, &tx);
     if (error)
-        return log_port_error(config, error, "cannot fit the descriptor counts",
+        return log_port_error(config, error, "cannot adjust the descriptor counts",
                               "change port.rx_descriptors and port.tx_descriptors");
     for (uint16_t q = 0; q < port->queues; q++) {
         error = rte_eth_rx_queue_setup(port->ethdev_id, q, rx, socket, NULL, config->pool[q]);
@@ -186,11 +186,12 @@ static int configure_device(struct sl_port *port, const struct sl_port_config *c
     struct rte_eth_dev_info info;
     int error = rte_eth_dev_info_get(port->ethdev_id, &info);
     if (error)
-        return log_port_error(config, error, "cannot read what the device offers",
-                              "try another port kind");
+        return log_port_error(config, error, "cannot query the device's capabilities",
+                              "try another port type");
     snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
     if (port->queues > info.max_rx_queues || port->queues > info.max_tx_queues) {
-        SL_LOG(SL_LOG_ERROR, "port %s: %u workers need as many queue pairs, the device has %u; %s",
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: %u workers need one queue pair each, but the device has %u; %s",
                config->spec.text, port->queues, RTE_MIN(info.max_rx_queues, info.max_tx_queues),
                "use fewer workers");
         return -EINVAL;
@@ -203,7 +204,7 @@ static int configure_device(struct sl_port *port, const struct sl_port_config *c
     sl_steer_configure(&conf, &info, port->queues);
     error = rte_eth_dev_configure(port->ethdev_id, port->queues, port->queues, &conf);
     if (error)
-        return log_port_error(config, error, "the device refuses its configuration",
+        return log_port_error(config, error, "cannot configure the device",
                               "try fewer workers or a smaller MTU");
     error = set_mtu(port, config);
     if (error)
@@ -226,8 +227,8 @@ static void warn_if_unread_queues(const struct sl_port_config *config)
     uint32_t queues = sl_interface_receive_queues(config->spec.device);
     if (config->spec.kind == SL_PORT_AF_XDP && queues > config->queues)
         SL_LOG(SL_LOG_WARNING,
-               "port %s: %s has %u receive queues and we take %u, so frames will be lost; run "
-               "`ethtool -L %s` with a count of %u, or steer UDP port %u to these queues",
+               "port %s: %s has %u receive queues, but this node reads only %u, so packets will be "
+               "lost; run `ethtool -L %s` with a count of %u, or steer UDP port %u to these queues",
                config->spec.text, config->spec.device, queues, config->queues, config->spec.device,
                config->queues, config->udp_port);
 }
@@ -237,12 +238,12 @@ static int read_mac_and_mtu(struct sl_port *port, const struct sl_port_config *c
     int error = rte_eth_macaddr_get(port->ethdev_id, &port->mac);
     if (error)
         return log_port_error(config, error, "cannot read the MAC address",
-                              "try another port kind");
+                              "try another port type");
     if (port->ring[0] != NULL)
         sl_port_ring_mac(port);
     error = rte_eth_dev_get_mtu(port->ethdev_id, &port->mtu);
     if (error)
-        return log_port_error(config, error, "cannot read the MTU", "set one");
+        return log_port_error(config, error, "cannot read the MTU", "set port.mtu");
     uint16_t kernel = uses_kernel_interface(config) ? sl_interface_mtu(config->spec.device) : 0;
     if (kernel)
         port->mtu = kernel;
@@ -273,8 +274,8 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
             config, -ENOTCONN, "cannot reach a server at this socket",
             "start it first and let this user write the socket, or add ,role=server");
     if (error)
-        return log_port_error(config, error, "the device does not start",
-                              "see the driver's lines above");
+        return log_port_error(config, error, "cannot start the device",
+                              "see the driver's errors above");
     if (config->spec.kind == SL_PORT_MEMIF)
         sl_memif_guard_start(port->ethdev_id);
     error = read_mac_and_mtu(port, config);
@@ -373,12 +374,11 @@ int sl_port_replug(const struct sl_port_config *config)
         sl_port_spec_eal_argument(&config->spec, config->queues, argument, sizeof(argument));
     const char *arguments = error ? NULL : strchr(argument, ',');
     if (arguments == NULL)
-        return log_port_error(config, -ENOTSUP, "only a virtual device can be made anew",
-                              "start again");
+        return log_port_error(config, -ENOTSUP, "only a virtual device can be recreated",
+                              "restart the node");
     rte_eal_hotplug_remove("vdev", name);
     error = rte_eal_hotplug_add("vdev", name, arguments + 1);
-    return error ? log_port_error(config, error,
-                                  "the driver does not take the interface that is there now",
-                                  "see `ip link`, then start again")
+    return error ? log_port_error(config, error, "cannot attach the driver to the new interface",
+                                  "check `ip link`, then restart the node")
                  : 0;
 }

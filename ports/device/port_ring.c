@@ -50,7 +50,8 @@ int sl_port_ring_create(struct sl_port *port, const struct sl_port_config *confi
                                         RING_F_SP_ENQ | RING_F_SC_DEQ | RING_F_EXACT_SZ);
         if (!port->ring[q]) {
             int error = -rte_errno;
-            SL_LOG(SL_LOG_ERROR, "port %s: no ring of %u: %s; give EAL more memory (-m)",
+            SL_LOG(SL_LOG_ERROR,
+                   "port %s: cannot create a ring of %u entries: %s; give EAL more memory (-m)",
                    config->spec.text, size, rte_strerror(-error));
             free_rings(port);
             return error;
@@ -58,7 +59,8 @@ int sl_port_ring_create(struct sl_port *port, const struct sl_port_config *confi
     }
     int id = rte_eth_from_rings(name, port->ring, port->queues, port->ring, port->queues, 0);
     if (id < 0) {
-        SL_LOG(SL_LOG_ERROR, "port %s: no ring device with %u queues (%s); use 1 to 16 workers",
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: cannot create a ring device with %u queues (%s); use 1 to 16 workers",
                config->spec.text, port->queues, rte_strerror(rte_errno));
         free_rings(port);
         return -EINVAL;

@@ -160,8 +160,8 @@ void sl_steer_start(uint16_t ethdev_id, const char *name, uint16_t first_port, u
                 continue;
             SL_LOG(SL_LOG_INFO, "port %s: the device does not steer by UDP port (%s); %s", name,
                    error.message ? error.message : rte_strerror(-failed),
-                   queues > 1 ? "its hash alone spreads frames over the workers"
-                              : "its one queue receives all frames");
+                   queues > 1 ? "using plain RSS to distribute packets over the workers"
+                              : "its only queue receives all packets");
             rte_flow_flush(ethdev_id, &error);
             return;
         }

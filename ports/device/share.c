@@ -44,11 +44,10 @@ int sl_share_prepare(struct sl_port_spec *spec, const uint8_t v4[4], const uint8
     if (!spec->is_shared)
         return 0;
     if (sizeof(program) == 0) {
-        SL_LOG(
-            SL_LOG_ERROR,
-            "port %s: this starlingd was built without the XDP program that shares a card; build "
-            "it where clang and libbpf-dev are installed, or use af_packet:%s",
-            spec->text, spec->device);
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: this starlingd was built without the XDP program for shared interfaces; "
+               "rebuild it with clang and libbpf-dev installed, or use af_packet:%s",
+               spec->text, spec->device);
         return -ENOTSUP;
     }
     if (v4 != NULL)
@@ -57,7 +56,7 @@ int sl_share_prepare(struct sl_port_spec *spec, const uint8_t v4[4], const uint8
         memcpy(addresses + 4, v6, 16);
     int fd = write_program(addresses);
     if (fd < 0) {
-        SL_LOG(SL_LOG_ERROR, "port %s: no memory for its XDP program: %s", spec->text,
+        SL_LOG(SL_LOG_ERROR, "port %s: cannot create the XDP program file: %s", spec->text,
                strerror(-fd));
         return fd;
     }

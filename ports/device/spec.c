@@ -423,9 +423,7 @@ static int check_interface(const struct check_context *a)
         return error;
     if (!sl_interface_has_ethernet(name))
         return fail_check(
-            a, EINVAL,
-            "interface %s carries no Ethernet frames (a loopback, a tunnel?); name one that "
-            "does, see `ip link`",
+            a, EINVAL, "interface %s is not an Ethernet interface; choose another from `ip link`",
             name);
     return 0;
 }
@@ -440,9 +438,8 @@ static int check_xdp(const struct check_context *a)
         return 0;
     return fail_check(
         a, EBUSY,
-        "interface %s has the XDP program of another program, such as a firewall; use "
-        "af_packet:%s, which works beside it, or if nobody needs it, unload it: `ip link "
-        "set dev %s %s off`",
+        "interface %s already has an XDP program, such as a firewall; use af_packet:%s, which can "
+        "coexist with it, or unload it with `ip link set dev %s %s off`",
         name, name, name, attached);
 }
 
@@ -455,9 +452,10 @@ static int check_socket(const struct check_context *a, int family, const char *r
     }
     int error = errno;
     if (error == EPERM)
-        return fail_check(a, error, "no permission; run as root or with %s", rights);
+        return fail_check(a, error, "permission denied; run as root or with %s", rights);
     if (error == EAFNOSUPPORT)
-        return fail_check(a, error, "this kernel has no such sockets; use another kind of port");
+        return fail_check(a, error,
+                          "the kernel does not support this socket family; use another port type");
     return fail_check(a, error, "cannot open a raw socket: %s", strerror(error));
 }
 
@@ -470,7 +468,7 @@ static int check_memif(const struct check_context *a)
         return 0;
     return fail_check(
         a, errno,
-        "folder %s: %s; the socket needs a folder that exists and that this process may use",
+        "directory %s: %s; the socket's directory must exist and be accessible to this process",
         directory, strerror(errno));
 }
 
@@ -498,11 +496,10 @@ static int check_pci(const struct check_context *a)
     target[length < 0 ? 0 : length] = '\0';
     const char *driver = basename(target);
     if (length < 0 || !is_usable_driver(driver))
-        return fail_check(
-            a, EBUSY,
-            "%s is bound to %s; run `systemctl enable --now starling-bind@%s`, which lends it to "
-            "this node unless the machine is reached by it",
-            device, length < 0 ? "no driver" : driver, device);
+        return fail_check(a, EBUSY,
+                          "%s is bound to %s; run `systemctl enable --now starling-bind@%s`, which "
+                          "rebinds it for DPDK unless the host is using it",
+                          device, length < 0 ? "no driver" : driver, device);
     return 0;
 }
 
@@ -516,7 +513,7 @@ static int check_packet_size(const struct check_context *a)
     const char *given = strstr(spec->options, "framesz=");
     if (spec->kind == SL_PORT_AF_XDP && spec->packet_bytes > XDP_PACKET_BYTES_MAX)
         return fail_check(a, EMSGSIZE,
-                          "this kind of port carries packets of at most %u bytes, not %u; lower "
+                          "this port type supports packets of at most %u bytes, not %u; lower "
                           "max_udp_payload and mtu or use af_packet",
                           XDP_PACKET_BYTES_MAX, spec->packet_bytes);
     if (spec->kind == SL_PORT_AF_PACKET && given != NULL &&

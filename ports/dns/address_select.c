@@ -43,7 +43,7 @@ static struct sl_address_choice select_by_route(const struct sl_address_query *q
     const struct sl_endpoint none = {.port = 0};
     /* A socket that is bound to an interface gets a source address even without a route. */
     const char *reason = q->interface[0] != '\0' ? "the kernel prefers it on the port's interface"
-                                                 : "the default route has it as its source";
+                                                 : "it is the source address of the default route";
     struct sl_address_choice c = {sl_own_address_find(q->interface, is_v6, &none), reason, ""};
     bool has_route = false, needs_family = q->seed_count == 0;
     for (uint32_t i = 0; i < q->seed_count && !has_route; i++) {
@@ -54,15 +54,16 @@ static struct sl_address_choice select_by_route(const struct sl_address_query *q
         if (!address.exists || address.at.port == 0)
             continue;
         c = (struct sl_address_choice){sl_own_address_find(q->interface, is_v6, &address.at),
-                                       "the machine sends from it to the seed ", q->seeds[index]};
+                                       "it is the source address of the route to seed ",
+                                       q->seeds[index]};
         has_route = c.own.set && !c.own.is_guess;
     }
     if (q->is_named && q->attempt >= q->seed_count)
         c = (struct sl_address_choice){
             sl_own_address_by_number(q->interface, is_v6, q->attempt - q->seed_count),
-            "a seed's name stands for this machine, perhaps in that network", ""};
+            "a seed name refers to this host, possibly on that network", ""};
     else if (c.own.is_guess)
-        c = (struct sl_address_choice){c.own, "no route shows a better one", ""};
+        c = (struct sl_address_choice){c.own, "no route suggests a better one", ""};
     if (!needs_family)
         c.own = (struct sl_own_address){.set = false};
     return c;

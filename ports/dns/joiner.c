@@ -23,7 +23,7 @@ static void handle_join_result(void *context, uint64_t seeds, int result)
         return;
     j->passed_count = 0;
     if (result != -ESHUTDOWN)
-        SL_LOG(SL_LOG_WARNING, "join: the engine did not take %u seeds: %s", (unsigned)seeds,
+        SL_LOG(SL_LOG_WARNING, "join: the engine rejected %u seeds: %s", (unsigned)seeds,
                strerror(-result));
 }
 
@@ -175,8 +175,8 @@ int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t adde
         if (list_contains_seed(old[i].text, added, added_count))
             continue;
         if (is_full || (old[i].error != 0 && old[i].count == 0))
-            SL_LOG(SL_LOG_NOTICE, "join: the added seed '%s' is dropped, because %s", old[i].text,
-                   is_full ? "newer seeds need its place" : "it has no address");
+            SL_LOG(SL_LOG_NOTICE, "join: dropped the added seed '%s' because %s", old[i].text,
+                   is_full ? "the seed list is full" : "it has no address");
         else
             all[count++] = old[i].text;
     }

@@ -183,8 +183,7 @@ int sl_resolver_create(struct sl_resolver **out, uint16_t default_port, sl_looku
         return 0;
     }
     SL_LOG(SL_LOG_ERROR,
-           "seeds: cannot prepare to look names up: %s; free memory or raise the limit of open "
-           "files",
+           "seeds: cannot create the resolver: %s; free memory or raise the open file limit",
            strerror(-error));
     free(r);
     return error;
@@ -209,7 +208,7 @@ int sl_resolver_set(struct sl_resolver *r, const char *const *seeds, uint32_t co
 {
     struct sl_seed parsed[SL_SEEDS_MAX];
     if (count > SL_SEEDS_MAX) {
-        snprintf(errbuf, errbuf_size, "%u seeds are more than %d", count, SL_SEEDS_MAX);
+        snprintf(errbuf, errbuf_size, "%u seeds exceed the limit of %d", count, SL_SEEDS_MAX);
         return -EINVAL;
     }
     for (uint32_t i = 0; i < count; i++) {

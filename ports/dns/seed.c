@@ -12,7 +12,7 @@
 #include "lib/api/limits.h"
 #include "lib/base/refuse.h"
 
-#define FORMS "write an address, [IPv6]:port, a DNS name, or name:port"
+#define FORMS "expected an address, [IPv6]:port, a DNS name, or name:port"
 
 static int report_invalid_seed(const char *text, const char *what, char *errbuf, size_t errbuf_size)
 {
@@ -114,7 +114,8 @@ int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed,
     if (inet_pton(AF_INET6, seed->host, address) == 1)
         seed->endpoint = sl_endpoint_v6(address, seed->port);
     else if (text[0] == '[')
-        return report_invalid_seed(text, "brackets hold an IPv6 address", errbuf, errbuf_size);
+        return report_invalid_seed(text, "brackets must contain an IPv6 address", errbuf,
+                                   errbuf_size);
     else if (inet_pton(AF_INET, seed->host, address) == 1)
         seed->endpoint = sl_endpoint_v4(address, seed->port);
     else

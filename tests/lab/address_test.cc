@@ -59,7 +59,7 @@ TEST_F(Address, ASecondProcessForAnAddressOfTheSameHostEndsAndTheFirstTellsOfIt)
     twin.start({"--node.name=n2", "--port.address=10.77.0.2/24"},
                {"ip", "netns", "exec", net().name_of("2")});
     EXPECT_EQ(twin.process().ends(), 4);
-    EXPECT_TRUE(said(twin, "on this host serves 10.77.0.2:7947 already")) << twin.process().err();
+    EXPECT_TRUE(said(twin, "on this host already serves 10.77.0.2:7947")) << twin.process().err();
     twin.expect_nothing_left();
     EXPECT_TRUE(
         await("n2 logs it", [&] { return said(*cluster[1], "tried to use this node's address"); }));
@@ -132,7 +132,8 @@ TEST_F(OwnAddress, IsNotAFloatingOneThatIsASeed)
     address(2, "add 10.77.0.100/32");
     first.start(seeds("10.77.0.100,10.77.0.1"));
     holder.start(seeds("10.77.0.100,10.77.0.1"));
-    EXPECT_TRUE(holder.logs("address 10.77.0.2:7947 now, because the machine sends from it to"));
+    EXPECT_TRUE(holder.logs(
+        "address 10.77.0.2:7947 now, because it is the source address of the route to"));
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 

@@ -123,7 +123,7 @@ TEST_F(Error, NoPermission)
     started = true;
     node->start({"--security.encryption=off"}, /* it may not read the key file either */
                 {"setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"});
-    expect_refusal(1, {node->config, "no permission", "CAP_NET_RAW"});
+    expect_refusal(1, {node->config, "permission denied", "CAP_NET_RAW"});
 }
 
 TEST_F(Error, AControlSocketInUse)

@@ -146,11 +146,11 @@ TEST_F(Link, ARenamedInterfaceIsToldAndWatchedUnderItsNewName)
     node.start();
     ASSERT_TRUE(await("n2 is up", [&] { return node.phase() != ""; }));
     rename("eth0", "lan0");
-    EXPECT_TRUE(said("interface eth0 is called lan0 now"));
+    EXPECT_TRUE(said("interface eth0 was renamed to lan0"));
     ip("address add 10.77.0.2/24 dev lan0");
     EXPECT_TRUE(said("the kernel also has this node's address 10.77.0.2 on lan0"));
     rename("lan0", "eth0");
-    EXPECT_TRUE(said("interface eth0 has its name back"));
+    EXPECT_TRUE(said("interface eth0 has its original name again"));
 }
 
 TEST_F(Link, AnMtuThatIsLoweredUnderTheNodeIsToldWithItsRemedy)
@@ -162,10 +162,10 @@ TEST_F(Link, AnMtuThatIsLoweredUnderTheNodeIsToldWithItsRemedy)
     node.start();
     ASSERT_TRUE(await("n2 is up", [&] { return node.phase() != ""; }));
     ip("link set eth0 mtu 700");
-    EXPECT_TRUE(said("interface eth0 has MTU 700 now"));
+    EXPECT_TRUE(said("interface eth0 now has MTU 700"));
     EXPECT_TRUE(said("run `ip link set eth0 mtu 1500`"));
     ip("link set eth0 mtu 1500");
-    EXPECT_TRUE(said("takes this node's longest packets again"));
+    EXPECT_TRUE(said("is large enough again"));
 }
 
 TEST_F(Link, ACableThatIsPulledAtTheOtherEndIsToldToo)

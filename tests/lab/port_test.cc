@@ -247,7 +247,7 @@ TEST_F(Port, PacketsTooLongForTheKindOfPortAreRefusedAtStart)
     Node node(net(), 1, "af_xdp");
     node.start({"--port.mtu=9000", "--protocol.max_udp_payload=8952", "--eal.memory=128MiB"});
     EXPECT_EQ(node.process().ends(), 1);
-    EXPECT_NE(node.process().err().find("carries packets of at most"), std::string::npos);
+    EXPECT_NE(node.process().err().find("supports packets of at most"), std::string::npos);
 }
 
 TEST_F(Port, TwoNodesFormWithoutHugePages)

@@ -158,7 +158,8 @@ TEST_F(AddressSearch, TriesTheSourceOfEachSeedUntilAMemberAnswers)
     seeds({"10.66.0.8", "10.66.0.9", "10.77.0.1"});
     EXPECT_EQ(look(), "10.0.2.15");
     EXPECT_EQ(next(), "10.77.0.3");
-    EXPECT_STREQ(options_->address_reason, "the machine sends from it to the seed 10.77.0.1");
+    EXPECT_STREQ(options_->address_reason,
+                 "it is the source address of the route to seed 10.77.0.1");
     EXPECT_EQ(next(), "10.0.2.15");
     search_.seen.answered = 1;
     EXPECT_EQ(next(), "10.0.2.15");

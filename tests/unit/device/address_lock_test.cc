@@ -80,8 +80,8 @@ TEST_F(AddressLock, OfTwoOnOneInterfaceTheSecondIsRefusedWhateverItsDriver)
     ASSERT_EQ(said.size(), 2u);
     EXPECT_EQ(said[0], "error starlingd: port af_packet:" + device_ +
                            ": address conflict: " + sl_process_name(getpid()).text +
-                           " on this host serves 10.77.0.2:7947 already: this node ends; end that "
-                           "one, or set another port.address");
+                           " on this host already serves 10.77.0.2:7947; stop "
+                           "it, or change port.address");
 }
 
 TEST_F(AddressLock, TheHolderHearsOnceOfTheProcessThatWasRefused)
@@ -126,8 +126,8 @@ TEST_F(AddressLock, AfXdpHasItsInterfaceAloneWhateverTheAddress)
     EXPECT_EQ(said[0], "error starlingd: port af_xdp:" + device_ + ": " +
                            sl_process_name(getpid()).text + " on this host uses interface " +
                            device_ +
-                           ", which only one process can use with AF_XDP: this node ends; end "
-                           "that one, or set another interface in port.device");
+                           ", which only one process can use with AF_XDP; stop "
+                           "it, or set another interface in port.device");
     sl_address_lock_release(&first_);
     EXPECT_EQ(take_whole(&second_, "af_xdp"), 0);
 }
@@ -155,8 +155,8 @@ TEST_F(AddressLock, APciCardHasOneProcessWhateverTheAddress)
     ASSERT_EQ(said.size(), 1u);
     EXPECT_EQ(said[0], "error starlingd: port pci:" + device_ + ": " +
                            sl_process_name(getpid()).text + " on this host uses " + device_ +
-                           ", which only one process can use: this node ends; end that one, or set "
-                           "another card in port.device");
+                           ", which only one process can use; stop it, or set "
+                           "another NIC in port.device");
     sl_address_lock_release(&first_);
     EXPECT_EQ(take_whole(&second_, "pci"), 0);
 }
@@ -181,7 +181,7 @@ TEST_F(AddressLock, AProcessThatIsNoNodeKeepsNobodyFromTheStart)
             close(squatter);
         }
     }
-    EXPECT_NE(lines().at(0).find("has taken the name of this node's lock"), std::string::npos);
+    EXPECT_NE(lines().at(0).find("has bound this node's lock socket"), std::string::npos);
 }
 
 TEST_F(AddressLock, ADeviceThatOneProcessOpensNeedsNone)

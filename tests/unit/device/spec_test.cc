@@ -203,7 +203,7 @@ TEST_F(Spec, AnInterfaceWithoutEthernetIsRefused)
     for (const char *text : {"af_packet:lo", "af_xdp:lo"}) {
         ASSERT_TRUE(parse(text));
         EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), -EINVAL);
-        EXPECT_NE(std::string(why).find("interface lo carries no Ethernet frames"),
+        EXPECT_NE(std::string(why).find("interface lo is not an Ethernet interface"),
                   std::string::npos)
             << why;
     }
