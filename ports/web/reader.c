@@ -60,7 +60,9 @@ int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli
         reader_main(cli, resource, out_fd, error_fd);
     int pidfd = pid > 0 ? pidfd_open(pid, 0) : -1;
     int error = pidfd < 0 ? -errno : 0;
-    *reader = (struct sl_http_reader){.pid = pid, .end_fd = pidfd, .error_fd = error_fd};
+    /* Never store fork()'s -1: passing it to kill() would signal every process. */
+    *reader =
+        (struct sl_http_reader){.pid = pid > 0 ? pid : 0, .end_fd = pidfd, .error_fd = error_fd};
     if (error != 0 && pid > 0)
         sl_http_reader_finish(reader, &error_fd);
     if (error != 0)

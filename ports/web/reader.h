@@ -8,9 +8,12 @@
  * when it exits.
  */
 #include <stdbool.h>
+#include <sys/cdefs.h>
 #include <sys/types.h>
 
 #include "ports/web/resource.h"
+
+__BEGIN_DECLS
 
 struct sl_http_reader {
     pid_t pid;    /* 0 if not running */
@@ -28,3 +31,5 @@ int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli
 /* Reaps the reader, killing it if it still runs, and returns the HTTP status for its result. The
  * caller owns *error_fd. */
 int sl_http_reader_finish(struct sl_http_reader *reader, int *error_fd);
+
+__END_DECLS

@@ -174,7 +174,8 @@ test('doctor', executable('doctor-tests', files('doctor/doctor_test.cc', 'doctor
 
 test('kube', executable('kube-tests', files('kube/rules_test.cc'), kube_rules, dependencies: [dep_starling, gtest], kwargs: test_program),
   protocol: 'gtest', suite: 'unit')
-test('web', executable('web-tests', files('web/http_request_test.cc', 'web/metric_name_test.cc', 'web/web_test.cc'),
+test('web', executable('web-tests', files('web/http_request_test.cc', 'web/metric_name_test.cc', 'web/reader_test.cc',
+      'web/web_test.cc'),
     dependencies: [dep_http, dep_starling, gtest], kwargs: test_program),
   depends: [starling_cli, starling_web], protocol: 'gtest', suite: 'unit', timeout: 120)
 
