@@ -61,7 +61,7 @@ TEST_F(Machine, GetsItsAddressLateAndAnotherOneAndItsNodeFollows)
     first.start(ANY_ADDRESS);
     late.start(ANY_ADDRESS);
     EXPECT_TRUE(await("it says that it waits", [&] {
-        return late.process().err().find("does not have an address") != std::string::npos;
+        return late.process().err().find("does not have a routable address") != std::string::npos;
     }));
     address(2, "add 10.77.0.2/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
@@ -95,7 +95,7 @@ TEST_F(Machine, GetsTheConfiguredAddressLateAndItsNodeWaits)
     {
         const ServiceManager manager(folder() + "/notify");
         late.start();
-        EXPECT_TRUE(late.logs("the address of port.address"));
+        EXPECT_TRUE(late.logs("the address configured in port.address"));
         EXPECT_TRUE(await("it asks for more time", [&] {
             return manager.heard().find("EXTEND_TIMEOUT_USEC=") != std::string::npos;
         }));
@@ -246,7 +246,7 @@ TEST_F(Machine, HasOnlyAnAddressOfContainersAtFirstAndItsNodeWaits)
     net().bash("ip -n \"${LAB}2\" link add docker0 up type bridge\n"
                "ip -n \"${LAB}2\" address add 172.17.0.1/16 dev docker0");
     node.start({"--port.address=", "--port.device=udp"});
-    EXPECT_TRUE(node.logs("does not have an address"));
+    EXPECT_TRUE(node.logs("does not have a routable address"));
 }
 
 /* On its link everybody still reaches it. */
