@@ -9,36 +9,35 @@ cc = meson.get_compiler('c')
 fs = import('fs')
 add_project_arguments('-Wconversion', '-Wshadow', '-Wmissing-prototypes', '-Wstrict-prototypes', '-Wvla',
   '-D_GNU_SOURCE', language: 'c')
-# gcc clears and copies what is larger than a few words by `rep`, whose start alone takes as long as a record's look-up.
+# Keep gcc from using `rep` instructions for small memset and memcpy. Their startup costs as much as a record lookup.
 add_project_arguments(cc.get_supported_arguments(
   '-mmemset-strategy=vector_loop:256:noalign,libcall:-1:noalign',
   '-mmemcpy-strategy=vector_loop:256:noalign,libcall:-1:noalign'), language: 'c')
-# A C function may bear the name of its struct, which C++ calls shadowing.
+# C++ does not get -Wshadow, which would flag C functions that have the same name as a struct.
 add_project_arguments('-D_GNU_SOURCE', language: 'cpp')
-# Only tests are written in C++. They compile a fifth sooner without exceptions, and mold links them five times sooner than ld.
+# Only tests use C++. They compile 20% faster without exceptions, and link five times faster with mold than with ld.
 add_project_arguments('-fno-exceptions', language: 'cpp')
 if get_option('tests') and not meson.is_subproject()
   add_project_link_arguments(meson.get_compiler('cpp').get_supported_link_arguments('-fuse-ld=mold'), language: 'cpp')
 endif
 
-# A compiler that is newer than this release may warn of more. That must not keep others from building their programs.
+# New warnings from a newer compiler must not break a parent project's build.
 if meson.is_subproject()
   add_project_arguments('-Wno-error', language: ['c', 'cpp'])
 endif
 
-# What makes a mistake in memory harder to exploit. Branches are not tracked, because Linux does that for no program yet.
-# The tests, which are in C++, are not hardened.
+# Hardening for C code. Indirect branch tracking is omitted because Linux does not enforce it in userspace.
 add_project_arguments(cc.get_supported_arguments('-fstack-protector-strong', '-fcf-protection=return'), language: 'c')
 add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
-# The C library checks sizes only in optimized code, and sanitizers check more.
+# _FORTIFY_SOURCE requires optimization, and is redundant with sanitizers.
 if get_option('b_sanitize') == 'none' and get_option('optimization') in ['1', '2', '3', 's']
   add_project_arguments('-D_FORTIFY_SOURCE=3', language: 'c')
 endif
-# `ld -r`, which makes the static libraries, joins machine code and nothing else.
+# The static libraries are prelinked with `ld -r`, which needs machine code instead of LTO bytecode.
 if get_option('b_lto')
   add_project_arguments(cc.first_supported_argument('-ffat-lto-objects', '-fno-lto'), language: 'c')
 endif
-# libFuzzer follows the branches of all code that it runs. Only AddressSanitizer's library lets other programs have that, too.
+# libFuzzer needs coverage instrumentation in all code. Other programs get the hooks for it from the ASan runtime.
 if get_option('fuzz')
   if cc.get_id() != 'clang'
     error('option fuzz: libFuzzer comes with clang; run CC=clang CXX=clang++ meson setup -Dfuzz=true <build folder>')
@@ -46,13 +45,13 @@ if get_option('fuzz')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
 
-# Every include names its top-level folder, so that an arrow between rooms shows in the line that draws it. Only the
-# installed headers include each other as programs do, by <starling/...>.
+# Include paths start at the project root, so that each #include shows the dependency between components. Only the
+# public headers use <starling/...>.
 root_inc = include_directories('.', 'lib')
 
 dep_threads = dependency('threads')
 dep_sodium = dependency('libsodium')
-# DPDK's own headers are not written for -Wconversion: they are system headers to us. Another project may want libstarling alone.
+# Treat DPDK's headers as system headers, because they fail -Wconversion. A parent project may not need DPDK at all.
 dep_dpdk = dependency('libdpdk', version: '>=22.11', include_type: 'system', required: not meson.is_subproject())
 
 subdir('lib')
@@ -96,12 +95,12 @@ programs = [starlingd, starling_cli, starling_web, starling_kube, starling_bench
 if meson.can_run_host_binaries()
   programs += [bash_completion, zsh_completion]
 endif
-# All that is installed, and no tests: `meson install --no-rebuild` needs each of them.
+# Everything that `meson install --no-rebuild` needs, without the tests.
 alias_target('programs', programs)
 install_man('ports/cli/starling.1', 'ports/web/starling-web.8', 'dataplane/daemon/starlingd.8',
   'dataplane/monitor/starling-alarms.7', 'bench/starling-bench.1',
   'ports/kube/starling-kube.8', 'bench/starling-sim.1')
-# Where systemd looks under each of the usual prefixes.
+# systemd searches lib/systemd/system under both /usr and /usr/local.
 service = configure_file(input: 'scripts/starlingd.service.in', output: 'starlingd.service',
   configuration: {'bindir': get_option('prefix') / get_option('bindir'), 'sbindir': get_option('prefix') / get_option('sbindir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')

@@ -68,7 +68,7 @@ packet_sources = files(
   'wire/record_body.c',
   'wire/state_record.c',
 )
-# Where the engine's rooms meet: tests replace this file.
+# The callback tables that connect the engine's components. Tests replace this file.
 lib_tables = files('gossip/engine/upcalls.c')
 other_sources = lib_tables + files(
   'crypto/sign/certified.c',
@@ -185,7 +185,7 @@ other_sources = lib_tables + files(
   'options/value.c',
 )
 dep_libm = cc.find_library('m')
-# Much quicker than nettle, but made for x86 only.
+# intel-ipsec-mb is much faster than nettle, but supports only x86.
 dep_ipsec_mb = cc.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h', required: false)
 if dep_ipsec_mb.found()
   packet_sources += files('crypto/aead/ipsec_mb.c')
@@ -198,7 +198,7 @@ libsl_protocol = static_library('sl_protocol', lib_sources, version_source, incl
   dependencies: dep_lib)
 dep_starling = declare_dependency(link_with: libsl_protocol, include_directories: root_inc, dependencies: dep_lib)
 
-# The library for other programs.
+# The embedding API of libstarling.
 embed_sources = files(
   'embed/certificate.c',
   'embed/embedded.c',

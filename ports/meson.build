@@ -1,4 +1,4 @@
-# These sources link no DPDK, so that the command line, which uses them too, starts at once.
+# These sources do not link DPDK, which keeps the CLI's startup fast.
 ports_plain_sources = files(
   'control/call.c',
   'control/client.c',
@@ -45,7 +45,7 @@ libsl_ports_plain = static_library('sl_ports_plain', ports_plain_sources, includ
 dep_ports_plain = declare_dependency(link_with: libsl_ports_plain, dependencies: [dep_starling, dep_threads, dep_acl, dep_mnl, dep_jansson],
   include_directories: root_inc)
 
-# pkg-config names no drivers; this one has functions that we call.
+# pkg-config does not list drivers, but the ring driver's API is called directly.
 dep_net_ring = cc.find_library('rte_net_ring')
 
 ports_sources = files(
@@ -91,14 +91,14 @@ libsl_net = static_library('sl_net', net_sources, include_directories: root_inc,
 dep_ports = declare_dependency(link_with: [libsl_ports, libsl_net],
   dependencies: [dep_ports_plain, dep_dpdk, dep_net_ring], include_directories: root_inc)
 
-# The rest is for programs of our own.
+# A subproject builds only the libraries.
 if meson.is_subproject()
   subdir_done()
 endif
 
 subdir('device/workarounds')
 
-# Programs load libcurl when they need it.
+# libcurl is loaded on demand at run time.
 authority_sources = files(
   'modules/authority/etcd.c',
   'modules/authority/etcd_call.c',

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Speaks with starlingd over its control socket (ports/control/PROTOCOL.md), as a module or as a command that prints JSON."""
+"""Client for the starlingd control socket (ports/control/PROTOCOL.md). Import it, or run it to print JSON."""
 import argparse
 import base64
 import errno
@@ -15,20 +15,20 @@ SOCKET = "/run/starling/starling.sock"
 
 
 class Client:
-    """A connection. OSError: the node refuses a request; ConnectionError: the daemon has ended."""
+    """A control connection. Raises OSError if a request is rejected, and ConnectionError if the daemon exits."""
 
     def __init__(self, path=SOCKET, timeout_s=5):
         self.path = path
         with socket.socket(socket.AF_UNIX) as connection:
-            # After settimeout(), connect() would fail at once while the node's queue is full.
+            # With settimeout(), connect() would fail immediately if the listen backlog is full.
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, struct.pack("ll", math.ceil(timeout_s or 0), 0))
             connection.connect(path)
             connection.settimeout(timeout_s)
-            self.stream = connection.makefile("rwb")  # keeps it open
+            self.stream = connection.makefile("rwb")  # keeps the socket open after the with block
         self.instance_id = self.ask("hello")[-1]["instance_id"]
 
-    def answers(self, request, **fields):
-        """Yields each line of the answer as it comes: the items, then the line that has "ok"."""
+    def responses(self, request, **fields):
+        """Sends a request and yields each response line as it arrives. The last line contains "ok"."""
         self.stream.write(json.dumps({"request": request, **fields}).encode() + b"\n")
         self.stream.flush()
         line = {}
@@ -41,7 +41,7 @@ class Client:
             yield line
 
     def ask(self, request, **fields):
-        return list(self.answers(request, **fields))
+        return list(self.responses(request, **fields))
 
     def info(self):
         return self.ask("info")[-1]
@@ -53,13 +53,13 @@ class Client:
         return self.ask("stats")[:-1]
 
     def events(self):
-        """Yields the events that the node remembers, then later ones, also those of a daemon that was started again."""
+        """Yields the node's buffered events and then new ones, reconnecting if the daemon restarts."""
         instance_id, last = self.instance_id, 0
         while True:
             try:
-                follower = Client(self.path, timeout_s=None)  # such a connection can do nothing else
-                instance_id, last = follower.instance_id, last if follower.instance_id == instance_id else 0  # each daemon counts anew
-                for event in follower.answers("events", after=last, follow=True):
+                follower = Client(self.path, timeout_s=None)  # following needs a dedicated connection
+                instance_id, last = follower.instance_id, last if follower.instance_id == instance_id else 0  # sequence numbers restart
+                for event in follower.responses("events", after=last, follow=True):
                     last = event["sequence"]
                     yield event
             except (ConnectionError, FileNotFoundError):
@@ -69,7 +69,7 @@ class Client:
         return self.ask("get", key=key, member=member)[-1]
 
     def set(self, key, value, ttl_s=0):
-        """The value is bytes, a whole number or text. A whole number that fits 64 signed bits is stored as such, any other as text."""
+        """Sets a bytes, integer, or text value. Integers outside the signed 64-bit range are stored as text."""
         if isinstance(value, bytes):
             fields = {"base64": base64.b64encode(value).decode()}
         elif re.fullmatch("0|-?[1-9][0-9]{0,18}", str(value)) and -2**63 <= int(value) < 2**63:
@@ -90,12 +90,12 @@ if __name__ == "__main__":
     parser.add_argument("--socket", default=SOCKET)
     parser.add_argument("request", choices=("info", "members", "stats", "events", "get", "set", "join", "leave"))
     parser.add_argument("words", nargs="*", help="get KEY [MEMBER], set KEY VALUE [SECONDS], join SEED...")
-    given = parser.parse_args()
+    args = parser.parse_args()
     try:
-        found = getattr(Client(given.socket), given.request)(*given.words)
-        for one in [found] if isinstance(found, dict) else found or ():
-            print(json.dumps(one), flush=True)
-    except KeyboardInterrupt:  # the user ends `events` this way
+        found = getattr(Client(args.socket), args.request)(*args.words)
+        for item in [found] if isinstance(found, dict) else found or ():
+            print(json.dumps(item), flush=True)
+    except KeyboardInterrupt:  # the normal way to stop `events`
         pass
     except (OSError, TypeError, ValueError) as error:
-        raise SystemExit(f"{given.socket}: {getattr(error, 'strerror', None) or error}") from None
+        raise SystemExit(f"{args.socket}: {getattr(error, 'strerror', None) or error}") from None

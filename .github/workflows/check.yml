@@ -1,4 +1,4 @@
-# Every change, by the scripts that people run by hand.
+# Tests every change with the same scripts that developers run locally.
 name: check
 on: [push, pull_request, workflow_call]
 permissions:
@@ -6,16 +6,16 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    # Privileged, because tests make network namespaces, and ThreadSanitizer needs fixed addresses.
+    # Privileged because the tests create network namespaces and ThreadSanitizer needs ASLR disabled.
     container: { image: "debian:12", options: "--privileged" }
     steps:
-      # With git, the checkout is a repository, as on a developer's machine.
+      # Install git first, so that the checkout is a real repository.
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
       - run: .ci/run
   aarch64:
     runs-on: ubuntu-latest
-    # Privileged, because the tests start programs for aarch64, and the kernel must know who runs them.
+    # Privileged because QEMU must be registered with binfmt_misc to run aarch64 programs.
     container: { image: "debian:12", options: "--privileged" }
     steps:
       - uses: actions/checkout@v4

@@ -1,4 +1,4 @@
-# A tag such as v1.2.0 becomes a release with all files of scripts/release. CONTRIBUTING.md says what the owner sets up first.
+# Builds and publishes a release for each tag such as v1.2.0. See CONTRIBUTING.md for the one-time setup.
 name: release
 on:
   push:

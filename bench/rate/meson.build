@@ -21,7 +21,7 @@ bench_sources = files(
   'trial.c',
 )
 
-# The peer that `starling-bench compare` measures, if Debian's packages of it are installed. Nothing is downloaded.
+# The memberlist peer for `starling-bench compare`. It is built offline, and only if Debian's packages are installed.
 go = find_program('go', required: false)
 bench_memberlist = []
 if go.found() and import('fs').is_dir('/usr/share/gocode/src/github.com/hashicorp/memberlist')

@@ -1,4 +1,4 @@
-# A copy of lib/ that reports each store (pieces.h). These options are gcc's, and do not go together with a real sanitizer.
+# An instrumented copy of lib/ that reports every memory store. It requires gcc and conflicts with real sanitizers.
 has_scale = cc.get_id() == 'gcc' and get_option('b_sanitize') == 'none' and not get_option('b_lto')
 if has_scale
   libsl_watched = static_library('sl_watched', lib_sources, version_source, include_directories: root_inc, dependencies: dep_lib,

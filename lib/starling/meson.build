@@ -1,4 +1,4 @@
-# What is installed: the headers of this folder, and the functions that they declare.
+# The public headers, and the libraries that export their functions.
 starling_headers = files(
   'agent.h',
   'alarm.h',
@@ -18,7 +18,7 @@ starling_headers = files(
 )
 install_headers(starling_headers, subdir: 'starling')
 exported = files('exported.map')
-# A lookup of a seed's name may outlast its agent, so dlclose() must not unmap the library.
+# A DNS lookup thread may outlive its agent, so dlclose() must not unmap the library.
 libstarling = shared_library('starling', link_whole: [libsl_embed, libsl_agent], link_with: libsl_ports_base, dependencies: dep_lib,
   link_args: '-Wl,-z,nodelete,--version-script=' + meson.current_source_dir() / 'exported.map', link_depends: exported,
   version: meson.project_version(), soversion: '0', install: true, install_tag: 'library')
@@ -29,7 +29,7 @@ libstarling_static = custom_target('libstarling.a', input: [exported, libsl_embe
   build_by_default: true, install: true,
   install_dir: get_option('libdir'), install_tag: 'library')
 dep_libstarling = declare_dependency(link_with: libstarling, include_directories: include_directories('..'))
-# The dependency for projects that have this one in their subprojects/.
+# Used when Starling is a Meson subproject.
 meson.override_dependency('starling', get_option('default_library') != 'static' ? dep_libstarling :
   declare_dependency(link_with: libstarling_static, dependencies: dep_lib, include_directories: include_directories('..')))
 # `pkg-config --static` only adds flags, so it still names the shared library. A separate package puts that library after

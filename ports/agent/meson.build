@@ -1,6 +1,6 @@
 libsl_agent = static_library('sl_agent', files('addresses.c', 'agent.c', 'node_monitor.c', 'seed_check.c', 'udp.c', 'watch.c'),
   include_directories: root_inc, dependencies: [dep_embed, dep_threads])
-# What an agent shares with the daemon. These files need only the C library, and so libstarling needs no further package.
+# Code shared by the agent and the daemon. It depends only on libc, so it adds no dependency to libstarling.
 libsl_ports_base = static_library('sl_ports_base', files(
     '../dns/address_select.c',
     '../dns/joiner.c',

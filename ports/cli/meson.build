@@ -1,4 +1,4 @@
-# The program itself is put together in the top meson.build, so that it is built as build/starling.
+# The executable is defined in the top-level meson.build, so that it is built as build/starling.
 cli_sources = files(
   'capture.c',
   'cert.c',
@@ -26,5 +26,5 @@ libsl_cli = static_library('sl_cli', cli_sources, module_commands, include_direc
   dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_smartcols, dep_zlib])
 dep_cli = declare_dependency(link_with: libsl_cli, include_directories: root_inc,
   dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_smartcols, dep_zlib, cc.find_library('m')])
-# Beside the library, because commands of other rooms are among them.
+# The command table is outside the library because it refers to commands in other components.
 cli_commands = files('commands.c')

@@ -1,4 +1,5 @@
-# The XDP program of shared ports needs clang, with its target bpf, and libbpf's headers. Without them starlingd refuses such a port.
+# The XDP program for shared ports needs clang's BPF target and the libbpf headers. Without it, starlingd rejects such
+# ports.
 clang = find_program('clang', required: false)
 if clang.found()
   compile_xdp = [clang, '-target', 'bpf', '-O2', '-g', '-ffile-compilation-dir=.', '-c',

@@ -10,7 +10,7 @@ import (
 	"starling.invalid/starling"
 )
 
-// A node that is alone gets all jobs. Real nodes have Seeds and a KeyFile.
+// A standalone node gets all jobs. In production, also set Seeds and KeyFile.
 func Example() {
 	node, err := starling.Start(starling.Config{Cluster: "jobs", Name: "node1", Listen: "127.0.0.1:0", Insecure: true})
 	if err != nil {

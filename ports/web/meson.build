@@ -1,4 +1,4 @@
-# The live page, if the build can make it; otherwise a list of the resources.
+# Embed the web UI if it can be built, and otherwise a plain index of the resources.
 subdir('page')
 web_page = has_live_page ? [live_page] : files('index.html')
 web_files = custom_target('web-files', output: 'files.c', input: files('embed.py') + web_page + files('openapi.json'),

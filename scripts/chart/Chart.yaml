@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 apiVersion: v2
 name: starling
-description: A Starling node on each machine, and no traffic to the pods of a dead one
-# scripts/release writes the release's number here.
+description: Runs Starling on every Node and removes the pods of failed Nodes from Services
+# scripts/release replaces these placeholders with the release version.
 version: 0.0.0-dev
 appVersion: 0.0.0-dev
 # The first release with a stable ValidatingAdmissionPolicy.

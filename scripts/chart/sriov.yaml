@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Values for nodes that poll a virtual function of a card. Check `vlan`, and the prefix length of the pods' network.
+# Values for polling an SR-IOV virtual function. Adjust `vlan` and the prefix length of the pod network.
 polling:
   resourceName: intel.com/starling
-  # The device plugin puts the function's address into a variable that is named after the resource.
+  # The device plugin passes the VF's PCI address in a variable named after the resource.
   args: ["--port.device=pci:$(PCIDEVICE_INTEL_COM_STARLING)", "--port.address=$(POD_IP)/16", "--eal.hugepages=yes"]
-  # The card writes to memory that must stay where it is.
+  # DMA memory must be pinned.
   capabilities: [IPC_LOCK]
   network: {type: sriov, vlan: 100}
-# Requests equal limits, and CPUs are whole: only then the node gets CPUs of its own.
+# Exclusive CPUs require requests equal to limits and an integer CPU count.
 resources:
   requests: &node {cpu: "2", memory: 512Mi, hugepages-2Mi: 256Mi, intel.com/starling: "1"}
   limits: *node

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Both ends of scripts/demos/demo-forward, on raw sockets, because the kernel has no addresses in the lab.
+"""Traffic source and sink for demo-forward. They use raw sockets because lab interfaces have no kernel addresses.
 
-forward.py send INTERFACE MAC SERVICE     packets from ever new ports, 1,000 a second
-forward.py watch INTERFACE SERVICE FILE   keeps in FILE how many have come, and when the last one did
+forward.py send INTERFACE MAC SERVICE     send 1,000 packets per second, varying the source port
+forward.py watch INTERFACE SERVICE FILE   write the packet count and the last arrival time to FILE
 """
 import socket
 import struct
@@ -21,7 +21,7 @@ def send(interface, mac, service):
     out = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
     out.bind((interface, 0))
     ethernet = bytes.fromhex(mac.replace(":", "")) + out.getsockname()[4] + b"\x08\x00"
-    # A bridge that filters drops packets whose header has no checksum.
+    # Bridge netfilter drops packets with an invalid IP checksum.
     ip = bytes.fromhex("4500001c0000000040110000") + socket.inet_aton("10.77.0.200") + socket.inet_aton(service)
     ip = ip[:10] + checksum(ip) + ip[12:]
     number = 0

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""vip_figures.py JSON PLOT FILE...: the table and the plot of scripts/demo-vip, from the lines of vip_faults.py.
+"""vip_figures.py JSON PLOT FILE...: summarizes the output of vip_faults.py as a table and a plot.
 
 JSON is yes or no. PLOT is the name of an SVG file, or empty.
 """
@@ -33,7 +33,7 @@ def print_table(rows):
 
 
 def draw(rows, path):
-    """Bars for each fault and contender. Each has its value written above it, so that a zero shows."""
+    """Plots one bar per fault and contender, labeled with its value so that zeros are visible."""
     contenders, kinds = (list(dict.fromkeys(row[key] for row in rows)) for key in ("contender", "kind"))
     width = 0.84 / len(contenders)
     panels = {"the client's longest gap, median (s)": lambda row: row["gap_p50_ms"] / 1000,

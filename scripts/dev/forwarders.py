@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""forwarders.py SOURCES OUT: copies four of DPDK's example programs, puts a member into each (examples/embed/guest.h), and
-writes OUT/build.ninja. pkg-config must find starling-dpdk. Its targets, for each NAME:
+"""forwarders.py SOURCES OUT: embeds a node (examples/embed/guest.h) in copies of four DPDK sample applications and
+writes OUT/build.ninja. pkg-config must find starling-dpdk. Each application NAME has these targets:
 
 NAME.shared, NAME.static   the program with the member, linked both ways
 NAME.with, NAME.without    the program with and without it, for measuring (bench/forwarders/forwarder_meter.c)
@@ -16,7 +16,7 @@ GUEST = '#include "guest.h"\n'
 FIRST_STATIC = r"^static "
 L3FWD_POOL = 'rte_mempool_lookup("mbuf_pool_0:0")'
 
-# A change is (where, pattern, text): the text goes before or after the first match, or takes its place.
+# Each change is (where, pattern, text). The text is inserted before or after the first match, or replaces it.
 CHANGES = {
     "skeleton": {"basicfwd.c": [
         ("before", FIRST_STATIC, GUEST),
@@ -35,7 +35,7 @@ CHANGES = {
     "l3fwd": {"l3fwd_lpm.c": [
         ("before", FIRST_STATIC, GUEST),
         ("before", r"^\twhile \(!force_quit\) \{\n", f"\tguest_open({L3FWD_POOL}, qconf->tx_queue_id[0]);\n"),
-        ("after", r"^\twhile \(!force_quit\) \{\n", "\t\tif (guest_turn()) {\n"
+        ("after", r"^\twhile \(!force_quit\) \{\n", "\t\tif (guest_poll()) {\n"
                                                     "\t\t\tguest_next_hop(0, (uint8_t *)&dest_eth_addr[0]);\n"
                                                     "\t\t\tmemcpy(&val_eth[0], &dest_eth_addr[0], RTE_ETHER_ADDR_LEN);\n"
                                                     "\t\t}\n"),
@@ -46,19 +46,19 @@ CHANGES = {
         ("before", FIRST_STATIC, GUEST + '#define SL_GRAPH_NEXT "pkt_cls"\n#include <starling/graph.h>\n'),
         ("instead", r"^\twhile \(likely\(!force_quit\)\)\n.*\n", f"\tguest_open({L3FWD_POOL}, 0);\n"
                                                                  "\tsl_graph_attach(qconf->name, guest.dpdk, 0);\n"
-                                                                 "\tfor (; !force_quit; guest_turn())\n"
+                                                                 "\tfor (; !force_quit; guest_poll())\n"
                                                                  "\t\trte_graph_walk(graph);\n"
                                                                  "\tguest_close();\n"),
         ("after", r"rte_node_eth_config: .*\n", '\tsl_graph_insert("ethdev_rx-0-0");\n'),
     ]},
 }
-# The lab's ports do not check checksums, and have one queue. That has nothing to do with the member.
-FOR_THE_LAB = {"l3fwd": {"main.c": [("instead", r"RTE_ETH_RX_OFFLOAD_CHECKSUM", "0")]},
+# Changes unrelated to Starling: lab ports have one queue and no checksum offload.
+LAB_CHANGES = {"l3fwd": {"main.c": [("instead", r"RTE_ETH_RX_OFFLOAD_CHECKSUM", "0")]},
                "l3fwd-graph": {"main.c": [("instead", r"(?<=n_tx_queue = )nb_lcores", "1"),
                                           ("after", r"Init one TX queue(?s:.*?)\(lcore_id\) == 0", " || queueid > 0")]}}
 
 
-def changed(path, changes):
+def apply_changes(path, changes):
     text = path.read_text(encoding="utf-8")
     for where, pattern, new in changes:
         match = re.search(pattern, text, re.M)
@@ -69,29 +69,29 @@ def changed(path, changes):
     return text
 
 
-def write(path, text):
-    """Leaves an equal file alone, so that ninja does not compile it again."""
+def write_if_changed(path, text):
+    """Writes a file only if it changed, so that ninja does not rebuild it."""
     if not path.exists() or path.read_text(encoding="utf-8") != text:
         path.write_text(text, encoding="utf-8")
 
 
 def flags(*options):
-    """Debian's D-Bus names libsystemd for libpcap, without a package that has it."""
+    """Returns pkg-config flags without -lsystemd, which libpcap pulls in through D-Bus but may not be installed."""
     words = subprocess.run(["pkg-config", *options, "starling-dpdk"], check=True, capture_output=True, text=True).stdout.split()
     return " ".join(word for word in words if word != "-lsystemd")
 
 
 def add_program(name, sources, out):
-    """Returns its lines of build.ninja."""
+    """Writes the patched sources of one application and returns its build.ninja lines."""
     files = " ".join(re.findall(r"^SRCS-y [:+]= (.*)", (sources / "Makefile").read_text(encoding="utf-8"), re.M)).split()
     lines, guest, plain = [], [], []
     for file in files:
-        stem, for_lab = f"{name}-{file[:-2]}", FOR_THE_LAB.get(name, {}).get(file, [])
+        stem, for_lab = f"{name}-{file[:-2]}", LAB_CHANGES.get(name, {}).get(file, [])
         variants = {stem: for_lab}
         if file in CHANGES[name]:
             variants[f"{stem}-guest"] = for_lab + CHANGES[name][file]
         for variant, changes in variants.items():
-            write(out / f"{variant}.c", changed(sources / file, changes))
+            write_if_changed(out / f"{variant}.c", apply_changes(sources / file, changes))
             lines.append(f"build {variant}.o: compile {variant}.c\n  more = -I{sources} -I{sources.parent}/common")
         plain.append(f"{stem}.o")
         guest.append(f"{list(variants)[-1]}.o")
@@ -112,7 +112,7 @@ def main(sources, out):
              f"build meter.o: compile {ROOT}/bench/forwarders/forwarder_meter.c"]
     for name in CHANGES:
         lines += add_program(name, Path(sources, name), Path(out))
-    write(Path(out, "build.ninja"), "\n".join(lines) + "\n")
+    write_if_changed(Path(out, "build.ninja"), "\n".join(lines) + "\n")
 
 
 main(*sys.argv[1:])

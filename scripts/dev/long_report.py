@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The report of run_long.py: figures of many seeds' runs, as Markdown."""
+"""Aggregates the per-seed results of run_long.py into a Markdown report."""
 import operator
 import os
 import platform
@@ -11,13 +11,13 @@ COMPARES = {"<=": operator.le, "<": operator.lt, "==": operator.eq, ">=": operat
 
 
 def percentile(values, percent):
-    """Nearest rank; None is never."""
+    """Returns the nearest-rank percentile. None means that the event never happened, and sorts last."""
     values = sorted(values, key=lambda value: float("inf") if value is None else value)
     return values[max((len(values) * percent + 99) // 100, 1) - 1] if values else None
 
 
-def pool(expectations):
-    """One expectation of all seeds' runs as one: (measured, ok, latencies or None)."""
+def aggregate(expectations):
+    """Aggregates one expectation over all seeds. Returns (measured, ok, latency count or None)."""
     first = expectations[0]
     if "latencies_ns" in first:
         values = [value for expectation in expectations for value in expectation["latencies_ns"]]
@@ -32,23 +32,23 @@ def pool(expectations):
     return worst, not failed, None
 
 
-def shown(text, measured):
-    """The value in the unit of the expectation."""
-    asked = text.split()[-1]
+def format_value(text, measured):
+    """Formats a measured value in the unit of its expectation."""
+    expected = text.split()[-1]
     if measured is None:
         return "never"
-    if re.fullmatch(r"\d+(us|ms|s|m|h)", asked) or asked == "rounds":
+    if re.fullmatch(r"\d+(us|ms|s|m|h)", expected) or expected == "rounds":
         return f"{measured / 1e6:.0f} ms" if measured < 1e9 else f"{measured / 1e9:.3f} s"
-    if re.fullmatch(r"\d+(B|KB|MB|KiB|MiB)", asked):
+    if re.fullmatch(r"\d+(B|KB|MB|KiB|MiB)", expected):
         return f"{measured / 1e3:.1f} KB"
     return f"{measured:,}"
 
 
-def rows_of(runs):
-    """Yields (asked, measured, ok, latencies)."""
+def table_rows(runs):
+    """Yields (expected, measured, ok, latency count) for each table row."""
     for at, expectation in enumerate(runs[0]["expectations"]):
-        measured, ok, events = pool([run["expectations"][at] for run in runs])
-        yield expectation["text"].removeprefix("expect "), shown(expectation["text"], measured), ok, events
+        measured, ok, events = aggregate([run["expectations"][at] for run in runs])
+        yield expectation["text"].removeprefix("expect "), format_value(expectation["text"], measured), ok, events
     broken = {}
     for run in runs:
         for rule in run["broken"]:
@@ -62,19 +62,19 @@ def rows_of(runs):
 
 # ---- the report
 
-def counted(number, noun):
+def pluralize(number, noun):
     return f"{number:,} {noun}{'' if number == 1 else 's'}"
 
 
-def cell(text):
+def escape_cell(text):
     return str(text).replace("|", "\\|")
 
 
 class Section:
     def __init__(self, scenario, results, out, program, root):
-        played = [result for work, result in results.items() if work.scenario is scenario and work.seed is not None]
-        runs = sorted((result["run"] for result in played if not result["error"]), key=lambda run: run["seed"])
-        errors = sorted({result["error"] for result in played if result["error"]})
+        seed_results = [result for work, result in results.items() if work.scenario is scenario and work.seed is not None]
+        runs = sorted((result["run"] for result in seed_results if not result["error"]), key=lambda run: run["seed"])
+        errors = sorted({result["error"] for result in seed_results if result["error"]})
         command = f"{program} run {os.path.relpath(scenario.path, root)} --seed 1"
         self.scenario, self.good = scenario, not errors
         self.seeds, self.events = len(runs), sum(run["metrics"]["events"] for run in runs)
@@ -88,30 +88,30 @@ class Section:
         self.lines.append("")
 
     def add_runs(self, runs):
-        self.lines += ["| asked | measured | ok | of |", "|---|---|---|---|"]
-        for asked, measured, ok, latencies in rows_of(runs):
-            of = counted(len(runs), "seed") + (f", {latencies:,} latencies" if latencies is not None else "")
-            self.lines.append(f"| {cell(asked)} | {cell(measured)} | {'yes' if ok else '**no**'} | {of} |")
+        self.lines += ["| expected | measured | ok | samples |", "|---|---|---|---|"]
+        for expected, measured, ok, latencies in table_rows(runs):
+            of = pluralize(len(runs), "seed") + (f", {latencies:,} latencies" if latencies is not None else "")
+            self.lines.append(f"| {escape_cell(expected)} | {escape_cell(measured)} | {'yes' if ok else '**no**'} | {of} |")
             self.good &= ok
         seconds = [run["wall_ms"] / 1000 for run in runs]
-        self.lines += ["", f"{self.events:,} events; a run took {percentile(seconds, 50):.1f} s (most "
+        self.lines += ["", f"{self.events:,} events; a run took {percentile(seconds, 50):.1f} s (max "
                            f"{max(seconds):.1f} s) and {max(run['resident_mb'] for run in runs):,} MB."]
 
     def row(self):
         name = self.scenario.name
-        return (f"| [{name}](#{name}) | {cell(self.scenario.title)} | {'yes' if self.good else '**no**'} | {self.seeds} "
+        return (f"| [{name}](#{name}) | {escape_cell(self.scenario.title)} | {'yes' if self.good else '**no**'} | {self.seeds} "
                 f"| {self.events:,} |")
 
 
 def write_report(scenarios, results, out, program, state, root):
-    """Returns the names of what did not hold."""
+    """Writes report.md and returns the names of the failed scenarios."""
     sections = [Section(scenario, results, out, program, root) for scenario in scenarios]
     bad = [section.scenario.name for section in sections if not section.good]
     lines = ["# Starling in simulation", "",
              f"Commit {state}, {time.strftime('%Y-%m-%d %H:%M')}, {platform.machine()}, {os.cpu_count()} processors. "
              + (f"**{len(bad)} of {len(scenarios)} scenarios did not hold.**" if bad else "All held."), "",
-             "Percentiles are of the latencies of all seeds together, counts of events are added up; of everything else the "
-             "worst seed counts.", "",
+             "Percentiles cover the latencies of all seeds, and event counts are summed. Other values are from the "
+             "worst seed.", "",
              "| scenario | | held | seeds | events |", "|---|---|---|---|---|"]
     lines += [section.row() for section in sections] + [""]
     lines += [line for section in sections for line in section.lines]

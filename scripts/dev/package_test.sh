@@ -1,30 +1,31 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# Tries the packages as an administrator would, in a fresh Debian: install, start, upgrade, remove, purge. `package` and
-# `release` source it after fresh.sh.
+# Tests installing, starting, upgrading, removing, and purging the packages in a clean Debian system. scripts/package
+# and scripts/release source it after fresh.sh.
 . "$ROOT/scripts/lib/servers.sh"
 
-apt_in_there() { interruptibly fresh_run apt-get -q -y --no-install-recommends "$@" >"$FRESH.log" 2>&1 || die "apt-get $*: $(grep '^E:' "$FRESH.log")"; }
+chroot_apt() { interruptibly fresh_run apt-get -q -y --no-install-recommends "$@" >"$FRESH.log" 2>&1 || die "apt-get $*: $(grep '^E:' "$FRESH.log")"; }
 
-# Runs apt as if systemd and all services were running there. Sets `asked` to the systemctl commands for our units.
-apt_beside_services() {
+# Runs apt with a fake systemctl that reports all services as running. Sets `unit_calls` to the start, restart, and stop
+# commands issued for Starling's units.
+apt_with_fake_systemd() {
     mkdir -p "$FRESH/root/bin"
-    printf '%s\n' '#!/bin/sh' 'echo "$*" >>/root/asked' >"$FRESH/root/bin/systemctl"
+    printf '%s\n' '#!/bin/sh' 'echo "$*" >>/root/unit_calls' >"$FRESH/root/bin/systemctl"
     chmod +x "$FRESH/root/bin/systemctl"
-    : >"$FRESH/root/asked"
+    : >"$FRESH/root/unit_calls"
     interruptibly fresh_run sh -c 'mkdir -p /run/systemd/system && exec apt-get -q -y --no-install-recommends "$@"' - \
         -o DPkg::Path=/root/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@" >"$FRESH.log" 2>&1 || die "apt-get $*: $(grep '^E:' "$FRESH.log")"
-    asked=$(grep -E '\b(start|restart|stop) .*starling' "$FRESH/root/asked" || true)
+    unit_calls=$(grep -E '\b(start|restart|stop) .*starling' "$FRESH/root/unit_calls" || true)
 }
 
 # Lists all files, except for the records of apt, dpkg and systemd's helpers, and useradd's lock and backups.
-files_in_there() {
+list_chroot_files() {
     find "$FRESH" -regextype egrep -regex "$FRESH/(proc|sys|dev|run|tmp|root|var/(cache|log|lib/(apt|dpkg|systemd))|etc/(ld.so.cache|.pwd.lock|[a-z]+-))" -prune -o -printf '/%P\n' | sort
 }
 
-# A node with the configuration that the daemon prints, on each kind of port that needs no card. It has no systemd there.
-# shellcheck disable=SC2016  # that shell expands it
-node_in_there() {
+# Starts a node with the default configuration on each virtual port type, without systemd.
+# shellcheck disable=SC2016  # expanded by the inner shell
+test_node_in_chroot() {
     interruptibly fresh_run unshare --net bash -ec '
         ip link add eth1 type veth peer name eth2 && ip link set eth1 up && ip link set eth2 up
         for port in af_packet:eth1 af_xdp:eth1 memif:/run/memif.sock,role=server; do
@@ -41,8 +42,8 @@ on_server() { interruptibly server_run "$@" >"$FRESH.log" 2>&1 || die "server $1
 # recipe PAGE HEADING: prints the first block of commands below that heading.
 recipe() { sed -n "/^## $2/,/^\`\`\`$/p" "$ROOT/$1" | sed '1,/^```console/d; $d'; }
 
-# Runs the README's recipe, whose comments say on which servers. These have no firewall. If they have a repository, the lines of
-# docs/installation.md take the place of the line that installs a file.
+# Runs the README's installation steps on the servers named in their comments, skipping the firewall rules. If an apt
+# repository exists, the steps in docs/installation.md replace the direct package installation.
 follow_readme() {
     local line lines step number servers=()
     while IFS= read -r line; do
@@ -59,10 +60,10 @@ follow_readme() {
     done < <(recipe README.md 'On your servers')
 }
 
-# prepare_servers PACKAGES: gives FRESH what the recipe takes for granted: ssh between the servers, and the package or repository.
+# prepare_servers PACKAGES: sets up the README's prerequisites in FRESH: SSH access and the package or repository.
 prepare_servers() {
-    apt_in_there update
-    apt_in_there install openssh-server
+    chroot_apt update
+    chroot_apt install openssh-server
     fresh_run sh -ec 'mkdir -p /root/.ssh && cd /root/.ssh && ssh-keygen -q -t ed25519 -N "" -f id_ed25519
         cp id_ed25519.pub authorized_keys && echo "StrictHostKeyChecking accept-new" >config'
     echo 'APT::Get::Assume-Yes "true";' >"$FRESH/etc/apt/apt.conf.d/yes"
@@ -73,7 +74,7 @@ prepare_servers() {
     sed -i "s|$APT_URL|file:/srv/starling-apt|" "$FRESH"/srv/starling-apt/*/starling.sources
 }
 
-# The demo runs beside the server's own node. It lists the members as soon as all three are up.
+# Checks that starling-demo works for an unprivileged user while the server's own node is running.
 test_demo() {
     local start_ms
     start_ms=$(date +%s%3N)
@@ -101,27 +102,28 @@ test_servers() {
     on_server 1 'apt purge starling && ! pgrep starling'
     eventually server_run 2 'starling members --status left | grep server1'
     servers_remove
-    say "under systemd the README's recipe gives two members; they outlast a reboot and an upgrade, and a purged one leaves"
+    say "passed under systemd: README installation, reboot, upgrade, and graceful leave on purge"
 }
 
-# check_count NAME LIMIT FILE...: limits how many packages an installation brings, with all that apt recommends.
-check_count() {
+# check_dependency_count NAME LIMIT FILE...: fails if installing FILE pulls in more than LIMIT packages, including recommended
+# ones.
+check_dependency_count() {
     local count
     count=$(fresh_run apt-get install -s "${@:3}" | grep -c '^Inst')
     [[ $count -le $2 ]] || die "installing $1 brings $count packages, more than $2; see Depends in scripts/debian/control"
     say "installing $1 brings $count packages"
 }
 
-# shellcheck disable=SC2016  # that shell expands it
+# shellcheck disable=SC2016  # expanded by the inner shell
 test_library() {
     local packages
     mapfile -t packages < <(cd "$FRESH" && printf '/%s\n' root/libstarling{0,-dev}_*.deb)
-    check_count libstarling-dev 15 "${packages[@]}"
-    apt_in_there install "${packages[@]}" gcc libc6-dev pkgconf
+    check_dependency_count libstarling-dev 15 "${packages[@]}"
+    chroot_apt install "${packages[@]}" gcc libc6-dev pkgconf
     cp -r "$ROOT/scripts/examples/embed" "$FRESH/root/"
     fresh_run sh -ec 'cd /root/embed && gcc -fsyntax-only /usr/include/starling/*.h -w
         gcc member.c $(pkg-config --cflags --libs starling)
-        gcc member.c $(pkg-config --static --libs starling)' || die "libstarling-dev alone does not build a member"
+        gcc member.c $(pkg-config --static --libs starling)' || die "cannot build member.c with only libstarling-dev"
 }
 
 # older_package PACKAGE FILE: writes a copy of PACKAGE with a lower version to FILE.
@@ -131,48 +133,48 @@ older_package() {
     dpkg-deb -Znone -b "$FRESH.older" "$2" >/dev/null
 }
 
-# test_life_cycle PACKAGES: from the installation of all packages in that folder to their purge.
-test_life_cycle() {
-    local before after keys packages asked
-    apt_in_there update
-    before=$(files_in_there)
+# test_lifecycle PACKAGES: installs, upgrades, removes, and purges the packages in the directory PACKAGES.
+test_lifecycle() {
+    local before after keys packages unit_calls
+    chroot_apt update
+    before=$(list_chroot_files)
     cp "$1"/*.deb "$FRESH/root/"
     older_package "$1"/starling_*.deb "$FRESH/root/older.deb"
 
-    check_count starling 35 /root/older.deb
-    apt_in_there install /root/older.deb
+    check_dependency_count starling 35 /root/older.deb
+    chroot_apt install /root/older.deb
     fresh_run sh -c 'starlingd --print-config >/etc/starling/starlingd.conf && starling keygen >/dev/null'
     keys=$(<"$FRESH/var/lib/starling/keys")
-    node_in_there "after the installation"
+    test_node_in_chroot "after the installation"
 
     rm "$FRESH/root/older.deb"
     mapfile -t packages < <(cd "$FRESH" && printf '/%s\n' root/*.deb)
-    apt_beside_services install "${packages[@]}"
-    [[ $asked == *restart*starlingd.service* && $asked != *stop* ]] || die "an upgrade does not restart the running node, but: ${asked:-nothing}"
+    apt_with_fake_systemd install "${packages[@]}"
+    [[ $unit_calls == *restart*starlingd.service* && $unit_calls != *stop* ]] || die "the upgrade did not restart the node; systemctl calls: ${unit_calls:-none}"
     [[ $(<"$FRESH/var/lib/starling/keys") == "$keys" ]] || die "the upgrade changed the keys"
-    node_in_there "after the upgrade"
+    test_node_in_chroot "after the upgrade"
     fresh_run sh -c 'starling-sim --version && starling-bench --version' >/dev/null || die "the tools do not start"
 
     fresh_run systemctl -q enable starlingd starling-web starling-bind@0000:3b:00.0
-    apt_beside_services remove '?name(starling)'
-    [[ $asked == *stop*starlingd.service* && $asked == *stop*starling-bind@* ]] || die "the removal leaves the node running, or its card with it: ${asked:-nothing}"
+    apt_with_fake_systemd remove '?name(starling)'
+    [[ $unit_calls == *stop*starlingd.service* && $unit_calls == *stop*starling-bind@* ]] || die "the removal did not stop the node and release its NIC; systemctl calls: ${unit_calls:-none}"
     [[ ! -e $FRESH/usr/sbin/starlingd && -e $FRESH/etc/starling/starlingd.conf && -e $FRESH/var/lib/starling/keys ]] ||
-        die "removed packages leave their programs, or not the configuration and the keys"
+        die "the removal must delete the programs and keep the configuration and keys"
     # By default apt keeps a library that any other package suggests.
-    apt_in_there purge --autoremove -o APT::AutoRemove::SuggestsImportant=false '?name(starling)'
-    after=$(files_in_there)
-    [[ $before == "$after" ]] || die "purged packages leave or take files: $(diff <(echo "$before") <(echo "$after") | grep '^[<>]' | head -n 5 | xargs)"
+    chroot_apt purge --autoremove -o APT::AutoRemove::SuggestsImportant=false '?name(starling)'
+    after=$(list_chroot_files)
+    [[ $before == "$after" ]] || die "files differ after the purge: $(diff <(echo "$before") <(echo "$after") | grep '^[<>]' | head -n 5 | xargs)"
     say "installed, started, upgraded, removed and purged; nothing is left"
 }
 
-# test_packages FOLDER RELEASE PACKAGES: tries the packages in the folder PACKAGES, which may be a repository of scripts/release.
-# It makes FOLDER, and other folders whose names begin with it.
+# test_packages DIRECTORY RELEASE PACKAGES: tests the packages or apt repository in PACKAGES. Creates DIRECTORY and
+# other directories with that prefix.
 test_packages() {
-    say "trying the packages in a fresh $2"
+    say "testing the packages on a clean $2 system"
     fresh_copy "$1-server" "$2"
     prepare_servers "$3"
     test_servers
     fresh_copy "$1" "$2"
-    test_life_cycle "$3"
+    test_lifecycle "$3"
     test_library
 }

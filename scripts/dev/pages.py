@@ -1,19 +1,19 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks the pages for users: the width of their lines, the marks of their blocks, and their links.
+"""Checks code block languages and links in the user documentation.
 
-`scripts/lint pages` runs it. An argument names another top folder than this project's.
+Run by `scripts/lint pages`. An optional argument overrides the project root.
 """
 import re
 import sys
 from pathlib import Path
 
 TOP_LEVEL_PAGES = ("README.md", "CHANGELOG.md")
-# scripts/dev/newcomer runs the blocks marked sh. A block without a known mark would be left out unnoticed.
-MARKS = ("sh", "console", "ini", "text", "c", "go", "yaml")
+# scripts/dev/test-docs runs sh blocks and would silently skip a block with a misspelled language.
+LANGUAGES = ("sh", "console", "ini", "text", "c", "go", "yaml")
 
 
-def split(page):
+def classify_lines(page):
     """Yields (number, line, kind) for each line. The kind is prose, code, or opening for the line that begins a block."""
     in_block = False
     for number, line in enumerate(page.read_text(encoding="utf-8").splitlines(), 1):
@@ -23,8 +23,8 @@ def split(page):
 
 
 def anchors(page):
-    """The names by which links reach the page's headings."""
-    headings = (line.lstrip("# ") for _, line, kind in split(page) if kind == "prose" and line.startswith("#"))
+    """Returns the link anchors of the page's headings."""
+    headings = (line.lstrip("# ") for _, line, kind in classify_lines(page) if kind == "prose" and line.startswith("#"))
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
@@ -32,7 +32,7 @@ def links(line):
     return [link for link in re.findall(r"\]\(([^)\s]+)\)", line) if "://" not in link]
 
 
-def leads_somewhere(page, link):
+def link_exists(page, link):
     name, _, anchor = link.partition("#")
     target = page.parent / name if name else page
     if target.is_dir():  # the site has no directory listings
@@ -40,12 +40,12 @@ def leads_somewhere(page, link):
     return target.is_file() and (not anchor or anchor in anchors(target))
 
 
-def faults_of(page):
-    for number, line, kind in split(page):
-        if kind == "opening" and line[3:] not in MARKS:
-            yield number, f"mark the block as one of {', '.join(MARKS)}; scripts/dev/newcomer runs those marked sh"
+def check_page(page):
+    for number, line, kind in classify_lines(page):
+        if kind == "opening" and line[3:] not in LANGUAGES:
+            yield number, f"mark the block as one of {', '.join(LANGUAGES)}; scripts/dev/test-docs runs those marked sh"
         for link in links(line) if kind == "prose" else ():
-            if not leads_somewhere(page, link):
+            if not link_exists(page, link):
                 yield number, f"the link {link} leads to no file or heading"
 
 
@@ -53,7 +53,7 @@ def faults(root):
     docs = sorted(str(page.relative_to(root)) for page in root.glob("docs/**/*.md"))
     listed = (root / "mkdocs.yml").read_text(encoding="utf-8").split()
     for name in (*TOP_LEVEL_PAGES, *docs):
-        for number, text in faults_of(root / name):
+        for number, text in check_page(root / name):
             yield f"{name}:{number}: {text}"
     yield from (f"mkdocs.yml: {name} is not in the navigation; add it to nav"
                 for name in docs if name.removeprefix("docs/") not in listed)

@@ -1,72 +1,74 @@
 #!/bin/bash
 # SPDX-License-Identifier: BSD-3-Clause
-# In the virtual machine of try-pci: lends one network card after the other to starlingd, which must join a neighbor on another one.
-#     pci_guest.sh NAME...    of the cards whose MAC addresses end in 10, 11 and so on; the neighbor's ends in 01
+# Runs inside the try-pci VM. Binds each NIC to starlingd in turn and checks that the node joins a peer on another NIC.
+# Usage: pci_guest.sh NAME...
+# The named NICs have MAC addresses ending in 10, 11, and so on. The peer's ends in 01.
 set -uo pipefail
 stty -F /dev/ttyS1 raw
 exec >/dev/ttyS1 2>/run/errors
 
-# Nothing takes 300 seconds, even in a machine without KVM.
-bounded() { timeout 300 "$@"; }
-await() { bounded bash -c "until $1; do sleep 0.5; done"; }
+# The timeout is long enough for a VM without KVM.
+with_timeout() { timeout 300 "$@"; }
+await() { with_timeout bash -c "until $1; do sleep 0.5; done"; }
 
-interface_of() { grep -lx "$1" /sys/class/net/*/address | cut -d/ -f5; }
-card_of() { realpath "/sys/class/net/$1/device" | grep -oE '[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-9]' | tail -n 1; }
+interface_by_mac() { grep -lx "$1" /sys/class/net/*/address | cut -d/ -f5; }
+pci_address() { realpath "/sys/class/net/$1/device" | grep -oE '[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-9]' | tail -n 1; }
 
-# configure PORT [LINE...]: sets only the required keys, and the profile wan, because an emulated machine has long pauses.
+# configure PORT [LINE...]: writes a minimal configuration. The wan profile tolerates the long pauses of an emulated
+# host.
 configure() {
-    printf '%s\n' '[cluster]' 'name = cards' 'profile = wan' '[node]' 'name = card' '[port]' "device = $1" 'address = 192.0.2.1/24' \
+    printf '%s\n' '[cluster]' 'name = nics' 'profile = wan' '[node]' 'name = nic' '[port]' "device = $1" 'address = 192.0.2.1/24' \
         '[join]' 'seeds = 192.0.2.9' "${@:2}" >/etc/starling/starlingd.conf
 }
 
 await_cluster() {
-    await "starling members | grep -q '^neighbor .* alive' && starling --socket /run/neighbor.sock members | grep -q '^card .* alive'"
+    await "starling members | grep -q '^neighbor .* alive' && starling --socket /run/neighbor.sock members | grep -q '^nic .* alive'"
 }
 
-# try MAC: sets `driver`; if it fails, `problem` says where.
-try() {
-    local interface card service
-    interface=$(interface_of "$1")
-    card=$(card_of "$interface")
-    service=starling-bind@$card
-    problem="it was taken although the default route needs it"
+# test_nic MAC: sets `driver`. On failure, `problem` describes the failed step.
+test_nic() {
+    local interface nic service
+    interface=$(interface_by_mac "$1")
+    nic=$(pci_address "$interface")
+    service=starling-bind@$nic
+    problem="the NIC was bound although it carries the default route"
     ip address add 198.51.100.1/24 dev "$interface" && ip link set "$interface" up && ip route add default via 198.51.100.2 || return
-    ! bounded systemctl start "$service" || return
+    ! with_timeout systemctl start "$service" || return
     ip address flush dev "$interface"
-    problem="it was not lent"
-    bounded systemctl enable --now "$service" || return
-    driver=$(basename "$(realpath "/sys/bus/pci/devices/$card/driver")")
-    problem="its node and the neighbor do not see each other"
-    configure "pci:$card" '[port]' "address6 = 2001:db8::${1##*:}/64"
-    bounded systemctl start starlingd || return
+    problem="binding the NIC failed"
+    with_timeout systemctl enable --now "$service" || return
+    driver=$(basename "$(realpath "/sys/bus/pci/devices/$nic/driver")")
+    problem="the node and its peer do not see each other"
+    configure "pci:$nic" '[port]' "address6 = 2001:db8::${1##*:}/64"
+    with_timeout systemctl start starlingd || return
     await_cluster || return
     problem="it does not answer neighbor solicitations"
     await "ip neigh flush dev $neighbor; echo >/dev/udp/2001:db8::${1##*:}/9; sleep 1; ip neigh show nud reachable | grep -q $1" || return
     problem="a second node was not refused"
-    [[ $(bounded starlingd --config /etc/starling/starlingd.conf 2>&1) == *'only one process can use'* ]] || return
-    problem="the kernel did not get it back"
-    bounded systemctl disable --now "$service" && await "grep -qx $1 /sys/class/net/*/address"
+    [[ $(with_timeout starlingd --config /etc/starling/starlingd.conf 2>&1) == *'only one process can use'* ]] || return
+    problem="the NIC was not returned to the kernel"
+    with_timeout systemctl disable --now "$service" && await "grep -qx $1 /sys/class/net/*/address"
 }
 
 # hot_remove MAC [SECOND-MAC]: removes the NIC of a running node from the PCI bus, as the kernel's hotplug drivers do.
 # With a second plane the node must continue; without one it must exit with 1.
 hot_remove() {
-    local card second pid cursor=/run/cursor plane=()
-    card=$(card_of "$(interface_of "$1")")
+    local nic second pid cursor=/run/cursor plane=()
+    nic=$(pci_address "$(interface_by_mac "$1")")
     if [[ $# -eq 2 ]]; then
-        second=$(interface_of "$2")
+        second=$(interface_by_mac "$2")
         ip link set "$second" up
         await "grep -qx 1 /sys/class/net/$second/carrier"
         plane=('[port.b]' "device = af_packet:$second" 'address = 203.0.113.1/24')
     fi
-    problem="no node started on $card"
-    configure "pci:$card" "${plane[@]}"
-    bounded systemctl start "starling-bind@$card" && bounded systemctl start starlingd && await_cluster || return
+    problem="no node started on $nic"
+    configure "pci:$nic" "${plane[@]}"
+    with_timeout systemctl start "starling-bind@$nic" && with_timeout systemctl start starlingd && await_cluster || return
     pid=$(systemctl show -P MainPID starlingd)
     rm -f "$cursor"
     journalctl -q -n 1 --cursor-file="$cursor"
     problem="the node did not release the NIC"
-    echo 1 >"/sys/bus/pci/devices/$card/remove" & # vfio-pci blocks this until the node releases the device
+    echo 1 >"/sys/bus/pci/devices/$nic/remove" & # vfio-pci blocks this until the node releases the device
     await "! kill -0 $!" || return
     problem="the node did not log the cause"
     await "journalctl -q -u starlingd --after-cursor='$(<"$cursor")' | grep -q 'the device was removed'" || return
@@ -86,7 +88,7 @@ try_hot_removal() {
     else
         report_failure "$1"
     fi
-    bounded systemctl stop starlingd 'starling-bind@*'
+    with_timeout systemctl stop starlingd 'starling-bind@*'
     echo 1 >/sys/bus/pci/rescan
     await "grep -qx $2 /sys/class/net/*/address"
 }
@@ -96,22 +98,22 @@ report_failure() {
     { tail -n 3 /run/errors /run/neighbor.log; journalctl -q -o cat -n 15 -u starlingd -u 'starling-bind@*'; } | sed 's/^/      /'
 }
 
-# remove_package MAC: while its card is lent to a running node.
+# remove_package MAC: removes the package while a node is running on that NIC.
 remove_package() {
-    local card
-    card=$(card_of "$(interface_of "$1")")
-    problem="there was no node on $card"
-    configure "pci:$card"
-    bounded systemctl enable --now "starling-bind@$card" && bounded systemctl start starlingd || return
+    local nic
+    nic=$(pci_address "$(interface_by_mac "$1")")
+    problem="there was no node on $nic"
+    configure "pci:$nic"
+    with_timeout systemctl enable --now "starling-bind@$nic" && with_timeout systemctl start starlingd || return
     problem="the node still runs"
-    bounded dpkg --remove starling && ! systemctl -q is-active starlingd || return
-    problem="the kernel did not get the card back"
+    with_timeout dpkg --remove starling && ! systemctl -q is-active starlingd || return
+    problem="the NIC was not returned to the kernel"
     await "grep -qx $1 /sys/class/net/*/address"
 }
 
 udevadm settle
 install -d -m 700 /var/lib/starling && starling keygen >/dev/null
-neighbor=$(interface_of 02:00:00:00:00:01)
+neighbor=$(interface_by_mac 02:00:00:00:00:01)
 ip link set "$neighbor" up
 ip address add 2001:db8::9/64 dev "$neighbor" nodad
 configure "af_packet:$neighbor"
@@ -120,13 +122,13 @@ starlingd --config /etc/starling/starlingd.conf --node.name=neighbor --port.addr
 await "starling --socket /run/neighbor.sock info >/dev/null"
 at=10
 for name in "$@"; do
-    began=$SECONDS
-    if try "02:00:00:00:00:$at"; then
-        printf '  %-15s works by %s, in %d s\n' "$name" "$driver" $((SECONDS - began))
+    started=$SECONDS
+    if test_nic "02:00:00:00:00:$at"; then
+        printf '  %-15s works with %s, in %d s\n' "$name" "$driver" $((SECONDS - started))
     else
         report_failure "$name"
-        # The next card must find the machine as this one did.
-        bounded systemctl stop starlingd 'starling-bind@*'
+        # Restore the initial state for the next NIC.
+        with_timeout systemctl stop starlingd 'starling-bind@*'
     fi
     at=$((at + 1))
 done

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs every scenario with as many seeds as it asks for and writes a report with plots.
+"""Runs every scenario with multiple seeds and writes a report with plots.
 
-A scenario asks by a comment line, `# seeds 50` (default 1), and runs with the seeds from 1 on. Each seed's result is a file
-of its own, named after the program, so that the same command continues after an interruption. Results are pooled:
-percentiles are of all seeds' latencies together, counts of events are added up, and for everything else the worst seed counts.
+A comment such as `# seeds 50` in a scenario selects seeds 1 to 50 (default: 1). Each result is cached under the hash of
+the simulator, so an interrupted run resumes. Percentiles cover all seeds, event counts are summed, and other values are
+from the worst seed.
 """
 import argparse
 import concurrent.futures
@@ -22,7 +22,7 @@ from pathlib import Path
 from long_report import write_report
 
 ROOT = Path(__file__).resolve().parents[2]
-PLOTTED_NODE_SECONDS = 10_000_000  # a plot needs one more run; an hour of thousands of nodes would show nothing in it
+PLOTTED_NODE_SECONDS = 10_000_000  # larger scenarios are not worth the extra run for a plot
 SECONDS = {"us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600}
 
 
@@ -42,14 +42,14 @@ class Scenario:
 
 
 def node_seconds(text):
-    """Amount of simulation, from which the time of a run is estimated until one was timed."""
+    """Returns nodes times simulated seconds, which is used to estimate the run time."""
     nodes = sum(int(count) for count in re.findall(r"^(?:nodes|zone\s+\S+)\s+(\d+)", text, re.MULTILINE))
     run = re.search(r"^run\s+(\d+)(us|ms|s|m|h)\b", text, re.MULTILINE)
     return max(nodes, 1) * (int(run.group(1)) * SECONDS[run.group(2)] if run else 60)
 
 
-def find_scenarios(folder, only):
-    paths = [path for part in (folder, folder / "found", folder / "long") for path in sorted(part.glob("*.scenario"))]
+def find_scenarios(directory, only):
+    paths = [path for part in (directory, directory / "found", directory / "long") for path in sorted(part.glob("*.scenario"))]
     scenarios = [Scenario(path) for path in paths]
     unknown = set(only) - {scenario.name for scenario in scenarios}
     if unknown:
@@ -58,8 +58,8 @@ def find_scenarios(folder, only):
     return [scenario for scenario in scenarios if not only or scenario.name in only]
 
 
-def state_of(program):
-    """Identifies the program, so that results stay valid if a commit does not change it."""
+def hash_program(program):
+    """Hashes the simulator, so that cached results survive commits that do not change it."""
     return hashlib.sha256(Path(program).read_bytes()).hexdigest()[:12]
 
 
@@ -79,13 +79,13 @@ class Work:
         name = "plots" if seed is None else f"seed-{seed}"
         self.file = out / "results" / scenario.name / f"{state}-{scenario.hash}" / f"{name}.json"
 
-    def done(self):
+    def load_result(self):
         try:
             return json.loads(self.file.read_text(encoding="utf-8"))
         except (OSError, ValueError):
             return None
 
-    def keep(self, result):
+    def save_result(self, result):
         self.file.parent.mkdir(parents=True, exist_ok=True)
         unfinished = self.file.with_suffix(".part")
         unfinished.write_text(json.dumps(result), encoding="utf-8")
@@ -102,8 +102,8 @@ class Runner:
             return [self.program, "plot", work.scenario.path, "--out", self.out]
         return [self.program, "run", work.scenario.path, "--seed", str(work.seed), "--json"]
 
-    def play(self, work):
-        """Returns the result, which also says what went wrong; None after stop()."""
+    def execute(self, work):
+        """Runs one job and returns its result, including any error. Returns None after stop()."""
         with self.lock:
             if self.stopping:
                 return None
@@ -111,7 +111,7 @@ class Runner:
                                      stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                                      start_new_session=True)
             self.children.add(child)
-        began = time.monotonic()
+        started = time.monotonic()
         output, errors = child.communicate()
         with self.lock:
             self.children.discard(child)
@@ -120,12 +120,12 @@ class Runner:
         reason = (errors.strip().splitlines() or [f"exited with {child.returncode}"])[-1]
         if work.seed is None:
             files = [os.path.basename(line) for line in output.splitlines()]
-            return {"seconds": time.monotonic() - began, "files": files, "error": reason if child.returncode else None}
+            return {"seconds": time.monotonic() - started, "files": files, "error": reason if child.returncode else None}
         try:
             run = json.loads(output)
         except ValueError:
             return {"error": reason}
-        return {"seconds": time.monotonic() - began, "error": None, "run": run}
+        return {"seconds": time.monotonic() - started, "error": None, "run": run}
 
     def stop(self):
         with self.lock:
@@ -140,7 +140,7 @@ class Progress:
         self.seconds, self.size = 0.0, 0.0  # totals of the runs that were timed
         self.own = {}  # scenario: (seconds, runs)
 
-    def note(self, work, seconds, was_played):
+    def record(self, work, seconds, was_executed):
         if work in self.left:
             self.left.remove(work)
         own = self.own.setdefault(work.scenario.name, [0.0, 0])
@@ -148,7 +148,7 @@ class Progress:
         own[1] += 1
         self.seconds += seconds
         self.size += work.scenario.size
-        if was_played:
+        if was_executed:
             name = work.scenario.name + (": plots" if work.seed is None else f": seed {work.seed} of {work.scenario.seeds}")
             print(f"long: {name}, {seconds:.1f} s; {self.all - len(self.left)} of {self.all}, {self.remaining()} left",
                   flush=True)
@@ -168,22 +168,22 @@ def duration(seconds):
     return f"{seconds / 60:.0f} min" if seconds < 6000 else f"{seconds / 3600:.1f} h"
 
 
-def play_all(works, runner, jobs):
-    """Returns the result of each work; None if interrupted."""
+def execute_all(works, runner, jobs):
+    """Returns {work: result}, or None if interrupted."""
     results = {}
     progress = Progress(works, jobs)
     todo = []
     for work in works:
-        result = work.done()
+        result = work.load_result()
         if result is None:
             todo.append(work)
         else:
             results[work] = result
-            progress.note(work, result["seconds"], False)
+            progress.record(work, result["seconds"], False)
     if results:
         print(f"long: {len(results)} of {len(works)} are there already", flush=True)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        futures = {pool.submit(runner.play, work): work for work in todo}
+        futures = {pool.submit(runner.execute, work): work for work in todo}
         try:
             for future in concurrent.futures.as_completed(futures):
                 work, result = futures[future], future.result()
@@ -191,8 +191,8 @@ def play_all(works, runner, jobs):
                 if result["error"]:
                     print(f"long: {work.scenario.name}, seed {work.seed}: {result['error']}", flush=True)
                 else:
-                    work.keep(result)
-                progress.note(work, result.get("seconds", 0.0), True)
+                    work.save_result(result)
+                progress.record(work, result.get("seconds", 0.0), True)
         except KeyboardInterrupt:
             runner.stop()
             for future in futures:
@@ -203,21 +203,21 @@ def play_all(works, runner, jobs):
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/test --long", description=__doc__.splitlines()[0])
-    parser.add_argument("--jobs", type=int, default=1, help="runs at once (1); one of 10,000 nodes takes up to 4 GiB")
-    parser.add_argument("--only", nargs="+", default=[], metavar="NAME", help="of the scenarios; all when left out")
-    parser.add_argument("--out", type=Path, default=ROOT / "build" / "long", help="where results are kept (build/long)")
+    parser.add_argument("--jobs", type=int, default=1, help="parallel runs (default: 1); a run with 10,000 nodes needs up to 4 GiB")
+    parser.add_argument("--only", nargs="+", default=[], metavar="NAME", help="scenarios to run (default: all)")
+    parser.add_argument("--out", type=Path, default=ROOT / "build" / "long", help="output directory (default: build/long)")
     parser.add_argument("--scenarios", type=Path, default=ROOT / "bench" / "sim" / "scenarios", help=argparse.SUPPRESS)
     parser.add_argument("--program", default=str(ROOT / "build" / "starling-sim"), help=argparse.SUPPRESS)
     options = parser.parse_args()
     if options.jobs < 1:
         parser.error("--jobs: at least 1")
     scenarios = find_scenarios(options.scenarios, options.only)
-    state = state_of(options.program)
+    state = hash_program(options.program)
     options.out.mkdir(parents=True, exist_ok=True)
     works = [Work(scenario, seed, state, options.out)
              for scenario in scenarios
              for seed in [*range(1, scenario.seeds + 1), *([None] if scenario.is_plotted else [])]]
-    results = play_all(works, Runner(options.program, options.out), options.jobs)
+    results = execute_all(works, Runner(options.program, options.out), options.jobs)
     if results is None:
         print("long: interrupted; the same command continues from here", flush=True)
         return 130

@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Compiles and runs a build folder's tests, and appends one line per case to a results file.
+"""Builds and runs the Meson tests of a build directory, and appends one line per test case to a results file.
 
-It runs the tests that meson knows. A googletest binary reports its cases itself, as XML; any other test is one
-case, passed when it exits with 0 and skipped when with 77 (meson's rule). A binary that crashes, hangs or
-exits badly after its last case is one more failure. The lines: result, build, case and reason, tab-separated.
+Each line has four tab-separated fields: result, build, case, and reason. A GoogleTest binary reports its cases as XML,
+and a crash, hang, or bad exit status counts as an extra failure. Any other test is a single case that passes with
+status 0 and is skipped with 77.
 
-Googletest binaries are divided into parts, case by case, and as many parts run at once as there are processors. Tests with a
-priority in meson.build mostly wait, for real nodes: they are compiled first, run while the rest is compiled, and more at once.
-One with priority 2 would starve the nodes of other tests, so those start after it has ended.
+GoogleTest binaries are sharded across the CPUs. Tests with a priority in meson.build mostly wait for real nodes, so
+they are built first and run with more parallelism while the rest compiles. A test with priority 2 would starve other
+tests' nodes, so later tests wait for it to finish.
 """
 import argparse
 import collections
@@ -26,19 +26,19 @@ import time
 import xml.etree.ElementTree as xml
 from concurrent.futures import ThreadPoolExecutor, wait
 
-SHOWN_BYTES = 20_000  # the end of a failed command's output that is shown
-TIME_SCALE = 5  # a test's limit is for an idle machine; here it runs beside others, perhaps with a sanitizer
+SHOWN_BYTES = 20_000  # how much of the end of a failed command's output to print
+TIME_SCALE = 5  # timeout multiplier that allows for parallel tests and sanitizers
 PROCESSORS = len(os.sched_getaffinity(0))
-WAITING_PER_PROCESSOR = 4  # parts of tests that mostly wait
+WAITING_PER_PROCESSOR = 4  # concurrent shards of tests that mostly wait
 LONG_SECONDS = 300  # a test with this time limit or more counts as long
-NEWS_SECONDS = 20  # between two lines of progress
+PROGRESS_SECONDS = 20  # interval between progress lines
 
-processes = set()  # those that run now
+processes = set()  # running child processes
 starting = threading.Lock()  # held until a new process is in `processes`
 
 
-def end_all(number, _frame):
-    """Kills all running processes. They have sessions of their own, so nobody else ends them."""
+def kill_all(number, _frame):
+    """Kills all children and exits. They run in separate sessions, so the signal does not reach them."""
     starting.acquire()
     for process in list(processes):
         with contextlib.suppress(ProcessLookupError):
@@ -48,7 +48,7 @@ def end_all(number, _frame):
 
 @contextlib.contextmanager
 def running(command, stdout=subprocess.PIPE, **options):
-    """A process with a session of its own, so that the processes that it has started can be ended, too."""
+    """Runs a process in a new session, so that its descendants can be killed with it."""
     with starting:
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=stdout, stderr=subprocess.STDOUT,
                                    start_new_session=True, **options)
@@ -60,41 +60,41 @@ def running(command, stdout=subprocess.PIPE, **options):
 
 
 def install(command, path):
-    """Runs a command that gets what the tests need; what it says is shown only if it fails."""
+    """Runs the command that installs test dependencies, and prints its output only on failure."""
     with running(["bash", "-c", command]) as process:
         output, _ = process.communicate()
     if process.returncode:
         sys.stdout.write(output[-SHOWN_BYTES:].decode(errors="replace"))
         with open(path, "ab", buffering=0) as results:
-            results.write("\t".join(["failed", "packages", command, ending(process.returncode) + "\n"]).encode())
+            results.write("\t".join(["failed", "packages", command, describe_exit(process.returncode) + "\n"]).encode())
 
 
-def result_of(part):
-    """Wakes once a second, because Python sees a signal late if it came just before the main thread began to wait."""
+def await_result(shard):
+    """Waits for a future. It wakes every second because Python can miss a signal that arrives just before a wait."""
     while True:
         with contextlib.suppress(TimeoutError):
-            return part.result(timeout=1)
+            return shard.result(timeout=1)
 
 
 class Progress:
-    """Says what was compiled, how many tests are left, and which of them run."""
+    """Periodically prints the build progress and the remaining and running tests."""
 
     def __init__(self, label):
         self.label, self.left, self.compiled = label, 0, ""
-        self.runs = collections.Counter()  # parts of each test
-        threading.Thread(target=self.speak, daemon=True).start()
+        self.runs = collections.Counter()  # number of running shards per test
+        threading.Thread(target=self.print_loop, daemon=True).start()
 
-    def speak(self):
+    def print_loop(self):
         while True:
-            time.sleep(NEWS_SECONDS)
-            names = ", ".join(sorted(name for name, parts in self.runs.items() if parts))
-            news = [f"compiled {self.compiled}"] if self.compiled else []
-            news += [f"{self.left} tests left"] if self.left else []
-            news += [f"running {names}"] if names else []
-            print(f"{self.label}: {'; '.join(news) or 'installing packages'}", flush=True)
+            time.sleep(PROGRESS_SECONDS)
+            names = ", ".join(sorted(name for name, shards in self.runs.items() if shards))
+            status = [f"compiled {self.compiled}"] if self.compiled else []
+            status += [f"{self.left} tests left"] if self.left else []
+            status += [f"running {names}"] if names else []
+            print(f"{self.label}: {'; '.join(status) or 'installing packages'}", flush=True)
 
     @contextlib.contextmanager
-    def during(self, test):
+    def track(self, test):
         self.runs[test["name"]] += 1
         try:
             yield
@@ -106,17 +106,17 @@ def introspect(build, what):
     return json.loads(subprocess.run(["meson", "introspect", what, build], check=True, capture_output=True).stdout)
 
 
-def tests_of(build, suites, without):
+def select_tests(build, suites, without):
     """Yields the chosen tests, the longest first."""
     for test in sorted(introspect(build, "--tests"), key=lambda test: (-test["priority"], -test["timeout"])):
         own = {suite.split(":")[-1] for suite in test["suite"]}
         if (not suites or own & suites) and not own & without:
-            # Like meson: paths in a test's arguments may be relative to the build folder.
+            # Like meson: paths in a test's arguments may be relative to the build directory.
             test["workdir"] = test["workdir"] or build
             yield test
 
 
-def targets_of(build, tests):
+def required_targets(build, tests):
     """Returns the targets that ninja must build for these tests."""
     files = {target["id"]: target["filename"] for target in introspect(build, "--targets")}
     return sorted({os.path.relpath(file, build) for test in tests for target in test["depends"] for file in files[target]})
@@ -125,7 +125,7 @@ def targets_of(build, tests):
 def compile_targets(build, targets, progress):
     """Builds the targets, or all if none is named, at a low priority. Returns the compiler's output if it failed."""
     output = collections.deque(maxlen=200)
-    # One job more than processors, because compilers also wait for the disk.
+    # One job more than CPUs, because compilers also wait for the disk.
     with running(["nice", "ninja", "-C", build, f"-j{PROCESSORS + 1}", *targets], text=True, errors="replace") as process:
         for line in process.stdout:
             output.append(line)
@@ -136,20 +136,20 @@ def compile_targets(build, targets, progress):
 
 
 def run(test, arguments=(), variables=None):
-    """Returns (exit code or None after a timeout, the end of its output). The output goes to a file, because a pipe would stay open
-    for as long as any process that the test has left behind."""
+    """Returns the exit code (None on timeout) and the tail of the output. Output goes to a file because a leaked
+    process would keep a pipe open."""
     with tempfile.TemporaryFile() as output, \
             running([*test["cmd"], *arguments], output, env={**os.environ, **test["env"], **(variables or {})},
                     cwd=test["workdir"]) as process:
-        ended = await_end(process, test["timeout"] * TIME_SCALE or None)
+        ended = await_exit(process, test["timeout"] * TIME_SCALE or None)
         os.killpg(process.pid, signal.SIGKILL)
         code = process.wait()
         output.seek(max(0, output.seek(0, os.SEEK_END) - SHOWN_BYTES))
         return code if ended else None, output.read()
 
 
-def await_end(process, seconds):
-    """Returns whether it ended in time. The process is not reaped, so its id can still be used to end its session."""
+def await_exit(process, seconds):
+    """Returns whether the process exited in time. It is not reaped, so its PID remains valid for killpg()."""
     end = os.pidfd_open(process.pid)
     try:
         return bool(select.select([end], [], [], seconds)[0])
@@ -158,7 +158,7 @@ def await_end(process, seconds):
 
 
 def googletest_cases(path):
-    """Yields (result, name, reason); nothing if the binary ended before it wrote its report. Messages may have bytes that are no text."""
+    """Yields (result, name, reason) from an XML report, if one was written. Messages may contain invalid UTF-8."""
     try:
         with open(path, encoding="utf-8", errors="replace") as report:
             root = xml.fromstring(report.read())
@@ -178,35 +178,35 @@ def googletest_cases(path):
             yield "passed", name, ""
 
 
-def ending(code):
+def describe_exit(code):
     if code is None:
         return "did not end in time"
     return f"killed by {signal.Signals(-code).name}" if code < 0 else f"exited with {code}"
 
 
-def program_cases(test):
+def run_program(test):
     """Returns (cases, output) of a test that is one case."""
     code, output = run(test)
     result = {0: "passed", 77: "skipped"}.get(code, "failed")
     reason = output.decode(errors="replace").strip().splitlines()[-1:] if result == "skipped" else []
-    return [(result, test["name"], "".join(reason) or ("" if result == "passed" else ending(code)))], output
+    return [(result, test["name"], "".join(reason) or ("" if result == "passed" else describe_exit(code)))], output
 
 
-def part_cases(test, part, parts):
-    """Returns (cases, output) of one of a googletest binary's parts; there may be none in it."""
-    with tempfile.TemporaryDirectory() as folder:
-        report = os.path.join(folder, "report.xml")
+def run_shard(test, shard, shards):
+    """Runs one shard of a GoogleTest binary and returns (cases, output). The shard may be empty."""
+    with tempfile.TemporaryDirectory() as directory:
+        report = os.path.join(directory, "report.xml")
         code, output = run(test, [f"--gtest_output=xml:{report}"],
-                           {"GTEST_TOTAL_SHARDS": str(parts), "GTEST_SHARD_INDEX": str(part)})
+                           {"GTEST_TOTAL_SHARDS": str(shards), "GTEST_SHARD_INDEX": str(shard)})
         cases = list(googletest_cases(report))
-        complete = os.path.exists(report)  # also if no case is in this part
+        complete = os.path.exists(report)  # even an empty shard writes a report
     if (code != 0 or not complete) and not any(case[0] == "failed" for case in cases):
-        cases.append(("failed", test["name"], ending(code) + ("" if complete else " before its report")))
+        cases.append(("failed", test["name"], describe_exit(code) + ("" if complete else " before its report")))
     return cases, output
 
 
 class Runner:
-    """Compiles and runs tests, and writes down their results."""
+    """Builds and runs tests, and records their results."""
 
     def __init__(self, build, path):
         self.build, self.path = build, path
@@ -215,36 +215,36 @@ class Runner:
         self.busy = ThreadPoolExecutor(PROCESSORS + 2)  # two more, because some cases wait
         self.waiting = ThreadPoolExecutor(PROCESSORS * WAITING_PER_PROCESSOR)
         self.reporting = threading.Lock()
-        self.alone = []  # the futures of the last test with priority 2
+        self.exclusive = []  # the futures of the last test with priority 2
 
     def start(self, test):
-        """Returns the futures of its parts; the last part that ends reports the test."""
+        """Returns one future per shard. The last shard to finish reports the test."""
         waits = test["priority"] > 0
         pool = self.waiting if waits else self.busy
-        # A long test has more parts than there are processors, so that its slowest part does not run alone at the end.
-        parts = PROCESSORS * (WAITING_PER_PROCESSOR if waits or test["timeout"] >= LONG_SECONDS else 1)
-        calls = [(program_cases,)] if test["protocol"] != "gtest" else [(part_cases, part, parts) for part in range(parts)]
-        ended, before = [], self.alone
+        # Split long tests into more shards than CPUs, so that one slow shard does not dominate the run time.
+        shards = PROCESSORS * (WAITING_PER_PROCESSOR if waits or test["timeout"] >= LONG_SECONDS else 1)
+        calls = [(run_program,)] if test["protocol"] != "gtest" else [(run_shard, shard, shards) for shard in range(shards)]
+        ended, before = [], self.exclusive
 
         def call(function, *arguments):
             wait(before)
-            with self.progress.during(test):
-                part = function(test, *arguments)
+            with self.progress.track(test):
+                shard = function(test, *arguments)
             with self.reporting:
-                ended.append(part)
+                ended.append(shard)
                 if len(ended) == len(calls):
                     self.report(test, ended)
         futures = [pool.submit(call, *one) for one in calls]
         if test["priority"] > 1:
-            self.alone = futures
+            self.exclusive = futures
         return futures
 
-    def report(self, test, parts):
-        cases = [case for part, _ in parts for case in part] or [("failed", test["name"], "ran no test case")]
+    def report(self, test, shards):
+        cases = [case for shard, _ in shards for case in shard] or [("failed", test["name"], "ran no test case")]
         failed = [case for case in cases if case[0] == "failed"]
         shown = [f"{self.label}: {test['name']}: {len(cases)} cases, {len(failed)} failed\n"]
-        shown += [output[-SHOWN_BYTES:].decode(errors="replace") for part, output in parts
-                  if any(case[0] == "failed" for case in part)]
+        shown += [output[-SHOWN_BYTES:].decode(errors="replace") for shard, output in shards
+                  if any(case[0] == "failed" for case in shard)]
         self.progress.left -= 1
         self.write(cases, "".join(shown))
 
@@ -252,49 +252,49 @@ class Runner:
         sys.stdout.write(shown)
         sys.stdout.flush()
         lines = ["\t".join([result, self.label, name, reason.replace("\t", " ")]) + "\n" for result, name, reason in cases]
-        # In one piece, because another run may write to the same file.
+        # Use a single write, because another run may be appending to the same file.
         with open(self.path, "ab", buffering=0) as results:
             results.write("".join(lines).encode())
 
     def compile(self, targets):
-        """Returns whether all of them are there now."""
-        said = compile_targets(self.build, targets, self.progress)
-        if said is not None:
-            self.write([("failed", "compile", "")], said)
-        return said is None
+        """Builds the targets and returns whether that succeeded."""
+        errors = compile_targets(self.build, targets, self.progress)
+        if errors is not None:
+            self.write([("failed", "compile", "")], errors)
+        return errors is None
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("build")
     parser.add_argument("results")
-    parser.add_argument("--suites", default="", help="comma-separated; all when left out, and all else that is built by default")
-    parser.add_argument("--without", default="", help="suites to leave out; then only what the other tests need is built")
-    parser.add_argument("--install", default="", help="a command that must end before tests run; it runs while they are compiled")
+    parser.add_argument("--suites", default="", help="comma-separated suites (default: run all, and build all default targets)")
+    parser.add_argument("--without", default="", help="suites to skip; only the remaining tests' dependencies are built")
+    parser.add_argument("--install", default="", help="command to run during the build; tests start after it finishes")
     options = parser.parse_args()
     suites, without = (set(filter(None, names.split(","))) for names in (options.suites, options.without))
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
-        signal.signal(number, end_all)
+        signal.signal(number, kill_all)
     runner = Runner(options.build, options.results)
     if options.install:
         installed = ThreadPoolExecutor(1).submit(install, options.install, options.results)
-        first = [test for test in tests_of(options.build, suites, without) if test["priority"] > 0]
-        for targets in targets_of(options.build, first), targets_of(options.build, tests_of(options.build, suites, without)):
+        first = [test for test in select_tests(options.build, suites, without) if test["priority"] > 0]
+        for targets in required_targets(options.build, first), required_targets(options.build, select_tests(options.build, suites, without)):
             if not installed.done():
                 compile_targets(options.build, targets, runner.progress)
-        result_of(installed)
-    # What was installed, or a change of meson's files, may bring further tests.
+        await_result(installed)
+    # New packages or changed Meson files may enable more tests.
     subprocess.run(["ninja", "-C", options.build, "build.ninja"], check=True, stdout=subprocess.DEVNULL)
-    tests = list(tests_of(options.build, suites, without))
+    tests = list(select_tests(options.build, suites, without))
     runner.progress.left = len(tests)
-    parts = []
+    shards = []
     for waits in True, False:
         some = [test for test in tests if (test["priority"] > 0) == waits]
         everything = not waits and not suites and not without
-        if (some or everything) and runner.compile([] if everything else targets_of(options.build, some)):
-            parts += [part for test in some for part in runner.start(test)]
-    for part in parts:
-        result_of(part)
+        if (some or everything) and runner.compile([] if everything else required_targets(options.build, some)):
+            shards += [shard for test in some for shard in runner.start(test)]
+    for shard in shards:
+        await_result(shard)
 
 
 main()

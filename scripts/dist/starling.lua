@@ -1,7 +1,7 @@
 -- SPDX-License-Identifier: BSD-3-Clause
--- Shows Starling's frames in Wireshark and tshark (4.0 and later): lib/wire/WIRE.md describes them.
+-- Starling dissector for Wireshark and tshark 4.0 or later. lib/wire/WIRE.md specifies the format.
 --   tshark -X lua_script:scripts/dist/starling.lua -r FILE      or copy it to ~/.local/lib/wireshark/plugins/
--- Sealed frames can be read if `starling capture --decrypt` has opened them.
+-- To see the contents of encrypted packets, capture them with `starling capture --decrypt`.
 
 local starling = Proto("starling", "Starling gossip")
 local UDP_PORT = 7947
@@ -27,11 +27,11 @@ local SUITES = {
     [3] = "ChaCha20-Poly1305",
 }
 local STATUSES = { [0] = "alive", [1] = "suspect", [2] = "dead", [3] = "left" }
-local STORES = { [1] = "soft state", [2] = "events", [3] = "hard facts" }
+local STORES = { [1] = "key-value state", [2] = "events", [3] = "policy records" }
 local FORMS = { [0] = "sums", [1] = "items", [2] = "wanted" }
 local OPERATIONS = { [0] = "set", [1] = "revoke", [2] = "allow" }
-local ANSWERS = { [2] = true, [3] = true, [7] = true, [10] = true }
-local QUESTIONS = { [1] = true, [4] = true, [6] = true, [9] = true }
+local RESPONSES = { [2] = true, [3] = true, [7] = true, [10] = true }
+local REQUESTS = { [1] = true, [4] = true, [6] = true, [9] = true }
 
 local f = {}
 local function field(name, kind, title, ...)
@@ -42,10 +42,10 @@ field("version", "uint8", "Version")
 field("type", "uint8", "Type", base.DEC, FRAMES)
 field("flags", "uint8", "Flags", base.HEX)
 field("suite", "uint8", "Suite", base.DEC, SUITES)
-field("sealed", "bool", "Sealed", 8, nil, 0xff)
+field("sealed", "bool", "Encrypted", 8, nil, 0xff)
 field("cluster", "uint32", "Cluster", base.HEX)
 field("sender", "uint64", "Sender", base.HEX)
-field("sender.name", "string", "Sender's name")
+field("sender.name", "string", "Sender name")
 field("salt", "uint64", "Boot salt", base.HEX)
 field("key", "uint16", "Key", base.HEX)
 field("check", "uint16", "Check", base.HEX)
@@ -58,21 +58,21 @@ field("joining", "bool", "Joining", 24, nil, 0x800000)
 field("view_hash", "uint64", "View hash", base.HEX)
 field("authority_revision", "uint64", "Authority revision")
 field("tag", "bytes", "Tag")
-field("encrypted", "bytes", "Encrypted")
-field("answer_in", "framenum", "Answered in", base.NONE, frametype.RESPONSE)
-field("answer_to", "framenum", "Answer to", base.NONE, frametype.REQUEST)
-field("answer_time", "relative_time", "Time since the question")
+field("encrypted", "bytes", "Ciphertext")
+field("answer_in", "framenum", "Response in", base.NONE, frametype.RESPONSE)
+field("answer_to", "framenum", "Response to", base.NONE, frametype.REQUEST)
+field("answer_time", "relative_time", "Response time")
 -- bodies
 field("target", "uint64", "Target", base.HEX)
 field("prober", "uint64", "Prober", base.HEX)
-field("old.lane", "uint8", "Lane of the refused frame")
-field("old.counter", "uint64", "Greatest counter accepted")
+field("old.lane", "uint8", "Lane of the rejected packet")
+field("old.counter", "uint64", "Highest accepted counter")
 field("first", "uint64", "First id", base.HEX)
 field("last", "uint64", "Last id", base.HEX)
 field("sync_salt", "uint64", "Salt", base.HEX)
 field("live", "uint32", "Live members or items")
-field("answer_max", "uint32", "Longest answer")
-field("store", "uint8", "Kind of store", base.DEC, STORES)
+field("answer_max", "uint32", "Maximum response size")
+field("store", "uint8", "Store type", base.DEC, STORES)
 field("reserved", "bytes", "Reserved")
 -- records
 field("record", "uint8", "Record")
@@ -92,9 +92,9 @@ field("member.ipv4", "ipv4", "IPv4 address")
 field("member.ipv4_port", "uint16", "IPv4 port")
 field("member.ipv6", "ipv6", "IPv6 address")
 field("member.ipv6_port", "uint16", "IPv6 port")
-field("member.name_bytes", "uint8", "Length of the name")
-field("member.zone_bytes", "uint8", "Length of the zone")
-field("member.fields_bytes", "uint8", "Length of the fields")
+field("member.name_bytes", "uint8", "Name length")
+field("member.zone_bytes", "uint8", "Zone length")
+field("member.fields_bytes", "uint8", "Fields length")
 field("member.key", "bytes", "Public key")
 field("member.certificate", "bytes", "Certificate")
 field("accuser", "uint64", "Accuser", base.HEX)
@@ -103,17 +103,17 @@ field("item", "uint64", "Item", base.HEX)
 field("item.version", "absolute_time", "Version", base.UTC)
 field("item.deleted", "bool", "Deleted")
 field("item.member", "uint64", "Member", base.HEX)
-field("item.hops", "uint8", "Nodes passed")
+field("item.hops", "uint8", "Hop count")
 field("item.form", "uint8", "Form", base.HEX)
-field("item.left", "uint32", "Time to live (ms)")
-field("item.ttl", "uint32", "Whole time to live (ms)")
+field("item.left", "uint32", "Remaining TTL (ms)")
+field("item.ttl", "uint32", "Original TTL (ms)")
 field("item.key", "string", "Key")
 field("item.value", "bytes", "Value")
 field("item.text", "string", "Value as text")
 field("item.number", "int64", "Value")
 field("event.time", "uint64", "Lamport time")
-field("event.version", "bytes", "End of the version")
-field("event.name_bytes", "uint8", "Length of the name")
+field("event.version", "bytes", "Version suffix")
+field("event.name_bytes", "uint8", "Name length")
 field("event.name", "string", "Event")
 field("event.payload", "bytes", "Payload")
 field("message.receiver", "uint64", "Receiver", base.HEX)
@@ -125,34 +125,34 @@ field("message.payload", "bytes", "Payload")
 field("fact.revision", "uint64", "Revision")
 field("fact.signer", "uint16", "Signer", base.HEX)
 field("fact.operation", "uint8", "Operation", base.DEC, OPERATIONS)
-field("fact.from", "uint32", "In force from (s)")
-field("fact.until", "uint32", "In force until (s)")
-field("parcel", "uint64", "Parcel", base.HEX)
+field("fact.from", "uint32", "Valid from (s)")
+field("fact.until", "uint32", "Valid until (s)")
+field("parcel", "uint64", "Transitive record", base.HEX)
 field("parcel.word", "uint64", "Word", base.HEX)
 field("summary.changes", "uint24", "Changes in the last second")
 field("summary.hash", "uint64", "Sum of hashes", base.HEX)
 field("have", "uint32", "Item (upper half)", base.HEX)
-field("have.time", "uint16", "Time of its version (65 ms)")
+field("have.time", "uint16", "Version timestamp (65 ms units)")
 field("lease.receiver", "uint64", "Receiver", base.HEX)
-field("lease.life", "uint64", "Candidate's life", base.HEX)
-field("lease.number", "uint32", "Number of the ASK")
-field("lease.version", "uint16", "Version of the list of witnesses")
-field("lease.promise", "uint16", "Promise (ms)")
-field("lease.witnesses", "uint64", "Hash of the witnesses", base.HEX)
-field("lease.groups", "bytes", "Groups, a bit each")
-field("lease.group", "uint32", "Hash of the group's name", base.HEX)
-field("lease.address", "ipv4", "Its IPv4 address")
-field("lease.address6", "uint32", "Hash of its IPv6 address", base.HEX)
+field("lease.life", "uint64", "Candidate instance ID", base.HEX)
+field("lease.number", "uint32", "ASK sequence number")
+field("lease.version", "uint16", "Voter list version")
+field("lease.promise", "uint16", "Lease duration (ms)")
+field("lease.witnesses", "uint64", "Voter list hash", base.HEX)
+field("lease.groups", "bytes", "Group bitmap")
+field("lease.group", "uint32", "Group name hash", base.HEX)
+field("lease.address", "ipv4", "IPv4 address")
+field("lease.address6", "uint32", "IPv6 address hash", base.HEX)
 field("lease.holder", "uint64", "Holder", base.HEX)
 field("lease.left", "uint16", "Free in (ms)")
 field("lease.step", "uint32", "Step", base.DEC, { "INVITE", "REQUEST", "YOURS", "FREE", "OFFER" })
 field("bucket", "uint32", "Bucket")
 field("bucket.depth", "uint8", "Depth")
-field("bucket.bits", "uint8", "Bits of its parts")
+field("bucket.bits", "uint8", "Sub-bucket bits")
 field("bucket.live", "uint16", "Live members")
 field("bucket.hash", "uint32", "Hash", base.HEX)
-field("bucket.differs", "bytes", "Parts that differ")
-field("bucket.skipped", "uint16", "Buckets left out")
+field("bucket.differs", "bytes", "Differing sub-buckets")
+field("bucket.skipped", "uint16", "Skipped buckets")
 field("bucket.form", "uint8", "Form", base.DEC, FORMS, 0xc0)
 field("bucket.count", "uint8", "Count", base.DEC, nil, 0x3f)
 field("bucket.mark", "uint16", "Mark", base.HEX)
@@ -160,14 +160,14 @@ field("bucket.word", "uint64", "Word", base.HEX)
 field("bucket.content", "uint16", "Content mark", base.HEX)
 field("samples.key", "uint32", "Key (upper half)", base.HEX)
 field("samples.extreme", "uint8", "Extreme samples")
-field("samples.asked", "uint8", "Asked for (s)")
-field("samples.name_bytes", "uint8", "Length of the key's name")
-field("samples.outline_bytes", "uint8", "Length of the outline")
+field("samples.asked", "uint8", "Requested for (s)")
+field("samples.name_bytes", "uint8", "Key length")
+field("samples.outline_bytes", "uint8", "Sketch length")
 field("samples.name", "string", "Key")
-field("samples.outline", "bytes", "Outline")
+field("samples.outline", "bytes", "Sketch")
 field("sample", "uint32", "Member (upper half)", base.HEX)
 field("sample.age", "uint8", "Age (32 ms)")
-field("sample.value_bytes", "uint8", "Length of the value")
+field("sample.value_bytes", "uint8", "Value length")
 field("sample.value", "int64", "Value")
 
 local fields = {}
@@ -177,21 +177,21 @@ end
 starling.fields = fields
 
 local malformed = ProtoExpert.new("starling.malformed", "Malformed", expert.group.MALFORMED, expert.severity.ERROR)
-local unknown = ProtoExpert.new("starling.unknown", "Type of a later version", expert.group.UNDECODED, expert.severity.NOTE)
+local unknown = ProtoExpert.new("starling.unknown", "Unknown record type", expert.group.UNDECODED, expert.severity.NOTE)
 starling.experts = { malformed, unknown }
 
--- What earlier frames of the file say.
-local names     -- of members, from their claims, by cluster and id
-local questions -- that wait for an answer: frame number and time, by hosts and probe number
-local pairs_of  -- frame number -> what it answers, or the frame that answers it
+-- State collected from earlier packets in the capture.
+local names     -- cluster and member ID -> member name
+local requests -- hosts and probe number -> frame number and time of the request
+local matches  -- frame number -> matching request or response
 
 function starling.init()
-    names, questions, pairs_of = {}, {}, {}
+    names, requests, matches = {}, {}, {}
 end
 
 -- ---- reading ----
 
--- Takes a range of bytes from its beginning to its end, and adds what it takes to a tree.
+-- A cursor that consumes a byte range and adds the fields to a protocol tree.
 local Reader = {}
 Reader.__index = Reader
 
@@ -203,26 +203,26 @@ function Reader:left()
     return self.range:len() - self.at
 end
 
-function Reader:take(bytes)
+function Reader:consume(bytes)
     if bytes < 0 or bytes > self:left() then
-        error("its contents are longer than it")
+        error("truncated contents")
     end
-    local taken = self.range(self.at, bytes)
+    local slice = self.range(self.at, bytes)
     self.at = self.at + bytes
-    return taken
+    return slice
 end
 
--- Returns the tree's new item and the bytes; nothing if there are none.
+-- Adds a field and returns its tree item and byte range. Returns nothing for an empty field.
 function Reader:add(name, bytes, ...)
     if bytes ~= 0 then
-        local taken = self:take(bytes)
-        return self.tree:add(f[name], taken, ...), taken
+        local slice = self:consume(bytes)
+        return self.tree:add(f[name], slice, ...), slice
     end
 end
 
 function Reader:uint(name, bytes)
-    local _, taken = self:add(name, bytes)
-    return taken:uint()
+    local _, slice = self:add(name, bytes)
+    return slice:uint()
 end
 
 function Reader:each(name, bytes)
@@ -231,19 +231,19 @@ function Reader:each(name, bytes)
     end
 end
 
--- An id of a member, with the member's name if a claim has said it.
+-- Adds a member ID, with the member's name if an earlier ALIVE record provided it.
 function Reader:id(name)
-    local item, taken = self:add(name, 8)
-    local known = names[self.frame.cluster .. taken:bytes():tohex()]
+    local item, slice = self:add(name, 8)
+    local known = names[self.frame.cluster .. slice:bytes():tohex()]
     if known then
         item:append_text(" (" .. known .. ")")
     end
-    return known or "0x" .. taken:bytes():tohex():lower(), taken
+    return known or "0x" .. slice:bytes():tohex():lower(), slice
 end
 
--- A member's word.
+-- Adds a member's state word: generation, refutation count, and status.
 function Reader:word()
-    local word = self:take(8)
+    local word = self:consume(8)
     local low = word(5, 3):uint()
     if word:uint64() == UInt64(0) then
         self.tree:add(f["member.generation"], word, UInt64(0)):append_text(" (not known)")
@@ -256,13 +256,13 @@ function Reader:word()
     self.tree:add(f["member.status"], word(7, 1), low % 4)
 end
 
--- A number in two's complement, of up to 8 bytes.
+-- Decodes a two's complement integer of up to 8 bytes.
 local function number(bytes)
     if bytes:len() == 0 then
         return Int64(0)
     end
-    local sign = bytes(0, 1):uint() >= 128 and "f" or "0"
-    return Int64.fromhex(sign:rep(16 - 2 * bytes:len()) .. bytes:bytes():tohex())
+    local signature = bytes(0, 1):uint() >= 128 and "f" or "0"
+    return Int64.fromhex(signature:rep(16 - 2 * bytes:len()) .. bytes:bytes():tohex())
 end
 
 function Reader:number(name, bytes)
@@ -270,13 +270,13 @@ function Reader:number(name, bytes)
         self.tree:add(f[name], Int64(0)):set_generated()
         return
     end
-    local taken = self:take(bytes)
-    self.tree:add(f[name], taken, number(taken))
+    local slice = self:consume(bytes)
+    self.tree:add(f[name], slice, number(slice))
 end
 
--- ---- records; each function returns what the list of packets says of the record ----
+-- ---- records: each function returns the record's text for the Info column ----
 
-local function sign(r)
+local function signature(r)
     if r.is_signed then
         r:add("signature", SIGNATURE_BYTES)
     end
@@ -298,7 +298,7 @@ local function alive(r)
         r:add("member.key", 32)
         r:add("member.certificate", r:left() - SIGNATURE_BYTES)
     end
-    sign(r)
+    signature(r)
     names[r.frame.cluster .. id_bytes:bytes():tohex()] = name:string(ENC_UTF_8)
     return name and name:string(ENC_UTF_8) or id
 end
@@ -306,7 +306,7 @@ end
 local function left(r)
     local id = r:id("member")
     r:word()
-    sign(r)
+    signature(r)
     return id
 end
 
@@ -314,7 +314,7 @@ local function accusation(r)
     local id = r:id("member")
     r:word()
     local accuser = r:id("accuser")
-    sign(r)
+    signature(r)
     return id .. " by " .. accuser
 end
 
@@ -365,9 +365,9 @@ local function samples(r)
     r:add("samples.key", 4)
     r:add("samples.extreme", 1)
     r:add("samples.asked", 1)
-    local name_bytes, outline_bytes = r:uint("samples.name_bytes", 1), r:uint("samples.outline_bytes", 1)
+    local name_bytes, sketch_bytes = r:uint("samples.name_bytes", 1), r:uint("samples.outline_bytes", 1)
     local _, name = r:add("samples.name", name_bytes)
-    r:add("samples.outline", outline_bytes)
+    r:add("samples.outline", sketch_bytes)
     while r:left() > 0 do
         r:add("sample", 4)
         r:add("sample.age", 1)
@@ -385,7 +385,7 @@ local function buckets(r)
     r:add("bucket", 4)
     while r:left() > 0 do
         r:add("bucket.skipped", 2)
-        local head = r:take(1)
+        local head = r:consume(1)
         local form, count = math.floor(head:uint() / 64), head:uint() % 64
         r.tree:add(f["bucket.form"], head)
         r.tree:add(f["bucket.count"], head)
@@ -417,7 +417,7 @@ local function ask(r)
     r:add("lease.promise", 2)
     r:add("lease.witnesses", 8)
     r:add("lease.groups", 12)
-    r:take(4)
+    r:consume(4)
     group_ids(r)
 end
 
@@ -445,10 +445,11 @@ local function message(r)
     r:add("message.payload", r:left())
 end
 
--- What items of state, events and facts begin with. Returns the lengths of key and value, and more of the form.
+-- Dissects the header common to key-value items, events, and policy records. Returns the originator, the key and value
+-- lengths, and whether the value is a number.
 local function item(r, version)
     r:add("item", 8)
-    local word = r:take(8)
+    local word = r:consume(8)
     version(r, word)
     r.tree:add(f["item.deleted"], word(7, 1), word(7, 1):uint() % 4 ~= 0)
     local member = r:id("item.member")
@@ -462,7 +463,7 @@ end
 
 local function item_end(r)
     r:add("item.ttl", r.is_signed and 4 or 0)
-    sign(r)
+    signature(r)
 end
 
 local function microseconds(r, word)
@@ -504,7 +505,7 @@ local function event(r)
     return member .. (name and "/" .. name:string(ENC_UTF_8) or "")
 end
 
-local function fact(r)
+local function policy(r)
     local _, key_bytes, value_bytes = item(r, revision)
     local _, key = r:add("item.key", key_bytes)
     r:add("fact.signer", 2)
@@ -517,7 +518,7 @@ local function fact(r)
     return (OPERATIONS[operation] or "?") .. " " .. key:string(ENC_UTF_8)
 end
 
-local function parcel(r)
+local function transitive(r)
     r:add("parcel", 8)
     r:add("parcel.word", 8)
     r:add("record.contents", r:left())
@@ -544,47 +545,47 @@ local RECORDS = {
     [140] = { "GRANT", grant },
     [141] = { "HANDOVER", handover },
     [142] = { "MESSAGE", message },
-    [192] = { "FACT", fact },
+    [192] = { "FACT", policy },
     [224] = { "STATE", state },
     [225] = { "EVENT", event },
 }
 
 -- Handles a record of an unknown type as a node would (WIRE.md, Records).
-local function later(type)
+local function unknown_record(type)
     if type < 128 then
-        error("no record has this type")
+        error("invalid record type")
     end
-    return { "TYPE_" .. type, type < 192 and pad or parcel, true }
+    return { "TYPE_" .. type, type < 192 and pad or transitive, true }
 end
 
--- Returns the record's length, and its name with what it is about; nothing if no other can follow.
+-- Returns the record's length and summary, or nothing if its length is invalid.
 local function record(tree, range, frame)
     local item = tree:add(f["record"], range(0, 1))
     if range:len() < 4 or range(2, 2):uint() < 4 or range(2, 2):uint() > range:len() then
-        item:add_proto_expert_info(malformed, "The record does not end within the frame")
+        item:add_proto_expert_info(malformed, "The record length is invalid")
         return
     end
     local type, length = range(0, 1):uint(), range(2, 2):uint()
     item:set_len(length)
     local r = read(item, range(0, length), frame)
-    r:take(1)
-    local flags = r:take(1)
+    r:consume(1)
+    local flags = r:consume(1)
     item:add(f["record.flags"], flags):add(f["record.signed"], flags)
     r:add("record.length", 2)
     r.is_signed = flags:uint() == 1
     local name = RECORDS[type] and RECORDS[type][1] or "TYPE_" .. type
-    local good, about = pcall(function()
-        local kind = RECORDS[type] or later(type)
+    local ok, about = pcall(function()
+        local kind = RECORDS[type] or unknown_record(type)
         if kind[3] then
             item:add_proto_expert_info(unknown)
         end
-        local said = kind[2](r)
+        local info = kind[2](r)
         if r:left() > 0 then
-            error("it is longer than its contents")
+            error("trailing bytes")
         end
-        return said
+        return info
     end)
-    if not good then
+    if not ok then
         item:add_proto_expert_info(malformed, name .. ": " .. tostring(about):gsub("^.-:%d+: ", ""))
         about = nil
     end
@@ -594,27 +595,27 @@ end
 
 -- ---- frames ----
 
--- An answer comes from the host that was asked, with the question's number.
-local function match(tree, pinfo, type, probe)
-    local here, there = tostring(pinfo.src), tostring(pinfo.dst)
+-- Links requests and responses by their addresses and probe number.
+local function match_response(tree, pinfo, type, probe)
+    local src, dst = tostring(pinfo.src), tostring(pinfo.dst)
     local number = pinfo.number
-    if not pinfo.visited and QUESTIONS[type] then
-        questions[here .. " " .. there .. " " .. probe] = { number = number, time = pinfo.rel_ts }
-    elseif not pinfo.visited and ANSWERS[type] then
-        local question = questions[there .. " " .. here .. " " .. probe]
-        if question then
-            pairs_of[number] = question
-            pairs_of[question.number] = pairs_of[question.number] or { answer = number }
+    if not pinfo.visited and REQUESTS[type] then
+        requests[src .. " " .. dst .. " " .. probe] = { number = number, time = pinfo.rel_ts }
+    elseif not pinfo.visited and RESPONSES[type] then
+        local request = requests[dst .. " " .. src .. " " .. probe]
+        if request then
+            matches[number] = request
+            matches[request.number] = matches[request.number] or { response = number }
         end
     end
-    local pair = pairs_of[number]
-    if pair and pair.answer then
-        tree:add(f["answer_in"], pair.answer):set_generated()
+    local pair = matches[number]
+    if pair and pair.response then
+        tree:add(f["answer_in"], pair.response):set_generated()
     elseif pair then
-        local passed = math.max(pinfo.rel_ts - pair.time, 0)
-        local seconds = math.floor(passed)
+        local elapsed = math.max(pinfo.rel_ts - pair.time, 0)
+        local seconds = math.floor(elapsed)
         tree:add(f["answer_to"], pair.number):set_generated()
-        tree:add(f["answer_time"], NSTime(seconds, math.floor((passed - seconds) * 1e9 + 0.5))):set_generated()
+        tree:add(f["answer_time"], NSTime(seconds, math.floor((elapsed - seconds) * 1e9 + 0.5))):set_generated()
     end
 end
 
@@ -633,7 +634,7 @@ local function header(r, type)
     r:add("salt", 8)
     local lane, lane_bytes = r:add("lane", 1)
     lane:add(f["pair"], lane_bytes)
-    local counter = r:take(7)
+    local counter = r:consume(7)
     r.tree:add(f["counter"], counter, counter:uint64())
     r:add("key", 2)
     r:add("check", 2)
@@ -642,7 +643,7 @@ local function header(r, type)
     return sender
 end
 
--- The part of the header that a sealed frame encrypts.
+-- Dissects the encrypted part of the header.
 local function view_summary(r)
     r:add("authority_revision", 5)
     local unsettled, unsettled_bytes = r:add("unsettled", 3)
@@ -650,7 +651,7 @@ local function view_summary(r)
     r:add("view_hash", 8)
 end
 
--- Returns who is probed, if somebody is.
+-- Dissects the type-specific body and returns its target member, if any.
 local function body(r, type)
     if type <= 4 then
         local target = r:id("target")
@@ -675,61 +676,61 @@ local function body(r, type)
     end
 end
 
--- Why it is no frame of this version; nil: it may be one.
-local function refusal(buffer)
+-- Returns an error message if the header is invalid, or nil.
+local function header_error(buffer)
     if buffer:len() < HEADER_BYTES then
-        return "It is shorter than a header"
+        return "Truncated header"
     elseif buffer(0, 1):uint() ~= 1 then
         return "Version " .. buffer(0, 1):uint() .. " is not known"
     elseif not FRAMES[buffer(1, 1):uint()] then
         return "Type " .. buffer(1, 1):uint() .. " is not known"
     elseif buffer(2, 1):uint() ~= 0 then
-        return "These flags are not known"
+        return "Unknown flags"
     end
 end
 
--- `starling capture --decrypt` leaves no tag in a frame that it has opened.
-local function is_closed(buffer)
+-- `starling capture --decrypt` zeroes the tag of each packet that it decrypts.
+local function is_encrypted(buffer)
     return buffer(3, 1):uint() ~= 0 and buffer(40, 16):bytes():tohex():find("[^0]") ~= nil
 end
 
 function starling.dissector(buffer, pinfo, root)
     pinfo.cols.protocol = "Starling"
     local tree = root:add(starling, buffer())
-    local why = refusal(buffer)
-    if why then
-        tree:add_proto_expert_info(malformed, why)
-        pinfo.cols.info = "Malformed: " .. why
+    local reason = header_error(buffer)
+    if reason then
+        tree:add_proto_expert_info(malformed, reason)
+        pinfo.cols.info = "Malformed: " .. reason
         return buffer:len()
     end
     local type = buffer(1, 1):uint()
     local r = read(tree, buffer(), { cluster = buffer(4, 4):bytes():tohex() })
     local sender = header(r, type)
-    local said = { FRAMES[type] .. " from " .. sender }
-    match(tree, pinfo, type, buffer(36, 4):uint())
-    if is_closed(buffer) then
+    local info = { FRAMES[type] .. " from " .. sender }
+    match_response(tree, pinfo, type, buffer(36, 4):uint())
+    if is_encrypted(buffer) then
         r:add("encrypted", r:left())
-        pinfo.cols.info = said[1] .. ", sealed"
+        pinfo.cols.info = info[1] .. ", encrypted"
         return buffer:len()
     end
     view_summary(r)
-    local good, target = pcall(body, r, type)
-    if not good then
-        tree:add_proto_expert_info(malformed, "The frame is shorter than its type demands")
+    local ok, target = pcall(body, r, type)
+    if not ok then
+        tree:add_proto_expert_info(malformed, "Truncated body")
     elseif target then
-        said[1] = said[1] .. ", target " .. target
+        info[1] = info[1] .. ", target " .. target
     end
-    while good and r:left() > 0 do
+    while ok and r:left() > 0 do
         local length, about = record(tree, r.range(r.at), r.frame)
-        r:take(length or r:left())
-        said[#said + 1] = about
+        r:consume(length or r:left())
+        info[#info + 1] = about
     end
-    pinfo.cols.info = table.concat(said, ", ")
+    pinfo.cols.info = table.concat(info, ", ")
     return buffer:len()
 end
 
 local function is_starling(buffer, pinfo, root)
-    if refusal(buffer) or buffer(4, 4):uint() == 0 or buffer(24, 8):uint64() == UInt64(0) then
+    if header_error(buffer) or buffer(4, 4):uint() == 0 or buffer(24, 8):uint64() == UInt64(0) then
         return false
     end
     starling.dissector(buffer, pinfo, root)
@@ -737,4 +738,4 @@ local function is_starling(buffer, pinfo, root)
 end
 
 DissectorTable.get("udp.port"):add(UDP_PORT, starling)
-starling:register_heuristic("udp", is_starling) -- other ports, and those of further workers
+starling:register_heuristic("udp", is_starling) -- for nondefault UDP ports and those of additional workers

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# An authority for a cluster in a lab: a real etcd in the switch's namespace, which the nodes reach by a network of their
-# own. Source it after cluster.sh, and call authority_prepare between cluster_prepare and cluster_start.
+# Sets up an authority for a lab cluster. etcd runs in the switch's namespace, on a separate management network. Source
+# this after cluster.sh, and call authority_prepare between cluster_prepare and cluster_start.
 # shellcheck disable=SC2034,SC2154  # cluster.sh and node.sh read or set these variables
 
 ETCD_URL=http://10.78.0.254:2379
-DECIDED=
+PUBLISHED_NS=
 
 authority_prepare() {
     local peer=http://127.0.0.1:2380
@@ -18,8 +18,9 @@ authority_prepare() {
     NODE_OPTIONS=(--security.authority_key_file="$RUN/ca.key.pub" --authority.store="$ETCD_URL")
 }
 
-# authority_decide revoke|unrevoke NODE: sets DECIDED to the time when the fact was sent to etcd.
-authority_decide() {
-    figure ip netns exec "${LAB}sw" "$STARLING" --socket "$(node_socket 1)" --json "$1" "n$2" --authority "$RUN/ca.key"
-    DECIDED=$(python3 -c 'import json, sys; print(json.load(sys.stdin)["time_ns"])' <<<"$FIGURE")
+# authority_publish revoke|unrevoke NODE: publishes a policy record and sets PUBLISHED_NS to the time that it was sent to
+# etcd.
+authority_publish() {
+    capture_result ip netns exec "${LAB}sw" "$STARLING" --socket "$(node_socket 1)" --json "$1" "n$2" --authority "$RUN/ca.key"
+    PUBLISHED_NS=$(python3 -c 'import json, sys; print(json.load(sys.stdin)["time_ns"])' <<<"$RESULT")
 }

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# A whole cluster in a lab: builds programs, starts and watches nodes, and always cleans up. Source it after
-# common.sh, with $port and $nodes set before cluster_prepare.
-# shellcheck disable=SC2154,SC2034  # the caller sets $port and $nodes and reads $FIGURE
+# Builds the programs, runs a cluster in a lab, and cleans up on exit. Source this after common.sh, and set $port and
+# $nodes before calling cluster_prepare.
+# shellcheck disable=SC2154,SC2034  # the caller sets $port and $nodes and reads $RESULT
 . "$ROOT/scripts/lib/lab.sh"
 . "$ROOT/scripts/lib/node.sh"
 
-SERVER_PIDS=() # other programs in the lab, which end after the nodes
+SERVER_PIDS=() # other lab processes, which are stopped after the nodes
 
 servers_stop() {
     [[ ${#SERVER_PIDS[@]} -eq 0 ]] || kill "${SERVER_PIDS[@]}" 2>/dev/null || true
@@ -14,7 +14,7 @@ servers_stop() {
     SERVER_PIDS=()
 }
 
-finish() {
+clean_up() {
     local status=$? node
     trap - EXIT
     trap '' HUP INT TERM
@@ -29,28 +29,28 @@ finish() {
     [[ -z $RUN ]] || rm -rf "$RUN"
     exit "$status"
 }
-trap finish EXIT
+trap clean_up EXIT
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
 observe() { python3 "$ROOT/scripts/lib/observe.py" "$@"; }
 
-into_figure() { "$@" >"$RUN/figure"; }
+redirect_result() { "$@" >"$RUN/result"; }
 
-# Sets FIGURE to what a command prints; unlike $(...), it ends at once when the demo is interrupted.
-figure() {
-    interruptibly into_figure "$@"
-    FIGURE=$(tail -n 1 "$RUN/figure")
+# Sets RESULT to the last line of a command's output. Unlike $(...), it can be interrupted immediately.
+capture_result() {
+    interruptibly redirect_result "$@"
+    RESULT=$(tail -n 1 "$RUN/result")
 }
 
 now_ns() { echo "${EPOCHREALTIME/[.,]/}000"; }
 
-everyone() { seq 1 "$nodes"; }
+all_nodes() { seq 1 "$nodes"; }
 
-all_but() { everyone | grep -vx "$1"; }
+all_but() { all_nodes | grep -vx "$1"; }
 
-# Only the programs that run in a lab: all tests take many times as long.
+# Builds only the programs that a lab needs, because the tests take much longer to compile.
 install_and_build() {
     [[ -z ${STARLING_BUILD-} ]] || return 0
     interruptibly "$ROOT/scripts/install-deps" || warn "continuing without these packages; Meson will check the dependencies"
@@ -71,10 +71,11 @@ choose_memory() {
     fi
 }
 
-# witnesses NODE SINCE TYPES: sets FIGURE to the times at which the other nodes reported TYPES about that node.
-witnesses() {
+# await_event_delays NODE SINCE TYPES: waits for the other nodes to report the events TYPES about NODE, and sets RESULT to their
+# delays.
+await_event_delays() {
     # shellcheck disable=SC2046
-    figure observe times "n$1" "$2" "$3" $(node_event_files $(all_but "$1"))
+    capture_result observe times "n$1" "$2" "$3" $(node_event_files $(all_but "$1"))
 }
 
 cluster_prepare() {
@@ -93,17 +94,17 @@ cluster_prepare_loopback() {
 
 cluster_formed() {
     # shellcheck disable=SC2046  # one word per node
-    interruptibly observe formed "$STARLING" "$nodes" $(node_sockets $(everyone))
+    interruptibly observe formed "$STARLING" "$nodes" $(node_sockets $(all_nodes))
 }
 
 cluster_start() {
     local node
-    for node in $(everyone); do node_start "$node" "$port" "$huge"; done
-    for node in $(everyone); do node_ready "$node"; node_follow "$node"; done
+    for node in $(all_nodes); do node_start "$node" "$port" "$huge"; done
+    for node in $(all_nodes); do node_ready "$node"; node_follow "$node"; done
     cluster_formed
 }
 
-# cluster_restart NODE: after node_kill.
+# cluster_restart NODE: restarts a node after node_kill.
 cluster_restart() {
     node_start "$1" "$port" "$huge"
     node_ready "$1"

@@ -30,17 +30,17 @@ netns_error() {
     ip netns del "$namespace" 2>/dev/null || true
 }
 
-# The prefix for a compiler's name: ccache, where it is installed.
+# Compiler launcher: ccache, if it is installed.
 CACHED=
 ! command -v ccache >/dev/null || CACHED='ccache '
 
-# configure DIR CC CXX [meson option...]: once per build folder; ninja reconfigures by itself later. After an interruption
-# meson takes a folder for a complete one as soon as it has coredata.dat, and ninja may have removed build.ninja.
+# configure DIR CC CXX [meson option...]: sets up a build directory unless it is already configured. It also recovers
+# from an interrupted setup, in which coredata.dat exists but build.ninja does not.
 configure() {
     local dir=$ROOT/$1 cc=$2 cxx=$3
     shift 3
     [[ ! -f $dir/build.ninja || ! -f $dir/meson-info/meson-info.json ]] || return 0
-    # The options of a folder that was complete before.
+    # Keep the options of a previously configured directory.
     if [[ -f $dir/meson-private/cmd_line.txt && -f $dir/meson-private/coredata.dat ]]; then
         set -- --reconfigure
     else

@@ -1,24 +1,24 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# A fresh Debian in a folder, for trying what a new machine would meet. Source it after common.sh; the caller removes the folder.
+# Creates clean Debian chroots for installation tests. Source this after common.sh. The caller removes the directories.
 
-FRESH= # the folder
+FRESH= # root directory of the current chroot
 
-# Prints this machine's Debian release: packages that were built here need its libraries.
-own_release() { (. /etc/os-release && echo "$VERSION_CODENAME"); }
+# Prints the host's Debian codename. Packages built on this host need that release's libraries.
+host_codename() { (. /etc/os-release && echo "$VERSION_CODENAME"); }
 
-# fresh_make FOLDER [RELEASE [PACKAGE]]: installs Debian's base packages, and PACKAGE if given. RELEASE defaults to this
-# machine's. Mirrors of the unstable release may be weeks behind, so its expiry date is not checked.
+# fresh_make DIRECTORY [RELEASE [PACKAGE]]: installs Debian's base packages, and PACKAGE if given. RELEASE defaults to this
+# host's. Mirrors of the unstable release may be weeks behind, so its expiry date is not checked.
 fresh_make() {
-    local release=${2:-$(own_release)} stale=() file
+    local release=${2:-$(host_codename)} stale=() file
     FRESH=$1
-    need_root "a fresh Debian"
-    command -v mmdebstrap >/dev/null || die "this needs mmdebstrap; install it with: apt-get install --no-install-recommends mmdebstrap"
+    need_root "creating a Debian chroot"
+    command -v mmdebstrap >/dev/null || die "mmdebstrap is not installed; run: apt-get install --no-install-recommends mmdebstrap"
     [[ $release != sid ]] || stale=(--aptopt='Acquire::Check-Valid-Until "false"')
     interruptibly mmdebstrap -q --variant=important --dpkgopt=force-unsafe-io --include="ca-certificates${3:+,$3}" "${stale[@]}" \
         "$release" "$FRESH" >"$FRESH.log" 2>&1 || die "mmdebstrap failed: $(tail -n 1 "$FRESH.log")"
-    # Copies this machine's apt settings, such as a proxy, with its name servers and trusted certificates.
-    # A package's file would conflict with that package there, and with Docker's settings apt behaves as on no server.
+    # Copy the host's apt settings (such as a proxy), DNS servers, and CA certificates. Skip files owned by a package,
+    # which would conflict with it, and Docker's settings, which real servers do not have.
     for file in /etc/apt/apt.conf.d/*; do
         [[ $file == */docker-* ]] || dpkg-query -S "$file" >/dev/null 2>&1 || cp "$file" "$FRESH$file"
     done
@@ -26,8 +26,8 @@ fresh_make() {
     cp /etc/ssl/certs/ca-certificates.crt "$FRESH/etc/ssl/certs/"
 }
 
-# fresh_run COMMAND...: runs it in the fresh Debian. Its processes, mounts and network namespaces end with it.
-# shellcheck disable=SC2016  # that shell expands it
+# fresh_run COMMAND...: runs a command in the chroot. Its processes, mounts, and network namespaces are removed on exit.
+# shellcheck disable=SC2016  # expanded by the inner shell
 fresh_run() {
     unshare --mount --pid --fork --kill-child sh -c 'root=$1 && shift
         mount --bind "$root" "$root" && mount -t proc proc "$root/proc" && mount --rbind /dev "$root/dev" && mount --rbind /sys "$root/sys" && mount -t tmpfs run "$root/run" &&
@@ -35,16 +35,16 @@ fresh_run() {
         - "$FRESH" "$@"
 }
 
-# fresh_copy FOLDER RELEASE: like fresh_make, with D-Bus as on a server. It fetches each release only once into the folder
-# FRESH_CACHE, which the user may set to keep them between runs.
+# fresh_copy DIRECTORY RELEASE: like fresh_make, but adds D-Bus and caches each release in FRESH_CACHE. Set that
+# variable to keep the cache between runs.
 fresh_copy() {
-    local kept=$FRESH_CACHE/$2
-    if [[ ! -d $kept ]]; then
-        rm -rf --one-file-system "$kept.part"
+    local cached=$FRESH_CACHE/$2
+    if [[ ! -d $cached ]]; then
+        rm -rf --one-file-system "$cached.part"
         mkdir -p "$FRESH_CACHE"
-        fresh_make "$kept.part" "$2" dbus
-        mv "$kept.part" "$kept"
+        fresh_make "$cached.part" "$2" dbus
+        mv "$cached.part" "$cached"
     fi
     FRESH=$1
-    cp -a "$kept" "$FRESH"
+    cp -a "$cached" "$FRESH"
 }

@@ -3,25 +3,25 @@
 # A lab: namespaces ${LAB}1..${LAB}N, each with eth0 on a veth whose other end, pN, is a port of bridge br0
 # in namespace ${LAB}sw. Source it after common.sh; the caller traps EXIT and calls lab_down.
 #
-# The kernel gets no address on eth0: the DPDK program owns it, and a kernel that shared it would answer ARP
-# and send ICMP port unreachable. Traffic is disturbed only in ${LAB}sw, because AF_PACKET and AF_XDP
-# sockets see a frame before tc and netfilter of their own namespace do.
+# eth0 has no kernel address, because the kernel would reply to the DPDK program's traffic with ARP and ICMP port
+# unreachable. Faults are injected only in ${LAB}sw, because AF_PACKET and AF_XDP sockets see packets before tc and
+# netfilter in their own namespace do.
 
 LAB=            # prefix of every namespace of this lab
-LAB_MADE=()     # the namespaces to remove
+LAB_NAMESPACES=()     # the namespaces to remove
 
 lab_quietly() { ip netns exec "$1" "${@:2}" >/dev/null; }
 
 lab_make_namespace() {
-    [[ $1 != *sw || ! -e /run/netns/$1 ]] || die "there is a lab with prefix '$LAB' already; choose another prefix, or remove it: scripts/lab --prefix $LAB down"
-    [[ ! -e /run/netns/$1 ]] || die "there is a namespace $1 already; choose another prefix or remove it (ip netns del $1)"
-    LAB_MADE+=("$1")
-    ip netns add "$1" || die "cannot make namespaces here; inside a container, give it CAP_SYS_ADMIN and CAP_NET_ADMIN"
+    [[ $1 != *sw || ! -e /run/netns/$1 ]] || die "a lab with prefix '$LAB' already exists; choose another prefix, or remove it: scripts/lab --prefix $LAB down"
+    [[ ! -e /run/netns/$1 ]] || die "namespace $1 already exists; choose another prefix or remove it (ip netns del $1)"
+    LAB_NAMESPACES+=("$1")
+    ip netns add "$1" || die "cannot create network namespaces; a container needs CAP_SYS_ADMIN and CAP_NET_ADMIN"
     lab_quietly "$1" sysctl -w net.ipv6.conf.all.disable_ipv6=1 net.ipv6.conf.default.disable_ipv6=1
 }
 
-# lab_plain_interface NAMESPACE INTERFACE [more words for `ip link set`]: frames must look on the wire as the program wrote
-# them: checksums filled in, nothing merged or split. LAB_AS_LINUX=yes leaves the interface as Linux makes it.
+# lab_plain_interface NAMESPACE INTERFACE [`ip link set` argument...]: brings an interface up with checksum and
+# segmentation offloads disabled, so that packets arrive as sent. LAB_AS_LINUX=yes keeps the default offloads.
 lab_plain_interface() {
     local namespace=$1 interface=$2
     [[ -n ${LAB_AS_LINUX:-} ]] || lab_quietly "$namespace" ethtool -K "$interface" tx off rx off sg off gso off tso off gro off
@@ -29,8 +29,8 @@ lab_plain_interface() {
         link set $interface promisc on up"
 }
 
-# lab_mac SIDE NODE: 0 is the node's own end, 1 the bridge's; 3 and 4 are like 0 and 1 in
-# plane b.
+# lab_mac SIDE NODE: prints a MAC address. SIDE is 0 for the node's end of the veth and 1 for the bridge's end, or 3 and
+# 4 in plane b.
 lab_mac() { printf '02:53:4c:%02x:%02x:%02x' "$1" $(($2 / 256)) $(($2 % 256)); }
 
 lab_add_node() {
@@ -38,7 +38,7 @@ lab_add_node() {
     lab_plug "$1" "$2"
 }
 
-# lab_unplug NODE takes eth0 away for good, lab_plug NODE MTU makes it: another one with the same name and MAC.
+# lab_unplug NODE deletes eth0. lab_plug NODE MTU creates a new one with the same name and MAC address.
 lab_unplug() {
     lab_need_node "$1"
     ip -n "$LAB$1" link del eth0
@@ -52,7 +52,7 @@ lab_plug() {
     lab_plain_interface "$namespace" eth0
 }
 
-# lab_up NODES [PREFIX [MTU]]: the default prefix is this process's own, so that labs never meet.
+# lab_up NODES [PREFIX [MTU]]: creates a lab. The default prefix contains the PID, so concurrent labs do not collide.
 lab_up() {
     local nodes=$1 mtu=${3:-1500} node
     LAB=${2:-sl$$-}
@@ -83,15 +83,16 @@ lab_plug_second() {
     lab_plain_interface "$namespace" eth1
 }
 
-# lab_plane PLANE NODE STATE: the node's port in plane a or b is `disabled` or `forwarding`. It keeps its link.
+# lab_plane PLANE NODE STATE: sets the node's bridge port in plane a or b to `disabled` or `forwarding`. The carrier
+# stays up.
 lab_plane() {
     local -A letters=([a]=p [b]=q)
     [[ $1 =~ ^[ab]$ && $3 =~ ^(disabled|forwarding)$ ]] || die "expected a or b, a node, and disabled or forwarding"
     lab_quietly "${LAB}sw" bridge link set dev "${letters[$1]}$2" state "$3"
 }
 
-# lab_manage: a second network, for the kernels of all nodes, whose packets meet no frame of the first. Node N is
-# 10.78.0.N there, and the switch, where servers may run, 10.78.0.254.
+# lab_manage: adds a separate management network for kernel traffic. Node N is 10.78.0.N, and the switch namespace,
+# where servers can run, is 10.78.0.254.
 lab_manage() {
     local node switch=${LAB}sw
     ip -n "$switch" link set lo up
@@ -108,23 +109,23 @@ lab_manage() {
 
 lab_ports() { ip -n "${LAB}sw" -o link show master br0 type veth | sed -E 's/^[0-9]+: p([0-9]+)@.*/\1/'; }
 
-# Lists all network namespaces of the machine. `ip netns list` would complain about one that is being removed.
+# Lists all network namespaces of the host. `ip netns list` would complain about one that is being removed.
 namespaces() { [[ ! -d /run/netns ]] || ls /run/netns; }
 
 # lab_adopt PREFIX: work on a lab that another process made.
 lab_adopt() {
     LAB=$1
     [[ -e /run/netns/${LAB}sw ]] || die "there is no lab with prefix '$LAB'; make one with: scripts/lab up 5"
-    # By name, not by the bridge's ports: a node whose eth0 was deleted has none.
-    mapfile -t LAB_MADE < <(namespaces | grep -xE "$LAB(sw|[0-9]+)")
+    # Find the nodes by namespace name, because an unplugged node has no bridge port.
+    mapfile -t LAB_NAMESPACES < <(namespaces | grep -xE "$LAB(sw|[0-9]+)")
 }
 
-# Removes what was made, and nothing else. Does nothing the second time.
+# Removes only the namespaces of this lab. It is idempotent.
 lab_down() {
     local namespace pids
-    for namespace in "${LAB_MADE[@]}"; do
+    for namespace in "${LAB_NAMESPACES[@]}"; do
         [[ -e /run/netns/$namespace ]] || continue
-        for _ in {1..40}; do # a node's other processes end a moment after it
+        for _ in {1..40}; do # a node's child processes exit shortly after it
             pids=$(ip netns pids "$namespace")
             [[ -n $pids ]] || break
             sleep 0.05
@@ -132,7 +133,7 @@ lab_down() {
         [[ -z $pids ]] || warn "still running in $namespace, which stays until they end: ${pids//$'\n'/ }"
         ip netns del "$namespace"
     done
-    LAB_MADE=()
+    LAB_NAMESPACES=()
 }
 
 lab_need_node() {
@@ -151,14 +152,14 @@ lab_heal() {
     lab_quietly "${LAB}sw" bridge link set dev "p$1" state forwarding
 }
 
-# lab_chain NAME: creates a chain for this lab's rules about what the bridge forwards.
+# lab_chain NAME: creates an nftables chain on the bridge's forward hook.
 lab_chain() {
-    command -v nft >/dev/null || die "this needs nft; install it with: apt-get install nftables"
+    command -v nft >/dev/null || die "nft is not installed; run: apt-get install nftables"
     lab_quietly "${LAB}sw" nft add table bridge lab
     lab_quietly "${LAB}sw" nft "add chain bridge lab $1 { type filter hook forward priority 0; }"
 }
 
-# lab_cut [NODE...]: stops all frames between these nodes and the others; without nodes: all frames pass again.
+# lab_cut [NODE...]: partitions these nodes from the rest. Without arguments, it heals the partition.
 lab_cut() {
     local node ports=
     for node in "$@"; do
@@ -172,23 +173,23 @@ lab_cut() {
     lab_quietly "${LAB}sw" nft "add rule bridge lab cut iifname != { $ports } oifname { $ports } drop"
 }
 
-# lab_loss FROM TO PERCENT: drops PERCENT of the frames in that direction only; 0 ends it.
+# lab_loss FROM TO PERCENT: drops PERCENT of the packets in one direction. 0 removes the rule.
 lab_loss() {
     local from=$1 to=$2 percent=$3 switch=${LAB}sw handle
     lab_need_node "$from"
     lab_need_node "$to"
-    [[ $percent =~ ^[0-9]+$ && $percent -le 100 ]] || die "loss is a whole number of percent, 0 to 100, not '$percent'"
+    [[ $percent =~ ^[0-9]+$ && $percent -le 100 ]] || die "invalid loss percentage '$percent': expected 0 to 100"
     lab_chain loss
     handle=$(ip netns exec "$switch" nft -a list chain bridge lab loss |
         sed -nE "s/.*comment \"$from>$to\" # handle ([0-9]+)/\1/p")
     [[ -z $handle ]] || lab_quietly "$switch" nft delete rule bridge lab loss handle "$handle"
-    local some=(numgen random mod 100 '<' "$percent")
-    [[ $percent -lt 100 ]] || some=() # nft takes no condition that always holds
+    local condition=(numgen random mod 100 '<' "$percent")
+    [[ $percent -lt 100 ]] || condition=() # nft rejects a condition that is always true
     [[ $percent -eq 0 ]] || lab_quietly "$switch" nft add rule bridge lab loss iifname "p$from" oifname "p$to" \
-        "${some[@]}" counter drop comment "\"$from>$to\""
+        "${condition[@]}" counter drop comment "\"$from>$to\""
 }
 
-# lab_capture FILE SECONDS: every frame that crosses the bridge, once.
+# lab_capture FILE SECONDS: captures all traffic that crosses the bridge.
 lab_capture() {
     local file=$1 seconds=$2 status=0
     interruptibly ip netns exec "${LAB}sw" timeout --signal=INT "$seconds" \

@@ -2,18 +2,18 @@
 # shellcheck shell=bash
 # The nodes of a lab: one starlingd in each namespace, node N named nN at 10.77.0.N. Source it after lab.sh.
 
-# STARLING_BUILD names a folder whose programs are built already.
+# Set STARLING_BUILD to use the programs in an existing build directory.
 STARLINGD=${STARLING_BUILD:-$ROOT/build}/starlingd
 STARLING=${STARLING_BUILD:-$ROOT/build}/starling
 NODE_MEMORY_MB=72
 NODE_STOP_SECONDS=5     # how long a node may take to end after SIGTERM
 NODE_START_SECONDS=15   # how long a node may take to open its control socket
 
-RUN=            # folder of configurations, sockets, logs and event files; the caller makes and removes it
+RUN=            # directory for configurations, sockets, logs, and events; managed by the caller
 declare -A NODE_PID=() FOLLOWER_PID=()
 NODE_OPTIONS=() # options of all nodes
 NODE_LOOPBACK_PORTS=() # UDP port of each node on 127.0.0.1; empty if the nodes run in namespaces
-NODE_SECOND_PORT= # kind of the port on eth1 (lab_second_plane), at 10.79.0.N; empty: nodes have one plane
+NODE_SECOND_PORT= # port type for eth1 (lab_second_plane) at 10.79.0.N; empty for a single plane
 
 node_socket() { echo "$RUN/n$1.sock"; }
 
@@ -24,7 +24,7 @@ node_sockets() {
 
 node_event_files() { printf "$RUN/n%s.events\n" "$@"; }
 
-# node_keys NODE: its own copy of the key file, as on a machine of its own.
+# node_keys NODE: prints the path of the node's private copy of the key file, creating it if needed.
 node_keys() {
     local own=$RUN/n$1.keys
     [[ -f $RUN/keys ]] || "$STARLING" keygen "$RUN/keys" >/dev/null
@@ -77,13 +77,13 @@ node_log() {
     tail -n 15 "$RUN/n$1.log" >&2
 }
 
-# node_await NODE WHAT COMMAND...: until the command succeeds.
+# node_await NODE DESCRIPTION COMMAND...: polls until COMMAND succeeds. Fails on timeout or if the node exits.
 node_await() {
     local node=$1 what=$2 end=$((SECONDS + NODE_START_SECONDS))
     shift 2
     until "$@" >/dev/null 2>&1; do
-        kill -0 "${NODE_PID[$node]}" 2>/dev/null || die "node n$node ended before it had $what"
-        [[ $SECONDS -lt $end ]] || die "node n$node did not have $what after $NODE_START_SECONDS s"
+        kill -0 "${NODE_PID[$node]}" 2>/dev/null || die "node n$node exited while waiting for $what"
+        [[ $SECONDS -lt $end ]] || die "node n$node: timed out after $NODE_START_SECONDS s waiting for $what"
         sleep 0.05
     done
 }
@@ -98,13 +98,13 @@ node_start() {
     "${enter[@]}" "$STARLINGD" --config "$RUN/n$node.conf" "${NODE_OPTIONS[@]}" "$@" \
         </dev/null >>"$RUN/n$node.log" 2>&1 &
     NODE_PID[$node]=$!
-    # Until exec the new process is still this script with its traps, which must not handle signals for the node.
+    # Wait for the exec. Until then, the child would handle the node's signals with this script's traps.
     while [[ /proc/$!/exe -ef /proc/$$/exe ]]; do :; done
 }
 
-node_ready() { node_await "$1" "an answer on its control socket" "$STARLING" --socket "$(node_socket "$1")" info; }
+node_ready() { node_await "$1" "its control socket" "$STARLING" --socket "$(node_socket "$1")" info; }
 
-# node_follow NODE: its events go to a file, one JSON object per line, until the node or the demo ends.
+# node_follow NODE: streams the node's events to a JSON Lines file in the background.
 node_follow() {
     "$STARLING" --socket "$(node_socket "$1")" events --follow --json </dev/null >"$RUN/n$1.events" 2>>"$RUN/n$1.log" &
     FOLLOWER_PID[$1]=$!
@@ -116,15 +116,15 @@ node_kill() {
     unset "NODE_PID[$1]"
 }
 
-# Asks all nodes to end; false if one had to be killed.
+# Stops all nodes with SIGTERM. Fails if any had to be killed.
 nodes_stop() {
-    local node end=$((SECONDS + NODE_STOP_SECONDS)) good=0
+    local node end=$((SECONDS + NODE_STOP_SECONDS)) status=0
     [[ ${#NODE_PID[@]} -eq 0 ]] || kill -TERM "${NODE_PID[@]}" 2>/dev/null || true
     for node in "${!NODE_PID[@]}"; do
         while kill -0 "${NODE_PID[$node]}" 2>/dev/null && [[ $SECONDS -lt $end ]]; do sleep 0.05; done
         if kill -KILL "${NODE_PID[$node]}" 2>/dev/null; then
             warn "node n$node did not end within $NODE_STOP_SECONDS s of SIGTERM and was killed"
-            good=1
+            status=1
         fi
         { wait "${NODE_PID[$node]}" || true; } 2>/dev/null
     done
@@ -134,5 +134,5 @@ nodes_stop() {
         { wait "${FOLLOWER_PID[$node]}" || true; } 2>/dev/null
     done
     FOLLOWER_PID=()
-    return "$good"
+    return "$status"
 }

@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Questions of the demos to a running cluster, through the command line and the event files.
+"""Observes a running cluster for the demos, through the CLI and the event files.
 
   observe.py formed STARLING COUNT SOCKET...       wait until every node sees COUNT members ALIVE
-  observe.py incarnation STARLING NAME SOCKET      print what that node holds of NAME
+  observe.py incarnation STARLING NAME SOCKET      print NAME's incarnation as seen by that node
   observe.py times NAME SINCE_NS TYPES FILE...     wait until every file has the last of TYPES (comma-separated)
                                                    about NAME; print a JSON list of milliseconds since SINCE_NS
   observe.py table TYPES                           print such a list, read from stdin, as a table
   observe.py spread TYPES                          the same list as one JSON object of minimum, median, maximum
-  observe.py slowest TYPES                         of one such list per line, read from stdin, the slowest node's
-                                                   figures as one JSON object of minimum, median, maximum
+  observe.py slowest TYPES                         read one such list per line, and print the slowest node's
+                                                   times as one JSON object of minimum, median, maximum
   observe.py bench                                 print the benchmark's JSON object, read from stdin, as text
 """
 import json
@@ -24,13 +24,13 @@ WAIT_SECONDS = 20
 POLL_SECONDS = 0.03
 
 
-def until(what, condition):
+def wait_until(what, condition):
     end = time.monotonic() + WAIT_SECONDS
-    while not (answer := condition()):
+    while not (result := condition()):
         if time.monotonic() > end:
-            sys.exit(f"demo: after {WAIT_SECONDS} s still not so: {what}")
+            sys.exit(f"demo: timed out after {WAIT_SECONDS} s waiting until {what}")
         time.sleep(POLL_SECONDS)
-    return answer
+    return result
 
 
 def members(starling, socket):
@@ -42,7 +42,7 @@ def formed(starling, count, *sockets):
     def alive(socket):
         return sum(member["status"].upper() == "ALIVE" for member in members(starling, socket))
     for socket in sockets:
-        until(f"{socket} sees {count} members ALIVE", lambda: alive(socket) == int(count))
+        wait_until(f"{socket} sees {count} members ALIVE", lambda: alive(socket) == int(count))
 
 
 def free_ports(count):
@@ -62,7 +62,7 @@ def events(path):
         return [json.loads(line) for line in file.read().splitlines(keepends=True) if line.endswith("\n")]
 
 
-def first_ms(path, name, since_ns, kind):
+def first_event_ms(path, name, since_ns, kind):
     for event in events(path):
         if event.get("name") == name and event["type"] == kind and event["time_ns"] >= since_ns:
             return round((event["time_ns"] - since_ns) / 1e6, 1)
@@ -74,12 +74,12 @@ def times(name, since_ns, types, *paths):
     rows = []
     for path in paths:
         node = os.path.basename(path).split(".")[0]
-        until(f"{node} reports {name} {kinds[-1]}", lambda: first_ms(path, name, int(since_ns), kinds[-1]) is not None)
-        rows.append({"node": node, **{kind: first_ms(path, name, int(since_ns), kind) for kind in kinds}})
+        wait_until(f"{node} reports {name} {kinds[-1]}", lambda: first_event_ms(path, name, int(since_ns), kinds[-1]) is not None)
+        rows.append({"node": node, **{kind: first_event_ms(path, name, int(since_ns), kind) for kind in kinds}})
     print(json.dumps(rows))
 
 
-def spread_of(rows, kind):
+def summarize(rows, kind):
     values = [row[kind] for row in rows if row[kind] is not None]
     return {"min": min(values), "median": statistics.median(values), "max": max(values)} if values else {}
 
@@ -92,25 +92,25 @@ def table(types):
     for row in rows:
         line(row["node"], [show(row[kind]) for kind in kinds])
     for which in "min", "median", "max":
-        line(which, [show(spread_of(rows, kind).get(which)) for kind in kinds])
+        line(which, [show(summarize(rows, kind).get(which)) for kind in kinds])
 
 
 def spread(types):
     rows = json.load(sys.stdin)
-    print(json.dumps({kind + "_ms": spread_of(rows, kind) for kind in types.split(",")})[1:-1])
+    print(json.dumps({kind + "_ms": summarize(rows, kind) for kind in types.split(",")})[1:-1])
 
 
 def slowest(types):
     kills = [json.loads(line) for line in sys.stdin]
     worst = [{kind: max(row[kind] or 0 for row in rows) for kind in types.split(",")} for rows in kills]
-    print(json.dumps({kind + "_ms": spread_of(worst, kind) for kind in types.split(",")}))
+    print(json.dumps({kind + "_ms": summarize(worst, kind) for kind in types.split(",")}))
 
 
 def bench():
     run = json.load(sys.stdin)
     latency = ", ".join(f"{name} {value:.0f}" for name, value in run["latency_ns"].items())
-    print(f"    sealed: {run['mpps']:.2f} Mpps, {run['cycles_per_packet']:.0f} cycles a packet; "
-          f"the cipher alone allows {run['floor_mpps']:.2f}; in the clear: {run['clear_mpps']:.2f}")
+    print(f"    encrypted: {run['mpps']:.2f} Mpps, {run['cycles_per_packet']:.0f} cycles/packet; "
+          f"cipher only: {run['floor_mpps']:.2f}; unencrypted: {run['clear_mpps']:.2f}")
     print(f"    latency at half that rate, in ns: {latency}")
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# A pair: namespace ${LAB}1 with the program that is measured, ${LAB}2 with starling-bench's generator, and one veth, or
-# a memif socket, between them. Source it after cluster.sh, whose clean-up it uses, with $nodes=1 and $RUN not yet set.
+# Back-to-back benchmark setup: the device under test in namespace ${LAB}1 and the starling-bench generator in ${LAB}2,
+# connected by veth or memif. Source this after cluster.sh, which cleans up, with $nodes=1 and $RUN unset.
 # shellcheck disable=SC2154  # cluster.sh's choose_memory sets $huge
 
 pair_prepare() {
@@ -17,25 +17,25 @@ pair_prepare() {
     read -r first_cpu < <(taskset -pc $$ | sed -E 's/.*: ([0-9]+).*/\1/')
 }
 
-# pair_start PORT [OPTION...]: the node, on the first CPU; the generator takes the last.
+# pair_start PORT [OPTION...]: starts the node on the first CPU. The generator uses the last.
 pair_start() {
     local options=(--join.seeds= --workers.idle=busy "--workers.cpus=$first_cpu" --protocol.bandwidth_limit=none "${@:2}")
     [[ $1 != memif ]] || options+=("--port.device=memif:$RUN/memif.sock,role=server")
-    node_start 1 "${1/memif/af_packet}" "$huge" "${options[@]}" # the file must be valid by itself
+    node_start 1 "${1/memif/af_packet}" "$huge" "${options[@]}" # the configuration file must be valid without the overrides
     node_ready 1
 }
 
 # Shows the drivers' messages on stderr only if the command fails.
-without_chatter() {
-    "$@" 2>"$RUN/chatter" || {
-        tail -n 15 "$RUN/chatter" >&2
+hide_stderr() {
+    "$@" 2>"$RUN/stderr" || {
+        tail -n 15 "$RUN/stderr" >&2
         return 1
     }
 }
 
-# pair_generate PORT [OPTION...]: sets FIGURE to what the generator prints.
+# pair_generate PORT [OPTION...]: sets RESULT to what the generator prints.
 pair_generate() {
     local spec=$1:eth0
     [[ $1 != memif ]] || spec=memif:$RUN/memif.sock,role=client
-    figure without_chatter ip netns exec "${LAB}2" "$STARLING-bench" generate --port "$spec" --config "$RUN/n1.conf" --json "${@:2}"
+    capture_result hide_stderr ip netns exec "${LAB}2" "$STARLING-bench" generate --port "$spec" --config "$RUN/n1.conf" --json "${@:2}"
 }

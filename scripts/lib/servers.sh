@@ -3,8 +3,8 @@
 # Two servers, 1 and 2, at 192.0.2.1 and 192.0.2.2: copies of a fresh Debian that boot their own systemd in systemd-nspawn.
 # Source it after fresh.sh; the caller's trap must call servers_remove.
 
-SERVER=sl$$-server # with a number behind it: the name of a server's network namespace and control groups
-NSPAWN=()          # by number: the process id of systemd-nspawn
+SERVER=sl$$-server # name prefix for each server's network namespace and cgroups
+NSPAWN=()          # PID of systemd-nspawn, indexed by server number
 
 # eventually COMMAND...: repeats it until it succeeds, for at most a minute.
 eventually() {
@@ -17,7 +17,7 @@ eventually() {
 
 server_init() { pgrep -P "${NSPAWN[$1]}" -x systemd; }
 
-# server_run NUMBER LINE: runs a line of bash there, as root. apt uses this machine's network, to reach Debian's mirror.
+# server_run NUMBER LINE: runs a shell command on a server as root. apt uses the host's network to reach the mirror.
 server_run() {
     local network=(--net)
     [[ $2 != apt* ]] || network=()
@@ -25,7 +25,7 @@ server_run() {
         env -i -C /root HOME=/root PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive bash -ec "$2" </dev/null
 }
 
-# Each systemd needs control groups of its own, and this machine may have no systemd that would make them.
+# Prints a server's cgroup paths. Each systemd instance needs its own, and the host may have no systemd to create them.
 server_groups() { { findmnt -nlo TARGET -t cgroup2 || true; findmnt -nlo TARGET -O name=systemd || true; } | sed "s|$|/$SERVER$1|"; }
 
 server_boot() {
@@ -49,7 +49,7 @@ server_halt() {
 
 servers_make() {
     local number
-    command -v systemd-nspawn >/dev/null || die "this needs systemd-nspawn; run scripts/install-deps --release"
+    command -v systemd-nspawn >/dev/null || die "systemd-nspawn is not installed; run scripts/install-deps --release"
     for number in 1 2; do ip netns add "$SERVER$number"; done
     ip link add eth0 netns "${SERVER}1" type veth peer name eth0 netns "${SERVER}2"
     for number in 1 2; do

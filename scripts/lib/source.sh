@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# The source that packages and releases are made of. Source it after common.sh.
+# Exports the source tree for packages and releases. Source this after common.sh.
 . "$ROOT/scripts/addresses.conf"
 
 # source_checksums DIRECTORY: lists every file with its SHA-256. After upgrading uPlot with npm, write this to uplot.sha256.
@@ -8,15 +8,15 @@ source_checksums() (
     cd "$1" && find . ! -type d -print0 | LC_ALL=C sort -z | xargs -0 sha256sum
 )
 
-# source_export FOLDER VERSION: copies what is committed, or an unpacked release, to a new folder. The copy calls itself VERSION,
-# and builds without git and npm. Files from git have the commit's time.
+# source_export DIRECTORY VERSION: copies HEAD, or an unpacked release, to a new directory. The copy reports VERSION and
+# builds without git or npm. Files from git get the commit's timestamp.
 source_export() {
     local uplot=ports/web/page/node_modules/uplot
-    [[ -d $ROOT/$uplot ]] || die "uPlot is not installed, and the package would have no live page; run scripts/install-deps --package"
+    [[ -d $ROOT/$uplot ]] || die "uPlot is not installed, and the package would have no web UI; run scripts/install-deps --package"
     mkdir -p "$1/${uplot%/*}"
     if [[ -e $ROOT/.git ]]; then
         git -C "$ROOT" archive HEAD | tar -x -C "$1"
-    else # something may have been built there since
+    else # an unpacked release, which may contain build output
         tar -c -C "$ROOT" --exclude='./build*' --exclude=./packages --exclude=node_modules . | tar -x -C "$1"
     fi
     cp -rLT "$ROOT/$uplot" "$1/$uplot"

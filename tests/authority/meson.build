@@ -1,4 +1,4 @@
-# The authority's stores. etcd is a real one; without it these tests are skipped.
+# Tests of the policy stores. The etcd tests are skipped unless etcd is installed.
 authority_tests = executable('authority-tests',
   files('etcd_access_test.cc', 'etcd_call_test.cc', 'etcd_faults_test.cc', 'etcd_outage_test.cc', 'etcd_server.cc', 'etcd_test.cc',
     'fault_proxy.cc', 'file_test.cc', 'follower.cc', 'http_test.cc', 'mgr_test.cc', 'saved_policies_test.cc', 'writer_test.cc', '../lab/fixture/process.cc'),

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""starling-kube with answers that a real API server does not give on demand. Arguments: starling-kube, starling-web."""
+"""Tests starling-kube against a fake API server. Arguments: starling-kube, starling-web."""
 import contextlib
 import ctypes
 import http.client
@@ -167,7 +167,7 @@ class Kube(unittest.TestCase):
             self.assertEqual(self.prune(name), [])
         self.assertEqual(self.prune("status-404"), ["status-404"])
 
-    def test_after_429_it_waits_and_writes_again_with_the_renewed_token(self):
+    def test_retries_with_renewed_token_after_http_429(self):
         self.start(dry_run=False, statuses=[429])
         refused, repeated, event = (self.writes.get(timeout=60) for _ in range(3))
         self.assertEqual((refused["token"], repeated["token"]), ("Bearer first", "Bearer renewed"))
@@ -176,11 +176,11 @@ class Kube(unittest.TestCase):
         self.assertEqual(repeated["body"]["metadata"], {"resourceVersion": "7"})
         self.assertEqual(event["body"]["involvedObject"]["name"], "n3")
 
-    def test_without_act_it_writes_only_an_event(self):
+    def test_dry_run_writes_only_an_event(self):
         self.start()
         self.assertIn("would be marked", self.writes.get(timeout=60)["body"]["message"])
 
-    def test_a_refusal_is_an_answer_and_the_machine_is_left_alone(self):
+    def test_connection_refused_counts_as_alive(self):
         log = self.start(dry_run=False, n3=REFUSES).stderr
         self.assertIn("the host is up", next(line for line in log if "notice: n3:" in line))
         self.assertTrue(self.writes.empty())
@@ -195,15 +195,15 @@ class Kube(unittest.TestCase):
                 probe.sendall(b"GET /live HTTP/1.0\r\n\r\n")
                 self.assertIn(b" 200 ", probe.recv(100))
 
-    def test_two_silent_third_machines_are_passed_over(self):
+    def test_two_unresponsive_reference_nodes_are_skipped(self):
         self.start(third_machines=[IS_SILENT] * 2)
         self.writes.get(timeout=60)
 
-    def test_third_machines_without_a_route_are_passed_over(self):
+    def test_unroutable_reference_nodes_are_skipped(self):
         self.start(third_machines=[HAS_NO_ROUTE])
         self.writes.get(timeout=60)
 
-    def test_a_copy_that_is_cut_off_does_not_search_until_a_neighbor_answers(self):
+    def test_isolated_replica_limits_its_search_for_a_reference_node(self):
         self.start(dry_run=False, third_machines=[IS_SILENT] * 3)
         self.await_rounds(12)
         self.assertTrue(self.writes.empty())

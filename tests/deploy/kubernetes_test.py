@@ -54,7 +54,7 @@ def web_pods(machine):
 
 
 def cases(outcome):
-    """Reads a counter of the copy on machine 1."""
+    """Reads a decision counter from the controller replica on Node 1."""
     metrics = cluster.shell(f"curl -sf {pod_on('n1', 'starling-kube')['status']['podIP']}:7981/metrics")
     return int(metrics.split(f'"{outcome}"}} ')[1].split()[0])
 
@@ -100,23 +100,23 @@ def begin_shutdown(machine):
     wait_for("its kubelet is probed", lambda: cluster.shell(probes))
 
 
-def say(text):
+def log(text):
     print(f"\n{text}; load {os.getloadavg()[0]:.0f}", flush=True)
 
 
 class Page(unittest.TestCase):
-    def test_a_pod_asks_the_node_of_its_own_machine_which_has_the_zone_of_its_label(self):
+    def test_local_service_reaches_own_node_with_zone_from_label(self):
         for number in 1, 2:
-            ask = f"exec -n default {name_of(web_pods(f'n{number}')[0])} -- /busybox wget -qO- starling-local.starling:7980/v1/info"
-            info = json.loads(wait_for("it answers", lambda: kubectl(ask, check=False)))
+            command = f"exec -n default {name_of(web_pods(f'n{number}')[0])} -- /busybox wget -qO- starling-local.starling:7980/v1/info"
+            info = json.loads(wait_for("it answers", lambda: kubectl(command, check=False)))
             self.assertEqual((info["name"], info["zone"]), (f"n{number}", f"rack-{number}"))
 
-    def test_a_forwarded_port_leads_to_the_page(self):
+    def test_port_forward_reaches_web_ui(self):
         page = kubectl("port-forward daemonset/starling 7980 >/dev/null & trap 'kill $!' EXIT; "
                        "curl -sf --retry 120 --retry-delay 1 --retry-all-errors 127.0.0.1:7980/")
         self.assertIn("<title>", page)
 
-    def test_a_start_logs_no_error_of_dpdk(self):
+    def test_startup_logs_no_dpdk_error(self):
         self.assertNotIn("EAL: Error", kubectl("logs daemonset/starling"))
 
     def test_the_token_can_only_make_pods_unready(self):
@@ -139,16 +139,16 @@ class Page(unittest.TestCase):
         self.assertIn("Forbidden", attempt("--as system:serviceaccount:starling:starling-kube taint node n1 example:NoSchedule"))
         self.assertIn("Forbidden", attempt("--as system:serviceaccount:starling:starling get pods"))
 
-    def test_the_default_has_no_right_to_change_pods(self):
+    def test_default_install_cannot_modify_pods(self):
         manifests = cluster.shell("helm template scripts/chart")
         self.assertNotIn("[patch]", manifests)
         self.assertIn("--dry-run", manifests)
 
-    def test_a_misspelt_value_is_refused(self):
+    def test_misspelled_value_is_rejected(self):
         for name in "dryRun", "controller.dryrun", "kube.act":
             self.assertIn("schema", cluster.shell(f"! helm template scripts/chart --set {name}=true 2>&1"))
 
-    def test_the_packet_memory_is_set_once_also_if_the_user_sets_it(self):
+    def test_user_memory_setting_replaces_default(self):
         for config in "", "[eal]\nmemory = 128MiB":
             manifests = cluster.shell("helm template scripts/chart -f -", input=json.dumps({"config": config}))
             self.assertEqual(manifests.count("memory ="), 1)
@@ -158,10 +158,10 @@ class Page(unittest.TestCase):
             cluster.shell(f"helm template scripts/chart -f scripts/chart/{name}.yaml -s templates/daemonset.yaml |"
                           "kubectl apply --dry-run=server -f -", stderr=subprocess.STDOUT)
 
-    # Tests run in the order of their names, and this one does not wait for the pods of machine 3 to return.
-    def test_when_a_machine_loses_power_only_its_pods_leave_the_service(self):
+    # Tests run in the order of their names, and this one does not wait for the pods of host 3 to return.
+    def test_when_a_host_loses_power_only_its_pods_leave_the_service(self):
         title, failures = kube.measure(cluster, "with Starling")
-        kube.plot([(title, failures)], cluster.folder / "plot.svg")
+        kube.plot([(title, failures)], cluster.directory / "plot.svg")
         self.assertEqual({ready_of(pod)["reason"] for pod in web_pods("n3")}, {"StarlingNodeDead"})
         self.assertEqual(sorted(cluster.history[-1][1]), ["n1", "n1", "n2", "n2"])
         wait_for("the Node has an Event", lambda: "StarlingNodeDead" in kubectl("describe node n3"))
@@ -229,15 +229,15 @@ class Faults(unittest.TestCase):
         with self.no_endpoint_is_removed():
             cluster.follow_page("Rotate the cluster key")
         self.assertNotEqual(items("secrets --field-selector type=Opaque")[0]["data"], before)
-        self.assertFalse((cluster.folder / "new.keys").exists())
+        self.assertFalse((cluster.directory / "new.keys").exists())
 
     def test_an_update_removes_nothing_and_includes_a_tainted_machine(self):
         kubectl("taint node n2 example:NoSchedule")
         with self.no_endpoint_is_removed():
-            began = time.monotonic()
+            started = time.monotonic()
             kubectl("rollout restart daemonset/starling")
             kubectl("rollout status daemonset/starling --timeout 300s")
-            say(f"rolling update: {time.monotonic() - began:.1f} s")
+            log(f"rolling update: {time.monotonic() - started:.1f} s")
         kubectl("taint node n2 example-")
 
     def test_a_wrong_key_stops_an_update(self):
@@ -344,19 +344,19 @@ class Faults(unittest.TestCase):
         cluster.shell("ip link set n2 down")
         cluster.await_endpoints(kube.PODS - 2)
         cluster.shell("ip link set n2 up")
-        began = time.monotonic()
+        started = time.monotonic()
         cluster.await_endpoints()
-        say(f"pods are back {time.monotonic() - began:.1f} s after the cable")
+        log(f"pods are back {time.monotonic() - started:.1f} s after the cable")
 
     def test_power_is_lost_five_times(self):
         times = []
         for _ in range(5):
-            began, seconds = cluster.cut_power()
+            started, seconds = cluster.cut_power()
             times.append(round(seconds, 2))
             cluster.restore_power()
             self.setUp()
-            time.sleep(max(0, began + seconds + REST_S - time.monotonic()))
-        say(f"power loss: {times} s, median {statistics.median(times)} s")
+            time.sleep(max(0, started + seconds + REST_S - time.monotonic()))
+        log(f"power loss: {times} s, median {statistics.median(times)} s")
 
     def test_power_is_lost_with_110_pods(self):
         """106 of them have no containers. The kubelet is stopped, so that it does not correct their status."""
@@ -368,7 +368,7 @@ class Faults(unittest.TestCase):
         for verb in "create", "apply --server-side --force-conflicts --subresource status":
             kubectl(f"-n default {verb} -f -", input="".join(map(json.dumps, pods)))
         cluster.await_endpoints(kube.PODS + len(pods))
-        say(f"power loss with 110 pods: {cluster.cut_power()[1]:.2f} s")
+        log(f"power loss with 110 pods: {cluster.cut_power()[1]:.2f} s")
         kubectl("delete --raw '/api/v1/namespaces/default/pods?labelSelector=empty&gracePeriodSeconds=0'")
         cluster.restore_power()
 
@@ -380,16 +380,16 @@ class Faults(unittest.TestCase):
             times.append(round(cluster.cut_power()[1], 2))
             cluster.restore_power()
             self.setUp()
-        say(f"shutdown: {times} s, median {statistics.median(times)} s")
+        log(f"shutdown: {times} s, median {statistics.median(times)} s")
 
-    def test_two_of_three_machines_are_left_to_kubernetes(self):
+    def test_two_of_three_nodes_failing_is_left_to_kubernetes(self):
         with self.no_endpoint_is_removed():
             before = cases("mass_failure")
             cluster.shell("ip link set n2 down; ip link set n3 down")
             wait_for("R4 objects", lambda: cases("mass_failure") > before)
             cluster.shell("ip link set n2 up; ip link set n3 up")
 
-    # The last one by its name.
+    # Tests run in alphabetical order, and this one must be last.
     def test_uninstall_removes_nothing_and_the_chart_works_on_a_single_node(self):
         first = len(cluster.history) - 1
         kubectl("label node n1 only=this")

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A node starts as the chart's user, with a key file as the kubelet makes it. This also runs where Kubernetes cannot.
+"""Tests that a node starts as the chart's user with a kubelet-style Secret volume. It does not need Kubernetes.
 
-    pods.py PROGRAMS              the folder of a build
+    pods.py PROGRAMS              the directory of a build
     pods.py --image COMMAND...    buildah with its storage, up to the container's name; `scripts/image --test` calls it so
 """
 import ctypes
@@ -23,24 +23,24 @@ USER, GROUP, FILE_GROUP, MODE = (re.search(rf"{name}: (\d\d+)", CHART)[1] for na
 
 def in_pod(program, *words):
     if sys.argv[1] == "--image":
-        return [*sys.argv[2:-1], "run", "--isolation=chroot", f"--user={USER}:{GROUP}", f"--volume={folder}:{folder}", sys.argv[-1],
+        return [*sys.argv[2:-1], "run", "--isolation=chroot", f"--user={USER}:{GROUP}", f"--volume={directory}:{directory}", sys.argv[-1],
                 "--", program, *words]
-    if not (folder / program).exists():  # the user may not reach the build folder
-        shutil.copy(pathlib.Path(sys.argv[1], program), folder)
-        (folder / program).chmod(0o755)
+    if not (directory / program).exists():  # the user may not reach the build directory
+        shutil.copy(pathlib.Path(sys.argv[1], program), directory)
+        (directory / program).chmod(0o755)
     return ["setpriv", f"--reuid={USER}", f"--regid={GROUP}", f"--groups={FILE_GROUP}", "--no-new-privs",
-            "env", f"RUNTIME_DIRECTORY={folder}/run", f"STATE_DIRECTORY={folder}/run", folder / program, *words]
+            "env", f"RUNTIME_DIRECTORY={directory}/run", f"STATE_DIRECTORY={directory}/run", directory / program, *words]
 
 
 def make_volumes():
-    folder.chmod(0o755)
+    directory.chmod(0o755)
     for name, mode in ("run", 0o2777), ("..data", 0o755):
-        (folder / name).mkdir()
-        (folder / name).chmod(mode)
-    (folder / "keys").symlink_to("..data/keys")
-    (folder / "keys").write_text(f"AES-128-GCM {'1' * 64}\n")
-    os.chown(folder / "keys", 0, int(FILE_GROUP))
-    (folder / "keys").chmod(int(MODE, 8) | 0o440)
+        (directory / name).mkdir()
+        (directory / name).chmod(mode)
+    (directory / "keys").symlink_to("..data/keys")
+    (directory / "keys").write_text(f"AES-128-GCM {'1' * 64}\n")
+    os.chown(directory / "keys", 0, int(FILE_GROUP))
+    (directory / "keys").chmod(int(MODE, 8) | 0o440)
 
 
 if os.geteuid() != 0 or ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
@@ -49,17 +49,17 @@ if os.geteuid() != 0 or ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
 subprocess.run(["ip", "-batch", "-"], check=True, text=True, input="link set lo up\nlink add eth0 up type veth peer name host\n"
                "link set host up\naddress add 10.244.1.7/24 dev eth0\nroute add default via 10.244.1.1\n")
 with tempfile.TemporaryDirectory() as temporary:
-    folder = pathlib.Path(temporary)
+    directory = pathlib.Path(temporary)
     make_volumes()
     subprocess.run(in_pod("starling-kube", "--version"), check=True)
-    with subprocess.Popen(in_pod("starlingd", "--node.name=n1", "--cluster.name=pods", "--eal.memory=64MiB", f"--security.key_file={folder}/keys",
-                                 f"--control.socket={folder}/run/sock"), stdin=subprocess.DEVNULL) as node:
+    with subprocess.Popen(in_pod("starlingd", "--node.name=n1", "--cluster.name=pods", "--eal.memory=64MiB", f"--security.key_file={directory}/keys",
+                                 f"--control.socket={directory}/run/sock"), stdin=subprocess.DEVNULL) as node:
         try:
             end = time.monotonic() + 120
-            while subprocess.call(in_pod("starling", f"--socket={folder}/run/sock", "health", "--check"), stderr=subprocess.DEVNULL):
+            while subprocess.call(in_pod("starling", f"--socket={directory}/run/sock", "health", "--check"), stderr=subprocess.DEVNULL):
                 assert node.poll() is None and time.monotonic() < end, "the node does not start"
                 time.sleep(0.2)
-            subprocess.run(in_pod("starling", f"--socket={folder}/run/sock", "leave"), check=True)
+            subprocess.run(in_pod("starling", f"--socket={directory}/run/sock", "leave"), check=True)
             assert node.wait(120) == 0
         finally:
             node.terminate()

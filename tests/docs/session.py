@@ -11,7 +11,7 @@ END_OF_SETUP = "<!-- end of cluster setup -->"
 BLOCK = re.compile(rf"^<!-- (?P<host>{MACHINE})# (?P<hidden>(?:(?!-->).)*) -->$|"
                    r"^(?P<not_run><!-- not run: [^\n]+ -->\n)?```(?P<language>\w+)\n(?P<text>.*?)^```$", re.M | re.S)
 
-# What differs from run to run. Where a page has one of these, the output may have another one of the same kind.
+# Patterns for output that varies between runs. A value in a page matches any other value of the same kind.
 VARYING = {
     "space": r"\s+",
     "time": r"(?:\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d(?:\.\d+)?",

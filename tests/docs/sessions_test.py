@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Types the pages' commands on four machines, and compares what they print with what the pages show.
+"""Runs the documented commands on four simulated hosts, and compares their output with the documentation.
 
-usage: sessions_test.py BUILD [PAGE...]. README.md in this folder says how a page is written.
+usage: sessions_test.py BUILD [PAGE...]. README.md in this directory says how a page is written.
 """
 import os
 import re
@@ -17,11 +17,11 @@ from session import END_OF_SETUP, SERVERS, match, steps_of
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-PATIENCE_S = 60
+TIMEOUT_S = 60
 PAGES_AT_ONCE = 4
 SKIPPED = 77
 
-# Gives a machine its name, its address and its own folders. It lives until its standard input ends.
+# Sets up a host's name, address, and private directories. The host runs until its stdin is closed.
 BOOT = """
 echo $name >/proc/sys/kernel/hostname
 ip link set lo up
@@ -29,7 +29,7 @@ ip address add 192.0.2.$number/24 dev eth0
 mkdir etc work home
 mount -t overlay -o lowerdir=/etc,upperdir=$PWD/etc,workdir=$PWD/work etc /etc
 mkdir -p /etc/starling
-for folder in /run /var/lib /etc/starling /usr/local/sbin; do mount -t tmpfs -o mode=755 own $folder; done
+for directory in /run /var/lib /etc/starling /usr/local/sbin; do mount -t tmpfs -o mode=755 own $directory; done
 mkdir -m 700 /var/lib/starling
 grep -q ^starling: /etc/passwd || echo starling:x:64123:64123::/:/bin/false >>/etc/passwd
 ln -s /proc/$$/root root
@@ -42,32 +42,32 @@ FIRST_PAGE = ROOT / "docs/quickstart.md"
 
 
 class Site:
-    """The servers and the machine `admin`, on one switch."""
+    """The servers and the host `admin`, on one switch."""
 
-    def __init__(self, build, folder):
-        self.folder, self.machines, self.ids = folder, {}, {}
-        self.environment = {"PATH": f"{HERE}/bin:{build}:/usr/sbin:/usr/bin:/sbin:/bin", "SITE": str(folder), "LC_ALL": "C.UTF-8"}
-        subprocess.run([ROOT / "scripts/lab", "--prefix", folder.name, "up", "4"], check=True, stdout=subprocess.DEVNULL)
+    def __init__(self, build, directory):
+        self.directory, self.machines, self.ids = directory, {}, {}
+        self.environment = {"PATH": f"{HERE}/bin:{build}:/usr/sbin:/usr/bin:/sbin:/bin", "SITE": str(directory), "LC_ALL": "C.UTF-8"}
+        subprocess.run([ROOT / "scripts/lab", "--prefix", directory.name, "up", "4"], check=True, stdout=subprocess.DEVNULL)
         for number, name in enumerate((*SERVERS, "admin"), 1):
-            (folder / name).mkdir(parents=True)
+            (directory / name).mkdir(parents=True)
             self.machines[name] = subprocess.Popen(
-                ["ip", "netns", "exec", f"{folder.name}{number}", "unshare", "--mount", "--uts", "sh", "-ec", BOOT], cwd=folder / name,
+                ["ip", "netns", "exec", f"{directory.name}{number}", "unshare", "--mount", "--uts", "sh", "-ec", BOOT], cwd=directory / name,
                 env={**self.environment, "name": name, "number": str(number)}, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
             assert self.machines[name].stdout.readline() == b"up\n", f"the machine {name} did not start"
 
     def run(self, machine, command):
         command = re.sub(r"\w+", lambda word: self.ids.get(word[0], word[0]), command)
         if machine == "switch":
-            words = [ROOT / "scripts/lab", "--prefix", self.folder.name, *command.split()]
+            words = [ROOT / "scripts/lab", "--prefix", self.directory.name, *command.split()]
         else:
             words = ["nsenter", f"--target={self.machines[machine].pid}", "--mount", "--uts", "--net",
                      "bash", "-c", f"cd $SITE/{machine}/home\n{command}"]
         return subprocess.run(words, env=self.environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True, timeout=PATIENCE_S, check=False)
+                              text=True, timeout=TIMEOUT_S, check=False)
 
-    def take(self, step, machine):
-        """Repeats the command until it does what the page shows, because news needs time to spread."""
-        end = time.monotonic() + PATIENCE_S
+    def run_step(self, step, machine):
+        """Retries a command until its output matches the page, because updates take time to propagate."""
+        end = time.monotonic() + TIMEOUT_S
         first = last = self.run(machine, step.command)
         while (ids := match(step.shown, last.stdout)) is None or last.returncode != step.status:
             assert time.monotonic() < end, (f"{step.line}: {machine}# {step.command}\nThe page shows:\n{step.shown}\n"
@@ -82,8 +82,8 @@ class Site:
             machine.communicate()
 
 
-def fault_of(build, work, page):
-    """Returns the page's first fault, or an empty text."""
+def check_page(build, work, page):
+    """Runs a page and returns its first error, or an empty string."""
     parts = [(page, page.read_text(encoding="utf-8"))]
     if page != FIRST_PAGE:
         parts.insert(0, (FIRST_PAGE, FIRST_PAGE.read_text(encoding="utf-8").partition(END_OF_SETUP)[0]))
@@ -92,7 +92,7 @@ def fault_of(build, work, page):
         for source, text in parts:
             for step in steps_of(text):
                 for machine in step.machines:
-                    site.take(step, machine)
+                    site.run_step(step, machine)
         return ""
     except AssertionError as error:
         return f"{source}:{error}\n"
@@ -114,7 +114,7 @@ def main():
     pages = named or [page for page in sorted(ROOT.glob("docs/**/*.md"), reverse=True) if steps_of(page.read_text(encoding="utf-8"))]
     assert pages, "no page has a session"
     with ThreadPoolExecutor(PAGES_AT_ONCE) as pool:
-        return "".join(pool.map(lambda page: fault_of(build, Path(os.environ["PAGES_WORK"]), page), pages)) or 0
+        return "".join(pool.map(lambda page: check_page(build, Path(os.environ["PAGES_WORK"]), page), pages)) or 0
 
 
 if __name__ == "__main__":

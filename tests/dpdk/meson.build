@@ -1,4 +1,4 @@
-# EAL starts once per process.
+# These are separate executables because EAL can be initialized only once per process.
 test('dpdk-net', executable('net-tests', 'net/icmp_test.cc', 'net/checksum_test.cc', 'net/mine_test.cc', 'net/net_rx_test.cc', 'net/net_tx_test.cc', 'net/next_hop_test.cc',
     dependencies: [dep_ports, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
@@ -29,7 +29,7 @@ test('attach', executable('attach-tests', 'embed/attach_test.cc', 'embed/attach_
   dependencies: [dep_libstarling_dpdk, dep_ports, dep_threads, dep_urcu, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk', timeout: 300)
 
-# With an engine of its own.
+# This test provides a stub engine.
 test('alone-check', executable('alone-check-tests', 'datapath/isolation_check_test.cc', '../../dataplane/datapath/isolation_check.c',
     dependencies: [dep_dpdk.partial_dependency(compile_args: true), gtest], include_directories: root_inc, kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')

@@ -1,6 +1,5 @@
-# Linked against the shared library, as other programs are. Some files look behind it: trust_test.cc plays the
-# authority, pool_test.cc fills a table, keys_test.cc looks for keys, outage_test.cc breaks an engine, and
-# adversary_test.cc and message_test.cc write past a command's checks.
+# These tests link the shared library, like an application. Some also use internals to act as the authority, fill
+# tables, inspect keys, inject failures, or bypass argument checks.
 embed_tests = executable('embed-tests', files('calls_test.cc', 'clock_test.cc', 'counters_test.cc', 'drain_test.cc', 'event_test.cc',
     'keys_test.cc', 'adversary_test.cc', 'members_test.cc', 'message_test.cc', 'network.cc', 'node_test.cc', 'options_test.cc', 'outage_test.cc', 'owner_test.cc', 'planes_test.cc',
     'pool_test.cc', 'replicas_test.cc', 'rivals_test.cc', 'snapshot_test.cc', 'state_test.cc', 'trust_test.cc', 'unix_time_test.cc',

@@ -1,4 +1,4 @@
-# A target is NAME_fuzz.c: it is linked with its corpus' test, and for libFuzzer.
+# Each NAME_fuzz.c is linked into a corpus regression test and a libFuzzer executable.
 dep_merlin = declare_dependency(dependencies: dep_starling, include_directories: root_inc,
   link_with: static_library('merlin', 'merlin.c', dependencies: dep_starling, include_directories: root_inc))
 fuzz_targets = [
@@ -36,13 +36,13 @@ foreach target : fuzz_targets
     args: meson.current_source_dir() / 'corpus' / target[1], protocol: 'gtest', suite: 'fuzz', timeout: 120)
 endforeach
 
-# `scripts/dev/fuzz` runs one for as long as you like, `scripts/test --long` all of them for longer.
+# These are short smoke runs. Use `scripts/dev/fuzz` or `scripts/test --long` for longer ones.
 if get_option('fuzz')
   foreach target : fuzz_targets
     fuzzer = executable(target[0] + '-fuzz', target[0].underscorify() + '_fuzz.c', dependencies: target[2],
       c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
-    # Inputs that reach new code go into the first folder, those that end the process beside it.
-    # libFuzzer's own exit code for a crash is 77, which meson counts as a skipped test.
+    # Inputs with new coverage are saved in `found`, and crashing inputs next to it. Override libFuzzer's crash status
+    # of 77, which Meson would count as a skip.
     found = meson.current_build_dir() / 'found' / target[0]
     test(target[0] + '-fuzz', fuzzer, suite: 'fuzzing', timeout: 120, args: ['-max_total_time=8', '-create_missing_dirs=1',
       '-max_len=9000', '-error_exitcode=1', '-artifact_prefix=' + found + '-', found,

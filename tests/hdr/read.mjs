@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Prints as JSON what HdrHistogram's own library reads in an .hlog file: by tag, all intervals and the last one's figures in ns.
+// Parses an .hlog file with the HdrHistogram library. Prints JSON with each tag's intervals and latest statistics in
+// ns.
 import { readFileSync } from "node:fs";
 import hdr from "hdr-histogram-js";
 
-const COUNT_BITS = 64; // the default of 32 silently cuts large counts short
+const COUNT_BITS = 64; // the default of 32 bits silently truncates large counts
 const reader = new hdr.HistogramLogReader(readFileSync(process.argv[2], "utf8"), COUNT_BITS);
 const all = {};
 for (let h = reader.nextIntervalHistogram(); h !== null; h = reader.nextIntervalHistogram()) {

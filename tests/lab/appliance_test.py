@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A real node among the things that an appliance has: isolated CPUs, memif peers, a collector of telemetry.
+"""Tests a real node in an appliance setting: isolated CPUs, memif peers, and a telemetry collector.
 
-    appliance_test.py BUILD_FOLDER [unittest's arguments]
+    appliance_test.py BUILD_DIRECTORY [unittest's arguments]
 """
 import json
 import os
@@ -23,8 +23,9 @@ STARLINGD = os.environ.get("STARLINGD", BUILD / "starlingd")
 CPUS = sorted(os.sched_getaffinity(0))
 
 
-def visit_memif(path, messages, meanwhile=lambda: True, queue=0):
-    """A client with one queue pair, which ends after that many of the handshake's five messages. Returns whether it was connected."""
+def run_memif_client(path, messages, meanwhile=lambda: True, queue=0):
+    """Runs a one-queue memif client that disconnects after `messages` of the five handshake messages. Returns whether
+    it connected."""
     init, add_region, add_ring, connect, connected = range(3, 8)
     cookie, ring_bytes = 0x3E31F20, 4096
     with open(os.memfd_create("rings"), "wb") as memory, open(os.eventfd(0, os.EFD_NONBLOCK), "wb") as bell, \
@@ -32,7 +33,7 @@ def visit_memif(path, messages, meanwhile=lambda: True, queue=0):
         os.write(memory.fileno(), 2 * struct.pack("<IH", cookie, 1).ljust(ring_bytes, b"\0"))
         handshake = [(struct.pack("<HH", init, 0x200), []),
                      (struct.pack("<HHQ", add_region, 0, 2 * ring_bytes), [memory.fileno()]),
-                     *((struct.pack("<HHHHIB", add_ring, way, queue, 0, way * ring_bytes, 6), [bell.fileno()]) for way in (0, 1)),
+                     *((struct.pack("<HHHHIB", add_ring, direction, queue, 0, direction * ring_bytes, 6), [bell.fileno()]) for direction in (0, 1)),
                      (struct.pack("<H", connect), [])]
         link.connect(str(path))
         link.settimeout(AWAIT_SECONDS)
@@ -41,7 +42,7 @@ def visit_memif(path, messages, meanwhile=lambda: True, queue=0):
                 link.recv(128)
                 socket.send_fds(link, [message.ljust(128, b"\0")], descriptors)
             return messages == len(handshake) and link.recv(128)[:1] == bytes([connected]) and meanwhile()
-        except ConnectionError:  # the server has not yet noticed the end of the last client
+        except ConnectionError:  # the server has not yet noticed that the previous client left
             return False
 
 
@@ -50,7 +51,7 @@ class Appliance(unittest.TestCase):
         self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="starling-appliance-")))
         run(BUILD / "starling", "keygen", self.path / "keys")
 
-    def begin(self, number, port, *options, cpus=CPUS):
+    def spawn(self, number, port, *options, cpus=CPUS):
         with open(self.path / f"{number}.log", "wb") as log:
             node = subprocess.Popen(
                 [STARLINGD, "--cluster.name=lab", f"--node.name=n{number}", f"--port.device={port}",
@@ -63,8 +64,8 @@ class Appliance(unittest.TestCase):
         return node
 
     def start(self, number, *arguments, **options):
-        node = self.begin(number, *arguments, **options)
-        wait_for("the node answers", lambda: node.poll() is not None or self.ask(number, "info"))
+        node = self.spawn(number, *arguments, **options)
+        wait_for("the node answers", lambda: node.poll() is not None or self.query(number, "info"))
         self.assertIsNone(node.poll(), self.log(number))
         return node
 
@@ -75,57 +76,57 @@ class Appliance(unittest.TestCase):
     def log(self, number):
         return (self.path / f"{number}.log").read_text()
 
-    def ask(self, number, *words):
+    def query(self, number, *words):
         done = subprocess.run([BUILD / "starling", "--socket", self.path / f"{number}.sock", "--json", *words],
                               capture_output=True, check=False)
         return json.loads(done.stdout) if done.returncode == 0 else None
 
     @unittest.skipIf(len(CPUS) < 2, "needs two CPUs")
-    def test_only_the_worker_runs_on_a_cpu_that_the_inherited_affinity_lacks(self):
+    def test_only_worker_runs_outside_inherited_affinity(self):
         node = self.start(1, "af_packet:eth1", f"--workers.cpus={CPUS[1]}", cpus=CPUS[:1])
         places = [os.sched_getaffinity(int(thread)) for thread in os.listdir(f"/proc/{node.pid}/task")]
         self.assertEqual([place for place in places if place != {CPUS[0]}], [{CPUS[1]}])
 
-    def test_a_cpu_that_the_kernel_refuses_is_named(self):
-        self.assertEqual(self.begin(1, "af_packet:eth1", "--workers.cpus=1023").wait(AWAIT_SECONDS), 1)
+    def test_unavailable_cpu_is_reported(self):
+        self.assertEqual(self.spawn(1, "af_packet:eth1", "--workers.cpus=1023").wait(AWAIT_SECONDS), 1)
         self.assertIn("may not use CPU 1023", self.log(1))
 
-    def test_a_memif_client_may_end_while_the_workers_poll(self):
+    def test_memif_client_can_disconnect_while_workers_poll(self):
         node = self.start(1, f"memif:{self.path}/memif,role=server", "--workers.idle=busy", "--workers.count=1", cpus=CPUS[:1])
         for _ in range(100):  # on one CPU, the driver's thread interrupts the workers
-            wait_for("the client is connected", lambda: visit_memif(self.path / "memif", 5, lambda: self.ask(1, "info")))
-        wait_for("the link is down", lambda: self.ask(1, "info")["link"] == "down")
+            wait_for("the client is connected", lambda: run_memif_client(self.path / "memif", 5, lambda: self.query(1, "info")))
+        wait_for("the link is down", lambda: self.query(1, "info")["link"] == "down")
         self.assertIsNone(node.poll())
 
-    def test_a_memif_client_may_end_at_each_step_of_the_handshake(self):
+    def test_memif_client_can_disconnect_at_each_handshake_step(self):
         node = self.start(1, f"memif:{self.path}/memif,role=server")
         node.send_signal(signal.SIGSTOP)
         os.waitpid(node.pid, os.WUNTRACED)
-        visit_memif(self.path / "memif", 0)
+        run_memif_client(self.path / "memif", 0)
         node.send_signal(signal.SIGCONT)
-        for _ in range(10):  # a next client would get the closed descriptor's number, and hide a fault
-            self.assertIsNotNone(self.ask(1, "info"), self.log(1))
+        for _ in range(10):  # a new client would reuse the closed descriptor and mask a bug
+            self.assertIsNotNone(self.query(1, "info"), self.log(1))
         for messages in range(1, 5):
-            visit_memif(self.path / "memif", messages)
-            wait_for("the next client is connected", lambda: visit_memif(self.path / "memif", 5))
+            run_memif_client(self.path / "memif", messages)
+            wait_for("the next client is connected", lambda: run_memif_client(self.path / "memif", 5))
 
-    def test_a_memif_handshake_that_fails_leaves_no_descriptor(self):
+    def test_failed_memif_handshake_leaks_no_descriptor(self):
         node = self.start(1, f"memif:{self.path}/memif,role=server")
         before = len(os.listdir(f"/proc/{node.pid}/fd"))
         for messages in 5 * [2, 3, 4]:
-            visit_memif(self.path / "memif", messages)
-            self.assertFalse(visit_memif(self.path / "memif", 5, queue=1))
-            wait_for("the next client is connected", lambda: visit_memif(self.path / "memif", 5))
+            run_memif_client(self.path / "memif", messages)
+            self.assertFalse(run_memif_client(self.path / "memif", 5, queue=1))
+            wait_for("the next client is connected", lambda: run_memif_client(self.path / "memif", 5))
         wait_for("the descriptors are closed", lambda: len(os.listdir(f"/proc/{node.pid}/fd")) <= before)
 
-    def test_a_memif_client_may_come_back_with_fewer_queues(self):
+    def test_memif_client_can_reconnect_with_fewer_queues(self):
         server = self.start(1, f"memif:{self.path}/memif,role=server", "--workers.count=3")
         for number, workers in (2, 3), (3, 0):
             client = self.start(number, f"memif:{self.path}/memif", f"--workers.count={workers}", "--join.seeds=10.77.0.1",
                                 "--security.user=root")
-            wait_for("the server probes", lambda: self.ask(number, "stats", "--interval", "1ms")["records"]["pings_answered"] > 2)
+            wait_for("the server probes", lambda: self.query(number, "stats", "--interval", "1ms")["records"]["pings_answered"] > 2)
             self.stop(client)
-        drops = self.ask(1, "stats", "--interval", "1ms")["drops"]
+        drops = self.query(1, "stats", "--interval", "1ms")["drops"]
         self.assertLess(sum(drop["count"] for drop in drops if drop["reason"] != "TX_FULL"), 50, drops)
         self.stop(server)
 
@@ -136,19 +137,19 @@ class Appliance(unittest.TestCase):
                 node.terminate()
             self.assertEqual([node.wait(AWAIT_SECONDS) for node in nodes], [0, 0])
 
-    def test_a_memif_client_that_is_refused_names_the_causes(self):
+    def test_rejected_memif_client_logs_possible_causes(self):
         self.start(1, f"memif:{self.path}/memif,role=server")
-        self.begin(2, f"memif:{self.path}/memif,id=3")
+        self.spawn(2, f"memif:{self.path}/memif,id=3")
         wait_for("the causes are named", lambda: "the same id and secret, at least as many queues" in self.log(2))
         self.assertNotIn("server is new", self.log(2))
 
-    def test_a_memif_client_without_a_server_says_so(self):
-        self.assertEqual(self.begin(1, f"memif:{self.path}/memif").wait(AWAIT_SECONDS), 1)
+    def test_memif_client_reports_missing_server(self):
+        self.assertEqual(self.spawn(1, f"memif:{self.path}/memif").wait(AWAIT_SECONDS), 1)
         self.assertIn("cannot reach a server", self.log(1))
 
     def test_a_memif_server_refuses_an_abstract_socket(self):
-        node = self.begin(1, f"memif:{self.path}/memif,role=server,socket-abstract=yes")
-        wait_for("the node ends or answers", lambda: node.poll() is not None or self.ask(1, "info"))
+        node = self.spawn(1, f"memif:{self.path}/memif,role=server,socket-abstract=yes")
+        wait_for("the node ends or answers", lambda: node.poll() is not None or self.query(1, "info"))
         self.assertIn("use socket-abstract=no", self.log(1))
 
     def test_only_the_administrator_can_use_dpdk_sockets(self):

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/starling_client.py asks real nodes. Arguments: starlingd, starling."""
+"""Tests scripts/starling_client.py against real nodes. Arguments: starlingd, starling."""
 import errno
 import json
 import pathlib
@@ -46,7 +46,7 @@ class Client(unittest.TestCase):
     def setUp(self):
         self.client = nodes.client(1)
 
-    def test_it_reads_what_starling_shows(self):
+    def test_results_match_cli_output(self):
         info, shown = self.client.info(), json.loads(nodes.starling("--json", "info"))
         self.assertEqual((info["name"], info["cluster"], info["members"]["alive"]), ("n1", "web", 2))
         self.assertEqual(info["port"], shown["port"])
@@ -55,7 +55,7 @@ class Client(unittest.TestCase):
         self.assertEqual(members, {"n1": "10.77.0.1:7947", "n2": "10.77.0.2:7947"})
         self.assertIn("probes.started", [one["name"] for one in self.client.stats()])
 
-    def test_digits_beyond_64_bits_are_text(self):
+    def test_integers_beyond_64_bits_are_stored_as_text(self):
         for number, kind in ((2**63 - 1, int), (2**63, str), (-2**63, int), (-2**63 - 1, str), (2**64 - 1, str)):
             for value in number, str(number):
                 self.client.set("id", value)
@@ -75,20 +75,20 @@ class Client(unittest.TestCase):
             assert error.errno == errno.ENOENT, error
             return {"base64": None, "value": None, "ttl_ns": 0}
 
-    def test_a_refusal_has_its_reason_and_the_connection_goes_on(self):
+    def test_rejected_request_raises_error_and_keeps_connection(self):
         with self.assertRaises(OSError) as refused:
             self.client.get("nothing")
         self.assertEqual(refused.exception.errno, errno.ENOENT)
         self.assertEqual(self.client.info()["cluster"], "web")
 
-    def test_the_examples_of_the_page_are_answered(self):
+    def test_documented_protocol_examples_succeed(self):
         page = (PROGRAM.parents[1] / "ports/control/PROTOCOL.md").read_text(encoding="utf-8")
         examples = [json.loads(line) for line in re.findall(r"^\$ ask '(.*)'", page, re.M)]
         self.assertGreater(len(examples), 3)
         for example in examples:
-            self.assertTrue(next(nodes.client(1).answers(**example)), example)
+            self.assertTrue(next(nodes.client(1).responses(**example)), example)
 
-    def test_events_go_on_after_a_restart(self):
+    def test_event_stream_resumes_after_daemon_restart(self):
         events = self.client.events()
         before = next(event for event in events if event["name"] == "n2")
         self.assertEqual((before["type"], before["endpoint"]), ("alive", "10.77.0.2:7947"))
@@ -105,7 +105,7 @@ class Client(unittest.TestCase):
         nodes.start_node(2, "--join.seeds=10.77.0.1")
         wait_for("it is back", lambda: nodes.statuses()["n2"] == "alive")
 
-    def test_the_command_prints_json_or_one_line(self):
+    def test_command_prints_json_or_one_line_error(self):
         def command(*words):
             return subprocess.run([sys.executable, PROGRAM, "--socket", nodes.path / "n1.sock", *words], capture_output=True, text=True, check=False)
         self.assertEqual(command("set", "motto", "fly together").stderr, "")

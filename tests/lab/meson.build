@@ -32,10 +32,10 @@ lab_sources = files(
   'alarm_test.cc',
   'wire_test.cc',
 )
-# The example of a DPDK program in which a node lives.
+# The example DPDK application with an embedded node.
 forwarder = executable('forwarder', '../../scripts/examples/embed/forwarder.c',
   dependencies: [dep_libstarling_dpdk, dep_dpdk], build_by_default: false)
-# Code that runs inside a node.
+# A module that tests load into a node's process.
 inside = shared_module('inside', 'fixture/inside.c', dependencies: dep_threads, override_options: 'b_sanitize=none',
   build_by_default: false)
 hung_disk = shared_module('hung_disk', 'fixture/hung_disk.c', override_options: 'b_sanitize=none', build_by_default: false)
@@ -62,7 +62,7 @@ test('bfd', executable('bfd-lab-tests', files('modules/bfd/bfd_node_test.cc', 'm
     lab_fixture, include_directories: root_inc, dependencies: [dep_ports_plain, dep_jansson, gtest], kwargs: test_program),
   depends: [starlingd, starling_cli], protocol: 'gtest', suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
 
-# Nodes of a later version in the same cluster.
+# Mixed-version clusters.
 test('lab-versions', executable('versions-lab-tests', 'versions_test.cc', lab_fixture, include_directories: root_inc,
     dependencies: [dep_starling, dep_jansson, gtest], kwargs: test_program),
   depends: [starlingd, starlingd_later, starling_cli], protocol: 'gtest', suite: ['lab', 'tools'], timeout: 300,
@@ -72,7 +72,7 @@ test('lab-versions', executable('versions-lab-tests', 'versions_test.cc', lab_fi
 test('python-client', find_program('python3'), args: [files('client_test.py'), starlingd, starling_cli], suite: 'lab', timeout: 300,
   is_parallel: false, priority: 1)
 
-# Programs that read a node over HTTP.
+# HTTP API clients.
 test('web-answers', find_program('python3'), args: [files('web_test.py'), starlingd, starling_cli, starling_web],
   suite: 'lab', timeout: 300, is_parallel: false, priority: 1)
 test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), starlingd, starling_cli, starling_web,
@@ -85,10 +85,10 @@ test('appliance', find_program('python3'), args: [files('appliance_test.py'), me
 starlingd_static = executable('starlingd-static', starlingd_sources, dependencies: dep_dataplane, pie: true,
   kwargs: static_dpdk_program, build_by_default: false)
 test('static-dpdk', find_program('python3'),
-  args: [files('appliance_test.py'), meson.project_build_root(), '-k', 'memif_client_may_end', '-k', 'handshake'],
+  args: [files('appliance_test.py'), meson.project_build_root(), '-k', 'memif_client_can_disconnect', '-k', 'handshake'],
   env: {'STARLINGD': starlingd_static.full_path()}, depends: [starlingd_static, starling_cli], suite: ['lab', 'tools'],
   timeout: 600, is_parallel: false, priority: 1)
 
-# The traffic generator against real nodes, and the scripts that README and docs/performance.md begin with.
+# Tests of the traffic generator and the benchmark scripts against real nodes.
 test('rate', find_program('python3'), args: [files('rate_test.py'), meson.project_build_root()],
   depends: [starlingd, starling_cli, starling_bench], suite: ['lab', 'tools'], timeout: 600, is_parallel: false, priority: 1)

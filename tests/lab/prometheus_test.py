@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A real Prometheus scrapes starling-web. Arguments: starlingd, starling, starling-web, the folder with alerts and dashboard."""
+"""Tests starling-web with a real Prometheus. Arguments: starlingd, starling, starling-web, ports/web/prometheus."""
 import json
 import pathlib
 import re
@@ -13,7 +13,7 @@ import urllib.parse
 from web_cluster import Cluster, get, skip, wait_for
 
 PROMETHEUS = "127.0.0.1:9090"
-FOLDER = pathlib.Path(sys.argv[4])
+DIRECTORY = pathlib.Path(sys.argv[4])
 CONFIG = """
 global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [%s]
@@ -29,29 +29,29 @@ def query(expression):
 
 
 def promtool(*words, **options):
-    done = subprocess.run(["promtool", *words], capture_output=True, text=True, check=False, cwd=FOLDER, **options)
+    done = subprocess.run(["promtool", *words], capture_output=True, text=True, check=False, cwd=DIRECTORY, **options)
     return done.returncode, done.stdout + done.stderr
 
 
 class Prometheus(unittest.TestCase):
-    def test_names_follow_its_conventions(self):
+    def test_metric_names_follow_prometheus_conventions(self):
         self.assertEqual(promtool("check", "metrics", input=get("/metrics")[2]), (0, ""))
 
-    def test_rules_do_what_their_tests_say(self):
+    def test_alert_rules_pass_their_unit_tests(self):
         for words in (("check", "rules", "alerts.yml"), ("test", "rules", "alerts_test.yml")):
             code, text = promtool(*words)
             self.assertEqual(code, 0, text)
 
-    def test_it_takes_every_metric(self):
+    def test_every_metric_is_ingested(self):
         wait_for("a scrape", lambda: query('up{job="starling"} == 1'))
         families = set(re.findall(r"^# TYPE (\S+) (?:counter|gauge)$", get("/metrics")[2], re.M))
         self.assertGreater(len(families), 50)
         known = {one["metric"]["__name__"] for one in query('{job="starling"}')}
         self.assertEqual(families - known, set())
 
-    def test_alerts_ask_for_what_there_is(self):
-        """An alert is silent as long as all is well; what it compares must be there all the same."""
-        expressions = re.findall(r"^ +expr: (.*)$", (FOLDER / "alerts.yml").read_text(encoding="utf-8"), re.M)
+    def test_alerts_refer_to_existing_metrics(self):
+        """An alert on a missing metric would never fire, so check that its input exists."""
+        expressions = re.findall(r"^ +expr: (.*)$", (DIRECTORY / "alerts.yml").read_text(encoding="utf-8"), re.M)
         self.assertGreater(len(expressions), 5)
         for expression in expressions:
             left = re.fullmatch(r"(.*) (?:[<>]|!=) [\d.]+", expression)
@@ -59,8 +59,8 @@ class Prometheus(unittest.TestCase):
             if "starling_kube_" not in expression:  # deploy/kube_test.py checks the controller's metrics
                 wait_for(left[1], lambda asked=left[1]: query(asked))
 
-    def test_panels_show_what_there_is(self):
-        dashboard = json.loads((FOLDER / "dashboard.json").read_text(encoding="utf-8"))
+    def test_grafana_panels_refer_to_existing_metrics(self):
+        dashboard = json.loads((DIRECTORY / "dashboard.json").read_text(encoding="utf-8"))
         expressions = [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])]
         self.assertGreater(len(expressions), 10)
         for expression in expressions:
@@ -72,7 +72,7 @@ if shutil.which("prometheus") is None or shutil.which("promtool") is None:
     skip("prometheus is not installed")
 with Cluster(*sys.argv[1:4]) as cluster:
     config = cluster.path / "prometheus.yml"
-    config.write_text(CONFIG % (FOLDER / "alerts.yml"), encoding="utf-8")
+    config.write_text(CONFIG % (DIRECTORY / "alerts.yml"), encoding="utf-8")
     cluster.start("prometheus", f"--config.file={config}", f"--storage.tsdb.path={cluster.path}/data",
                   f"--web.listen-address={PROMETHEUS}")
     result = unittest.main(argv=sys.argv[:1], exit=False).result

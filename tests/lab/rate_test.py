@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`starling-bench generate` against real nodes, and the latency that these record. Nothing here checks speed.
 
-    rate_test.py BUILD_FOLDER [unittest's arguments]
+    rate_test.py BUILD_DIRECTORY [unittest's arguments]
 """
 import json
 import os
@@ -48,16 +48,16 @@ class Rate(unittest.TestCase):
         asks = [BUILD / "starling", "--socket", self.path / f"{name}.sock", "info"]
         wait_for(f"{name} runs", lambda: subprocess.run(asks, capture_output=True, check=False).returncode == 0)
 
-    def ask(self, *words):
+    def query(self, *words):
         return json.loads(run(BUILD / "starling", "--socket", self.path / "dut.sock", "--json", *words))
 
     def stats(self):
-        return self.ask("stats", "--interval", "1ms")
+        return self.query("stats", "--interval", "1ms")
 
     def statuses(self):
-        return [member["status"] for member in self.ask("members")["members"]]
+        return [member["status"] for member in self.query("members")["members"]]
 
-    def begin(self, *options, port="af_packet:eth2"):
+    def spawn_generator(self, *options, port="af_packet:eth2"):
         words = (BUILD / "starling-bench", "generate", "--port", port, "--no-huge", "--json", "--config",
                  self.path / "dut.conf", *options)
         generator = subprocess.Popen([str(word) for word in words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
@@ -65,73 +65,73 @@ class Rate(unittest.TestCase):
         return generator
 
     def generate(self, *options, port="af_packet:eth2", status=0):
-        """Returns the result, and sets `said` to the messages."""
-        generator = self.begin(*options, port=port)
-        shown, self.said = generator.communicate(timeout=200)
-        self.assertEqual(generator.returncode, status, self.said)
+        """Returns the generator's result and stores its messages in self.stderr."""
+        generator = self.spawn_generator(*options, port=port)
+        shown, self.stderr = generator.communicate(timeout=200)
+        self.assertEqual(generator.returncode, status, self.stderr)
         return json.loads(shown) if shown else None
 
-    def assert_answered(self, result):
-        """A PING counts as lost after 2 s, which a busy machine may take."""
+    def assert_replies(self, result):
+        """A PING counts as lost after 2 s, which a busy host may take."""
         self.assertLess(result["loss"], 0.5, result)
         self.assertGreater(result["answered_per_s"], 0, result)
 
-    def test_a_default_node_answers_by_its_fast_path_also_in_a_second_run(self):
+    def test_default_node_replies_on_fast_path_in_repeated_runs(self):
         self.start()
         for _ in range(2):
             before = self.stats()["records"]
             result = self.generate(*SLOW)
-            self.assert_answered(result)
+            self.assert_replies(result)
             self.assertEqual((result["node"], result["sealed"], result["records"]), ("dut", True, 4))
             self.assertGreater(self.stats()["records"]["stale"] - before["stale"], 4 * 50)
         self.assertGreater(self.stats()["records"]["pings_fastpath"], 50)
         self.assertEqual(sorted(self.statuses()), ["alive"] + 99 * ["left"])
 
-    def test_a_node_in_the_clear_and_over_ipv6_answers(self):
+    def test_unencrypted_ipv6_node_replies(self):
         self.start(port="device = af_packet:eth1\naddress6 = fd77::1/64\nudp_port = 7000\nvlan = 7", keys="encryption = off")
         result = self.generate(*SLOW)
-        self.assert_answered(result)
+        self.assert_replies(result)
         self.assertFalse(result["sealed"])
 
-    def test_a_node_behind_the_kernel_answers(self):
+    def test_udp_socket_node_replies(self):
         run("ip", "address", "add", f"{NODE}/24", "dev", "eth1")
         self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
         self.start(port=f"address = {NODE}/24")
-        self.assert_answered(self.generate(*SLOW))
+        self.assert_replies(self.generate(*SLOW))
         run("ip", "neighbor", "flush", "dev", "eth1")
         mac = json.loads(run("ip", "-j", "link", "show", "eth1"))[0]["address"]
-        self.assert_answered(self.generate(*SLOW, "--mac", mac))
+        self.assert_replies(self.generate(*SLOW, "--mac", mac))
 
-    def test_a_port_can_be_named_with_the_address(self):
+    def test_target_address_can_include_udp_port(self):
         self.start(port=f"device = af_packet:eth1\naddress = {NODE}/24\nudp_port = 7000")
         (self.path / "dut.conf").write_text(f"[cluster]\nname = lab\n[security]\nkey_file = {self.path}/keys\n")
-        self.assert_answered(self.generate(*SLOW, "--to", f"{NODE}:7000"))
+        self.assert_replies(self.generate(*SLOW, "--to", f"{NODE}:7000"))
 
-    def test_a_node_that_ends_amid_the_run_gives_no_figures(self):
+    def test_node_exit_during_run_yields_no_result(self):
         self.start(more="[protocol]\nbandwidth_limit = none")
-        generator = self.begin("--records", 0, "--members", 100, "--pps", 200, "--repetitions", 2)
+        generator = self.spawn_generator("--records", 0, "--members", 100, "--pps", 200, "--repetitions", 2)
         wait_for("the load runs", lambda: self.stats()["records"]["pings_answered"] > 20)
         self.node.kill()
-        shown, said = generator.communicate(timeout=60)
+        shown, stderr = generator.communicate(timeout=60)
         self.assertEqual((generator.returncode, shown), (1, ""))
-        self.assertIn("It has stopped", said)
-        self.assertNotIn("bandwidth_limit", said)
+        self.assertIn("It has stopped", stderr)
+        self.assertNotIn("bandwidth_limit", stderr)
 
     def test_a_signal_during_a_trial_restores_the_interface(self):
         self.start(more="[protocol]\nbandwidth_limit = none")
         for number, port in ((signal.SIGINT, "af_packet:eth2"), (signal.SIGTERM, "af_xdp:eth2")):
             answered = self.stats()["records"]["pings_answered"]
-            generator = self.begin("--records", 0, "--members", 100, "--pps", 200, "--repetitions", 30, port=port)
+            generator = self.spawn_generator("--records", 0, "--members", 100, "--pps", 200, "--repetitions", 30, port=port)
             wait_for("the load runs", lambda: self.stats()["records"]["pings_answered"] > answered + 20)
             generator.send_signal(number)
             generator.communicate(timeout=60)
             self.assertEqual(generator.returncode, -number)
             self.assertNotRegex(run("ip", "-d", "link", "show", "eth2"), "prog/xdp|promiscuity [1-9]")
 
-    def test_a_signal_leaves_no_invented_member_alive(self):
+    def test_signal_leaves_no_synthetic_member_alive(self):
         for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
             self.start()
-            generator = self.begin("--members", 16000)
+            generator = self.spawn_generator("--members", 16000)
             wait_for("the first members have left", lambda: "left" in self.statuses())
             generator.send_signal(number)
             generator.communicate(timeout=60)
@@ -146,28 +146,28 @@ class Rate(unittest.TestCase):
         self.generate("--pcap", self.path / "a.pcap", "--hdr", self.path / "a.hlog", status=2)
 
     @unittest.skipIf(len(os.sched_getaffinity(0)) < 2, "each queue needs a CPU")
-    def test_two_queues_reach_two_workers_in_parts_that_are_sealed_ahead(self):
+    def test_pre_encrypted_batches_reach_two_workers_over_two_queues(self):
         self.start(port=f"device = memif:{self.path}/memif,role=server\naddress = {NODE}/24",
                    more="[workers]\ncount = 1\n[protocol]\nbandwidth_limit = none")
         result = self.generate("--members", 1000, "--queues", 2, "--ahead", 65536, "--trial-time", "500ms", "--repetitions", 1,
                                port=f"memif:{self.path}/memif")
-        self.assert_answered(result)
+        self.assert_replies(result)
         self.assertEqual(sorted(self.statuses()), ["alive"] + 999 * ["left"])
         self.assertEqual([drop for drop in self.stats()["drops"] if drop["count"] > 0 and "REPLAYED" in drop["reason"]], [])
 
-    def test_a_memif_with_a_secret_refuses_others_and_the_result_omits_it(self):
+    def test_memif_secret_is_enforced_and_not_printed(self):
         port = f"memif:{self.path}/memif"
         self.start(port=f"device = {port},role=server,secret=hush\naddress = {NODE}/24")
         self.generate(*SLOW, port=port, status=1)
-        self.assertIn("the same id and secret", self.said)
+        self.assertIn("the same id and secret", self.stderr)
         self.assertEqual(self.generate(*SLOW, port=f"{port},secret=hush")["port"], port)
 
-    def test_the_cap_is_named_only_if_it_limits(self):
+    def test_bandwidth_limit_is_reported_only_when_reached(self):
         options = ("--members", 100, "--records", 0, "--trial-time", "300ms", "--repetitions", 1)
-        # A busy machine does not reach the default cap of a node's first minute.
+        # A busy host cannot reach the default limit that applies during a node's first minute.
         self.start(more="[protocol]\njoin_bandwidth_limit = 250000")
         self.assertTrue(self.generate(*options)["capped"])
-        self.assertIn("protocol.bandwidth_limit = none", self.said)
+        self.assertIn("protocol.bandwidth_limit = none", self.stderr)
         self.assertTrue(self.generate(*options, "--pps", 50, "--trial-time", "40ms", "--search")["capped"])
         self.doCleanups()
         self.setUp()
@@ -176,14 +176,14 @@ class Rate(unittest.TestCase):
         self.assertGreater(self.stats()["bandwidth"]["charged_bytes"], 250000)
 
     def drop_at_node(self, rule):
-        """Drops the frames that match an nftables rule. Only a node behind the kernel is affected."""
+        """Drops packets that match an nftables rule. This affects only a node that uses a UDP socket."""
         run("ip", "address", "add", f"{NODE}/24", "dev", "eth1")
         self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
         self.start(port=f"address = {NODE}/24", more="[protocol]\nbandwidth_limit = none")
         run("nft", f"add table ip t; add chain ip t c {{ type filter hook input priority 0; }}; add rule ip t c {rule} drop")
         self.addCleanup(run, "nft", "delete table ip t")
 
-    def test_the_loss_of_one_trial_in_five_is_counted_and_gets_no_cause(self):
+    def test_loss_in_one_trial_is_counted_without_guessing_a_cause(self):
         self.drop_at_node("ip length 282 numgen inc mod 100000 30-36")  # after the warm-up's PINGs
         result = self.generate(*SLOW, "--records", 0, "--frame-bytes", 300, "--repetitions", 5)
         self.assertGreaterEqual(result["lost"], 7)
@@ -193,30 +193,30 @@ class Rate(unittest.TestCase):
         self.assertEqual([result[key] for key in ("loop", "pps", "trial_ms", "frame_bytes", "capped")], ["open", 200, 500, 300, False])
         self.assertIn(result["version"], result["machine"])
 
-    def test_a_run_without_an_answer_fails_and_blames_no_cap(self):
+    def test_run_without_replies_fails_without_blaming_bandwidth_limit(self):
         self.drop_at_node("ip length 282")
         self.assertIsNone(self.generate(*SLOW, "--records", 0, "--frame-bytes", 300, status=1))
-        self.assertIn("there is no result", self.said)
-        self.assertNotRegex(self.said, "cap|keys")
+        self.assertIn("there is no result", self.stderr)
+        self.assertNotRegex(self.stderr, "cap|keys")
 
-    def test_pings_that_the_generator_is_too_slow_for_are_not_the_nodes_loss(self):
+    def test_unsent_pings_do_not_count_as_loss(self):
         self.start(more="[protocol]\nbandwidth_limit = none")
         result = self.generate(*SLOW, "--records", 0, "--pps", 1000000000, "--ahead", 65536)
         self.assertGreater(result["generator"]["unsent"], 10 * result["offered"])
         self.assertGreater(result["generator"]["late"], 0)
 
-    def test_a_frame_over_the_mtu_and_the_machines_own_interface_are_refused(self):
+    def test_oversized_packet_and_host_interface_are_rejected(self):
         self.start()
         run("ip", "link", "set", "eth2", "mtu", 1400)
         self.addCleanup(run, "ip", "link", "set", "eth2", "mtu", 1500)
         self.generate(*SLOW, "--frame-bytes", 1419, status=1)
-        self.assertIn("its MTU of 1400 allows frames of 1418 bytes", self.said)
+        self.assertIn("its MTU of 1400 allows frames of 1418 bytes", self.stderr)
         run("ip", "address", "add", "10.78.0.1/24", "dev", "eth2")
         self.addCleanup(run, "ip", "address", "flush", "dev", "eth2")
         self.generate(*SLOW, port="af_xdp:eth2", status=2)
-        self.assertIn("the kernel has 10.78.0.1", self.said)
+        self.assertIn("the kernel has 10.78.0.1", self.stderr)
 
-    def test_a_buffer_does_not_raise_the_rate_above_the_links(self):
+    def test_buffering_does_not_inflate_rate_above_link_rate(self):
         run("ip", "address", "add", f"{NODE}/24", "dev", "eth1")
         self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
         self.start(port=f"address = {NODE}/24", more="[protocol]\nbandwidth_limit = none")
@@ -233,39 +233,39 @@ class Rate(unittest.TestCase):
         self.assertEqual(len({interval["start_ms"] for interval in intervals}), 4)
         self.assertEqual(sum(interval["count"] for interval in intervals), result["answered"])
 
-    def test_a_wrong_key_is_named(self):
+    def test_wrong_key_is_reported(self):
         self.start()
         run(BUILD / "starling", "keygen", self.path / "other")
         self.generate(*SLOW, "--keys", self.path / "other", status=1)
-        self.assertRegex(self.said, "answers no frame of cluster 'lab' that is sealed with key [0-9a-f]{4}")
+        self.assertRegex(self.stderr, "answers no frame of cluster 'lab' that is sealed with key [0-9a-f]{4}")
 
-    def test_a_cluster_in_use_gets_no_invented_members_and_keeps_its_addresses(self):
+    def test_active_cluster_gets_no_synthetic_members_and_keeps_its_addresses(self):
         self.start()
         self.start("other", port="device = af_packet:eth2\naddress = 10.77.0.2/24", more=f"[join]\nseeds = {NODE}")
         wait_for("two members", lambda: self.statuses() == ["alive", "alive"])
         self.generate(*SLOW, port="af_packet:eth1", status=1)
-        self.assertIn("name a free one with --from", self.said)
+        self.assertIn("name a free one with --from", self.stderr)
         self.generate(*SLOW, "--from", "10.77.0.9", "--records", 4, status=1)
-        self.assertIn("dut is not alone", self.said)
+        self.assertIn("dut is not alone", self.stderr)
         result = self.generate(*SLOW, "--from", "10.77.0.9", "--members", 10000)
-        self.assertIn("dut has other members", self.said)
-        self.assert_answered(result)
+        self.assertIn("dut has other members", self.stderr)
+        self.assert_replies(result)
         self.assertEqual((result["records"], result["members"], self.statuses()), (0, 256, ["alive", "alive"]))
 
-    def test_a_node_that_looks_for_its_seeds_gets_no_invented_members(self):
+    def test_joining_node_gets_no_synthetic_members(self):
         self.start(more="[join]\nseeds = 10.77.0.77")
         self.generate(*SLOW, "--records", 4, status=1)
         self.assertEqual(self.statuses(), ["alive"])
 
-    def test_a_search_goes_beyond_the_rate_that_it_starts_from(self):
+    def test_search_can_exceed_initial_rate(self):
         self.start(more="[protocol]\nbandwidth_limit = none")
         result = self.generate(*SLOW, "--search", "--trial-time", "100ms", "--records", 0)
         self.assertGreater(result["search"]["pdr_pps"], 2 * 200)
 
-    def test_a_table_that_is_too_small_is_named_and_has_no_live_invented_member(self):
+    def test_full_member_table_is_reported_and_synthetic_members_are_cleaned_up(self):
         self.start(more="[protocol]\nmax_members = 64")
         self.generate(*SLOW, "--members", 1000, status=1)
-        self.assertIn("protocol.max_members is too low", self.said)
+        self.assertIn("protocol.max_members is too low", self.stderr)
         self.assertEqual(self.statuses().count("alive"), 1)
 
     def test_each_frame_of_a_capture_is_valid_once(self):
@@ -314,11 +314,11 @@ def script(*words):
 
 
 class Scripts(unittest.TestCase):
-    def test_the_demo_shows_a_cluster_on_polled_ports_and_the_sealed_rate(self):
+    def test_demo_runs_on_poll_mode_ports_and_reports_encrypted_rate(self):
         shown = script("demo")
         self.assertEqual((shown["port"], shown["bench"]["suite"], shown["bench"]["drops"]), ("af_packet", "AES-128-GCM", 0))
 
-    def test_a_node_and_testpmd_take_turns(self):
+    def test_bench_veth_compares_node_with_testpmd(self):
         for port in ("af_xdp", "memif"):
             self.assertGreater(script("bench-veth", "--port", port, "--trials", "1")["ratio"], 0)
 

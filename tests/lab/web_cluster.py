@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Two real nodes and starling-web beside the first, in a network namespace that ends with this process."""
+"""Test fixture: two real nodes, and starling-web attached to the first, in a private network namespace."""
 import ctypes
 import http.client
 import json
@@ -37,8 +37,8 @@ def wait_for(what, condition):
 
 
 def enter_namespace():
-    """Interfaces eth1 and eth2, joined by a wire. Their indexes are far apart, because DPDK derives the number of a group of
-    sockets from that and the process's, and two nodes with one number disturb each other."""
+    """Enters a new namespace with the veth pair eth1 and eth2. Their ifindexes are far apart because DPDK derives the
+    fanout group ID from the ifindex and PID, and two nodes must not share a group."""
     if os.geteuid() != 0 or libc.unshare(CLONE_NEWNET) != 0:
         skip("needs root and network namespaces")
     run("sysctl", "-qw", "net.ipv6.conf.all.disable_ipv6=1")
@@ -52,8 +52,8 @@ def enter_namespace():
 class Cluster:
     def __init__(self, starlingd, starling, web):
         self.programs = {"starlingd": starlingd, "starling": starling, "starling-web": web}
-        self.folder = tempfile.TemporaryDirectory(prefix="starling-web-")
-        self.path = pathlib.Path(self.folder.name)
+        self.directory = tempfile.TemporaryDirectory(prefix="starling-web-")
+        self.path = pathlib.Path(self.directory.name)
         self.processes = {}
 
     def __enter__(self):
@@ -81,10 +81,10 @@ class Cluster:
             process.terminate()
             process.wait()
             print(f"{name}: {(self.path / name).with_suffix('.log').read_text(encoding='utf-8')[-2000:]}")
-        self.folder.cleanup()
+        self.directory.cleanup()
 
     def start(self, program, *arguments, name=None):
-        """The process ends with this one, however that ends."""
+        """Starts a child process that is killed when this process exits."""
         command = [str(word) for word in (self.programs.get(program, program), *arguments)]
         with open(self.path / f"{name or program}.log", "wb") as log:
             process = subprocess.Popen(command, stdout=log, stderr=log,
@@ -110,7 +110,7 @@ class Cluster:
 
 
 def get(path, at=WEB, **fields):
-    """The answer's status, header fields and body."""
+    """Returns the response's status, headers, and body."""
     connection = http.client.HTTPConnection(at, timeout=AWAIT_SECONDS)
     try:
         connection.request("GET", path, headers={name.replace("_", "-"): value for name, value in fields.items()})

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""starling-web beside a real node: answers are as its OpenAPI description says. Arguments: starlingd, starling, starling-web."""
+"""Validates starling-web's responses against its OpenAPI schema. Arguments: starlingd, starling, starling-web."""
 import http.client
 import json
 import os
@@ -16,13 +16,13 @@ except ImportError:
     skip("python3-jsonschema is not installed")
 
 
-def close(schema):
-    """Clients must expect new fields, but the description should have them: here, they are an error."""
+def make_strict(schema):
+    """Returns a schema that rejects additional properties, so that undocumented fields fail the test."""
     if isinstance(schema, list):
-        return [close(part) for part in schema]
+        return [make_strict(part) for part in schema]
     if not isinstance(schema, dict):
         return schema
-    closed = {key: close(value) for key, value in schema.items()}
+    closed = {key: make_strict(value) for key, value in schema.items()}
     if "properties" in schema and isinstance(schema.get("required"), list):
         closed.setdefault("additionalProperties", False)
     return closed
@@ -31,13 +31,13 @@ def close(schema):
 class Web(unittest.TestCase):
     def setUp(self):
         self.description = json.loads(get("/v1/openapi.json")[2])
-        self.schemas = close(self.description["components"]["schemas"])
+        self.schemas = make_strict(self.description["components"]["schemas"])
 
     def check(self, name, value):
         schema = {"$ref": f"#/components/schemas/{name}", "components": {"schemas": self.schemas}}
         jsonschema.Draft202012Validator(schema).validate(value)
 
-    def test_every_answer_is_as_described(self):
+    def test_every_response_matches_schema(self):
         cluster.starling("kv", "set", "load", "750")
         cluster.starling("kv", "set", "motto", "fly together")
         cluster.starling("policy", "set", "region", "north", "--authority", str(cluster.path / "authority"),
@@ -53,12 +53,12 @@ class Web(unittest.TestCase):
                 self.assertEqual((status, fields["Content-Type"]), (200, "application/json"), body)
                 self.check(content["application/json"]["schema"]["$ref"].rsplit("/", 1)[1], json.loads(body))
 
-    def test_errors_are_as_described(self):
+    def test_errors_match_schema(self):
         status, _, body = get("/v1/nothing")
         self.assertEqual(status, 404)
         self.check("Error", json.loads(body))
 
-    def test_a_killed_node_is_an_event(self):
+    def test_killed_node_appears_in_event_stream(self):
         events = http.client.HTTPConnection(WEB, timeout=AWAIT_SECONDS)
         events.request("GET", "/v1/events")
         answer = events.getresponse()
@@ -82,12 +82,12 @@ class Web(unittest.TestCase):
         self.assertLessEqual(before["sequence"], members["sequence"])
         self.assertLessEqual(members["sequence"], last_event()["sequence"])
 
-    def test_a_page_of_a_stranger_learns_nothing(self):
+    def test_foreign_origin_cannot_read_data(self):
         self.assertEqual(get("/v1/members", Host="evil.example:7980")[0], 403)
         self.assertEqual(get("/v1/members", Host="node.example:7980")[0], 200)
         self.assertNotIn("Access-Control-Allow-Origin", get("/v1/members", Origin="http://evil.example")[1])
 
-    def test_the_page_may_only_ask_this_server(self):
+    def test_csp_restricts_page_to_same_origin(self):
         status, fields, _ = get("/")
         self.assertEqual(status, 200)
         self.assertIn("default-src 'none'", fields["Content-Security-Policy"])

@@ -1,4 +1,4 @@
-# A later version of the library, with record types that this one does not know, so that tests see both side by side.
+# A simulated future version of the library, with extra record types, for mixed-version tests.
 later_sources = files('later.c')
 foreach file : lib_sources
   if file != lib_tables[0]
@@ -7,10 +7,10 @@ foreach file : lib_sources
 endforeach
 libstarling_later = static_library('starling-later', later_sources, version_source, include_directories: root_inc,
   c_args: ['-include', meson.current_source_dir() / 'types.h'], dependencies: dep_lib, override_options: 'optimization=0')
-# A module that the test loads, because one program cannot hold both versions. Its own names stay its own.
+# It is a loadable module with private symbols, because one executable cannot link both versions.
 starling_later = shared_module('starling-later-module', link_whole: libstarling_later,
   link_args: '-Wl,-Bsymbolic', dependencies: dep_lib, override_options: 'b_lundef=false')
-# All of the later version is linked, so nothing is left to take from this version's library.
+# link_whole resolves every symbol from the future version, so none comes from the current library.
 starlingd_later = executable('starlingd-later', starlingd_sources, link_whole: libstarling_later,
   dependencies: dep_dataplane)
 

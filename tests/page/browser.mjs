@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Opens pages in a real Chromium, without a window.
+// Helpers for testing pages in headless Chromium.
 import { existsSync } from "node:fs";
 
 const CHROMIUM = process.env.CHROMIUM ?? "/usr/bin/chromium";
-// Long, for a busy machine; but shorter than the minute after which the page reads its list without a reason.
-const PATIENCE_MS = 50_000;
+// Long enough for a busy host, but shorter than the page's one-minute periodic refresh, which would mask bugs.
+const TIMEOUT_MS = 50_000;
 
-/** Ends the program as skipped if there is nothing to test with. */
+/** Launches Chromium, or exits with the skip status if it or Puppeteer is missing. */
 export async function launch() {
   const puppeteer = await import("puppeteer-core").catch(() => null);
   const missing = [
@@ -17,16 +17,15 @@ export async function launch() {
     console.log(missing[1]);
     process.exit(77); // meson's number for a skipped test
   }
-  // Chromium's own sandbox refuses root, under whom tests run in containers.
-  // By the pipe it notices when this program ends.
+  // Chromium's sandbox does not work as root, which containers use. The pipe makes Chromium exit with this process.
   const args = ["--no-sandbox", "--disable-dev-shm-usage"];
-  return puppeteer.launch({ executablePath: CHROMIUM, pipe: true, args, timeout: PATIENCE_MS });
+  return puppeteer.launch({ executablePath: CHROMIUM, pipe: true, args, timeout: TIMEOUT_MS });
 }
 
-/** A page at this address; page.errors and page.requests record its errors and its requests. */
+/** Opens a page, and records its errors and requests in page.errors and page.requests. */
 export async function open(browser, address) {
   const page = await browser.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(TIMEOUT_MS);
   page.errors = [];
   page.requests = [];
   page.on("pageerror", (error) => page.errors.push(error.stack ?? String(error)));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A made-up cluster behind an HTTP server that answers as starling-web does, for what real nodes do not show on demand:
-// ten thousand members, hostile names, a server that ends.
+// A fake starling-web server for cases that are hard to produce with real nodes: ten thousand members, hostile names,
+// and server outages.
 import { EventEmitter, once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -40,13 +40,13 @@ const GROUP = { group: "vip", address4: "192.0.2.100/24", reason: "standby", vot
 
 export class Cluster {
   alarms = [];
-  verdict = null; // the answer to v1/problems, if it shall not follow the members
+  verdict = null; // overrides the v1/problems response
   events = [];
   state = [];
   #followers = new Set();
   #streams = new EventEmitter(); // "change" when one begins or ends
   #lists = new EventEmitter(); // "asked", with a function that sends the list
-  #answers = {
+  #responses = {
     "v1/info": () => this.#info(),
     "v1/members/changes": () => ({
       ...{ schema: 1, instance_id: LIFE, sequence: this.events.length, members: this.members },
@@ -63,18 +63,18 @@ export class Cluster {
     this.members = Array.from({ length: size }, (_, i) => member(i, zones));
   }
 
-  /** Returns the address of the page in this file. */
+  /** Serves the given HTML file and returns its URL. */
   async start(page, port = 0) {
-    this.server = createServer((request, answer) => {
+    this.server = createServer((request, response) => {
       const what = request.url.slice(1).split("?")[0];
       if (what === "") {
-        return answer.setHeader("Content-Type", "text/html; charset=utf-8").end(readFileSync(page));
+        return response.setHeader("Content-Type", "text/html; charset=utf-8").end(readFileSync(page));
       }
-      if (what === "v1/events") return this.#follow(answer);
-      const body = this.#answers[what];
-      answer.writeHead(body ? 200 : 409, { "Content-Type": "application/json" });
+      if (what === "v1/events") return this.#follow(response);
+      const body = this.#responses[what];
+      response.writeHead(body ? 200 : 409, { "Content-Type": "application/json" });
       const text = JSON.stringify(body?.() ?? { schema: 1, error: { text: "the node refused: it has none" } });
-      const send = (other = text) => answer.end(other);
+      const send = (other = text) => response.end(other);
       if (what !== "v1/members/changes" || !this.#lists.emit("asked", send)) send();
     });
     await new Promise((done) => this.server.listen(port, "127.0.0.1", done));
@@ -91,7 +91,7 @@ export class Cluster {
     while (this.#followers.size !== count) await once(this.#streams, "change");
   }
 
-  /** Waits until the page asks for the members. The returned function sends that list, or the text that it gets. */
+  /** Holds the page's next member list request. Returns a function that sends the list, or the text passed to it. */
   async holdList() {
     const [send] = await once(this.#lists, "asked");
     return send;
@@ -121,13 +121,13 @@ export class Cluster {
     follower.write(`id: ${event.sequence}\ndata: ${JSON.stringify(event)}\n\n`);
   }
 
-  #follow(answer) {
-    answer.writeHead(200, { "Content-Type": "text/event-stream" });
-    answer.write("\n");
-    for (const event of this.events) this.#write(answer, event);
-    this.#followers.add(answer);
+  #follow(response) {
+    response.writeHead(200, { "Content-Type": "text/event-stream" });
+    response.write("\n");
+    for (const event of this.events) this.#write(response, event);
+    this.#followers.add(response);
     this.#streams.emit("change");
-    answer.on("close", () => this.#followers.delete(answer) && this.#streams.emit("change"));
+    response.on("close", () => this.#followers.delete(response) && this.#streams.emit("change"));
   }
 
   #info() {
@@ -142,7 +142,7 @@ export class Cluster {
     };
   }
 
-  /** Stands in for the node's judgment, which tests/unit/control/control_problems_test.cc tests. */
+  /** Approximates the node's problem list, which the control unit tests cover. */
   #problems() {
     const dead = this.members.filter(({ status }) => status === "dead");
     const who = dead.length === 1 ? [{ name: dead[0].name }, " is"] : [`${dead.length} members are`];

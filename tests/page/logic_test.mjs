@@ -33,7 +33,7 @@ function membersOf(...list) {
 const numbered = (...events) => events.map((one, i) => ({ ...one, instance_id: 7, sequence: i + 1 }));
 const statusesOf = (members) => [...members.byId.values()].map((one) => one.status);
 
-test("a list replaces only its slices, and a row all that was known of its member", () => {
+test("a partial list replaces only its slices, and a row resets all fields of its member", () => {
   const members = membersOf(member("000a", { status: "dead", accuser: "x" }), member("003b"), member("004c"));
   const row = ["000a", "n1", "east", "10.0.0.1:7947", 11, 2, "0.1.0", "a=1", "b=2"].join("\n");
   assert.ok(members.replace({ instance_id: 7, since: 5, revision: 6, slices: [0], members: [{ row }] }));
@@ -42,7 +42,7 @@ test("a list replaces only its slices, and a row all that was known of its membe
   assert.deepEqual([status, accuser, generation, tags_text], ["alive", null, 11, "a=1\nb=2"]);
 });
 
-test("changes that leave a gap, or are of another process, are refused", () => {
+test("changes after a gap or from another daemon instance are rejected", () => {
   const members = membersOf(member("a"));
   assert.equal(members.replace({ instance_id: 7, since: 6 }), false);
   assert.equal(members.revision, 5);
@@ -73,7 +73,7 @@ test("a list does not undo the events that overtook it", () => {
   assert.deepEqual(after({ instance_id: 8, sequence: 1 }), ["alive", "alive", "dead"], "the node has restarted");
 });
 
-test("a list is read again if it lacks an event that only a list can show", () => {
+test("the list is refetched after an event that cannot be applied directly", () => {
   const members = membersOf(member("a"), member("b"));
   const events = numbered(event("suspect", "a"), event("up-set-changed", "a"), event("dead", "b"));
   assert.equal(members.catchUp({ instance_id: 7, sequence: 1 }, events), false);
@@ -82,7 +82,7 @@ test("a list is read again if it lacks an event that only a list can show", () =
   assert.equal(members.catchUp({ instance_id: 7, sequence: 1 }, events.slice(2)), false, "the page has forgotten an event");
 });
 
-test("only a list says that a live member gets traffic again", () => {
+test("membership events do not clear an out-of-service status", () => {
   for (const status of ["draining", "maintenance", "pending", "unreachable", "revoked"]) {
     const members = membersOf(member("a", { status }));
     members.apply(event("suspect", "a"));
@@ -98,7 +98,7 @@ test("a member that returns needs a new list, because it may be draining", () =>
   assert.deepEqual(statusesOf(members), ["alive", "alive"]);
 });
 
-test("a new event changes it, and says which cell is to be drawn", () => {
+test("a newer event updates the member and marks its cell for redrawing", () => {
   const members = membersOf(member("a"), member("b"));
   members.apply(event("suspect", "b"));
   members.apply(event("alive", "b", { refutations: 1 }));
@@ -110,7 +110,7 @@ test("a new event changes it, and says which cell is to be drawn", () => {
   );
 });
 
-test("a removed member goes, and one that is not known needs a new list", () => {
+test("a removed member is dropped, and an unknown member triggers a refetch", () => {
   const members = membersOf(member("a"), member("b", { status: "dead" }));
   assert.ok(members.apply(event("removed", "b")));
   members.settle();
@@ -122,7 +122,7 @@ test("a removed member goes, and one that is not known needs a new list", () => 
   assert.equal(members.apply(event("zone-unreachable", "z")), false);
 });
 
-test("the node's counts show that a list is outdated, though no event has said so", () => {
+test("mismatched counts reveal a stale list", () => {
   const members = membersOf(member("a"), member("b", { status: "suspect" }), member("c", { status: "dead" }));
   assert.ok(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 1, pending: 0 }));
   assert.ok(members.agreesWith({ up: 2, alive: 2, suspect: 0, dead: 1, removed: 4 }));
@@ -131,8 +131,8 @@ test("the node's counts show that a list is outdated, though no event has said s
   assert.equal(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 0 }), false);
 });
 
-/** How long the page waits until it asks again, if a request took 10 s and got this answer. All time is simulated. */
-function waitAfterSlow(context, answer) {
+/** Returns the simulated delay before the next fetch, after a request that took 10 s to return this response. */
+function waitAfterSlow(context, response) {
   const list = new List(() => "members");
   let now_ms = 0;
   let answered_ms = null;
@@ -142,8 +142,8 @@ function waitAfterSlow(context, answer) {
     context.mock.method(globalThis, "fetch", async () => {
       if (answered_ms !== null) return new Promise(() => done(now_ms - answered_ms));
       answered_ms = now_ms += 10_000;
-      list.want();
-      return { ok: true, headers: new Map(), json: async () => answer };
+      list.refresh();
+      return { ok: true, headers: new Map(), json: async () => response };
     });
     list.run(() => {});
   });
@@ -158,7 +158,7 @@ test("a request that failed late does not delay the next one", async (context) =
 test("a long list that is slow to read is read less often", async (context) =>
   assert.ok((await waitAfterSlow(context, { members: Array(100_000) })) >= 100_000));
 
-test("members stand by zone and name, with numbers in their order", () => {
+test("members are sorted by zone and name in natural order", () => {
   const members = membersOf(member("n10"), member("n9"), member("n1", { zone: "west" }), member("n2"));
   assert.deepEqual(
     members.sorted.map((m) => m.name),
@@ -166,43 +166,43 @@ test("members stand by zone and name, with numbers in their order", () => {
   );
 });
 
-test("a suspicion has an accuser, a judge and an end", () => {
+test("an incident records the accuser, who declared the death, and the outcome", () => {
   const suspicions = new Suspicions();
   suspicions.add(event("suspect", "a", { time_ns: 1e9, accuser_name: "b" }));
   suspicions.add(event("dead", "a", { time_ns: 3e9, accuser_name: "c" }));
   suspicions.add(event("alive", "a", { time_ns: 9e9 }));
-  const [story] = suspicions.stories;
-  assert.deepEqual(story, {
+  const [incident] = suspicions.incidents;
+  assert.deepEqual(incident, {
     id: "a",
     name: "a",
     from: 1000,
     accuser: "b",
     diedAt: 3000,
-    judge: "c",
+    declaredBy: "c",
     endedAt: 9000,
     end: "back",
   });
   assert.deepEqual(suspicions.detections(), [2000]);
 });
 
-test("many of a zone that fall silent together are one line", () => {
+test("simultaneous suspicions in one zone are grouped", () => {
   const suspicions = new Suspicions();
   for (let i = 0; i < 9; i++) suspicions.add(event("suspect", `n${i}`, { time_ns: i * 1e8, accuser_name: "b" }));
   suspicions.add(event("suspect", "late", { time_ns: 60e9, accuser_name: "b" }));
   assert.deepEqual(
-    suspicions.grouped(() => "east").map((group) => group.stories.length),
+    suspicions.grouped(() => "east").map((group) => group.incidents.length),
     [1, 9],
   );
 });
 
-test("each cell has a place of its own, within the width, and is found there", () => {
+test("every cell is within bounds and found by hit testing", () => {
   for (const sizes of [[3], [4, 3, 3], [3334, 3333, 3333], [9000, 1, 999], Array(40).fill(25), [130_000], Array(3250).fill(40)]) {
     const zones = sizes.map((size, i) => ({ name: `zone-${i}`, members: Array(size).fill(null) }));
     const layout = layOut(zones, 1400, 500);
     assert.ok(layout.height <= 500);
-    for (let place = 0; place < sizes.reduce((a, b) => a + b); place++) {
-      const [x, y] = cornerOf(layout, place);
-      assert.equal(cellAt(layout, x + 1, y + 1), place);
+    for (let index = 0; index < sizes.reduce((a, b) => a + b); index++) {
+      const [x, y] = cornerOf(layout, index);
+      assert.equal(cellAt(layout, x + 1, y + 1), index);
       assert.ok(x >= 0 && x + layout.cell.width <= 1400 && y + layout.cell.height <= layout.height);
     }
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The live page in Chromium, against a made-up cluster: page_test.mjs PAGE.html
+// Tests the web UI in Chromium against a fake cluster. Usage: page_test.mjs PAGE.html
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 
@@ -10,7 +10,7 @@ const [file] = process.argv.slice(2);
 const browser = await launch();
 after(() => browser.close());
 
-/** Calls what(page, cluster) with an open page, which must have had no errors in the end. */
+/** Opens the page, calls what(page, cluster), and checks that the page logged no errors. */
 async function visit(cluster, what) {
   const address = await cluster.start(file);
   const page = await open(browser, address);
@@ -25,7 +25,7 @@ async function visit(cluster, what) {
   }
 }
 
-test("says that all is well", () =>
+test("reports a healthy cluster", () =>
   visit(new Cluster(10), async (page) => {
     await shows(page, "#title", /^All 10 members are alive\.$/);
     await shows(page, "#found", /^10 of 10 members$/);
@@ -34,7 +34,7 @@ test("says that all is well", () =>
     await shows(page, "#owners", /^vipnode-2192.0.2.100\/242 of 3standby1$/);
   }));
 
-test("shows a death when its event comes, and who accused whom", () =>
+test("shows a death and its accuser when the event arrives", () =>
   visit(new Cluster(10), async (page, cluster) => {
     await shows(page, "#title", /All 10/);
     cluster.change(4, "suspect", 1);
@@ -48,7 +48,7 @@ test("shows a death when its event comes, and who accused whom", () =>
     await shows(page, "#stories", /recovered after/);
   }));
 
-test("keeps a death that overtook the list of members", () =>
+test("keeps a death event that arrives before an older member list", () =>
   visit(new Cluster(10), async (page, cluster) => {
     await shows(page, "#title", /All 10/);
     cluster.members[1].status = "draining";
@@ -61,7 +61,7 @@ test("keeps a death that overtook the list of members", () =>
     assert.match(await page.$eval("#legend", (legend) => legend.textContent), /1 dead/);
   }));
 
-test("shows a member that its node no longer reaches, though it gets an older list first", () =>
+test("shows an unreachable member despite a stale list", () =>
   visit(new Cluster(10), async (page, cluster, address) => {
     await shows(page, "#title", /All 10/);
     const oldList = await (await fetch(`${address}v1/members/changes`)).text();
@@ -80,7 +80,7 @@ test("follows changes for which no event arrives", () =>
     await shows(page, "#legend", /1 out of service/);
   }));
 
-test("shows the node's own alarms, with what to do", () => {
+test("shows the node's alarms with their remedies", () => {
   const cluster = new Cluster(3);
   cluster.alarms = [
     { kind: "seed-unreachable", subject: "", text: "seed 192.0.2.9 does not answer", advice: "start `it`", since_ns: 1 },
@@ -91,7 +91,7 @@ test("shows the node's own alarms, with what to do", () => {
   });
 });
 
-test("takes names, tags and values of strangers as text", () => {
+test("escapes untrusted names, tags, and values", () => {
   const hostile = "<img src=x onerror=alert(1)></script><script>alert(2)</script>\u{202e}\"'&";
   const cluster = new Cluster(3);
   Object.assign(cluster.members[1], { name: hostile, zone: hostile, tags_text: `${hostile}=${hostile}` });
@@ -150,7 +150,7 @@ test("filters members, in the map too", () =>
     await shows(page, "#found", /^100 of 100/);
   }));
 
-test("keeps what it has when nobody answers, and comes back", () =>
+test("keeps its data while disconnected, and reconnects", () =>
   visit(new Cluster(10), async (page, cluster, address) => {
     await shows(page, "#found", /^10 of 10/);
     await cluster.stop();
@@ -162,7 +162,7 @@ test("keeps what it has when nobody answers, and comes back", () =>
     await shows(page, "#legend", /1 left/);
   }));
 
-test("goes on in more tabs of one browser than it opens connections", () =>
+test("works in more tabs than the browser's connection limit", () =>
   visit(new Cluster(10), async (page, cluster, address) => {
     const tabs = [page];
     while (tabs.length < 8) tabs.push(await open(browser, address));
@@ -171,7 +171,7 @@ test("goes on in more tabs of one browser than it opens connections", () =>
     cluster.change(4, "suspect", 1);
     await all(/1 suspect/, "#legend");
     await cluster.hasStreams(1);
-    await tabs.pop().close(); // which was shown last
+    await tabs.pop().close(); // the most recently shown tab owns the stream
     cluster.change(4, "dead", 2);
     await all(/^node-5 is dead\.$/);
     while (tabs.length > 1) await tabs.pop().close();

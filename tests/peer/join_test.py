@@ -17,9 +17,9 @@ from wire import Record, Type
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
 from web_cluster import Cluster, run, wait_for  # noqa: E402
 
-NAME = "peers"  # of the cluster
+NAME = "peers"  # cluster name
 NUMBERS = (1, 2)
-PINGS = 10  # from each node, before the peer counts as having stayed
+PINGS = 10  # PINGs required from each node to show that membership is stable
 
 
 def address(number):
@@ -27,7 +27,7 @@ def address(number):
 
 
 class Nodes(Cluster):
-    """Two nodes with the port `udp`, and room for a peer at 10.77.0.9. With `signs`, an authority certifies all three."""
+    """Two UDP nodes, with 10.77.0.9 reserved for a peer. With `signs`, an authority certifies all three."""
 
     def __init__(self, suite, signs):
         super().__init__(*PROGRAMS, None)
@@ -49,7 +49,7 @@ class Nodes(Cluster):
         wait_for("both nodes are members", lambda: self.statuses("n1") == self.statuses("n2") == ["alive", "alive"])
 
     def certify(self, name):
-        """Returns the options of a node with this name."""
+        """Issues a certificate and returns the daemon options that use it."""
         key, certificate = self.path / f"{name}.key", self.path / f"{name}.cert"
         public = json.loads(run(self.programs["starling"], "cert", "keygen", key, "--json"))["key"]
         run(self.programs["starling"], "cert", "sign", certificate, "--authority", self.path / "ca", "--cluster", NAME,
@@ -67,20 +67,20 @@ class Nodes(Cluster):
             more |= {"node_key": key, "certificate": certificate, "authorities": [self.authority().public]}
         return Peer(NAME, "python", address(9), wire.read_keys((self.path / "keys").read_text()), **more)
 
-    def ask(self, number, *words):
-        """The node's answer; None if it has none."""
+    def query(self, number, *words):
+        """Runs a CLI command and returns its JSON output, or None on failure."""
         try:
             return json.loads(run(self.programs["starling"], "--socket", self.path / f"n{number}.sock", "--json", *words))
         except subprocess.CalledProcessError:
             return None
 
     def statuses(self, name):
-        """What each node holds of a member."""
-        answers = (self.ask(number, "members") or {"members": []} for number in NUMBERS)
+        """Returns a member's status as seen by each node."""
+        answers = (self.query(number, "members") or {"members": []} for number in NUMBERS)
         return [next((one["status"] for one in answer["members"] if one["name"] == name), None) for answer in answers]
 
     def dropped(self, *reasons):
-        return sum(one["count"] for one in self.ask(1, "stats", "--interval", "100ms")["drops"] if one["reason"] in reasons)
+        return sum(one["count"] for one in self.query(1, "stats", "--interval", "100ms")["drops"] if one["reason"] in reasons)
 
 
 class Member(unittest.TestCase):
@@ -93,7 +93,8 @@ class Member(unittest.TestCase):
         return nodes, peer
 
     def expect_to_stay(self, nodes, peer):
-        """Where members sign, a node asks under the pair's key only once it has accepted an answer under that key."""
+        """Checks that the peer stays alive. A node probes with the pairwise key only after accepting a reply under
+        it."""
         before = peer.pings.copy()
         wait_for("each node has probed the peer", lambda: all(
             peer.pings[member, nodes.signs] >= before[member, nodes.signs] + PINGS for member in peer.claims))
@@ -103,22 +104,22 @@ class Member(unittest.TestCase):
             wait_for("the views are equal", lambda member=member: peer.ping(member).view_hash == peer.view_hash())
             self.assertEqual(peer.ping(member).is_of_pair, nodes.signs)
 
-    def test_it_joins_a_sealed_cluster_stays_and_leaves(self):
+    def test_peer_joins_and_leaves_encrypted_cluster(self):
         nodes, peer = self.join("ChaCha20-Poly1305", signs=False)
         self.expect_to_stay(nodes, peer)
         peer.leave()
         wait_for("the peer has left", lambda: nodes.statuses("python") == ["left", "left"])
 
-    def test_it_joins_a_signing_cluster_stays_and_its_signatures_count(self):
+    def test_peer_joins_signing_cluster_and_its_signatures_are_accepted(self):
         nodes, peer = self.join("AES-128-GCM", signs=True)
         self.expect_to_stay(nodes, peer)
         now_us = time.time_ns() // 1000
-        peer.tell_all(peer.signed(wire.item(peer.cluster, Record.STATE, peer.id, b"load", now_us, -300, 600000)))
-        wait_for("n2 reads the peer's state", lambda: "-300" in json.dumps(nodes.ask(2, "kv", "get", "python", "load")))
-        peer.tell_all(wire.fact(peer.cluster, nodes.authority(), b"member/python", now_us // 10**6, 1))
+        peer.broadcast(peer.signed(wire.item(peer.cluster, Record.STATE, peer.id, b"load", now_us, -300, 600000)))
+        wait_for("n2 reads the peer's state", lambda: "-300" in json.dumps(nodes.query(2, "kv", "get", "python", "load")))
+        peer.broadcast(wire.policy(peer.cluster, nodes.authority(), b"member/python", now_us // 10**6, 1))
         wait_for("the peer is revoked", lambda: nodes.statuses("python") == ["revoked", "revoked"])
 
-    def test_a_counter_that_went_back_is_answered_with_the_greatest_one(self):
+    def test_old_counter_gets_reply_with_highest_accepted_counter(self):
         _, peer = self.join("AES-256-GCM", signs=False)
         n1, answers = peer.cluster.id_of("n1"), []
         peer.watch = lambda frame, _: answers.append(frame.text) if frame.type == Type.OLD_COUNTER else None
@@ -126,8 +127,8 @@ class Member(unittest.TestCase):
         wait_for("n1 answers the replay", lambda: peer.send(address(1), ping) or answers)
         self.assertEqual(answers[0], struct.pack(">QQ", peer.id, 5 << 56 | ping.counter))
 
-    def test_what_later_versions_may_send_harms_nobody(self):
-        """Each row of "Room for what comes"."""
+    def test_future_protocol_extensions_are_tolerated(self):
+        """Covers each extension point in WIRE.md."""
         fields = wire.field(2, b"\x07") + wire.field(105, os.urandom(32)) + wire.field(106, os.urandom(81))
         self.assertEqual(len(fields), 120)
         nodes, peer = self.join("AES-128-GCM", signs=True, fields=fields)
@@ -141,7 +142,7 @@ class Member(unittest.TestCase):
         peer.send(address(1), peer.frame(12, os.urandom(64)), n1)
         wait_for("n1 counts the frame of a key exchange", lambda: nodes.dropped("WIRE_TYPE") == 1)
         notice = struct.pack(">QQ", peer.id, peer.word)
-        peer.ask(address(1), Type.PING, body + wire.record(143, notice) + wire.record(193, notice), n1)
+        peer.request(address(1), Type.PING, body + wire.record(143, notice) + wire.record(193, notice), n1)
         self.expect_to_stay(nodes, peer)
 
 

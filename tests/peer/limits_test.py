@@ -38,9 +38,9 @@ class Limits(unittest.TestCase):
 
     def tearDown(self):
         """Both nodes and their readers still work."""
-        self.passes(self.item(self.id().encode()[-63:], b""), "watch", self.id()[-63:])
+        self.assert_forwarded(self.item(self.id().encode()[-63:], b""), "watch", self.id()[-63:])
         for words in ("members", "--tags"), ("kv", "list", "--all"), ("info",):
-            self.assertIsNotNone(self.nodes.ask(1, *words), words)
+            self.assertIsNotNone(self.nodes.query(1, *words), words)
         self.assertEqual([name for name, process in self.nodes.processes.items() if process.poll() is not None], [])
 
     def send(self, text, kind=Type.GOSSIP, to=None, **header):
@@ -51,13 +51,13 @@ class Limits(unittest.TestCase):
     def output(self, reader):
         return (self.nodes.path / f"{reader}.log").read_text()
 
-    def passes(self, text, reader, shown):
-        """n1 passes the record on, so that a reader at n2 shows it."""
+    def assert_forwarded(self, text, reader, shown):
+        """Checks that n1 forwards the record, so that a client of n2 sees it."""
         wait_for(f"{reader} shows {shown}", lambda: self.send(text) or shown in self.output(reader))
 
-    def is_refused(self, text):
+    def assert_rejected(self, text):
         def refused():
-            """The check of signatures is the first to read an item, and counts those that it cannot read."""
+            """Signature verification parses items first, so it may be what counts a malformed one."""
             return self.nodes.dropped("RECORD_MALFORMED", "CLAIM_UNSIGNED")
         before = refused()
         self.send(text)
@@ -72,54 +72,54 @@ class Limits(unittest.TestCase):
 
     def test_events(self):
         for length in 513, 560, 1016:
-            self.is_refused(self.event(b"refused", b"p" * length))
+            self.assert_rejected(self.event(b"refused", b"p" * length))
         for length in 0, 64, 255:
-            self.is_refused(self.event((b"refused" * 40)[:length]))
+            self.assert_rejected(self.event((b"refused" * 40)[:length]))
         for ttl_ms in 0, 300001, 2**32 - 1:
-            self.is_refused(self.event(b"refused", ttl_ms=ttl_ms))
-        self.passes(self.event(b"e" * 63, b"p" * 512), "events", "p" * 512)
+            self.assert_rejected(self.event(b"refused", ttl_ms=ttl_ms))
+        self.assert_forwarded(self.event(b"e" * 63, b"p" * 512), "events", "p" * 512)
         self.assertNotIn('"refused', self.output("events"))
 
     def test_keys(self):
         longest = wire.FRAME_BYTES - 120 - len(self.item(b"refused", b""))
         for key, length in (b"refused", longest + 1), (b"r", 1025), (b"r", 1061), (b"refused\xff", 0), (b"refused\n", 0):
-            self.is_refused(self.item(key, b"v" * length))
+            self.assert_rejected(self.item(key, b"v" * length))
         for ttl_ms in 24 * DAY_MS + 1, 2**32 - 1:
-            self.is_refused(self.item(b"refused", b"", ttl_ms))
+            self.assert_rejected(self.item(b"refused", b"", ttl_ms))
         for length in 9, 1000:
             number = bytearray(wire.item(self.peer.cluster, Record.STATE, self.peer.id, b"refused", 1, b"\x80" * length))
             number[29] |= 0x80
-            self.is_refused(self.peer.signed(bytes(number)))
-        self.passes(self.item(b"longest", b"l" * longest), "watch", "l" * longest)
-        self.passes(self.item(b"tag/v", b"v" * longest), "watch", "v" * longest)
-        self.passes(self.item(b"k" * 63, -2**63, 24 * DAY_MS), "watch", "k" * 63)
+            self.assert_rejected(self.peer.signed(bytes(number)))
+        self.assert_forwarded(self.item(b"longest", b"l" * longest), "watch", "l" * longest)
+        self.assert_forwarded(self.item(b"tag/v", b"v" * longest), "watch", "v" * longest)
+        self.assert_forwarded(self.item(b"k" * 63, -2**63, 24 * DAY_MS), "watch", "k" * 63)
         self.assertNotIn('"refused', self.output("watch"))
 
     def test_messages(self):
         def message(payload, topic=b""):
             return wire.user_message(self.n1, self.peer.words[self.n1] >> 24, payload, topic)
-        self.is_refused(message(b"m" * 513))
-        self.is_refused(message(b"", b"t" * 64))
+        self.assert_rejected(message(b"m" * 513))
+        self.assert_rejected(message(b"", b"t" * 64))
 
     def test_an_item_keeps_its_key(self):
         first = self.item(b"first", b"")
-        self.passes(first, "watch", "first")
+        self.assert_forwarded(first, "watch", "first")
         other = wire.item(self.peer.cluster, Record.STATE, self.peer.id, b"other", time.time_ns() // 1000, b"")
-        self.is_refused(self.peer.signed(other[:4] + first[4:12] + other[12:]))
+        self.assert_rejected(self.peer.signed(other[:4] + first[4:12] + other[12:]))
 
     def test_maintenance(self):
         for ttl_ms in 0, DAY_MS + 1, 23 * DAY_MS:
-            self.is_refused(self.item(b"starling/service", b"maintenance", ttl_ms))
-        self.passes(self.item(b"starling/service", b"maintenance", DAY_MS), "events", "maintenance")
-        self.passes(self.item(b"starling/service", b"serving"), "events", "serving")
+            self.assert_rejected(self.item(b"starling/service", b"maintenance", ttl_ms))
+        self.assert_forwarded(self.item(b"starling/service", b"maintenance", DAY_MS), "events", "maintenance")
+        self.assert_forwarded(self.item(b"starling/service", b"serving"), "events", "serving")
 
-    def test_floors(self):
+    def test_manifests(self):
         def part(bits, index, marks):
-            part_id = self.peer.cluster.floor_id(self.peer.id, index)
+            part_id = self.peer.cluster.manifest_id(self.peer.id, index)
             head = struct.pack(">QQQBBBH", part_id, 4, self.peer.id, 0, 0, bits, index)
             return self.peer.signed(record(Record.STATE, head + b"\xff" * 4 * marks))
         for fields in (16, 1, 89), (16, 1, 255), (17, 1, 0), (255, 1, 0), (1, 2, 1):
-            self.is_refused(part(*fields))
+            self.assert_rejected(part(*fields))
         self.send(part(16, 1, 88))
 
     def test_claims(self):
@@ -130,12 +130,12 @@ class Limits(unittest.TestCase):
             certificate = wire.certify(cluster, self.nodes.authority(), key.public, name, zone, now_s - 60, now_s + 3600)
             return wire.sign(cluster, key, record(Record.ALIVE, head + name.encode() + zone.encode() + fields), certificate)
         for name, zone in (0, 1), (64, 1), (255, 1), (1, 64), (1, 255):
-            self.is_refused(claim("r" * name, "z" * zone, wire.field(100)))
+            self.assert_rejected(claim("r" * name, "z" * zone, wire.field(100)))
         for kind in range(1, 8):
-            self.passes(claim(str(kind) * 63, "z" * 63, wire.field(kind, b"\xfd" * 253)), "events", str(kind) * 63)
+            self.assert_forwarded(claim(str(kind) * 63, "z" * 63, wire.field(kind, b"\xfd" * 253)), "events", str(kind) * 63)
 
     def test_records_that_store_nothing(self):
-        """Zone reports, parcels, notes, samples, comparisons and leases: tearDown() shows that they did no harm."""
+        """Sends records that have no visible effect. tearDown() checks that the nodes survive them."""
         for count in 8, 9, 90:
             self.send(b"".join(record(129, struct.pack(">Q", zone + 1)) for zone in range(count)))
         for length in 276, 277, 1160:
@@ -153,10 +153,10 @@ class Limits(unittest.TestCase):
         for depth, form, count in itertools.product((24, 33, 255), range(4), (8, 9, 63)):
             buckets = record(138, struct.pack(">B9xB", depth, form << 6 | count) + b"\xfc" * 1024)
             self.send(wire.SYNC_BODY.pack(0, wire.ALL_BITS, 7, 2**32 - 1, 0x100ffff) + buckets, Type.STATE_REQUEST, probe=5)
-        for life, (count, promise_ms) in enumerate(itertools.product((90, 91, 92), (4000, 4001, 65535))):
+        for instance_id, (count, duration_ms) in enumerate(itertools.product((90, 91, 92), (4000, 4001, 65535))):
             groups = [wire.group_id(self.peer.cluster, f"g{number}") for number in range(count)]
-            self.send(wire.ask(self.n1, life, 1, 1, promise_ms, [self.n1], range(96), groups), to=self.n1)
-            self.send(wire.handover(self.n1, life, groups), to=self.n1)
+            self.send(wire.ask(self.n1, instance_id, 1, 1, duration_ms, [self.n1], range(96), groups), to=self.n1)
+            self.send(wire.handover(self.n1, instance_id, groups), to=self.n1)
         for length in 1232, 1233, 8953, 65507:
             self.send(wire.pad(length - wire.HEADER_BYTES))
 

@@ -23,10 +23,10 @@ RETRY_SECONDS = 0.2
 
 
 class Peer:
-    """Inside `with`, a thread receives and answers. Other threads may send and ask."""
+    """A context manager that receives and replies on a background thread. Other threads may send requests."""
 
     def __init__(self, cluster, name, address, keys=(), node_key=None, certificate=b"", authorities=(), fields=b""):
-        """keys: none in a cluster that does not seal. node_key: a wire.SigningKey where members sign."""
+        """`keys` is empty for an unencrypted cluster. `node_key` is a wire.SigningKey if members sign."""
         self.cluster, self.name, self.address, self.fields = wire.Cluster(cluster), name, address, fields
         self.keys, self.node_key, self.certificate, self.authorities = keys, node_key, certificate, authorities
         self.id = self.cluster.id_of(name)
@@ -35,8 +35,8 @@ class Peer:
         self.has_joined = False
         self.claims, self.words = {}, {}  # of the other members, by id
         self.newest = {}  # the greatest counter accepted, by sender and lane
-        self.answers = {}  # to open questions, by their number
-        self.pings = collections.Counter()  # that were answered, by sender and by whether they came under the pair's key
+        self.replies = {}  # replies to pending requests, by probe number
+        self.pings = collections.Counter()  # PINGs acknowledged, by (sender, used the pairwise key)
         self.refused = collections.Counter()  # frames and records, by reason
         self.watch = lambda frame, source: None
         self.changed = threading.Condition()  # guards all of the above
@@ -64,7 +64,7 @@ class Peer:
         return self.signed(wire.alive(self.cluster, self.name, self.word, self.address, fields=self.fields))
 
     def live(self):
-        """The words of live members, this one included, by id."""
+        """Returns {ID: state word} for all live members, including this one."""
         with self.changed:
             return {member: word for member, word in self.words.items() if word & 3 <= Status.SUSPECT} | {self.id: self.word}
 
@@ -78,7 +78,7 @@ class Peer:
         return self.node_key.pair_secret(self.id, member, claim.public) if self.node_key and claim else None
 
     def merge(self, record):
-        """Takes a claim or an accusation. Raises wire.Refused."""
+        """Merges a claim or an accusation into the view. Raises wire.Refused."""
         member, word = struct.unpack_from(">QQ", record, 4)
         if member == self.id:
             self.refute(word)
@@ -110,7 +110,7 @@ class Peer:
     def refute(self, word):
         if word > self.word:
             self.word = (word | 3) + 1
-            self.tell_all(self.claim())
+            self.broadcast(self.claim())
 
     # ---- sending ----
 
@@ -123,49 +123,49 @@ class Peer:
             return wire.Frame(kind, text=text, **usual | header)
 
     def send(self, address, frame, to=None):
-        """to: the id of the one member that is to open it, if the two have a secret."""
+        """Sends a frame, encrypted for member `to` if a pairwise secret exists."""
         self.socket.sendto(frame.write(self.keys[0] if self.keys else None, to and self.pair_secret(to)), address)
 
-    def tell_all(self, records):
+    def broadcast(self, records):
         with self.changed:
             for member in self.live().keys() - {self.id}:
                 self.send(self.claims[member].address, self.frame(Type.GOSSIP, records))
 
-    def ask(self, address, kind, text, to=None):
-        """Sends a question until it is answered, and returns the answer."""
+    def request(self, address, kind, text, to=None):
+        """Retransmits a request until a reply arrives, and returns the reply."""
         end = time.monotonic() + AWAIT_SECONDS
         with self.changed:
             while time.monotonic() < end:
                 number = secrets.randbits(31) | 1
-                self.answers[number] = None
+                self.replies[number] = None
                 self.send(address, self.frame(kind, text, probe=number), to)
-                self.changed.wait_for(lambda number=number: self.answers[number], RETRY_SECONDS)
-                if answer := self.answers.pop(number):
-                    return answer
+                self.changed.wait_for(lambda number=number: self.replies[number], RETRY_SECONDS)
+                if reply := self.replies.pop(number):
+                    return reply
         raise TimeoutError(f"{address} does not answer")
 
     def ping(self, member):
-        return self.ask(self.claims[member].address, Type.PING, wire.PROBE_BODY.pack(member, self.id, self.words[member]), member)
+        return self.request(self.claims[member].address, Type.PING, wire.PROBE_BODY.pack(member, self.id, self.words[member]), member)
 
     def pull(self, address, first=0, last=wire.ALL_BITS):
         """Merges what a member holds in a range of ids, and returns the records."""
         records = []
         while first <= last:
             body = wire.SYNC_BODY.pack(first, last, 0, len(self.live()), 0)
-            answer = self.ask(address, Type.SYNC_REQUEST, body + wire.pad(wire.FRAME_BYTES - wire.HEADER_BYTES - len(body)))
-            records += answer.records()
-            first = wire.SYNC_BODY.unpack_from(answer.text)[1] + 1
+            reply = self.request(address, Type.SYNC_REQUEST, body + wire.pad(wire.FRAME_BYTES - wire.HEADER_BYTES - len(body)))
+            records += reply.records()
+            first = wire.SYNC_BODY.unpack_from(reply.text)[1] + 1
         return records
 
     def join(self, seed):
         self.pull(seed)
         self.has_joined = True
-        self.tell_all(self.claim())
+        self.broadcast(self.claim())
 
     def leave(self):
         with self.changed:
             self.word |= Status.LEFT
-            self.tell_all(self.signed(wire.left(self.id, self.word)))
+            self.broadcast(self.signed(wire.left(self.id, self.word)))
 
     # ---- receiving ----
 
@@ -174,13 +174,13 @@ class Peer:
             data, source = self.socket.recvfrom(65535)
             with self.changed:
                 try:
-                    self.take(self.open(data), len(data), source)
+                    self.handle_frame(self.open(data), len(data), source)
                 except wire.Refused as reason:
                     self.refused[str(reason)] += 1
                 self.changed.notify_all()
 
     def open(self, data):
-        """A late frame is refused: the window has one counter."""
+        """Decrypts and validates a frame. The replay window has size 1, so reordered frames are rejected."""
         frame = wire.Frame.read(data, self.keys, self.pair_secret)
         if frame.cluster != self.cluster.id:
             raise wire.Refused("of another cluster")
@@ -189,7 +189,7 @@ class Peer:
         self.newest[frame.sender, frame.lane] = frame.counter
         return frame
 
-    def take(self, frame, length, source):
+    def handle_frame(self, frame, length, source):
         for record in frame.records():
             try:
                 if record[0] <= Record.REMOVED:
@@ -197,14 +197,14 @@ class Peer:
             except wire.Refused as reason:
                 self.refused[str(reason)] += 1
         if frame.type in (Type.PING, Type.PING_REQ):
-            self.answer_ping(frame, source)
+            self.handle_ping(frame, source)
         elif frame.type == Type.SYNC_REQUEST:
-            self.answer_sync(frame, length, source)
-        elif frame.type in (Type.ACK, Type.SYNC) and frame.probe in self.answers:
-            self.answers[frame.probe] = frame
+            self.handle_sync(frame, length, source)
+        elif frame.type in (Type.ACK, Type.SYNC) and frame.probe in self.replies:
+            self.replies[frame.probe] = frame
         self.watch(frame, source)
 
-    def answer_ping(self, frame, source):
+    def handle_ping(self, frame, source):
         target, prober, word = wire.PROBE_BODY.unpack_from(frame.text)
         if target != self.id:
             return
@@ -214,8 +214,9 @@ class Peer:
         self.send(source, ack, frame.sender if by_pair else None)
         self.pings[frame.sender, frame.is_of_pair] += 1
 
-    def answer_sync(self, frame, length, source):
-        """Nobody is validated to this member, so the answer is never longer than the request. It compares nothing."""
+    def handle_sync(self, frame, length, source):
+        """Replies without comparing digests. This peer validates no addresses, so the reply is no larger than the
+        request."""
         first, last, salt, _, _ = wire.SYNC_BODY.unpack_from(frame.text)
         claims = {member: self.claims[member].record for member in self.live().keys() - {self.id}} | {self.id: self.claim()}
         records = b""

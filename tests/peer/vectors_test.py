@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""wire.py makes the vectors of lib/wire/WIRE.md from the page's descriptions. After a change of the format, `--write` puts
-them on the page; the tests of the C code then check them."""
+"""Checks the test vectors in lib/wire/WIRE.md against wire.py. After a format change, run with `--write` to update
+them. The C tests check the same vectors."""
 import dataclasses
 import pathlib
 import re
@@ -74,7 +74,7 @@ def sealed_frames():
 
 
 def signed_records():
-    fields = wire.field(1, struct.pack(">H4B", 7947, 198, 51, 100, 1)) + wire.key_note(KEYS[:2])
+    fields = wire.field(1, struct.pack(">H4B", 7947, 198, 51, 100, 1)) + wire.key_info(KEYS[:2])
     certificate = wire.certify(CLUSTER, AUTHORITY, KESTREL_KEY.public, "kestrel", "", START_S, START_S + 365 * 86400)
     unsigned = {
         "signed-alive": wire.alive(CLUSTER, "kestrel", KESTREL_WORD, ("192.0.2.1", 7947), fields=fields),
@@ -84,13 +84,13 @@ def signed_records():
         "signed-event": wire.event(CLUSTER, KESTREL, 5, VERSION, b"deploy", b"v2", 60000),
     }
     return {name: wire.sign(CLUSTER, KESTREL_KEY, record, certificate) for name, record in unsigned.items()} | {
-        "fact": wire.fact(CLUSTER, AUTHORITY, b"member/hobby", START_S, 1, b"stolen")}
+        "fact": wire.policy(CLUSTER, AUTHORITY, b"member/hobby", START_S, 1, b"stolen")}
 
 
 def lease_records():
-    life, vip = 0x1122334455667788, wire.group_id(CLUSTER, "vip", "192.0.2.100", "2001:db8::100")
-    return {"ask": wire.ask(MERLIN, life, 3, 2, 1000, (MERLIN, HOBBY), [0], [vip]),
-            "grant": wire.grant(life, 3, 2, [], [(HOBBY, 400, [0])]), "handover": wire.handover(HOBBY, 2, [vip])}
+    instance_id, vip = 0x1122334455667788, wire.group_id(CLUSTER, "vip", "192.0.2.100", "2001:db8::100")
+    return {"ask": wire.ask(MERLIN, instance_id, 3, 2, 1000, (MERLIN, HOBBY), [0], [vip]),
+            "grant": wire.grant(instance_id, 3, 2, [], [(HOBBY, 400, [0])]), "handover": wire.handover(HOBBY, 2, [vip])}
 
 
 def blocks():
@@ -134,10 +134,10 @@ class Vectors(unittest.TestCase):
     page = PAGE.read_text(encoding="utf-8")
     maxDiff = None
 
-    def test_each_block_of_the_page_is_made(self):
+    def test_documented_byte_vectors_match(self):
         self.assertEqual({name: bytes.fromhex(digits) for name, digits in BLOCK.findall(self.page)}, blocks())
 
-    def test_each_value_of_the_page_is_derived(self):
+    def test_documented_derived_values_match(self):
         self.assertEqual(dict(ROW.findall(self.page)), rows())
 
     def test_both_members_of_a_pair_derive_one_secret(self):

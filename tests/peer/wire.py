@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""lib/wire/WIRE.md in Python: ids, keys, frames and records. It shares no code with Starling, and checks that the page is
-enough for a second implementation. Nothing here sends or keeps state; peer.py does."""
+"""An independent Python implementation of lib/wire/WIRE.md, which shows that the specification is complete. It covers
+IDs, keys, frames, and records. I/O and state are in peer.py."""
 import dataclasses
 import functools
 import hashlib
@@ -34,7 +34,7 @@ class Record:
 
 class Domain:
     """Hash domains."""
-    MEMBER_ID, ZONE_ID, AUTHORITY_ID, ITEM_ID, FLOOR_ID, VERSION = range(6)
+    MEMBER_ID, ZONE_ID, AUTHORITY_ID, ITEM_ID, MANIFEST_ID, VERSION = range(6)
     CLAIM_CONTENT, ITEM_CONTENT, TAG, SAMPLE_KEY, GROUP_NAME, GROUP_PREFIX = range(6, 12)
 
 
@@ -44,17 +44,17 @@ class Status:
 
 BODY_BYTES = {1: 24, 2: 24, 3: 24, 4: 24, 5: 0, 6: 32, 7: 32, 8: 0, 9: 32, 10: 32, 11: 16}
 PROBE_BODY = struct.Struct(">QQQ")  # target, prober, target's word
-SYNC_BODY = struct.Struct(">QQQII")  # first id, last id, salt, live count, longest answer
+SYNC_BODY = struct.Struct(">QQQII")  # first ID, last ID, salt, live count, maximum reply size
 
 
 class Refused(Exception):
-    """A receiver takes nothing from this frame or record."""
+    """The frame or record is invalid and must be dropped."""
 
 
 # ---- ids, words and hashes ----
 
 def siphash(key, data):
-    """SipHash-2-4, as the number that its paper defines."""
+    """Returns SipHash-2-4 as an integer."""
     k0, k1 = struct.unpack("<QQ", key)
     v = [k0 ^ 0x736f6d6570736575, k1 ^ 0x646f72616e646f6d, k0 ^ 0x6c7967656e657261, k1 ^ 0x7465646279746573]
 
@@ -77,7 +77,7 @@ def siphash(key, data):
 
 
 class Cluster:
-    """All that follows from a cluster's name."""
+    """The IDs and keyed hashes that are derived from a cluster name."""
 
     def __init__(self, name):
         self.k0, self.k1 = (siphash(label, name.encode()) for label in (b"starling wire k0", b"starling wire k1"))
@@ -90,11 +90,11 @@ class Cluster:
     def id_of(self, name, domain=Domain.MEMBER_ID):
         return self.hash(domain, name.encode()) or 1
 
-    def item_id(self, owner, key):
-        return self.hash(Domain.ITEM_ID, struct.pack(">Q", owner) + key) or 1
+    def item_id(self, originator, key):
+        return self.hash(Domain.ITEM_ID, struct.pack(">Q", originator) + key) or 1
 
-    def floor_id(self, owner, index):
-        return (self.hash(Domain.FLOOR_ID, struct.pack(">QH", owner, index)) or 1) if index else owner
+    def manifest_id(self, originator, index):
+        return (self.hash(Domain.MANIFEST_ID, struct.pack(">QH", originator, index)) or 1) if index else originator
 
     def content_hash(self, data):
         """Hashes an ALIVE, STATE, EVENT, or FACT record, signed or not."""
@@ -105,13 +105,13 @@ class Cluster:
         start, end = 34 if data[29] & 0x40 else 30, -4 - SIGNATURE_BYTES if data[1] else None
         return self.hash(Domain.ITEM_CONTENT, data[20:28] + data[29:30] + data[start:end])
 
-    def item_hash(self, data, its_word):
+    def item_hash(self, data, state_word):
         """Hashes a member or an item, given its record and its current word."""
-        version_hash = self.hash(Domain.VERSION, data[4:12] + struct.pack(">Q", its_word >> 2))
+        version_hash = self.hash(Domain.VERSION, data[4:12] + struct.pack(">Q", state_word >> 2))
         return version_hash + self.content_hash(data) & ALL_BITS
 
     def message(self, purpose, text):
-        """What is signed."""
+        """Returns the bytes to sign, prefixed with the purpose and the cluster's hash key."""
         return purpose.encode().ljust(16, b"\0") + struct.pack(">QQ", self.k0, self.k1) + text
 
 
@@ -120,7 +120,7 @@ def word(generation, refutations=0, status=Status.ALIVE):
 
 
 def digest(of_hash, salt, bits=32):
-    """With 16 bits it is a mark."""
+    """Returns a salted, truncated hash. A 16-bit digest is called a mark."""
     return (of_hash * (salt | 1) & ALL_BITS) >> 64 - bits
 
 
@@ -152,19 +152,19 @@ class GroupKey:
 
 
 def read_keys(text):
-    """The keys in a key file's text. The first one seals."""
+    """Parses a key file. The first key is used for encryption."""
     numbers = {name.lower(): number for number, (name, _, _) in SUITES.items()}
     lines = (line.split() for line in text.splitlines())
     return [GroupKey(numbers[words[0].lower()], bytes.fromhex(words[1])) for words in lines if words and words[0][0] != "#"]
 
 
 def read_credential(text):
-    """The fields in the file of a node key, a certificate or one authority, as text."""
+    """Parses a node key, certificate, or authority file into {field: text}."""
     return dict(line.split(" ", 1) for line in text.splitlines() if line and line[0] != "#")
 
 
 class SigningKey:
-    """A member's or the authority's."""
+    """The Ed25519 key of a member or an authority."""
 
     def __init__(self, seed):
         self.seed = seed
@@ -172,13 +172,13 @@ class SigningKey:
         self.public = self.private.public_key().public_bytes(serialization.Encoding.Raw, serialization.PublicFormat.Raw)
 
     def agree(self, other_public):
-        """X25519 of the two keys."""
+        """Returns the X25519 shared secret."""
         prime, y = 2**255 - 19, int.from_bytes(other_public, "little") & 2**255 - 1
         u = (1 + y) * pow(1 - y, -1, prime) % prime
         scalar = x25519.X25519PrivateKey.from_private_bytes(hashlib.sha512(self.seed).digest()[:32])
         return scalar.exchange(x25519.X25519PublicKey.from_public_bytes(u.to_bytes(32, "little")))
 
-    @functools.cache  # An X25519 per frame would make the peer miss probes on a loaded machine.
+    @functools.cache  # An X25519 per frame would make the peer miss probes on a loaded host.
     def pair_secret(self, own_id, other_id, other_public):
         (lesser, first), (greater, second) = sorted([(own_id, self.public), (other_id, other_public)])
         uniform = hmac.digest(b"starling 1 pair", self.agree(other_public), "sha256")
@@ -209,12 +209,12 @@ class Frame:
     unsettled: int = 0
     view_hash: int = 0
     flags: int = 0
-    suite: int = None  # None: that of the key
+    suite: int = None  # None selects the key's suite
 
     HEAD = struct.Struct(">BBBBIQQQHHI")
 
     def write(self, key=None, pair_secret=None):
-        """The datagram: in the clear, sealed for all, or sealed for one member."""
+        """Encodes the frame: unencrypted, with the group key, or with a pairwise key."""
         lane_counter = (self.lane | (LANE_PAIR if pair_secret else 0)) << 56 | self.counter
         suite, key_id, check = (key.suite, key.id, key.check(self.sender, lane_counter)) if key else (0, 0, 0)
         head = self.HEAD.pack(1, self.type, self.flags, self.suite or suite, self.cluster, self.sender, self.salt,
@@ -278,43 +278,43 @@ def field(kind, value=b""):
     return bytes([kind, len(value)]) + value
 
 
-def key_note(keys):
+def key_info(keys):
     return field(4, b"".join(struct.pack(">I", key.fingerprint) for key in keys))
 
 
-def alive(cluster, name, its_word, address, zone="", fields=b""):
+def alive(cluster, name, state_word, address, zone="", fields=b""):
     """address: an IPv4 or IPv6 address as text, and a port."""
     ip = ipaddress.ip_address(address[0])
     ports = (address[1], 0) if ip.version == 4 else (0, address[1])
     lengths = len(name.encode()), len(zone.encode()), len(fields)
-    return record(Record.ALIVE, struct.pack(">QQHHBBBB", cluster.id_of(name), its_word, *ports, *lengths, 0) + ip.packed
+    return record(Record.ALIVE, struct.pack(">QQHHBBBB", cluster.id_of(name), state_word, *ports, *lengths, 0) + ip.packed
                   + name.encode() + zone.encode() + fields)
 
 
-def left(member, its_word):
-    return record(Record.LEFT, struct.pack(">QQ", member, its_word))
+def left(member, state_word):
+    return record(Record.LEFT, struct.pack(">QQ", member, state_word))
 
 
-def accusation(kind, member, its_word, accuser):
-    return record(kind, struct.pack(">QQQ", member, its_word, accuser))
+def accusation(kind, member, state_word, accuser):
+    return record(kind, struct.pack(">QQQ", member, state_word, accuser))
 
 
 def number(value):
-    """A number in the fewest bytes."""
+    """Encodes a signed integer in the fewest bytes."""
     return value.to_bytes((max(value, ~value).bit_length() + 8) // 8 if value else 0, "big", signed=True)
 
 
-def item(cluster, kind, owner, key, version, value, ttl_ms=0):
-    """A STATE, EVENT or FACT as its owner writes it. value: bytes or a number."""
+def item(cluster, kind, originator, key, version, value, ttl_ms=0):
+    """Encodes a key-value, event, or policy record as its originator does. `value` is bytes or an integer."""
     is_number = isinstance(value, int)
-    head = struct.pack(">QQQBB", cluster.item_id(owner, key), version << 2, owner, 0,
+    head = struct.pack(">QQQBB", cluster.item_id(originator, key), version << 2, originator, 0,
                        len(key) | (0x40 if ttl_ms else 0) | (0x80 if is_number else 0))
     return record(kind, head + (struct.pack(">I", ttl_ms) if ttl_ms else b"") + key + (number(value) if is_number else value))
 
 
-def event(cluster, owner, lamport_time, version, name, payload, ttl_ms):
+def event(cluster, originator, lamport_time, version, name, payload, ttl_ms):
     key = struct.pack(">QI", lamport_time, version & 0xffffffff)
-    return item(cluster, Record.EVENT, owner, key, version, bytes([len(name)]) + name + payload, ttl_ms)
+    return item(cluster, Record.EVENT, originator, key, version, bytes([len(name)]) + name + payload, ttl_ms)
 
 
 def user_message(receiver, generation, payload, topic=b"", flags=0):
@@ -323,26 +323,26 @@ def user_message(receiver, generation, payload, topic=b"", flags=0):
 
 
 def group_id(cluster, name, v4=None, v6=None):
-    """The id of a group of a lease; its addresses are text."""
+    """Encodes the ID of a failover group. Addresses are given as text."""
     v6 = v6 and ipaddress.ip_address(v6).packed
     of_v6 = (cluster.hash(Domain.GROUP_PREFIX, v6[:12]) + int.from_bytes(v6[12:], "big") & 0xffffffff or 1) if v6 else 0
     of_name = cluster.hash(Domain.GROUP_NAME, name.encode()) & 0xffffffff or 1
     return struct.pack(">III", of_name, int(ipaddress.ip_address(v4 or 0)), of_v6)
 
 
-def group_bits(places):
-    return sum(1 << 95 - place for place in places).to_bytes(12, "big")
+def group_bits(indexes):
+    return sum(1 << 95 - index for index in indexes).to_bytes(12, "big")
 
 
-def ask(witness, life, its_number, version, promise_ms, witnesses, wanted, groups=()):
-    head = struct.pack(">QQIHHQ", witness, life, its_number, version, promise_ms, sum(witnesses) & ALL_BITS)
+def ask(voter, instance_id, sequence, version, duration_ms, voters, wanted, groups=()):
+    head = struct.pack(">QQIHHQ", voter, instance_id, sequence, version, duration_ms, sum(voters) & ALL_BITS)
     return record(Record.ASK, head + group_bits(wanted) + bytes(4) + b"".join(groups))
 
 
-def grant(life, its_number, version, granted, holders=()):
-    """holders: each is a member's id, ms that are left, and the places of its groups."""
-    held = b"".join(struct.pack(">QH", member, left_ms) + group_bits(places) for member, left_ms, places in holders)
-    return record(Record.GRANT, struct.pack(">QIH", life, its_number, version) + group_bits(granted) + held)
+def grant(instance_id, sequence, version, granted, holders=()):
+    """Encodes a GRANT. Each holder is (member ID, remaining ms, group indexes)."""
+    held = b"".join(struct.pack(">QH", member, left_ms) + group_bits(indexes) for member, left_ms, indexes in holders)
+    return record(Record.GRANT, struct.pack(">QIH", instance_id, sequence, version) + group_bits(granted) + held)
 
 
 def handover(receiver, step, groups):
@@ -352,7 +352,7 @@ def handover(receiver, step, groups):
 # ---- signatures ----
 
 def message_of(cluster, signed_part):
-    """What is signed of a record; `signed_part` is the record without its last 64 bytes."""
+    """Returns the bytes that a record's signature covers. `signed_part` is the record without the signature."""
     text = bytearray(signed_part)
     if text[0] == Record.DEAD:
         text[0], text[19] = Record.SUSPECT, text[19] & ~3 | Status.SUSPECT
@@ -364,7 +364,7 @@ def message_of(cluster, signed_part):
 
 
 def sign(cluster, key, unsigned, certificate=b""):
-    """The record with its signature, and with what its type has in front of that."""
+    """Returns the record with its type-specific trailer and signature appended."""
     tail = b""
     if unsigned[0] == Record.ALIVE:
         tail = key.public + certificate
@@ -381,7 +381,7 @@ def verify_record(cluster, public, signed):
 
 
 def certified(cluster, head, public, name, zone):
-    """What the authority signs."""
+    """Returns the bytes that the authority signs in a certificate."""
     name, zone = name.encode(), (zone or "default").encode()
     return cluster.message("starling member", head + bytes([len(name), len(zone)]) + public + name + zone)
 
@@ -391,14 +391,14 @@ def certify(cluster, authority, public, name, zone, from_s, until_s, roles=0):
     return head + authority.private.sign(certified(cluster, head, public, name, zone))
 
 
-def fact(cluster, authority, key, revision, operation, text=b"", from_s=0, until_s=0):
+def policy(cluster, authority, key, revision, operation, text=b"", from_s=0, until_s=0):
     value = struct.pack(">2sBxII", authority.public[:2], operation, from_s, until_s) + text
     return sign(cluster, authority, item(cluster, Record.FACT, cluster.authority_id, key, revision << 16, value))
 
 
 @dataclasses.dataclass
 class Claim:
-    """An ALIVE that was read. `address` is the IPv4 endpoint if it has both."""
+    """A parsed ALIVE record. `address` is the IPv4 endpoint if it has both families."""
     record: bytes
     id: int
     word: int
@@ -411,17 +411,17 @@ class Claim:
 
     @classmethod
     def read(cls, data):
-        member, its_word, v4_port, v6_port, *lengths, _ = struct.unpack_from(">QQHHBBBB", data, 4)
+        member, state_word, v4_port, v6_port, *lengths, _ = struct.unpack_from(">QQHHBBBB", data, 4)
         parts, at = [], 28
         for length in (4 if v4_port else 0, 16 if v6_port else 0, *lengths, 32):
             parts.append(data[at:at + length])
             at += length
         v4, v6, name, zone, fields, public = parts
         address = str(ipaddress.ip_address(v4 or v6)), v4_port or v6_port
-        return cls(data, member, its_word, address, name.decode(), zone.decode(), fields, public, data[at:-SIGNATURE_BYTES])
+        return cls(data, member, state_word, address, name.decode(), zone.decode(), fields, public, data[at:-SIGNATURE_BYTES])
 
     def verify(self, cluster, authorities, now_s):
-        """authorities: the public keys that give certificates; none: a claim needs no certificate."""
+        """Verifies the signature, and also the certificate if any authority public keys are given."""
         verify_record(cluster, self.public, self.record)
         if not authorities:
             return

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/bench/bench-figures: what it refuses before it measures."""
+"""Tests the argument validation of scripts/bench/bench-figures."""
 import subprocess
 import unittest
 from pathlib import Path
@@ -15,10 +15,10 @@ def refusal(*arguments):
 
 
 class BenchFigures(unittest.TestCase):
-    def test_an_unknown_name_is_answered_with_the_rows(self):
+    def test_unknown_row_name_lists_valid_rows(self):
         self.assertIn("PINGs, IPv6", refusal("a name of no row"))
 
-    def test_a_missing_program_to_compare_with_is_named(self):
+    def test_missing_baseline_program_is_reported(self):
         self.assertIn("--against /nonexistent", refusal("--against", "/nonexistent", "ipv6"))
 
 

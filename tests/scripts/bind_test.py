@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/dist/starling-bind on a made-up /sys with the kernel's layout, in which `tee` does what the kernel does when somebody writes there."""
+"""Tests scripts/dist/starling-bind against a fake sysfs. A fake `tee` emulates the kernel's response to writes."""
 import os
 import pathlib
 import subprocess
@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starling-bind"
-CARD = "0000:3b:00.0"
+NIC = "0000:3b:00.0"
 KERNEL = """#!/bin/bash
 read -r value
 case $1 in
@@ -19,36 +19,36 @@ case $1 in
     ln -s "../../../bus/pci/drivers/${driver:-ice}" "$device/driver" ;;
 */nr_hugepages)
     [[ $value -ge 0 ]] || { echo "tee: $1: Invalid argument" >&2; exit 1; }
-    echo $((value < MOST_PAGES ? value : MOST_PAGES)) >"$1" ;;
+    echo $((value < MAX_PAGES ? value : MAX_PAGES)) >"$1" ;;
 *) echo "$value" >"$1" ;;
 esac
 """
-# Each answers one question and is silent otherwise, as for a route that is not there.
+# Fragments of a fake `ip`. Each responds to one query and prints nothing for others.
 ROUTE = "[ \"$*\" = '-o route show table all' ] && echo default via 192.0.2.1 dev {}"
 OWN = "[ \"$*\" = '-o address show' ] && echo '3: eth1    {} scope global'"
 CONNECTION = "#!/bin/sh\necho '0      0      {} [fe80::7]:52000'\n"
 
 
 def link(path, target):
-    """A relative link, as all of /sys has."""
+    """Creates a relative symlink, as sysfs does."""
     path.parent.mkdir(parents=True, exist_ok=True)
     path.symlink_to(os.path.relpath(target, path.parent))
 
 
 class Bind(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.root = pathlib.Path(folder.name)
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.root = pathlib.Path(directory.name)
         self.sys = self.root / "sys"
-        self.device = self.sys / "devices/pci0000:3a" / CARD
+        self.device = self.sys / "devices/pci0000:3a" / NIC
         self.pages = self.sys / "devices/system/node/node1/hugepages/hugepages-2048kB/nr_hugepages"
-        self.lent = self.root / "run/starling-bind" / CARD
+        self.lent = self.root / "run/starling-bind" / NIC
         for name in ("ice", "vfio-pci", "uio_pci_generic"):
             (self.sys / "bus/pci/drivers" / name).mkdir(parents=True)
-        for folder in (self.device, self.pages.parent, self.sys / "kernel/iommu_groups/12", self.root / "proc/7/fd"):
-            folder.mkdir(parents=True)
-        link(self.sys / "bus/pci/devices" / CARD, self.device)
+        for directory in (self.device, self.pages.parent, self.sys / "kernel/iommu_groups/12", self.root / "proc/7/fd"):
+            directory.mkdir(parents=True)
+        link(self.sys / "bus/pci/devices" / NIC, self.device)
         link(self.device / "iommu_group", self.sys / "kernel/iommu_groups/12")
         link(self.device / "driver", self.sys / "bus/pci/drivers/ice")
         for name, text in {"class": "0x020000", "vendor": "0x8086", "numa_node": "1", "driver_override": "(null)"}.items():
@@ -61,7 +61,7 @@ class Bind(unittest.TestCase):
         self.routes(ROUTE.format("eth0"))
 
     def interface(self, name, device, below=None):
-        """An interface of a device; `below` is the bond, bridge or VLAN to which it belongs."""
+        """Creates an interface on a device. `below` names its upper bond, bridge, or VLAN."""
         home = device / "net" / name
         if not home.is_dir():
             home.mkdir(parents=True)
@@ -70,19 +70,19 @@ class Bind(unittest.TestCase):
             self.interface(below, self.sys / "devices/virtual")
             link(home / f"upper_{below}", self.sys / "devices/virtual/net" / below)
 
-    def routes(self, *answers):
-        self.commands["ip"] = "\n".join(("#!/bin/sh", *answers, "exit 0\n"))
+    def routes(self, *responses):
+        self.commands["ip"] = "\n".join(("#!/bin/sh", *responses, "exit 0\n"))
 
     def run_script(self, action, **variables):
         for name, text in self.commands.items():
             (self.root / name).write_text(text)
             (self.root / name).chmod(0o755)
-        environment = {"ROOT": str(self.root), "PATH": f"{self.root}:{os.environ['PATH']}", "MOST_PAGES": "1000", "FAILS": "none",
+        environment = {"ROOT": str(self.root), "PATH": f"{self.root}:{os.environ['PATH']}", "MAX_PAGES": "1000", "FAILS": "none",
                        **variables}
-        run = subprocess.run([SCRIPT, action, CARD], env=environment, capture_output=True, text=True, check=False)
+        run = subprocess.run([SCRIPT, action, NIC], env=environment, capture_output=True, text=True, check=False)
         self.assertEqual(run.returncode != 0, run.stderr != "", run.stderr)
         self.assertLessEqual(run.stderr.count("\n"), 1, run.stderr)
-        self.said = run.stdout
+        self.output = run.stdout
         return run.stderr
 
     def state(self):
@@ -98,21 +98,21 @@ class Bind(unittest.TestCase):
     def without_iommu(self):
         (self.device / "iommu_group").unlink()
 
-    def test_a_card_is_lent_with_its_huge_pages_and_taken_back(self):
+    def test_bind_reserves_hugepages_and_restore_undoes_it(self):
         self.assertEqual(self.run_script("lend", HUGE_MB="64"), "")
         self.assertEqual(self.state(), ("vfio-pci", 42))
         self.assertEqual(self.run_script("take-back"), "")
         self.assertEqual(self.state(), ("ice", 10))
         self.assertEqual((self.device / "driver_override").read_text(), "\n")
 
-    def test_lending_begins_anew_after_one_that_was_not_taken_back(self):
+    def test_bind_cleans_up_after_previous_run(self):
         for huge_mb in ("64", "32"):
             self.assertEqual(self.run_script("lend", HUGE_MB=huge_mb), "")
         self.assertEqual(self.state(), ("vfio-pci", 26))
         self.assertEqual(self.run_script("take-back"), "")
         self.assertEqual(self.state(), ("ice", 10))
 
-    def test_a_card_in_use_stays_with_its_program_until_that_ends(self):
+    def test_nic_in_use_is_not_unbound(self):
         for file, has_iommu in (("/dev/vfio/12", True), ("/dev/uio3", False)):
             if not has_iommu:
                 self.without_iommu()
@@ -121,7 +121,7 @@ class Bind(unittest.TestCase):
             lent = self.state()
             (self.root / "proc/7/fd/5").symlink_to(file)
             for action in ("take-back", "lend"):
-                self.assertIn("process 7 (starlingd) uses the card", self.run_script(action))
+                self.assertIn("process 7 (starlingd) is using the NIC", self.run_script(action))
                 self.assertEqual(self.state(), lent)
             (self.root / "proc/7/fd/5").unlink()
             (self.root / "proc/7/fd/6").symlink_to("/dev/vfio/112")
@@ -129,49 +129,49 @@ class Bind(unittest.TestCase):
             (self.root / "proc/7/fd/6").unlink()
             self.assertEqual(self.state(), ("ice", 10))
 
-    def test_a_card_is_taken_back_whatever_became_of_the_huge_pages(self):
+    def test_restore_tolerates_changed_hugepage_count(self):
         self.assertEqual(self.run_script("lend"), "")
         self.pages.write_text("3\n")
         self.assertEqual(self.run_script("take-back"), "")
         self.assertEqual(self.state(), ("ice", 0))
 
-    def test_only_root_can_keep_it_waiting_and_it_says_for_whom_it_waited(self):
+    def test_lock_is_root_only_and_timeout_names_holder(self):
         self.run_script("lend")
         lock = self.lent.parent / "lock"
         self.assertEqual(lock.stat().st_mode & 0o077, 0)
         self.commands["flock"] = '#!/bin/sh\n[ "$1" != -w ]\n'
         self.assertRegex(self.run_script("take-back"), r"process \d+ \(starling-bind\) has held .*/lock for 60 s")
 
-    def test_a_card_without_a_driver_gets_its_usual_one(self):
+    def test_unbound_nic_is_restored_to_default_driver(self):
         (self.device / "driver").unlink()
         self.assertEqual(self.run_script("lend"), "")
         self.assertEqual(self.run_script("take-back"), "")
         self.assertEqual(self.state(), ("ice", 10))
 
-    def test_a_card_that_had_vfio_keeps_it(self):
+    def test_nic_already_on_vfio_keeps_it(self):
         (self.device / "driver").unlink()
         link(self.device / "driver", self.sys / "bus/pci/drivers/vfio-pci")
         self.assertEqual(self.run_script("lend"), "")
         self.assertEqual(self.run_script("take-back"), "")
         self.assertEqual(self.state(), ("vfio-pci", 10))
 
-    def test_the_card_of_the_default_route_stays(self):
+    def test_nic_with_default_route_is_refused(self):
         self.routes(ROUTE.format("eth1"))
         self.refused("arrives on eth1;")
 
-    def test_so_does_one_whose_driver_has_the_interface_in_a_folder_of_its_own(self):
+    def test_nic_with_route_on_nested_interface_is_refused(self):
         self.interface("eth2", self.device / "virtio3")
         self.routes(ROUTE.format("eth2"))
         self.refused("arrives on eth2;")
 
-    def test_so_does_one_whose_virtual_function_has_the_default_route(self):
+    def test_nic_with_route_on_vf_is_refused(self):
         function = self.device.parent / "0000:3b:02.1"
         self.interface("eth1v1", function)
         link(self.device / "virtfn1", function)
         self.routes(ROUTE.format("eth1v1"))
         self.refused("arrives on eth1v1;")
 
-    def test_so_does_one_below_the_bond_bridge_or_vlan_of_the_default_route(self):
+    def test_nic_with_route_on_bond_bridge_or_vlan_is_refused(self):
         self.interface("eth1", self.device, below="bond0")
         self.interface("bond0", self.sys / "devices/virtual", below="bond0.7")
         self.interface("bond0.7", self.sys / "devices/virtual", below="br0")
@@ -179,7 +179,7 @@ class Bind(unittest.TestCase):
             self.routes(ROUTE.format(name))
             self.refused("arrives on eth1;")
 
-    def test_so_does_one_of_open_vswitch_whose_ports_do_not_say_where_they_lead(self):
+    def test_nic_in_open_vswitch_is_refused(self):
         self.interface("eth1", self.device, below="ovs-system")
         self.routes(ROUTE.format("br-ex"))
         self.refused("arrives on eth1;")
@@ -196,46 +196,46 @@ class Bind(unittest.TestCase):
         self.commands["ss"] = CONNECTION.format("[fe80::6]%eth0:22")
         self.assertEqual(self.run_script("lend"), "")
 
-    def test_no_card_is_lent_when_nobody_can_say_how_the_machine_is_reached(self):
+    def test_bind_fails_if_host_routes_cannot_be_read(self):
         for command in ("ip", "ss"):
             before = self.commands[command]
             self.commands[command] = "#!/bin/sh\nexit 127\n"
-            self.refused("cannot find out by which card")
+            self.refused("cannot determine which NICs")
             self.commands[command] = before
 
-    def test_nothing_stays_when_the_memory_is_in_pieces(self):
-        self.refused("only 80 of 256 MB", MOST_PAGES="50")
+    def test_hugepage_shortage_rolls_back(self):
+        self.refused("only 80 of 256 MB", MAX_PAGES="50")
 
-    def test_nothing_stays_when_the_driver_refuses_the_card(self):
-        self.refused("vfio-pci did not take it", FAILS="vfio-pci")
+    def test_driver_failure_rolls_back(self):
+        self.refused("cannot bind to vfio-pci", FAILS="vfio-pci")
         self.without_iommu()
-        self.refused("uio_pci_generic did not take it", FAILS="uio_pci_generic")
+        self.refused("cannot bind to uio_pci_generic", FAILS="uio_pci_generic")
 
-    def test_without_iommu_uio_gets_the_card_and_the_log_says_what_that_means(self):
+    def test_no_iommu_falls_back_to_uio_with_warning(self):
         self.without_iommu()
         self.assertEqual(self.run_script("lend", HUGE_MB="64"), "")
         self.assertEqual(self.state(), ("uio_pci_generic", 42))
-        self.assertIn("can reach all of the machine's memory", self.said)
+        self.assertIn("can access all host memory", self.output)
         self.assertEqual(self.run_script("take-back"), "")
         self.assertEqual(self.state(), ("ice", 10))
 
-    def test_the_log_names_those_of_the_cards_iommu_group_that_keep_programs_from_it(self):
+    def test_blocking_devices_in_iommu_group_are_logged(self):
         group = self.sys / "kernel/iommu_groups/12/devices"
-        link(group / CARD, self.device)
+        link(group / NIC, self.device)
         for name, driver in {"0000:3a:00.0": "pcieport", "0000:3b:00.2": None}.items():
             (self.device.parent / name).mkdir()
             link(group / name, self.device.parent / name)
             if driver:
                 link(self.device.parent / name / "driver", self.sys / "bus/pci/drivers" / driver)
         self.assertEqual(self.run_script("lend"), "")
-        self.assertEqual(self.said, "")
+        self.assertEqual(self.output, "")
         link(self.device.parent / "0000:3b:00.2/driver", self.sys / "bus/pci/drivers/ice")
         self.assertEqual(self.run_script("lend"), "")
-        self.assertIn("0000:3b:00.2, which ice drives", self.said)
-        self.assertIn("starling-bind@0000:3b:00.2", self.said)
-        self.assertNotIn("0000:3a:00.0", self.said)
+        self.assertIn("0000:3b:00.2 in the same IOMMU group is bound to ice", self.output)
+        self.assertIn("starling-bind@0000:3b:00.2", self.output)
+        self.assertNotIn("0000:3a:00.0", self.output)
 
-    def test_vfio_has_the_card_without_iommu_where_its_mode_for_that_is_on(self):
+    def test_vfio_is_used_in_no_iommu_mode(self):
         self.without_iommu()
         unsafe = self.sys / "module/vfio/parameters/enable_unsafe_noiommu_mode"
         unsafe.parent.mkdir(parents=True)
@@ -252,18 +252,18 @@ class Bind(unittest.TestCase):
         lockdown.write_text("[none] integrity confidentiality\n")
         self.assertEqual(self.run_script("lend"), "")
 
-    def test_a_kernel_without_the_driver_is_told_so(self):
+    def test_missing_driver_is_reported(self):
         (self.sys / "bus/pci/drivers/vfio-pci").rmdir()
         self.refused("modprobe vfio-pci")
         (self.sys / "bus/pci/drivers/uio_pci_generic").rmdir()
         self.without_iommu()
         self.refused("modprobe uio_pci_generic")
 
-    def test_what_is_no_card_for_these_drivers_is_refused(self):
+    def test_unsupported_device_is_refused(self):
         (self.device / "vendor").write_text("0x15b3\n")
-        self.refused("usual driver")
+        self.refused("kernel driver")
         (self.device / "class").write_text("0x010802\n")
-        self.refused("no network card")
+        self.refused("not a NIC")
 
 
 if __name__ == "__main__":

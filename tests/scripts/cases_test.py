@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Every test that CASES.md names is in one of the test programs, which are the arguments. REMEDIES.md has a row of each alarm, and
-names tests that exist, as does SECURITY.md."""
+"""Checks that the tests named in CASES.md, REMEDIES.md, and SECURITY.md exist, and that REMEDIES.md covers every alarm.
+Arguments: the test executables."""
 import fnmatch
 import re
 import subprocess
@@ -18,7 +18,7 @@ NAME = re.compile(r"`(\w*)\.([A-Z*]\w*\*?)`")
 
 
 def tests_of(program):
-    """SUITE.TEST of each, without the prefix and the number of a parameter."""
+    """Yields SUITE.TEST for each test, without parameterization prefixes and suffixes."""
     listed = subprocess.run([program, "--gtest_list_tests"], check=True, capture_output=True, text=True).stdout
     suite = None
     for line in listed.splitlines():
@@ -29,7 +29,7 @@ def tests_of(program):
 
 
 def names_on(page):
-    """(line number, SUITE.TEST): `.TEST` is of the suite named before it in the same row."""
+    """Yields (line number, SUITE.TEST). A bare `.TEST` uses the previous suite in its row."""
     for number, line in enumerate(page.splitlines(), 1):
         suite = ""
         for named, test in NAME.findall(line):
@@ -38,7 +38,7 @@ def names_on(page):
 
 
 class Cases(unittest.TestCase):
-    def test_every_test_named_is_there(self):
+    def test_every_listed_test_exists(self):
         tests = {test for program in PROGRAMS for test in tests_of(program)}
         named = list(names_on(PAGE.read_text()))
         self.assertGreater(len(named), 0)

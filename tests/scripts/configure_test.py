@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""configure() of scripts/lib/common.sh, for a project without code, in folders as interruptions leave them."""
+"""Tests that configure() in scripts/lib/common.sh recovers from an interrupted Meson setup."""
 import json
 import pathlib
 import shutil
@@ -13,9 +13,9 @@ LIB = pathlib.Path(__file__).resolve().parents[2] / "scripts/lib/common.sh"
 
 class Configure(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="with blank ")
-        self.addCleanup(folder.cleanup)
-        self.root = pathlib.Path(folder.name)
+        directory = tempfile.TemporaryDirectory(prefix="with blank ")
+        self.addCleanup(directory.cleanup)
+        self.root = pathlib.Path(directory.name)
         self.build = self.root / "build"
         (self.root / "scripts/lib").mkdir(parents=True)
         shutil.copy(LIB, self.root / "scripts/lib")
@@ -39,21 +39,21 @@ class Configure(unittest.TestCase):
         for name in names:
             (self.build / name).unlink()
 
-    def test_a_folder_that_is_complete_stays_as_it_is(self):
+    def test_configured_directory_is_unchanged(self):
         self.assertEqual("", self.configure("blue"))
         self.assert_usable("red")
 
-    def test_the_first_configuration_was_interrupted_before_ninja_had_its_file(self):
+    def test_recovers_from_interruption_before_build_ninja_exists(self):
         self.remove("build.ninja", "meson-private/cmd_line.txt", "meson-info/meson-info.json")
         self.configure("blue")
         self.assert_usable("blue")
 
-    def test_the_first_configuration_was_interrupted_after_ninja_had_its_file(self):
+    def test_recovers_from_interruption_after_build_ninja_exists(self):
         self.remove("meson-private/cmd_line.txt", "meson-info/intro-tests.json", "meson-info/meson-info.json")
         self.configure("blue")
         self.assert_usable("blue")
 
-    def test_a_later_one_was_interrupted_and_ninja_removed_its_file(self):
+    def test_recovers_from_interrupted_reconfiguration(self):
         self.remove("build.ninja")
         self.configure("blue")
         self.assert_usable("red")

@@ -26,7 +26,7 @@ if shutil.which("tshark") is None:
     sys.exit(77)
 
 
-# Since Wireshark 4.4 root gets no scripts.
+# Wireshark 4.4 and later do not load Lua scripts as root.
 NOT_ROOT = [] if os.getuid() else ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups",
                                    "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"]
 
@@ -42,7 +42,7 @@ def decode(capture, *fields, only="starling"):
 
 
 def numbers_in(header, after):
-    """The numbers of a list of types in lib/wire/."""
+    """Returns the type numbers in an X-macro list in lib/wire/."""
     text = (ROOT / "lib/wire" / header).read_text(encoding="utf-8")
     return {int(number) for number in re.findall(r"^    X\((\d+), [A-Z_]+", text[text.index(after):], re.M)}
 
@@ -71,24 +71,23 @@ class Dissector(unittest.TestCase):
         removed = decode(GOLDEN[0], "starling.member.status", only="starling.record == 5")
         self.assertEqual(removed, [[["3"]]])
 
-    def test_an_answer_names_its_question_and_the_time_between(self):
+    def test_response_links_to_request_with_response_time(self):
         answers = decode(GOLDEN[1], "starling.answer_to", "starling.answer_time", only="starling.type == 2")
         self.assertGreater(len(answers), 0)
         for (question,), (time,) in answers:
             self.assertEqual(decode(GOLDEN[1], "starling.type", only=f"frame.number == {question}"), [[["1"]]])
             self.assertTrue(0 <= float(time) < 1, time)
 
-    def test_frames_are_sealed_until_the_capture_opens_them(self):
+    def test_frames_are_opaque_unless_capture_decrypts_them(self):
         sealed = decode(GOLDEN[1], "starling.record", only="starling.encrypted")
         opened = decode(GOLDEN[1], "starling.record", only="starling.sealed == 1 && !starling.encrypted")
         self.assertTrue(sealed and all(records == [""] for (records,) in sealed))
         self.assertIn([["1"]], opened)
 
-    def test_each_frame_that_is_cut_short_is_malformed(self):
-        """A frame that is cut anywhere except between two records is reported as such, and causes no error in the
-        script."""
+    def test_truncated_frame_is_malformed(self):
+        """Truncation anywhere but at a record boundary must be reported without causing a Lua error."""
         whole = GOLDEN[0].read_bytes()
-        with tempfile.TemporaryDirectory() as folder:
+        with tempfile.TemporaryDirectory() as directory:
             for less in (1, 3):
                 cut, at, count = bytearray(whole[:24]), 24, 0
                 while at < len(whole):
@@ -99,7 +98,7 @@ class Dissector(unittest.TestCase):
                     cut += time + struct.pack("<II", len(packet), len(packet)) + packet
                     at += 16 + kept
                     count += 1
-                capture = pathlib.Path(folder, "cut.pcap")
+                capture = pathlib.Path(directory, "cut.pcap")
                 capture.write_bytes(cut)
                 self.assertEqual(len(decode(capture, only="starling.malformed")), count)
                 self.assertEqual(decode(capture, only="_ws.lua.error"), [])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The routers' commands that the example hooks run. tests/lab runs next-hops with the kernel."""
+"""Checks the router commands that the example hooks issue. tests/lab also runs next-hops against the kernel."""
 import json
 import os
 import pathlib
@@ -24,7 +24,7 @@ KERNEL = "id 7 via 192.0.2.7 dev eth1 scope link\nid 1002 via 192.0.2.2 dev eth1
 
 
 def member(number, **more):
-    """A member as `starling --json members --up` writes it; the name tries to look like an address."""
+    """Returns a member in the format of `starling --json members --up`. Its name attempts to inject an address."""
     return dict({"name": f'n{number}", "address4": "192.0.2.66:1", "address6', "status": "alive", "address4": f"192.0.2.{number}:7947",
                  "address6": None, "tags": {}, "self": False}, **more)
 
@@ -34,67 +34,67 @@ MEMBERS = [member(1, self=True), member(2), member(3), member(4)]
 
 class Examples(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.directory = pathlib.Path(directory.name)
         for command, table in (("vppctl", VPP), ("grcli", GROUT), ("ip", KERNEL)):
-            fake = self.folder / command
-            (self.folder / f"{command}.table").write_text(table)
+            fake = self.directory / command
+            (self.directory / f"{command}.table").write_text(table)
             fake.write_text(f"""#!/bin/sh
 case "$*" in
-*show* | "-o nexthop") cat "{self.folder}/{command}.table" ;;
-"-batch -" | --err-exit) cat >>"{self.folder}/asked" ;;
-*) echo "$*" >>"{self.folder}/asked" ;;
+*show* | "-o nexthop") cat "{self.directory}/{command}.table" ;;
+"-batch -" | --err-exit) cat >>"{self.directory}/commands" ;;
+*) echo "$*" >>"{self.directory}/commands" ;;
 esac
 """)
             fake.chmod(0o755)
-        fake = self.folder / "starling"
-        fake.write_text(f'#!/bin/sh\n[ "$*" != "--json members --up" ] || cat "{self.folder}/members"\n')
+        fake = self.directory / "starling"
+        fake.write_text(f'#!/bin/sh\n[ "$*" != "--json members --up" ] || cat "{self.directory}/members"\n')
         fake.chmod(0o755)
 
-    def asked(self, example, event, members=None):
+    def run_hook(self, example, event, members=None):
         lines = ",\n  ".join(json.dumps(m) for m in (MEMBERS if members is None else members))
-        (self.folder / "members").write_text(f'{{"schema": 1, "members": [\n  {lines}\n]}}\n')
-        (self.folder / "asked").write_text("")
-        environment = dict(os.environ, PATH=f"{self.folder}:{os.environ['PATH']}", STARLING_EVENT=event)
+        (self.directory / "members").write_text(f'{{"schema": 1, "members": [\n  {lines}\n]}}\n')
+        (self.directory / "commands").write_text("")
+        environment = dict(os.environ, PATH=f"{self.directory}:{os.environ['PATH']}", STARLING_EVENT=event)
         subprocess.run([EXAMPLES / example], env=environment, check=True)
-        return (self.folder / "asked").read_text().splitlines()
+        return (self.directory / "commands").read_text().splitlines()
 
     def test_the_kernel_has_a_group_of_the_members_that_are_up(self):
         for event in ("resync", "up-set-changed"):
-            self.assertEqual(self.asked("next-hops", event), [
+            self.assertEqual(self.run_hook("next-hops", event), [
                 "link set lo up", "nexthop replace id 1002 via 192.0.2.2 dev eth1 onlink", "nexthop replace id 1003 via 192.0.2.3 dev eth1 onlink",
                 "nexthop replace id 1004 via 192.0.2.4 dev eth1 onlink", "nexthop replace id 100 group 1002/1003/1004",
                 "nexthop delete id 1009"])
 
     def test_vpp_has_a_path_for_each_member_that_is_up(self):
         route = "198.51.100.0/24 via 192.0.2"
-        self.assertEqual(self.asked("vpp-paths", "resync"), [f"ip route add {route}.3 via 192.0.2.4", f"ip route del {route}.9"])
+        self.assertEqual(self.run_hook("vpp-paths", "resync"), [f"ip route add {route}.3 via 192.0.2.4", f"ip route del {route}.9"])
 
     def test_grout_has_a_group_of_the_members_that_are_up(self):
-        self.assertEqual(self.asked("grout-next-hops", "resync"), [
+        self.assertEqual(self.run_hook("grout-next-hops", "resync"), [
             "nexthop add l3 iface p0 id 1003 address 192.0.2.3", "nexthop add l3 iface p0 id 1004 address 192.0.2.4",
             "nexthop add group id 100 member 1002 member 1003 member 1004", "nexthop del 1009"])
 
     def test_tags_and_members_without_ipv4_change_no_next_hop(self):
         liar = member(4, tags={"address4": "203.0.113.2:1", "address6": "x"})
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
-            self.assertEqual(self.asked(example, "up-set-changed", MEMBERS[:3] + [liar, member(5, address4=None)]),
-                             self.asked(example, "up-set-changed"))
+            self.assertEqual(self.run_hook(example, "up-set-changed", MEMBERS[:3] + [liar, member(5, address4=None)]),
+                             self.run_hook(example, "up-set-changed"))
 
     def test_the_last_member_stays_because_a_group_must_not_be_empty(self):
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
-            self.assertEqual(self.asked(example, "up-set-changed", [member(1, self=True)]), [])
+            self.assertEqual(self.run_hook(example, "up-set-changed", [member(1, self=True)]), [])
 
-    def test_a_node_that_does_not_answer_is_a_failure_so_that_the_program_runs_again(self):
-        (self.folder / "starling").write_text("#!/bin/sh\nexit 3\n")
+    def test_hook_fails_if_node_is_unreachable(self):
+        (self.directory / "starling").write_text("#!/bin/sh\nexit 3\n")
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
             with self.assertRaises(subprocess.CalledProcessError):
-                self.asked(example, "up-set-changed")
+                self.run_hook(example, "up-set-changed")
 
     def test_other_events_change_nothing(self):
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
-            self.assertEqual(self.asked(example, "dead"), [])
+            self.assertEqual(self.run_hook(example, "dead"), [])
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The programs are built so that a mistake in memory is harder to exploit. Arguments: the programs."""
+"""Checks that the given executables are built with exploit mitigations."""
 import subprocess
 import sys
 import unittest
@@ -13,11 +13,11 @@ def readelf(option, program):
 
 
 class Hardening(unittest.TestCase):
-    def test_the_program_is_loaded_at_a_random_address(self):
+    def test_programs_are_position_independent(self):
         for program in PROGRAMS:
             self.assertRegex(readelf("--dynamic", program), r"FLAGS_1\).*\bPIE\b", program)
 
-    def test_addresses_of_functions_are_read_only_once_it_runs(self):
+    def test_programs_have_full_relro(self):
         for program in PROGRAMS:
             self.assertRegex(readelf("--dynamic", program), r"FLAGS_1\).*\bNOW\b", program)
             self.assertIn("GNU_RELRO", readelf("--program-headers", program), program)
@@ -27,7 +27,7 @@ class Hardening(unittest.TestCase):
             for line in readelf("--program-headers", program).splitlines():
                 self.assertNotRegex(line, r"\b(RWE|GNU_STACK.* E)\b", program)
 
-    def test_an_overflow_on_the_stack_is_noticed(self):
+    def test_programs_have_stack_protector(self):
         for program in PROGRAMS:
             self.assertIn("__stack_chk_fail", readelf("--dyn-syms", program), program)
 

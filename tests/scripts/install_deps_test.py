@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/install-deps with a made-up apt, where all packages are missing."""
+"""Tests scripts/install-deps with a fake apt that reports all packages as missing."""
 import os
 import pathlib
 import platform
@@ -16,10 +16,10 @@ APT = """while [ $1 != check ] && [ $1 != update ] && [ $1 != install ]; do shif
 
 class InstallDeps(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
-        # In a folder of their own they find no page, for which they would ask npm.
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.home = pathlib.Path(directory.name)
+        # Copy the scripts out of the source tree, so that they do not run npm for the web UI.
         (self.home / "scripts/lib").mkdir(parents=True)
         for name in ("install-deps", "lib/common.sh"):
             shutil.copy(SCRIPTS / name, self.home / "scripts" / name)
@@ -36,7 +36,7 @@ class InstallDeps(unittest.TestCase):
         self.assertEqual(0, self.install())
 
     def test_other_distributions_get_a_warning(self):
-        for system, status, words in (("ID=ubuntu\nID_LIKE=debian", 0, "going on"), ("ID=mint\nID_LIKE=ubuntu\nVERSION_ID=13", 0, "going on"),
+        for system, status, words in (("ID=ubuntu\nID_LIKE=debian", 0, "continuing anyway"), ("ID=mint\nID_LIKE=ubuntu\nVERSION_ID=13", 0, "continuing anyway"),
                                       ("ID=fedora", 0, "Meson will check")):
             (self.home / "os-release").write_text(system)
             done = subprocess.run([self.home / "scripts/install-deps"], capture_output=True, text=True, check=False,
@@ -44,11 +44,11 @@ class InstallDeps(unittest.TestCase):
             self.assertEqual(status, done.returncode, system)
             self.assertIn(words, done.stderr)
 
-    def test_an_installation_that_was_interrupted_is_ended_first(self):
+    def test_interrupted_installation_is_completed_first(self):
         (self.home / "interrupted").touch()
         self.assertEqual(0, self.install())
 
-    def test_build_folders_look_again_only_for_modules_that_came(self):
+    def test_reconfigures_only_after_npm_succeeds(self):
         page = self.home / "ports/web/page"
         page.mkdir(parents=True)
         for name in ("package-lock.json", "meson.build"):

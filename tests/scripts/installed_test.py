@@ -37,9 +37,9 @@ class Programs(unittest.TestCase):
 class Installed(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(cls.folder.cleanup)
-        cls.top = pathlib.Path(cls.folder.name)
+        cls.directory = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(cls.directory.cleanup)
+        cls.top = pathlib.Path(cls.directory.name)
         run("meson", "install", "-C", BUILD, "--no-rebuild", "--destdir", cls.top, "--tags", "library,devel")
         cls.libraries = next(cls.top.rglob("libstarling.so")).parent
         cls.headers = next(cls.top.rglob("node.h")).parent
@@ -74,7 +74,7 @@ class Installed(unittest.TestCase):
                 return
         self.fail(f"it ended without a line like {pattern}")
 
-    def test_members_over_udp_see_one_come_and_die(self):
+    def test_udp_members_detect_join_and_failure(self):
         shared = self.compile("member.c", ["gcc"], *self.flags("--libs"))
         static = self.compile("member.c", ["gcc", "-static"], *self.flags("--static", "--libs"))
         first = self.start(shared, "first", "127.74.1.1:7947", self.keys)
@@ -88,16 +88,16 @@ class Installed(unittest.TestCase):
         program = self.compile("member.c", ["clang"], *self.flags("--static", "--libs"))
         self.assertNotIn("libstarling", run("readelf", "--dynamic", program))
 
-    def with_go(self, folder, *command):
+    def with_go(self, directory, *command):
         if shutil.which("go") is None or not os.path.isdir("/usr/share/gocode/src/github.com/hashicorp/memberlist"):
             self.skipTest("Go or memberlist is not installed")
-        # Go's cache ignores headers and pkg-config's answers, but not a package's folder. So it compiles these copies anew,
-        # and keeps its standard library.
+        # Go's cache ignores C headers and pkg-config output but is keyed by directory. Copying the sources forces a
+        # rebuild while reusing the cached standard library.
         for source in ("ports/go", "tests/go", "scripts/examples/go", "scripts/demos"):
             shutil.copytree(ROOT / source, self.top / source, dirs_exist_ok=True)
         variables = dict(self.environment, LD_LIBRARY_PATH=str(self.libraries), GOCACHE=os.path.abspath(f"{BUILD}/go-cache"),
                          GOPROXY="off", GOPATH=str(self.top / "gopath"), GOFLAGS="-buildvcs=false", CC="gcc", CXX="g++")
-        return run(*command, cwd=self.top / folder, env=variables)
+        return run(*command, cwd=self.top / directory, env=variables)
 
     def test_the_go_package_passes_vet_and_its_tests_with_the_race_detector(self):
         self.assertEqual("", self.with_go(".", "gofmt", "-l", "ports/go", "scripts/examples/go", "tests/go"))
@@ -105,7 +105,7 @@ class Installed(unittest.TestCase):
         self.with_go("ports/go", "go", "test", "-race", "-gcflags=std=-N -l -dwarf=false", "-vet=all", "-timeout=60s", "-parallel=8")
         self.with_go("tests/go", "go", "build", "-o", self.top / "pick")
 
-    def test_members_in_go_and_c_meet(self):
+    def test_go_and_c_members_interoperate(self):
         self.with_go("scripts/examples/go", "go", "build", "-tags=starling_static", "-o", self.top / "member-go", "./member")
         self.assertNotIn("libstarling", run("readelf", "--dynamic", self.top / "member-go"))
         first = self.start(self.top / "member-go", "first", "127.74.4.1:7947", self.keys)
@@ -125,8 +125,8 @@ class Installed(unittest.TestCase):
         self.await_line(latecomer, "stored .*100000 bytes")
 
     def test_the_demo_counts_lost_jobs_with_both_libraries(self):
-        said = self.with_go(".", "scripts/demos/demo-shard", "--processes=3", "--kills=1")
-        self.assertRegex(said, r"memberlist: \d+ jobs.*\nstarling: \d+ jobs")
+        output = self.with_go(".", "scripts/demos/demo-shard", "--processes=3", "--kills=1")
+        self.assertRegex(output, r"memberlist: \d+ jobs.*\nstarling: \d+ jobs")
 
     def test_a_program_in_cpp_lists_the_members(self):
         members = self.compile("members.cc", ["g++", "-std=c++17"], *self.flags("--libs"))
@@ -134,7 +134,7 @@ class Installed(unittest.TestCase):
         self.start(members, "second", "127.74.2.2", "127.74.2.1")
         self.await_line(first, "second up")
 
-    def test_the_picker_finds_somebody_for_its_jobs(self):
+    def test_picker_example_selects_a_member(self):
         picker = self.compile("picker.c", ["gcc"], *self.flags("--libs"))
         first = self.start(picker, "first", "127.74.3.1")
         self.start(picker, "second", "127.74.3.2", "127.74.3.1")
@@ -144,7 +144,7 @@ class Installed(unittest.TestCase):
         parts = re.findall(r"#define SL_VERSION_\w+ +(\d+)", (self.headers / "version.h").read_text())
         self.assertEqual([".".join(parts)], self.flags("--modversion"))
 
-    def test_each_header_stands_alone(self):
+    def test_each_header_compiles_standalone(self):
         program = self.top / "alone.c"
         program.write_text("extern int nothing;\n")
         for header in sorted(self.headers.iterdir()):
@@ -158,7 +158,7 @@ class Installed(unittest.TestCase):
         flags = self.flags("--cflags", "--libs", package="starling-dpdk")
         run("gcc", *WARNINGS, EXAMPLES / "forwarder.c", "-o", self.top / "forwarder", *flags)
 
-    def test_the_forwarder_can_have_the_node_inside(self):
+    def test_forwarder_links_starling_statically(self):
         private = {"-lurcu-qsbr", "-ljansson", "-lacl", "-lmnl", "-lnettle", "-lsodium", "-lm", "-lIPSec_MB"}
         flags = self.flags("--cflags", "--libs", package="libdpdk")
         flags += [flag for flag in self.flags("--static", "--libs", package="starling-dpdk") if flag in private]
@@ -166,17 +166,17 @@ class Installed(unittest.TestCase):
             self.libraries / "libstarling-dpdk.a", *flags)
         self.assertNotIn("libstarling", run("ldd", self.top / "forwarder-static"))
 
-    def test_the_forwarder_can_have_dpdk_inside(self):
-        # Debian's D-Bus names this one for libpcap, without a package that has it.
+    def test_forwarder_links_dpdk_statically(self):
+        # libpcap pulls in -lsystemd through D-Bus, but the library may not be installed.
         flags = [flag for flag in self.flags("--static", "--cflags", "--libs", package="starling-dpdk") if flag != "-lsystemd"]
         program = self.top / "forwarder-with-dpdk"
         run("gcc", *WARNINGS, EXAMPLES / "forwarder.c", "-o", program, *flags)
         self.assertNotRegex(run("ldd", program), "libstarling|librte")
-        # A second DPDK in the process would end it before main().
+        # A second copy of DPDK would abort the process before main().
         begun = subprocess.run([program, "--no-huge", "--no-shconf", "--no-telemetry", "-m", "64"], capture_output=True, text=True, check=False)
         self.assertIn("usage: forwarder", begun.stderr)
 
-    def test_the_libraries_have_the_functions_of_their_headers_and_no_others(self):
+    def test_libraries_export_exactly_the_declared_functions(self):
         text = "".join(re.sub(r"/\*.*?\*/", "", header.read_text(), flags=re.S) for header in self.headers.iterdir())
         all_declared = set(re.findall(r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\);", text, re.M))
         declared = {name for name in all_declared if not name.startswith("sl_dpdk_")}

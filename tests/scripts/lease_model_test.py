@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks the model of the leases' rule with spin: the whole rule is safe, and no part of it can be left out."""
+"""Model-checks the lease protocol with Spin: it is safe as a whole, and unsafe if any rule is removed."""
 import os
 import pathlib
 import re
@@ -16,23 +16,23 @@ MODEL = pathlib.Path(__file__).resolve().parents[2] / "lib/modules/lease/rule.pm
 class LeaseModel(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(folder.cleanup)
-        cls.folder = folder.name
-        subprocess.run(["spin", "-a", MODEL], cwd=cls.folder, check=True, stdout=subprocess.DEVNULL)
-        subprocess.run(["gcc", "-w", "-DSAFETY", "-DNOREDUCE", "-DBFS", "-o", "pan", "pan.c"], cwd=cls.folder, check=True)
+        directory = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(directory.cleanup)
+        cls.directory = directory.name
+        subprocess.run(["spin", "-a", MODEL], cwd=cls.directory, check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(["gcc", "-w", "-DSAFETY", "-DNOREDUCE", "-DBFS", "-o", "pan", "pan.c"], cwd=cls.directory, check=True)
 
     def search(self, fault):
-        return subprocess.run(["./pan", "-w20"], cwd=self.folder, env=dict(os.environ, FAULT=fault), text=True,
+        return subprocess.run(["./pan", "-w20"], cwd=self.directory, env=dict(os.environ, FAULT=fault), text=True,
                               stdout=subprocess.PIPE).stdout
 
-    def test_no_order_of_events_makes_two_owners(self):
+    def test_no_interleaving_yields_two_owners(self):
         result = self.search("0")
         self.assertIn("errors: 0", result)
         self.assertNotRegex(result, "not completed|too small")
         self.assertGreater(int(re.search(r"(\d+) states, stored", result)[1]), 10000)
 
-    def test_each_rule_that_is_left_out_makes_two_owners(self):
+    def test_removing_any_rule_yields_two_owners(self):
         faults = re.findall(r"^#define (\w+) +(\d+) /\*", MODEL.read_text(), re.MULTILINE)
         self.assertEqual(len(faults), 9)
         for name, number in faults:

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The manual pages name everything that the programs' help names: commands, options, exit codes."""
+"""Checks that the man pages cover every command, option, and exit code in the programs' help."""
 import pathlib
 import re
 import subprocess

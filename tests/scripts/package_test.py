@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The files that scripts/package gives to Debian's tools, which are fakes here; versions; what scripts/release refuses."""
+"""Tests source export, version numbers, and release preconditions, with fake Debian tools."""
 import hashlib
 import os
 import pathlib
@@ -15,9 +15,9 @@ TOOLS = {"dpkg-query": "", "lintian": "", "dpkg-buildpackage": 'find . -type f >
 
 class Package(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="with blank ")
-        self.addCleanup(folder.cleanup)
-        self.out = pathlib.Path(folder.name)
+        directory = tempfile.TemporaryDirectory(prefix="with blank ")
+        self.addCleanup(directory.cleanup)
+        self.out = pathlib.Path(directory.name)
         self.root = self.out / "project"
         shutil.copytree(ROOT / "scripts", self.root / "scripts", ignore=shutil.ignore_patterns("__pycache__"))
         for name in ("meson.build", "CHANGELOG.md"):
@@ -32,7 +32,7 @@ class Package(unittest.TestCase):
             (self.out / "bin" / name).chmod(0o755)
 
     def package(self):
-        """The names of the files in the package's source."""
+        """Runs scripts/package and returns the names of the exported source files."""
         done = subprocess.run([self.root / "scripts/package"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
                               env={**os.environ, "OUT": str(self.out), "PATH": f"{self.out}/bin:{os.environ['PATH']}"})
         self.assertEqual(0, done.returncode, done.stdout)
@@ -42,7 +42,7 @@ class Package(unittest.TestCase):
     def git(self, *words):
         subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@example.org", *words], cwd=self.root, check=True, stdout=subprocess.DEVNULL)
 
-    def test_what_is_committed_is_packaged(self):
+    def test_only_committed_files_are_packaged(self):
         self.git("init", "-q")
         self.git("add", "scripts", "meson.build", "ports/web/page/uplot.sha256")
         self.git("commit", "-qm", "all")
@@ -51,7 +51,7 @@ class Package(unittest.TestCase):
         self.assertIn("./ports/web/page/node_modules/uplot/uplot.js", files)
         self.assertNotIn("./CHANGELOG.md", files)
 
-    def test_a_release_without_git_is_packaged_without_what_was_built_there(self):
+    def test_source_archive_is_packaged_without_build_output(self):
         files = self.package()
         self.assertIn("./debian/rules", files)
         self.assertIn("./CHANGELOG.md", files)
@@ -100,7 +100,7 @@ class Package(unittest.TestCase):
         self.assertEqual(1, done.returncode)
         return done.stderr
 
-    def test_no_release_is_made_of_a_source_that_its_version_does_not_describe(self):
+    def test_release_rejects_source_that_does_not_match_version(self):
         self.commit("77.0.0")
         self.assertIn("no section '## 77.0.0'", self.refusal())
         self.git("tag", "v77.0.1")
@@ -110,7 +110,7 @@ class Package(unittest.TestCase):
         (self.root / "forgotten.c").touch()
         self.assertIn("clean clone", self.refusal())
 
-    def test_the_pages_have_the_recipes_that_the_test_under_systemd_follows(self):
+    def test_docs_contain_installation_steps_used_by_package_test(self):
         (self.out / "srv/starling-apt").mkdir(parents=True)
         script = """ROOT=$1 FRESH=$2; . "$ROOT/scripts/dev/package_test.sh"; on_server() { echo "$*"; }; follow_readme"""
         steps = self.output("bash", "-ec", script, "-", ROOT, self.out)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/dev/run_long.py with a program that only pretends to run scenarios."""
+"""Tests scripts/dev/run_long.py with a fake simulator."""
 import subprocess
 import sys
 import tempfile
@@ -13,7 +13,7 @@ sys.dont_write_bytecode = True
 import long_report  # noqa: E402
 import run_long  # noqa: E402
 
-# Notes each call; the latencies are the seed's, in seconds.
+# The fake logs each call and reports latencies, in seconds, that depend on the seed.
 PROGRAM = r"""#!/bin/bash
 echo "$1 $(basename "$2") $4" >>"$(dirname "$0")/calls"
 if [[ $1 == plot ]]; then touch "$4/drawn.svg"; echo "$4/drawn.svg"; exit; fi
@@ -34,33 +34,33 @@ END
 
 class RunLong(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
-        self.program = self.folder / "program"
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.directory = Path(directory.name)
+        self.program = self.directory / "program"
         self.program.write_text(PROGRAM, encoding="utf-8")
         self.program.chmod(0o755)
-        (self.folder / "scenarios" / "long").mkdir(parents=True)
+        (self.directory / "scenarios" / "long").mkdir(parents=True)
 
     def scenario(self, name, seeds):
-        path = self.folder / "scenarios" / f"{name}.scenario"
+        path = self.directory / "scenarios" / f"{name}.scenario"
         path.write_text(f"# What {name} shows.\n# seeds {seeds}\nzone a 10\nzone b 20\nrun 2m\n", encoding="utf-8")
 
     def run_it(self, *options):
         """Returns (exit code, output)."""
-        done = subprocess.run([sys.executable, ROOT / "scripts/dev/run_long.py", "--scenarios", self.folder / "scenarios",
-                               "--program", self.program, "--out", self.folder / "out", *options],
+        done = subprocess.run([sys.executable, ROOT / "scripts/dev/run_long.py", "--scenarios", self.directory / "scenarios",
+                               "--program", self.program, "--out", self.directory / "out", *options],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         return done.returncode, done.stdout
 
     def calls(self):
-        path = self.folder / "calls"
+        path = self.directory / "calls"
         return path.read_text(encoding="utf-8").splitlines() if path.exists() else []
 
     def report(self):
-        return (self.folder / "out" / "report.md").read_text(encoding="utf-8")
+        return (self.directory / "out" / "report.md").read_text(encoding="utf-8")
 
-    def test_every_seed_is_played_and_their_latencies_are_one_percentile(self):
+    def test_all_seeds_run_and_latencies_are_pooled(self):
         self.scenario("fine", 3)
         code, output = self.run_it("--jobs", "2")
         self.assertEqual(code, 0, output)
@@ -72,14 +72,14 @@ class RunLong(unittest.TestCase):
         self.assertIn("| [fine](#fine) | What fine shows. | yes | 3 | 30 |", report)
         self.assertIn("![drawn.svg](drawn.svg)", report)
 
-    def test_hours_of_thousands_are_not_played_again_for_a_plot(self):
+    def test_large_scenario_is_not_plotted(self):
         self.scenario("fine", 1)
-        path = self.folder / "scenarios" / "vast.scenario"
+        path = self.directory / "scenarios" / "vast.scenario"
         path.write_text("# Vast.\nnodes 6000\nrun 1h\n", encoding="utf-8")
         self.assertEqual(self.run_it()[0], 0)
         self.assertEqual([call.split()[1] for call in self.calls() if call.startswith("plot")], ["fine.scenario"])
 
-    def test_what_is_done_is_not_done_again(self):
+    def test_cached_results_are_reused(self):
         self.scenario("fine", 2)
         self.run_it()
         before = self.calls()
@@ -89,7 +89,7 @@ class RunLong(unittest.TestCase):
         self.run_it()
         self.assertEqual(len(self.calls()), len(before) + 4)
 
-    def test_an_interrupted_run_goes_on_where_it_was(self):
+    def test_interrupted_run_resumes(self):
         self.scenario("stops", 3)
         code, output = self.run_it()
         self.assertEqual(code, 130, output)
@@ -114,7 +114,7 @@ class RunLong(unittest.TestCase):
         self.assertIn("| nothing breaks | broken 6 times, first with seed 1 at once | **no** | 2 seeds |", self.report())
         self.assertIn("- **did not run**: no luck", self.report())
 
-    def test_only_those_that_are_named(self):
+    def test_only_option_selects_scenarios(self):
         self.scenario("fine", 1)
         self.scenario("slow", 1)
         self.run_it("--only", "slow")
@@ -123,15 +123,15 @@ class RunLong(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn("--only: no scenario fast; there are: fine slow", output)
 
-    def test_what_a_scenario_asks_for(self):
+    def test_scenario_settings_are_parsed(self):
         self.scenario("fine", 50)
-        scenario = run_long.find_scenarios(self.folder / "scenarios", [])[0]
+        scenario = run_long.find_scenarios(self.directory / "scenarios", [])[0]
         self.assertEqual((scenario.seeds, scenario.title, scenario.size), (50, "What fine shows.", 3600))
 
     def test_counts_of_events_are_added_up(self):
         runs = [{"text": "expect chances >= 10", "ok": False, "measured": 6, "added": True, "compare": ">=", "value": 10} for _ in range(2)]
-        self.assertEqual(long_report.pool(runs), (12, True, None))
-        self.assertEqual(long_report.pool(runs[:1]), (6, False, None))
+        self.assertEqual(long_report.aggregate(runs), (12, True, None))
+        self.assertEqual(long_report.aggregate(runs[:1]), (6, False, None))
 
     def test_nearest_rank(self):
         self.assertEqual(long_report.percentile([4, 1, 3, 2], 50), 2)

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""systemd itself checks the unit file, with a program that is there in the place of starlingd's, and that the service
-keeps no right which it could do without."""
+"""Validates a unit file and its security exposure with systemd-analyze, using /bin/true as the executable."""
 import pathlib
 import re
 import shutil
@@ -9,7 +8,7 @@ import subprocess
 import sys
 import tempfile
 
-EXPOSURE_MOST = 39  # in tenths, of systemd-analyze security; the unit says what stands behind it
+MAX_EXPOSURE = 39  # `systemd-analyze security` score in tenths; the unit file justifies it
 
 if shutil.which("systemd-analyze") is None:
     print("systemd-analyze is not installed")
@@ -22,14 +21,14 @@ assert "\nRestart=" not in text or "\nStartLimitIntervalSec=0\n" in text, "syste
 assert re.findall(r"^SupplementaryGroups=(.*)", text, re.M) == (["starling-read"] if program[1].endswith("-web") else []), \
     "another group may be allowed to change the node"
 assert "/kill" not in text, "systemctl would not learn that a reload failed"
-with tempfile.TemporaryDirectory() as folder:
-    unit = pathlib.Path(folder, pathlib.Path(sys.argv[1]).name)
-    # Nor need the manual pages be installed here.
+with tempfile.TemporaryDirectory() as directory:
+    unit = pathlib.Path(directory, pathlib.Path(sys.argv[1]).name)
+    # Neither the programs nor the man pages need to be installed.
     unit.write_text(re.sub(r"^Documentation=.*\n", "", re.sub(r"=/\S+/starling\S*", "=/bin/true", text), flags=re.M),
                     encoding="utf-8")
     run = subprocess.run(["systemd-analyze", "verify", "--recursive-errors=no", str(unit)], capture_output=True,
                          text=True, check=False)
-    rights = subprocess.run(["systemd-analyze", "security", "--no-pager", "--offline=yes", f"--threshold={EXPOSURE_MOST}",
+    rights = subprocess.run(["systemd-analyze", "security", "--no-pager", "--offline=yes", f"--threshold={MAX_EXPOSURE}",
                              str(unit)], capture_output=True, text=True, check=False)
 print(run.stdout + run.stderr)
 if rights.returncode != 0:

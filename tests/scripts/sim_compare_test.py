@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/dev/sim-compare, with simulators that are made up."""
+"""Tests scripts/dev/sim-compare with fake simulators."""
 import json
 import subprocess
 import tempfile
@@ -11,12 +11,12 @@ PROGRAM = Path(__file__).resolve().parents[2] / "scripts/dev/sim-compare"
 
 class SimCompare(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.directory = Path(directory.name)
 
     def simulator(self, name, status=0, **figures):
-        path = self.folder / name
+        path = self.directory / name
         path.write_text(f"#!/bin/sh\necho '{json.dumps(figures)}'\nexit {status}\n", encoding="utf-8")
         path.chmod(0o755)
         return path
@@ -25,19 +25,19 @@ class SimCompare(unittest.TestCase):
         done = subprocess.run([PROGRAM, one, other, "some.scenario"], capture_output=True, text=True, check=False)
         return done.returncode, done.stdout + done.stderr
 
-    def test_what_differs_between_machines_is_no_difference(self):
+    def test_host_dependent_values_are_ignored(self):
         status, output = self.compare(self.simulator("a", trace_hash="1", wall_ms=5), self.simulator("b", trace_hash="1", wall_ms=9))
         self.assertEqual((status, output), (0, "some: equal\n1 of 1 scenarios equal\n"))
 
-    def test_a_figure_that_differs_is_named(self):
+    def test_differing_value_is_reported(self):
         status, output = self.compare(self.simulator("a", metrics={"probes": 7}), self.simulator("b", metrics={"probes": 8}))
         self.assertEqual(status, 1)
         self.assertIn("metrics probes: 7, 8", output)
 
-    def test_a_figure_that_only_one_has_is_a_difference(self):
+    def test_missing_value_is_a_difference(self):
         self.assertEqual(self.compare(self.simulator("a", probes=None), self.simulator("b"))[0], 1)
 
-    def test_a_simulator_that_refuses_the_scenario_is_no_agreement(self):
+    def test_rejected_scenario_is_a_failure(self):
         refuses = self.simulator("a", status=2)
         status, output = self.compare(refuses, refuses)
         self.assertEqual(status, 1)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""No program lets a file of its own have the descriptors 0 to 2, to which errors are written, when whoever starts it has
-closed them. Arguments: the programs."""
+"""Checks that programs started with descriptors 0 to 2 closed do not reuse them for other files, which would then
+receive error messages. Arguments: the programs."""
 import os
 import socket
 import subprocess
@@ -11,7 +11,7 @@ import time
 import unittest
 
 PROGRAMS = {os.path.basename(path): path for path in sys.argv[1:]}
-# Each of these opens the file in its last word, which is a named pipe here: it waits there until the test opens the other end.
+# Each command is given a FIFO as its last argument, so it blocks until the test opens the other end.
 READERS = {
     "starlingd": ["--config"],
     "starling": ["doctor", "--config"],
@@ -22,8 +22,8 @@ CLOSED = ["<&-", ">&-", "2>&-", "<&- >&- 2>&-"]
 
 class StandardFiles(unittest.TestCase):
     def setUp(self):
-        self.folder = tempfile.TemporaryDirectory()
-        self.addCleanup(self.folder.cleanup)
+        self.directory = tempfile.TemporaryDirectory()
+        self.addCleanup(self.directory.cleanup)
 
     def start(self, name, arguments, closed):
         process = subprocess.Popen(
@@ -37,18 +37,18 @@ class StandardFiles(unittest.TestCase):
         files = [os.readlink(f"/proc/{process.pid}/fd/{fd}") for fd in range(3)]
         self.assertEqual(files, ["/dev/null"] * 3, f"{name} {closed}")
 
-    def test_files_that_a_program_reads(self):
+    def test_input_files_avoid_standard_descriptors(self):
         for name, arguments in READERS.items():
             for number, closed in enumerate(CLOSED):
-                pipe = os.path.join(self.folder.name, f"{name}{number}")
+                pipe = os.path.join(self.directory.name, f"{name}{number}")
                 os.mkfifo(pipe)
                 process = self.start(name, [*arguments, pipe], closed)
                 with open(pipe, "wb"):  # waits until the program has opened it
                     self.expect_none_taken(name, closed, process)
 
-    def test_the_socket_of_the_web_server(self):
+    def test_web_socket_avoids_standard_descriptors(self):
         for number, closed in enumerate(CLOSED):
-            path = os.path.join(self.folder.name, str(number))
+            path = os.path.join(self.directory.name, str(number))
             process = self.start("starling-web", ["--listen", path], closed)
             with socket.socket(socket.AF_UNIX) as client:
                 while client.connect_ex(path) != 0:

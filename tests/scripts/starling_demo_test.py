@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The first minutes of an ordinary user: `starling-demo` and `starlingd --check`. The arguments are the programs."""
+"""Tests `starling-demo` and `starlingd --check` as an unprivileged user. Arguments: the programs."""
 import json
 import os
 import pathlib
@@ -34,11 +34,11 @@ def processes_with(text):
 
 
 def wording(text):
-    """The demo's advice without what differs from run to run: its folder, ports and process ids."""
-    return re.sub(r"starling-demo\.\w+|\d+", "", text[text.index("Three nodes run"):])
+    """Returns the demo's instructions without the directory name, ports, and PIDs."""
+    return re.sub(r"starling-demo\.\w+|\d+", "", text[text.index("Three nodes are running"):])
 
 
-class FirstMinutes(unittest.TestCase):
+class GettingStarted(unittest.TestCase):
     def setUp(self):
         self.home = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, self.home)
@@ -64,12 +64,12 @@ class FirstMinutes(unittest.TestCase):
             text += line
         return text
 
-    def test_what_the_demo_suggests_works_and_ctrl_c_leaves_nothing(self):
+    def test_suggested_commands_work_and_ctrl_c_cleans_up(self):
         with subprocess.Popen(["env", "--default-signal", "./starling-demo"], cwd=self.home, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, umask=0o777, text=True, start_new_session=True, **AS_USER) as demo:
             try:
                 text = self.read_until(demo, "Ctrl-C")
-                folder = re.search(r"/tmp/starling-demo\.\w+", text)[0]
+                directory = re.search(r"/tmp/starling-demo\.\w+", text)[0]
                 for line in wording(PAGE.read_text(encoding="utf-8")).partition("```")[0].splitlines():
                     self.assertIn(line, wording(text.replace(self.home + "/", "")))
                 steps = dict(re.findall(r"^  (\w.*?)  +(.*)$", text, re.M))
@@ -77,20 +77,20 @@ class FirstMinutes(unittest.TestCase):
                 self.assertEqual(self.sh(steps["share a value"]).returncode, 0)
                 self.eventually(lambda: self.sh(steps["read it elsewhere"]).stdout.strip() == "blue")
                 browser = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-                with browser.open(steps["open the live page"] + "v1/info") as answer:
+                with browser.open(steps["open the web UI"] + "v1/info") as answer:
                     self.assertNotIn("loopback", json.dumps(json.load(answer)))
                 self.sh(steps["crash node3"])
                 self.read_until(demo, r"dead +node3")
-                self.sh("kill -9 " + " ".join(processes_with(f"{folder}/node1.conf")))
-                self.read_until(demo, "node1 runs again")
+                self.sh("kill -9 " + " ".join(processes_with(f"{directory}/node1.conf")))
+                self.read_until(demo, "node1 restarted")
                 self.eventually(lambda: "node3" in self.sh(steps["list the members"] + " --up --names").stdout)
-                self.eventually(lambda: processes_with(f"{folder}/node1.sock\0events"))
+                self.eventually(lambda: processes_with(f"{directory}/node1.sock\0events"))
             finally:
                 os.killpg(demo.pid, signal.SIGINT)
             self.assertEqual(demo.wait(), 0)
             self.assertEqual(demo.stderr.read(), "")
-        self.eventually(lambda: not processes_with(folder))
-        self.assertFalse(os.path.exists(folder))
+        self.eventually(lambda: not processes_with(directory))
+        self.assertFalse(os.path.exists(directory))
         if AS_USER:
             self.assertEqual(self.sh(f"find /tmp /run /dev/shm -maxdepth 2 -uid {UID} -newer {self.home}").stdout, "")
 
@@ -101,24 +101,24 @@ class FirstMinutes(unittest.TestCase):
         return done.returncode, done.stdout + done.stderr
 
     def test_check_accepts_the_example_once_its_key_is_there(self):
-        status, said = self.check()
+        status, output = self.check()
         self.assertEqual(status, 2)
-        self.assertIn("starling keygen", said)
+        self.assertIn("starling keygen", output)
         self.sh("./starling keygen keys")
-        status, said = self.check()
+        status, output = self.check()
         self.assertEqual(status, 0)
-        self.assertIn("conf: the configuration is valid", said)
+        self.assertIn("conf: the configuration is valid", output)
 
-    def test_check_names_what_would_keep_the_node_from_starting(self):
+    def test_check_reports_startup_errors(self):
         self.sh("./starling keygen keys")
         for more, flags, cause in (("origin = owner\n", "", "/usr/share/doc/starling/changelog.gz"),
                                    ("user = no-such-user\n", "", "no-such-user"),
                                    ("signing = on\nnode_key_file = /no/such/key\n", "", "/no/such/key"),
                                    ("", "--port.device=af_packet:eth0 --port.address=127.0.0.1/8", "loopback"),
                                    ("", "--print-config --all", "unknown flag --all")):
-            status, said = self.check(more, flags)
-            self.assertEqual(status, 2, said)
-            self.assertIn(cause, said)
+            status, output = self.check(more, flags)
+            self.assertEqual(status, 2, output)
+            self.assertIn(cause, output)
 
     def test_check_reads_the_files_users_and_groups_of_every_section(self):
         self.sh("./starling keygen keys; ./starling cert init-authority ca; touch unread; chmod 0 unread")
@@ -135,11 +135,11 @@ class FirstMinutes(unittest.TestCase):
                 ("", f"--control.socket={self.home}/conf", "not a socket"),
                 ("", "--max_members=1000000 --memory=64MiB", "too few")):
             with self.subTest(more + flags):
-                status, said = self.check(more, flags)
-                self.assertEqual(status, 2, said)
-                self.assertIn(cause, said)
+                status, output = self.check(more, flags)
+                self.assertEqual(status, 2, output)
+                self.assertIn(cause, output)
 
-    def test_check_says_what_the_machine_lacks_and_fails_only_if_a_start_would(self):
+    def test_check_reports_host_problems_and_fails_only_on_fatal_ones(self):
         self.sh("./starling keygen keys")
         for more, flags, expected, cause in (
                 ("", POLLED, 1, "no interface no-such-card"),
@@ -149,10 +149,10 @@ class FirstMinutes(unittest.TestCase):
                 (OWNER + "address = 192.0.2.100/24\ninterface = no-such-card\n", "", 0, "no-such-card"),
                 ("", "--security.key_file=credential", 0, "not checked")):
             with self.subTest(more + flags):
-                status, said = self.check(more, flags)
-                self.assertEqual(status, expected, said)
-                self.assertIn(cause, said)
-                self.assertIn("the configuration is valid", said)
+                status, output = self.check(more, flags)
+                self.assertEqual(status, expected, output)
+                self.assertIn(cause, output)
+                self.assertIn("the configuration is valid", output)
 
     def test_print_config_has_each_section_once(self):
         sections = re.findall(r"^\[.*", self.sh("./starlingd --print-config").stdout, re.M)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Puts this project among another one's subprojects/, and compiles a member of that one's against it."""
+"""Tests that another Meson project can use Starling as a subproject."""
 import json
 import pathlib
 import subprocess
@@ -21,24 +21,24 @@ class Subproject(unittest.TestCase):
         self.assertEqual(0, done.returncode, done.stdout)
         return done.stdout
 
-    def test_another_project_finds_library_and_headers_also_with_link_time_optimization(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.host = pathlib.Path(folder.name)
+    def test_parent_project_compiles_with_lto(self):
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.host = pathlib.Path(directory.name)
         (self.host / "meson.build").write_text(PROJECT)
         (self.host / "subprojects").mkdir()
         (self.host / "subprojects/starling").symlink_to(ROOT)
         for name in ("member.c", "forwarder.c"):
             (self.host / name).symlink_to(ROOT / "scripts/examples/embed" / name)
         self.run_there("meson", "setup", "build", "-Db_lto=true")
-        # A later compiler may warn of more, which must not keep others from building their programs.
+        # New warnings from a newer compiler must not break the parent's build.
         commands = json.loads((self.host / "build/compile_commands.json").read_text())
         pool = next(command["command"] for command in commands if command["file"].endswith("embed/pool.c"))
         self.assertGreater(pool.rfind(" -Wno-error "), pool.rfind(" -Werror "))
         # Linking would compile the whole library once more.
         pool = "subprojects/starling/lib/libsl_embed.a.p/embed_pool.c.o"
         self.run_there("ninja", "-C", "build", "member.p/member.c.o", "forwarder.p/forwarder.c.o", pool)
-        # The static libraries are joined by `ld -r`, which reads machine code alone.
+        # The static libraries are prelinked with `ld -r`, which needs machine code instead of LTO bytecode.
         self.assertIn("sl_pool_create", self.run_there("objdump", "--syms", f"build/{pool}"))
         needed = self.run_there("ninja", "-C", "build", "-t", "query", "member")
         self.assertIn("subprojects/starling/lib/starling/libstarling.so", needed)

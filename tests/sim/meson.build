@@ -3,9 +3,9 @@ sim_test_places = configuration_data({
     'SL_SIM_PROGRAM': '"@0@"'.format(starling_sim.full_path())})
 sim_test_depends = [starling_sim, libsl_protocol]
 
-# A sanitizer makes the simulator several times slower, and looks for faults that more seeds seldom add to.
+# Use one seed with sanitizers, which are several times slower and gain little from more seeds.
 sim_test_places.set('SL_SEEDS', get_option('b_sanitize') == 'none' ? 3 : 1)
-# Sanitizers put their own names in place of what is called.
+# Sanitizers change which symbols the library references.
 if get_option('b_sanitize') == 'none'
   sim_test_places.set_quoted('SL_LIBRARY', libsl_protocol.full_path())
 endif

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The two stand-ins for a large cluster agree with the plain simulator at 1,000 members, and a real node works among the crowd.
-The argument is the build folder."""
+"""Checks the two large-cluster models against the simulator at 1,000 members, and tests a real node among emulated
+members. Argument: the build directory."""
 import json
 import os
 import pathlib
@@ -42,15 +42,15 @@ class Engines(unittest.TestCase):
             self.assertEqual(is_met, simulator_meets("start formed", f"run {took_ms * factor + 200:.0f}ms", f"at 100ms crash {percent}%",
                                                      f"expect dead crashed at 99% within {took_ms * factor:.0f}ms"))
 
-    def test_whole_a_few_crashes_take_as_long_as_in_the_simulator(self):
+    def test_full_model_matches_simulator_for_a_few_crashes(self):
         self.expect_like_simulator(1)
 
-    def test_folded_a_mass_failure_takes_as_long_as_in_the_simulator(self):
+    def test_folded_model_matches_simulator_for_mass_failure(self):
         self.expect_like_simulator(10, "--fold=100")
 
 
 class AmongTheCrowd(unittest.TestCase):
-    def test_a_join_takes_about_the_bytes_that_it_takes_in_the_simulator(self):
+    def test_join_traffic_matches_simulator(self):
         with Crowd(BUILD, 999) as run:
             run.logged("joined")
             bulk = next(row for row in json.loads(run.starling("stats", "--json"))["classes"] if row["class"] == "bulk")
@@ -66,21 +66,21 @@ class AmongTheCrowd(unittest.TestCase):
             run.order("crash 100")
             run.wait(lambda: run.info()["members"]["dead"] == 100)
 
-    def test_the_line_that_ends_a_join_counts_all_members(self):
-        for _ in range(8):  # only some joins end while the census rests from a count
+    def test_join_log_message_counts_all_members(self):
+        for _ in range(8):  # repeat, because only some joins finish between two census passes
             with Crowd(BUILD, 30000) as run:
                 run.logged("is up")
                 run.wait(lambda: run.info()["phase"] == "member")
                 self.assertEqual(run.logged(r"joined .*: (\d+) members")[1], "30001")
 
-    def test_the_event_joined_outlasts_more_up_events_than_a_node_remembers(self):
+    def test_joined_event_survives_event_buffer_overflow(self):
         with Crowd(BUILD, 50000) as run:
             run.wait(lambda: run.logged("joined") and run.info()["sequence"] > 2 * 50000)
-            types = [event.get("type") for event in ask(run, "events", after=run.info()["sequence"] - 100)[0]]
+            types = [event.get("type") for event in query(run, "events", after=run.info()["sequence"] - 100)[0]]
             self.assertIn("joined", types)
             self.assertNotIn("up", types[types.index("joined"):])
 
-    def test_a_slow_join_shows_its_progress_and_blames_nobody(self):
+    def test_slow_join_reports_progress_without_errors(self):
         name = f"starling-test-{os.getpid()}"
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, unittest.mock.patch.dict(os.environ, NOTIFY_SOCKET="@" + name):
             systemd.bind("\0" + name)
@@ -92,10 +92,10 @@ class AmongTheCrowd(unittest.TestCase):
                 self.assertNotRegex(run.log.read_text(), "seed|bandwidth-limited")
 
 
-def ask(run, request, **fields):
-    """Returns the items and the last line of an answer."""
+def query(run, request, **fields):
+    """Sends a control request and returns the response's items and final line."""
     with socket.socket(socket.AF_UNIX) as node, node.makefile() as lines:
-        node.connect(f"{run.folder}/socket")
+        node.connect(f"{run.directory}/socket")
         node.sendall(json.dumps({"request": request, **fields}).encode() + b"\n")
         items = []
         while "ok" not in (line := json.loads(next(lines))):
@@ -104,13 +104,13 @@ def ask(run, request, **fields):
 
 
 class Consumers(unittest.TestCase):
-    def test_the_changed_slices_keep_a_copy_right(self):
+    def test_slice_changes_keep_replica_in_sync(self):
         def whole():
-            return {one["id"]: one for one in ask(run, "members")[0]}
+            return {one["id"]: one for one in query(run, "members")[0]}
 
         def catches_up():
             nonlocal copy, last
-            items, last = ask(run, "members", since=last["revision"])
+            items, last = query(run, "members", since=last["revision"])
             self.assertLess(len(items), 500)
             copy = {id_: one for id_, one in copy.items() if int(id_, 16) >> 54 not in last["slices"]}
             copy.update((one["id"], one) for one in items)
@@ -118,41 +118,41 @@ class Consumers(unittest.TestCase):
 
         with Crowd(BUILD, 2000) as run:
             run.wait(lambda: run.logged("joined") and run.info()["members"]["up"] == 2001)
-            last, copy = ask(run, "members", since=0)[1], whole()
+            last, copy = query(run, "members", since=0)[1], whole()
             run.order("restart 10")
             run.wait(lambda: copy != whole())
             run.order("crash 10")
             run.wait(lambda: run.info()["members"]["dead"] == 10)
             run.wait(catches_up)
-            dead = ask(run, "members", status="dead")[0]
-            self.assertEqual(dead, ask(run, "members", status="dead", unresponsive=True)[0])
+            dead = query(run, "members", status="dead")[0]
+            self.assertEqual(dead, query(run, "members", status="dead", unresponsive=True)[0])
             self.assertEqual([bool(one["accuser_name"]) for one in dead], [True] * 10)
-            self.assertEqual(ask(run, "members", name=dead[0]["name"])[0], dead[:1])
-            self.assertEqual(ask(run, "members", name="nobody")[0], [])
+            self.assertEqual(query(run, "members", name=dead[0]["name"])[0], dead[:1])
+            self.assertEqual(query(run, "members", name="nobody")[0], [])
             for command in ("remove", dead[0]["name"]), ("tags", "replace", "role=new"), ("drain"):
                 run.starling(*command)
                 run.wait(catches_up)
 
     def hook(self, number):
-        """Returns a folder with a program of docs/hooks.md, which writes its files there and counts its runs."""
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        """Returns a directory with a program of docs/hooks.md, which writes its files there and counts its runs."""
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         text = re.findall(r"(?s)#!/bin/sh\n(.*?)```", (ROOT / "docs/hooks.md").read_text())[number]
-        (folder / "hook").write_text(f"#!/bin/sh\necho $STARLING_EVENT >>{folder}/runs\n" + text.replace("/run/", f"{folder}/"))
-        (folder / "hook").chmod(0o755)
-        return folder
+        (directory / "hook").write_text(f"#!/bin/sh\necho $STARLING_EVENT >>{directory}/runs\n" + text.replace("/run/", f"{directory}/"))
+        (directory / "hook").chmod(0o755)
+        return directory
 
     def test_the_simple_hook_keeps_its_file_while_the_node_joins(self):
-        folder = self.hook(0)
-        (folder / "backends").write_text("old\n")
+        directory = self.hook(0)
+        (directory / "backends").write_text("old\n")
         with Crowd(BUILD, 10000, node_flags=["--join_bandwidth_limit=50KB"]) as run:
             run.logged("joining: it has fetched")
-            with unittest.mock.patch.dict(os.environ, PATH=f"{BUILD}:{os.defpath}", STARLING_SOCKET=f"{run.folder}/socket"):
-                self.assertIn("not joined", subprocess.run(folder / "hook", capture_output=True, text=True).stderr)
-        self.assertEqual((folder / "backends").read_text(), "old\n")
+            with unittest.mock.patch.dict(os.environ, PATH=f"{BUILD}:{os.defpath}", STARLING_SOCKET=f"{run.directory}/socket"):
+                self.assertIn("not joined", subprocess.run(directory / "hook", capture_output=True, text=True).stderr)
+        self.assertEqual((directory / "backends").read_text(), "old\n")
 
     def test_the_hook_for_large_clusters_skips_the_join_and_follows_changes(self):
-        folder = self.hook(1)
-        journal = folder / "backends.journal"
+        directory = self.hook(1)
+        journal = directory / "backends.journal"
 
         def up_count():
             return list(dict(line.split()[::-1] for line in journal.read_text().splitlines()).values()).count("up")
@@ -160,12 +160,12 @@ class Consumers(unittest.TestCase):
         with Crowd(BUILD, 10000) as run:
             run.wait(lambda: run.logged("joined") and run.info()["sequence"] > 20000)
             self.assertLess(len(run.starling("events", "--recent").splitlines()), 5000)
-            run.start("starling", "--socket", f"{run.folder}/socket", "events", "--follow", "--members", "--exec", folder / "hook")
+            run.start("starling", "--socket", f"{run.directory}/socket", "events", "--follow", "--members", "--exec", directory / "hook")
             run.wait(lambda: journal.exists() and up_count() == 10001)
             run.order("crash 5")
             run.wait(lambda: up_count() == 9996)
             run.wait(lambda: journal.read_text().count("down ") >= 5)
-            runs = (folder / "runs").read_text().split()
+            runs = (directory / "runs").read_text().split()
             self.assertLess(len(runs), 500)
             self.assertIn("joined", runs, "events about the node itself are never skipped")
 

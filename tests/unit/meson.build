@@ -139,7 +139,7 @@ unit_sources = files(
   'gossip/detect/zone_rule_test.cc',
   'gossip/node/zones_test.cc',
 )
-# A path in a header that few files include, and not on every command line: a compiler cache then serves all checkouts.
+# Put paths in a header instead of on every command line, so that checkouts can share a compiler cache.
 configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_SOURCE_ROOT': '"@0@"'.format(meson.project_source_root()),
     'SL_CLI_PROGRAM': '"@0@"'.format(starling_cli.full_path()),

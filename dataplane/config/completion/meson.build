@@ -1,4 +1,4 @@
-# A cross compiler's programs may not run here; then there is no completion.
+# Generating shell completions runs a built program, which a cross build may be unable to do.
 if meson.can_run_host_binaries()
   completion_tables = custom_target('completion-tables', output: 'tables.sh', capture: true,
     command: executable('completion-tables', 'main.c', cli_commands, include_directories: root_inc,

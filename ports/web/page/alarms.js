@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The top of the page: what is wrong now, and what to do, as the node judges it (ports/control/problems.c).
+// Shows the active problems and their remedies, as reported by ports/control/problems.c.
 
 import { mark } from "./status.js";
 import { element, name, time, visible } from "./text.js";
 
 const SHOWN_MAX = 6;
 
-/** An alarm's text is also a line of the log, so it marks commands by backticks. */
+/** Converts the backtick-quoted commands in an alarm's text to code parts. */
 function withCode(part) {
   if (typeof part !== "string") return part;
   return part.split(/`([^`]+)`/).map((piece, i) => (i % 2 === 1 ? { code: visible(piece) } : piece));
 }
 
-function written(parts) {
+function renderParts(parts) {
   return parts.flatMap(withCode).map((part, i) => {
     if (part.code !== undefined) return element("code", {}, part.code);
     if (part.name !== undefined) return name(part.name);
@@ -20,15 +20,15 @@ function written(parts) {
   });
 }
 
-function line(item, open) {
-  const text = element("p", { class: "what" }, ...written(item.text));
+function renderProblem(item, open) {
+  const text = element("p", { class: "what" }, ...renderParts(item.text));
   if (item.since) text.append(element("time", {}, `since ${time(item.since)}`));
   const row = element(
     "li",
     { class: item.status },
     mark(item.status),
     text,
-    element("p", { class: "advice" }, ...written(item.advice)),
+    element("p", { class: "advice" }, ...renderParts(item.advice)),
   );
   if (item.member) {
     const button = element("button", { type: "button" }, "Show");
@@ -38,7 +38,7 @@ function line(item, open) {
   return row;
 }
 
-/** Replaces elements only if the text has changed: else screen readers would say it again, and a click might miss. */
+/** Updates the DOM only on a change, because replacing it repeats screen reader output and can swallow clicks. */
 export class Alarms {
   #shown = "";
 
@@ -46,7 +46,7 @@ export class Alarms {
     Object.assign(this, { title, list, open });
   }
 
-  /** memberOf(id) is that member; diedAt(id) is the time of its last death, in ms. Both may be undefined. */
+  /** memberOf(id) returns a member, and diedAt(id) the time of its last death in ms. Both may return undefined. */
   draw(verdict, memberOf, diedAt) {
     // The title covers the problems that have no advice.
     const items = verdict.problems
@@ -60,8 +60,8 @@ export class Alarms {
     if (now === this.#shown) return;
     this.#shown = now;
     document.body.dataset.level = verdict.level;
-    this.title.replaceChildren(...written(verdict.title));
-    const lines = items.slice(0, SHOWN_MAX).map((item) => line(item, this.open));
+    this.title.replaceChildren(...renderParts(verdict.title));
+    const lines = items.slice(0, SHOWN_MAX).map((item) => renderProblem(item, this.open));
     const more = items.length - SHOWN_MAX;
     if (more > 0) lines.push(element("li", { class: "more" }, `and ${more} more`));
     this.list.replaceChildren(...lines);

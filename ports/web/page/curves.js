@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Curves, drawn by uPlot, which the build puts before this code.
+// Charts, drawn with uPlot. The build inlines that library ahead of this code.
 /* global uPlot */
 
 import { bytes, duration, element, figure } from "./text.js";
-import { spread } from "./times.js";
+import { cdfColumns } from "./times.js";
 
 const HEIGHT = 132;
-const SPAN_S = 120; // the least span, so that a new page does not stretch a few points
+const SPAN_S = 120; // minimum time range, so that the first few points are not stretched
 
 const percent = (value) => `${Number(value.toFixed(1))} %`;
 const clock = "{HH}:{mm}:{ss}";
@@ -50,8 +50,8 @@ const PANELS = [
     labels: ["suspect to dead", "view convergence"],
     value: percent,
     range: () => [0, 100],
-    isSpread: true,
-    data: (f, detections) => spread(f.latest, detections),
+    isCdf: true,
+    data: (f, detections) => cdfColumns(f.latest, detections),
   },
 ];
 
@@ -84,9 +84,9 @@ const series = (label, i, value) => ({
   points: { show: false },
 });
 
-/** The horizontal axis: the time of day, or a duration for a spread. */
-function across({ isSpread }) {
-  if (isSpread) {
+/** Returns the x axis: time of day, or duration for a CDF. */
+function xAxis({ isCdf }) {
+  if (isCdf) {
     return {
       scale: { time: false, distr: 3 },
       axis: axis(true, { size: 26, gap: 7, space: 60, values: labeled(duration) }),
@@ -96,19 +96,19 @@ function across({ isSpread }) {
   return { scale: { range }, axis: axis(false, { size: 26, gap: 7, space: 80, values: clock }) };
 }
 
-function upwards({ isLogarithmic, value, range }) {
+function yAxis({ isLogarithmic, value, range }) {
   const scale = isLogarithmic ? { distr: 3 } : { range: range ?? ((_, low, high) => [0, Math.max(1, high * 1.15)]) };
   return { scale, axis: axis(isLogarithmic, { size: 50, space: 30, values: labeled(value) }) };
 }
 
 function plot(root, panel, data, labels) {
-  const [x, y] = [across(panel), upwards(panel)];
+  const [x, y] = [xAxis(panel), yAxis(panel)];
   const options = {
     width: root.clientWidth,
     height: HEIGHT,
     padding: [8, 18, 0, 0],
-    cursor: { sync: panel.isSpread ? undefined : { key: "time" }, y: false, drag: { x: false, y: false } },
-    legend: { markers: { width: 2 }, live: !panel.isSpread },
+    cursor: { sync: panel.isCdf ? undefined : { key: "time" }, y: false, drag: { x: false, y: false } },
+    legend: { markers: { width: 2 }, live: !panel.isCdf },
     scales: { x: x.scale, y: y.scale },
     axes: [x.axis, y.axis],
     series: [{}, ...labels.map((label, i) => series(label, i, panel.value))],
@@ -123,10 +123,10 @@ export class Curves {
     this.root = root;
   }
 
-  /** detections: how long suspicions took that ended with a death, in ms. */
+  /** detections lists the suspect-to-dead times in ms. */
   draw(figures, detections) {
     if (figures.times.length < 2) return; // uPlot stretches a single point over a day
-    if (this.#plots.length === 0) this.#begin(figures, detections);
+    if (this.#plots.length === 0) this.#createPlots(figures, detections);
     PANELS.forEach((panel, i) => {
       const data = panel.data(figures, detections);
       this.#plots[i].setData(data);
@@ -135,17 +135,17 @@ export class Curves {
     });
   }
 
-  /** After the window or the colors have changed. */
+  /** Redraws the charts after the window size or color scheme changes. */
   fit() {
     for (const one of this.#plots) one.setSize({ width: one.root.parentElement.clientWidth, height: HEIGHT });
   }
 
-  #begin(figures, detections) {
-    const places = PANELS.map((panel) => element("figure", {}, element("figcaption", {}, panel.title)));
-    this.root.append(...places); // all at once, because each one's width depends on the others
+  #createPlots(figures, detections) {
+    const containers = PANELS.map((panel) => element("figure", {}, element("figcaption", {}, panel.title)));
+    this.root.append(...containers); // all at once, because each one's width depends on the others
     this.#plots = PANELS.map((panel, i) => {
       const labels = typeof panel.labels === "function" ? panel.labels(figures) : panel.labels;
-      return plot(places[i], panel, panel.data(figures, detections), labels);
+      return plot(containers[i], panel, panel.data(figures, detections), labels);
     });
   }
 }

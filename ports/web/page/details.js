@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// All that the node knows of one member, in a dialog.
+// The dialog that shows one member's details.
 
 import { tagsOf } from "./filters.js";
 import { read } from "./source.js";
@@ -8,14 +8,14 @@ import { element, name, time, visible } from "./text.js";
 
 const EVENTS_MAX = 20;
 
-function pairs(rows) {
+function definitionList(rows) {
   const known = rows.filter(([, value]) => value !== null && value !== undefined && value !== "");
   return element("dl", {}, ...known.flatMap(([term, value]) => [element("dt", {}, term), element("dd", {}, value)]));
 }
 
-function facts(member) {
+function properties(member) {
   const started = member.generation * 1000;
-  return pairs([
+  return definitionList([
     ["Status", element("span", {}, mark(drawnStatus(member)), member.status)],
     ["Reported by", member.accuser_name ? name(member.accuser_name) : member.accuser],
     ["Service", member.service ?? "serving"],
@@ -42,20 +42,20 @@ function eventLine(event) {
 
 const valueOf = (item) => (item.value === null ? `${item.base64} (base64)` : visible(item.value));
 
-/** The member's keys and values; nothing if the node does not answer. */
-async function stateOf(member) {
+/** Renders the member's key-value state. The result is empty if the request fails. */
+async function renderState(member) {
   const { items } = await read("kv").catch(() => ({ items: [] }));
   const rows = items.filter((item) => item.member_id === member.id).map((item) => [visible(item.key), valueOf(item)]);
-  return rows.length > 0 ? [element("h3", {}, "State"), pairs(rows)] : [];
+  return rows.length > 0 ? [element("h3", {}, "State"), definitionList(rows)] : [];
 }
 
 export class Details {
   #id = null;
 
-  /** dialog: with a title, and a place each for facts, events and state. */
+  /** The dialog must contain a heading and one div each for properties, events, and state. */
   constructor(dialog) {
     this.dialog = dialog;
-    [this.title, this.facts, this.events, this.state] = dialog.querySelectorAll("h2, div");
+    [this.title, this.properties, this.events, this.state] = dialog.querySelectorAll("h2, div");
   }
 
   async open(member, events) {
@@ -63,23 +63,23 @@ export class Details {
     this.state.replaceChildren();
     this.draw(member, events);
     if (!this.dialog.open) this.dialog.showModal();
-    const parts = await stateOf(member);
+    const parts = await renderState(member);
     if (this.#id === member.id) this.state.replaceChildren(...parts);
   }
 
-  /** Updates the dialog while it is open. events: of all members, oldest first. */
+  /** Updates the dialog. events contains the events of all members, oldest first. */
   draw(member, events) {
     const own = events
       .filter((event) => event.id === member.id)
       .slice(-EVENTS_MAX)
       .reverse();
     this.title.replaceChildren(name(member.name));
-    this.facts.replaceChildren(facts(member));
+    this.properties.replaceChildren(properties(member));
     const list = element("ol", {}, ...own.map(eventLine));
     this.events.replaceChildren(...(own.length > 0 ? [element("h3", {}, "Events"), list] : []));
   }
 
-  /** The member that is shown now, if there is one. */
+  /** The ID of the displayed member, or null if the dialog is closed. */
   get shown() {
     return this.dialog.open ? this.#id : null;
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Figures of the node since the page was opened, from `starling stats`, as columns for curves.
+// Keeps recent samples of v1/stats as time series for the charts.
 
 import { now_ms } from "./source.js";
 import { percentileNow } from "./times.js";
@@ -8,9 +8,9 @@ const POINTS_MAX = 900;
 
 const sum = (items, key) => items.reduce((total, item) => total + item[key], 0);
 
-/** One point of each curve; null: nothing to measure. */
-function pointOf(stats) {
-  const unequal = stats.view.mismatch_ratio;
+/** Extracts one sample for each series. A value is null if there was nothing to measure. */
+function extractSample(stats) {
+  const mismatchRatio = stats.view.mismatch_ratio;
   return {
     received: sum(stats.classes, "rx_packets_per_second"),
     sent: sum(stats.classes, "tx_packets_per_second"),
@@ -19,7 +19,7 @@ function pointOf(stats) {
     round_trip_half: percentileNow(stats.probe_rtt_buckets, 0.5),
     round_trip_p99: percentileNow(stats.probe_rtt_buckets, 0.99),
     dropped: sum(stats.drops, "per_second"),
-    agreed: unequal === null ? null : 100 * (1 - unequal),
+    agreed: mismatchRatio === null ? null : 100 * (1 - mismatchRatio),
     loads: stats.workers.map((worker) => (worker.load === null ? null : 100 * worker.load)),
   };
 }
@@ -32,14 +32,14 @@ export class Figures {
   add(stats) {
     this.latest = stats;
     this.times.push(now_ms() / 1000);
-    this.points.push(pointOf(stats));
+    this.points.push(extractSample(stats));
     if (this.times.length > POINTS_MAX) {
       this.times.shift();
       this.points.shift();
     }
   }
 
-  /** Columns: the times, then one for each key. */
+  /** Returns uPlot data: a column of timestamps, followed by one column per key. */
   columns(...keys) {
     return [this.times, ...keys.map((key) => this.points.map((point) => point[key]))];
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The reader's choice of members, for the table and the map.
+// Member filters, shared by the table and the map.
 
 import { STATUSES, drawnStatus, textOf } from "./status.js";
 import { element, fill, visible } from "./text.js";
@@ -7,7 +7,7 @@ import { element, fill, visible } from "./text.js";
 export const tagsOf = (member) => member.tags_text.split("\n").map((tag) => tag.replace(/^([^=]*)=$/, "$1"));
 
 export class Filters {
-  /** changed(): the reader changed one. */
+  /** changed() is called when the user edits a filter. */
   constructor(form, changed) {
     Object.assign(this, { fields: form.elements, changed });
     const options = Object.keys(STATUSES).map((status) => element("option", { value: status }, textOf(status)));
@@ -21,13 +21,13 @@ export class Filters {
     return this.fields.status.value;
   }
 
-  /** Shows members of this status alone, or all members if it is already selected. */
+  /** Filters by this status, or clears the status filter if it is already selected. */
   toggleStatus(status) {
     this.fields.status.value = this.status === status ? "" : status;
     this.changed();
   }
 
-  /** Returns a function that says whether a member passes. */
+  /** Returns a predicate that matches members against the current filters. */
   test() {
     const [text, tag] = [this.fields.name.value.toLowerCase(), this.fields.tag.value.toLowerCase()];
     const [zone, status] = [this.fields.zone.value, this.status];
@@ -38,10 +38,10 @@ export class Filters {
       (tag === "" || member.tags_text.toLowerCase().includes(tag));
   }
 
-  /** Offers the existing zones. */
-  offer(zones) {
-    if (zones === this.offered) return;
-    this.offered = zones;
+  /** Updates the zone drop-down, keeping the selection if that zone still exists. */
+  setZones(zones) {
+    if (zones === this.listedZones) return;
+    this.listedZones = zones;
     const field = this.fields.zone;
     const chosen = field.value;
     const options = zones.map(({ name }) => [name, () => element("option", { value: name }, visible(name))]);

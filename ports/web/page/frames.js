@@ -1,44 +1,44 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Schedules drawing. The map and the verdict are drawn in each frame after a change; text parts twice a second.
+// Schedules redraws. The map and problem list update in the next animation frame, and other parts twice per second.
 
-const CALM_MS = 500;
+const THROTTLE_MS = 500;
 
 export class Frames {
-  #isAsked = false;
+  #isScheduled = false;
   #changes = 0;
   #timer = 0;
 
-  /** watched(): draws, or returns false if there is nothing yet; read: functions that each draw a part. */
-  constructor(watched, read) {
-    this.watched = watched;
-    this.parts = read.map((draw) => ({ draw, drawnAt: 0, seen: 0 }));
+  /** drawUrgent() returns false if there is no data yet. throttled lists the draw functions of the other parts. */
+  constructor(drawUrgent, throttled) {
+    this.drawUrgent = drawUrgent;
+    this.parts = throttled.map((draw) => ({ draw, drawnAt: 0, seen: 0 }));
   }
 
-  /** Something has changed. */
-  ask() {
+  /** Requests a redraw after a data change. */
+  request() {
     this.#changes++;
     this.#wake();
   }
 
-  /** The reader has changed something, so all parts are drawn without delay. */
-  askNow() {
+  /** Requests an unthrottled redraw after user input. */
+  requestNow() {
     for (const part of this.parts) part.drawnAt = 0;
-    this.ask();
+    this.request();
   }
 
-  /** Hidden pages get no frames, not even one that was asked for before, so a timer keeps their title current. */
+  /** Hidden tabs get no animation frames, so a fallback timer keeps their title current. */
   #wake() {
-    if (this.#isAsked) return;
-    this.#isAsked = true;
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     let timer = 0;
     const frame = () => {
       if (timer === null) return;
       clearTimeout(timer);
       timer = null;
-      this.#isAsked = false;
-      if (this.watched()) this.#drawPart();
+      this.#isScheduled = false;
+      if (this.drawUrgent()) this.#drawPart();
     };
-    timer = setTimeout(frame, CALM_MS);
+    timer = setTimeout(frame, THROTTLE_MS);
     if (!document.hidden) requestAnimationFrame(frame);
   }
 
@@ -47,7 +47,7 @@ export class Frames {
     const late = this.parts.filter((part) => part.seen < this.#changes);
     if (late.length === 0) return;
     const part = late.reduce((a, b) => (a.drawnAt <= b.drawnAt ? a : b));
-    const wait = part.drawnAt + CALM_MS - performance.now();
+    const wait = part.drawnAt + THROTTLE_MS - performance.now();
     if (part.drawnAt > 0 && wait > 0) {
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.#wake(), wait);

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Makes the page one file that needs nothing from outside: join.py OUTPUT INDEX.html SOURCE...
+"""Bundles the page into one self-contained file: join.py OUTPUT INDEX.html SOURCE...
 
-Sources are style sheets, scripts and licenses. The last script is the module that starts the page; the modules that it
-imports come along, each in a scope of its own. Scripts before it are libraries, and stay as they are.
+Sources are style sheets, scripts, and licenses. The last script is the entry module, and each module that it imports is
+inlined in its own scope. Earlier scripts are libraries and are copied unchanged.
 """
 import pathlib
 import re
@@ -15,10 +15,10 @@ OTHER = re.compile(r"^(?:import|export)\b.*", re.MULTILINE)
 
 
 def add_module(path, done):
-    """Puts the module after the modules that it imports; done: text by path, None while its imports are being added."""
+    """Appends a module to `done` after its imports. `done` maps paths to text, or to None while in progress."""
     if path in done:
         if done[path] is None:
-            sys.exit(f"{path}: modules import each other in a circle")
+            sys.exit(f"{path}: circular import")
         return
     done[path] = None
     text = path.read_text(encoding="utf-8")
@@ -32,13 +32,13 @@ def add_module(path, done):
     done[path] = f"const {path.stem}_module = (() => {{\n{text}return {{ {exported} }};\n}})();\n"
 
 
-def script_of(paths):
+def bundle_scripts(paths):
     *libraries, start = paths
     modules = {}
     add_module(start, modules)
     script = "\n".join([path.read_text(encoding="utf-8") for path in libraries] + list(modules.values()))
     if "</script" in script.lower():
-        sys.exit("a script must not have </script in it, because that would end it")
+        sys.exit("an inlined script must not contain </script")
     return script
 
 
@@ -46,7 +46,7 @@ def main():
     output, index, *sources = map(pathlib.Path, sys.argv[1:])
     style = "\n".join(path.read_text(encoding="utf-8") for path in sources if path.suffix == ".css")
     licenses = "".join(f"/*\n{path.read_text(encoding='utf-8')}*/\n" for path in sources if path.suffix == "")
-    script = script_of([path for path in sources if path.suffix == ".js"])
+    script = bundle_scripts([path for path in sources if path.suffix == ".js"])
     page = index.read_text(encoding="utf-8")
     page = page.replace("<style></style>", f"<style>\n{style}</style>")
     page = page.replace("<script></script>", f'<script type="module">\n{licenses}{script}</script>')

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Where each member's cell lies. Zones stand side by side like words in lines, and the cells are as large as the room
-// allows. All lengths are CSS pixels.
+// Computes the member map's layout. Zones flow left to right and wrap, with the largest cell size that fits. All
+// lengths are CSS pixels.
 
-// Wide cells have room for a name.
+// The largest cell size, which also shows the member's name.
 const NAMED = { width: 116, height: 28, gap: 4, isNamed: true };
 const PITCHES = [26, 22, 18, 16, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2];
 const ROWS = [1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 18, 22, 27, 33, 40, 50, 60, 75, 100, 150];
@@ -10,7 +10,7 @@ export const LABEL = 22; // the height of a zone's name, above its cells
 const ZONE_GAP = 18;
 const LETTER = 7;
 const LABEL_MAX = 220;
-const ZONES_MAX = 100; // more zones share one block, because their names would fill the window
+const ZONES_MAX = 100; // above this, all zones share one block, because their labels would fill the window
 
 function squares(pitch) {
   const gap = pitch > 12 ? 3 : pitch > 7 ? 2 : pitch > 2 ? 1 : 0;
@@ -18,7 +18,7 @@ function squares(pitch) {
 }
 
 /** Puts each zone into a block of at most `rowsMax` rows, if the width allows it. */
-function place(zones, width, cell, rowsMax) {
+function arrangeBlocks(zones, width, cell, rowsMax) {
   const [stepX, stepY] = [cell.width + cell.gap, cell.height + cell.gap];
   const columnsMax = Math.max(1, Math.floor((width + cell.gap) / stepX));
   const blocks = [];
@@ -50,13 +50,13 @@ function place(zones, width, cell, rowsMax) {
   return { cell, stepX, stepY, blocks, height: y + lineHeight };
 }
 
-/** zones: {name, members}. If even the smallest cells need more than heightMax, the result is higher. */
+/** Lays out zones, each {name, members}. The result exceeds heightMax if even the smallest cells do not fit. */
 export function layOut(zones, width, heightMax) {
   if (zones.length > ZONES_MAX) zones = [{ name: "all zones", members: zones.flatMap((zone) => zone.members) }];
   let best;
   for (const cell of [NAMED, ...PITCHES.map(squares)]) {
     for (const rows of ROWS) {
-      const tried = place(zones, width, cell, rows);
+      const tried = arrangeBlocks(zones, width, cell, rows);
       if (best === undefined || best.cell !== cell || tried.height < best.height) best = tried;
     }
     if (best.height <= heightMax) return best;
@@ -64,14 +64,14 @@ export function layOut(zones, width, heightMax) {
   return best;
 }
 
-/** The top left corner of the cell with this number, in the order of zones. */
-export function cornerOf(layout, place) {
-  const block = layout.blocks.findLast((b) => b.first <= place);
-  const at = place - block.first;
+/** Returns the top left corner of the cell with this index in zone order. */
+export function cornerOf(layout, index) {
+  const block = layout.blocks.findLast((b) => b.first <= index);
+  const at = index - block.first;
   return [block.x + (at % block.columns) * layout.stepX, block.top + Math.floor(at / block.columns) * layout.stepY];
 }
 
-/** The number of the cell at this point, or -1. */
+/** Returns the index of the cell at a point, or -1. */
 export function cellAt(layout, x, y) {
   for (const block of layout.blocks) {
     const column = Math.floor((x - block.x) / layout.stepX);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How many members there are of each status. Each entry is a button that shows these alone.
+// Shows the member count for each status. Each entry is a button that filters by that status.
 
 import { STATUSES, mark, textOf } from "./status.js";
 import { count, element } from "./text.js";
 
 export class Legend {
-  /** choose(status): an entry was pressed. */
+  /** choose(status) is called when an entry is clicked. */
   constructor(root, choose) {
     this.entries = Object.keys(STATUSES).map((status) => {
       const text = element("span");
@@ -16,7 +16,7 @@ export class Legend {
     root.append(...this.entries.map((entry) => entry.button));
   }
 
-  /** counts: by status; chosen: the status that is shown alone. */
+  /** counts maps each status to its member count, and chosen is the active status filter. */
   draw(counts, chosen) {
     for (const { status, button, text } of this.entries) {
       button.hidden = !counts[status];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The page: the node's answers go into a few stores, and changes are drawn once per frame.
+// Entry point of the web UI. API responses update the data models, which are redrawn at most once per frame.
 
 import { Curves } from "./curves.js";
 import { Details } from "./details.js";
@@ -13,19 +13,19 @@ import { showNeighbors } from "./neighbors.js";
 import { Node } from "./node.js";
 import { drawDrops, drawTimes } from "./numbers.js";
 import { showOwners } from "./owners.js";
-import { List, repeat } from "./source.js";
+import { List, poll } from "./source.js";
 import { follow } from "./stream.js";
 import { Suspicions } from "./suspicions.js";
 import { Table } from "./table.js";
 import { drawTimeline } from "./timeline.js";
-import { timesTaken } from "./times.js";
+import { latencyRows } from "./times.js";
 import { Alarms } from "./alarms.js";
 
 const EVENTS_MAX = 5000;
 const VERDICT_PAUSE_MS = 50;
-const VERDICT_SIZE_MAX = 2000; // more members do not lengthen the pause, so that the title stays current
+const VERDICT_SIZE_MAX = 2000; // caps the size-dependent polling delay, so that the title stays current
 
-const at = (id) => document.getElementById(id);
+const byDomId = (id) => document.getElementById(id);
 
 const members = new Members();
 const suspicions = new Suspicions();
@@ -35,38 +35,38 @@ const list = new List(() => `members/changes?since=${members.revision}`);
 const problems = new List(() => "problems", VERDICT_PAUSE_MS, () => Math.min(members.byId.size, VERDICT_SIZE_MAX));
 let isFollowing = false;
 let verdict = null;
-let judged = ""; // the counts and alarms for which a verdict was last wanted
+let lastSummary = ""; // the counts and alarms at the last refresh of the problem list
 
-const details = new Details(at("details"));
+const details = new Details(byDomId("details"));
 const open = (member) => details.open(member, events);
-const say = (text) => (at("said").textContent = text);
-const map = new MemberMap({ cells: at("cells"), marks: at("marks"), hint: at("hint"), open, say });
-const node = new Node({ self: at("self"), seen: at("seen"), lost: at("lost"), facts: at("node") });
-const alarms = new Alarms({ title: at("title"), list: at("alarms"), open });
-const curves = new Curves(at("curves"));
-const frames = new Frames(drawWatched, [drawTable, drawLegend, drawStories, drawDetails]);
-const filters = new Filters(at("filters"), () => {
+const announce = (text) => (byDomId("said").textContent = text);
+const map = new MemberMap({ cells: byDomId("cells"), marks: byDomId("marks"), hint: byDomId("hint"), open, announce });
+const node = new Node({ self: byDomId("self"), seen: byDomId("seen"), lost: byDomId("lost"), properties: byDomId("node") });
+const alarms = new Alarms({ title: byDomId("title"), list: byDomId("alarms"), open });
+const curves = new Curves(byDomId("curves"));
+const frames = new Frames(drawUrgent, [drawTable, drawLegend, drawIncidents, drawDetails]);
+const filters = new Filters(byDomId("filters"), () => {
   map.invalidate();
-  frames.askNow();
+  frames.requestNow();
 });
-const legend = new Legend(at("legend"), (status) => filters.toggleStatus(status));
+const legend = new Legend(byDomId("legend"), (status) => filters.toggleStatus(status));
 const table = new Table({
-  ...{ table: at("members"), summary: at("found"), more: at("more"), open },
-  changed: () => frames.askNow(),
+  ...{ table: byDomId("members"), summary: byDomId("found"), more: byDomId("more"), open },
+  changed: () => frames.requestNow(),
 });
 
-function drawWatched() {
+function drawUrgent() {
   if (members.byId.size === 0 || node.info === null || verdict === null) return false;
   members.settle();
-  const diedAt = (id) => suspicions.stories.findLast((story) => story.id === id)?.diedAt;
+  const diedAt = (id) => suspicions.incidents.findLast((incident) => incident.id === id)?.diedAt;
   alarms.draw(verdict, (id) => members.byId.get(id), diedAt);
-  if (!node.isLost) document.title = at("title").textContent;
+  if (!node.isLost) document.title = byDomId("title").textContent;
   map.draw(members, filters.test());
   return true;
 }
 
 function drawTable() {
-  filters.offer(members.zones);
+  filters.setZones(members.zones);
   table.draw(members, filters.test());
 }
 
@@ -74,9 +74,9 @@ function drawLegend() {
   legend.draw(members.counts(), filters.status);
 }
 
-function drawStories() {
+function drawIncidents() {
   const zoneOf = (id) => members.byId.get(id)?.zone ?? null;
-  drawTimeline({ body: at("stories"), axis: at("axis"), none: at("calm") }, suspicions, zoneOf);
+  drawTimeline({ body: byDomId("stories"), axis: byDomId("axis"), none: byDomId("calm") }, suspicions, zoneOf);
 }
 
 function drawDetails() {
@@ -84,52 +84,52 @@ function drawDetails() {
   if (member !== undefined) details.draw(member, events);
 }
 
-function takeEvent(event) {
+function handleEvent(event) {
   events.push(event);
   if (events.length > EVENTS_MAX) events.shift();
   suspicions.add(event);
-  if (event.type !== "user" && event.type !== "message") problems.want();
-  if (!members.apply(event)) list.want();
-  frames.ask();
+  if (event.type !== "user" && event.type !== "message") problems.refresh();
+  if (!members.apply(event)) list.refresh();
+  frames.request();
 }
 
-function takeInfo(info) {
+function handleInfo(info) {
   const now = JSON.stringify([info.members, info.alarms]);
-  if (now !== judged) problems.want();
-  judged = now;
-  node.take(info);
-  if (members.byId.size > 0 && !members.agreesWith(info.members)) list.want();
-  frames.ask();
+  if (now !== lastSummary) problems.refresh();
+  lastSummary = now;
+  node.update(info);
+  if (members.byId.size > 0 && !members.agreesWith(info.members)) list.refresh();
+  frames.request();
 }
 
-function takeStats(stats) {
+function handleStats(stats) {
   const detections = suspicions.detections();
   figures.add(stats);
   curves.draw(figures, detections);
-  drawTimes(at("times"), timesTaken(stats, detections));
-  drawDrops({ body: at("drops"), none: at("no-drops") }, stats.drops);
-  showNeighbors({ section: at("near"), body: at("neighbors") }, stats);
-  showOwners({ section: at("groups"), body: at("owners") }, stats);
+  drawTimes(byDomId("times"), latencyRows(stats, detections));
+  drawDrops({ body: byDomId("drops"), none: byDomId("no-drops") }, stats.drops);
+  showNeighbors({ section: byDomId("near"), body: byDomId("neighbors") }, stats);
+  showOwners({ section: byDomId("groups"), body: byDomId("owners") }, stats);
 }
 
 function refit() {
   map.invalidate();
   curves.fit();
-  frames.ask();
+  frames.request();
 }
 
 window.addEventListener("resize", refit);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", refit);
-repeat("info", takeInfo, (error) => node.lose(error));
-repeat("stats", takeStats);
-problems.run((answer) => {
-  verdict = answer;
-  frames.ask();
+poll("info", handleInfo, (error) => node.showDisconnected(error));
+poll("stats", handleStats);
+problems.run((response) => {
+  verdict = response;
+  frames.request();
 });
-list.run((answer) => {
-  // Events begin after the first list, because thousands of old ones would delay the first picture.
-  if (!isFollowing) follow(takeEvent, () => list.want());
+list.run((response) => {
+  // Subscribe only after the first member list, because replaying old events would delay the first render.
+  if (!isFollowing) follow(handleEvent, () => list.refresh());
   isFollowing = true;
-  if (!members.replace(answer) || !members.catchUp(answer, events)) list.want();
-  frames.ask();
+  if (!members.replace(response) || !members.catchUp(response, events)) list.refresh();
+  frames.request();
 });

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A cell for each member. Only cells that changed are drawn again. Marks that lie above them (the cursor, rings around
-// failing members) have a canvas of their own.
+// The member map, with one cell per member. Only changed cells are redrawn. The cursor and the rings around failing
+// members are on a separate overlay canvas.
 
 import { cellAt, cornerOf, layOut } from "./layout.js";
 import { Painter } from "./paint.js";
@@ -15,24 +15,24 @@ export class MemberMap {
   cursor = -1;
   #version = -1;
 
-  /** hint: an element; open(member): a member was chosen; say(text): for screen readers. */
-  constructor({ cells, marks, hint, open, say }) {
-    Object.assign(this, { hint, open, say, root: marks });
+  /** hint is the tooltip element. open(member) handles a selection, and announce(text) informs screen readers. */
+  constructor({ cells, marks, hint, open, announce }) {
+    Object.assign(this, { hint, open, announce, root: marks });
     this.cells = new Painter(cells);
     this.marks = new Painter(marks);
-    marks.addEventListener("pointermove", (event) => this.#point(event));
+    marks.addEventListener("pointermove", (event) => this.#handlePointer(event));
     marks.addEventListener("pointerleave", () => this.#moveTo(-1));
-    marks.addEventListener("click", (event) => this.#point(event) && this.#choose());
-    marks.addEventListener("keydown", (event) => this.#press(event));
+    marks.addEventListener("click", (event) => this.#handlePointer(event) && this.#choose());
+    marks.addEventListener("keydown", (event) => this.#handleKey(event));
     marks.addEventListener("blur", () => this.#moveTo(-1));
   }
 
-  /** Everything is drawn again next time: another size, other colors, another filter. */
+  /** Forces a full redraw, for use after the size, colors, or filters change. */
   invalidate() {
     this.#version = -1;
   }
 
-  /** isShown(member): false for members that a filter leaves out. */
+  /** isShown(member) returns false for members that are filtered out. */
   draw(members, isShown) {
     this.members = members;
     if (this.#version !== members.version) this.#drawAll(isShown);
@@ -53,35 +53,35 @@ export class MemberMap {
     else for (const member of this.members.sorted) this.#drawOne(member, isShown);
   }
 
-  /** Draws neighbors that look alike as one wide cell. */
+  /** Draws each run of identical adjacent cells as one rectangle. */
   #drawRuns({ first, count, columns }, isShown) {
     const [{ sorted }, { cell }] = [this.members, this.layout];
     for (let from = 0, to = 1; to <= count; to++) {
       const [member, next] = [sorted[first + from], sorted[first + to]];
       if (to < count && to % columns !== 0 && next.status === member.status && isShown(next) === isShown(member)) continue;
       const run = { ...cell, width: (to - from) * cell.width };
-      this.cells.cell(member, ...cornerOf(this.layout, member.place), run, !isShown(member));
+      this.cells.cell(member, ...cornerOf(this.layout, member.index), run, !isShown(member));
       from = to;
     }
   }
 
   #redraw(member, isShown) {
-    if (this.members.byId.get(member.id) !== member) return; // it has gone since
+    if (this.members.byId.get(member.id) !== member) return; // removed since it changed
     const { width, height, gap } = this.layout.cell;
-    this.cells.clear(...cornerOf(this.layout, member.place), width, height, gap > 0 ? 0.5 : 0);
+    this.cells.clear(...cornerOf(this.layout, member.index), width, height, gap > 0 ? 0.5 : 0);
     this.#drawOne(member, isShown);
   }
 
   #drawOne(member, isShown) {
-    const [x, y] = cornerOf(this.layout, member.place);
+    const [x, y] = cornerOf(this.layout, member.index);
     this.cells.cell(member, x, y, this.layout.cell, !isShown(member));
   }
 
   #drawLabels() {
-    this.failing = [...this.members.unwell].filter((member) => FAILING.includes(member.status));
-    this.failing.sort((a, b) => a.place - b.place);
+    this.failing = [...this.members.notAlive].filter((member) => FAILING.includes(member.status));
+    this.failing.sort((a, b) => a.index - b.index);
     for (const block of this.layout.blocks) {
-      const isInside = ({ place }) => place >= block.first && place < block.first + block.count;
+      const isInside = ({ index }) => index >= block.first && index < block.first + block.count;
       this.cells.label(block, this.failing.filter(isInside).length);
     }
   }
@@ -95,35 +95,35 @@ export class MemberMap {
     if (this.cursor >= 0) this.#frame(this.cursor, 2, "ink");
   }
 
-  #frame(place, room, color) {
-    const { pen } = this.marks;
+  #frame(index, margin, color) {
+    const { context } = this.marks;
     const { width, height } = this.layout.cell;
-    const [x, y] = cornerOf(this.layout, place);
-    pen.strokeStyle = this.marks.color(color);
-    pen.lineWidth = 2;
-    pen.beginPath();
-    pen.roundRect(x - room, y - room, width + 2 * room, height + 2 * room, 3);
-    pen.stroke();
-    return [x + width + room, y + height / 2];
+    const [x, y] = cornerOf(this.layout, index);
+    context.strokeStyle = this.marks.color(color);
+    context.lineWidth = 2;
+    context.beginPath();
+    context.roundRect(x - margin, y - margin, width + 2 * margin, height + 2 * margin, 3);
+    context.stroke();
+    return [x + width + margin, y + height / 2];
   }
 
   #drawRing(member) {
-    const { pen } = this.marks;
-    const [x, y] = this.#frame(member.place, 4, member.status);
+    const { context } = this.marks;
+    const [x, y] = this.#frame(member.index, 4, member.status);
     const text = visible(member.name);
-    pen.font = `600 12px ${this.marks.font}`;
-    pen.textBaseline = "middle";
-    const width = pen.measureText(text).width + 10;
+    context.font = `600 12px ${this.marks.font}`;
+    context.textBaseline = "middle";
+    const width = context.measureText(text).width + 10;
     const left = x + width + 4 > this.root.clientWidth ? x - width - this.layout.cell.width - 12 : x + 4;
-    pen.fillStyle = this.marks.color(member.status);
-    pen.beginPath();
-    pen.roundRect(left, y - 9, width, 18, 3);
-    pen.fill();
-    pen.fillStyle = this.marks.color("paper");
-    pen.fillText(text, left + 5, y + 1);
+    context.fillStyle = this.marks.color(member.status);
+    context.beginPath();
+    context.roundRect(left, y - 9, width, 18, 3);
+    context.fill();
+    context.fillStyle = this.marks.color("paper");
+    context.fillText(text, left + 5, y + 1);
   }
 
-  #point(event) {
+  #handlePointer(event) {
     const box = this.root.getBoundingClientRect();
     this.#moveTo(this.layout ? cellAt(this.layout, event.clientX - box.left, event.clientY - box.top) : -1);
     return this.cursor >= 0;
@@ -133,37 +133,37 @@ export class MemberMap {
     if (this.cursor >= 0) this.open(this.members.sorted[this.cursor]);
   }
 
-  #moveTo(place) {
-    if (place === this.cursor || !this.layout) return;
-    this.cursor = place;
+  #moveTo(index) {
+    if (index === this.cursor || !this.layout) return;
+    this.cursor = index;
     this.#drawMarks();
-    this.hint.hidden = place < 0;
-    if (place < 0) return;
-    const member = this.members.sorted[place];
-    const [x, y] = cornerOf(this.layout, place);
+    this.hint.hidden = index < 0;
+    if (index < 0) return;
+    const member = this.members.sorted[index];
+    const [x, y] = cornerOf(this.layout, index);
     this.hint.textContent = `${visible(member.name)}, ${member.status}, zone ${visible(member.zone)}`;
     this.hint.style.left = `${Math.min(x, this.root.clientWidth - this.hint.offsetWidth)}px`;
     this.hint.style.top = `${y + this.layout.cell.height + 8}px`;
   }
 
-  #press(event) {
+  #handleKey(event) {
     const last = this.members.sorted.length - 1;
     const block = this.layout.blocks.findLast((b) => b.first <= Math.max(0, this.cursor));
     const at = this.cursor;
-    const places = {
+    const targets = {
       ArrowLeft: at - 1,
       ArrowRight: at + 1,
       ArrowUp: at - block.columns,
       ArrowDown: at + block.columns,
       Home: 0,
       End: last,
-      PageDown: this.failing.find((member) => member.place > at)?.place ?? at,
-      PageUp: this.failing.findLast((member) => member.place < at)?.place ?? at,
+      PageDown: this.failing.find((member) => member.index > at)?.index ?? at,
+      PageUp: this.failing.findLast((member) => member.index < at)?.index ?? at,
     };
     if (event.key === "Enter" || event.key === " ") this.#choose();
-    else if (event.key in places) this.#moveTo(Math.min(last, Math.max(0, places[event.key])));
+    else if (event.key in targets) this.#moveTo(Math.min(last, Math.max(0, targets[event.key])));
     else return;
     event.preventDefault();
-    this.say(this.hint.textContent);
+    this.announce(this.hint.textContent);
   }
 }

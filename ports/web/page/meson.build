@@ -1,4 +1,4 @@
-# The live page, as one file. uPlot draws its curves; scripts/install-deps --pictures gets it from npm.
+# Bundles the web UI into one file. It needs uPlot, which `scripts/install-deps --pictures` fetches from npm.
 uplot = 'node_modules/uplot'
 has_live_page = fs.exists(uplot / 'package.json')
 if has_live_page

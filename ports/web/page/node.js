@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The node that is asked: its identity, and whether it answers.
+// Shows the local node's identity and the connection status.
 
 import { now_ms } from "./source.js";
 import { duration, element, name, time, visible } from "./text.js";
 
 export class Node {
-  info = null; // the latest answer to `starling info`
+  info = null; // the latest v1/info response
 
-  constructor({ self, seen, lost, facts }) {
-    Object.assign(this, { self, seen, lost, facts });
+  constructor({ self, seen, lost, properties }) {
+    Object.assign(this, { self, seen, lost, properties });
   }
 
   get isLost() {
     return !this.lost.hidden;
   }
 
-  take(info) {
+  update(info) {
     this.info = info;
     this.lost.hidden = true;
     this.seen.textContent = time(now_ms());
     this.self.replaceChildren("cluster ", name(info.cluster), " as seen by ", name(info.name));
-    const said = {
+    const values = {
       "View hash": info.view_hash,
       Security: info.security,
       Port: `${info.port}, link ${info.link}`,
@@ -30,17 +30,17 @@ export class Node {
       Version: info.version,
     };
     const pair = ([term, value]) => element("div", {}, element("dt", {}, term), element("dd", {}, visible(value)));
-    this.facts.replaceChildren(...Object.entries(said).map(pair));
+    this.properties.replaceChildren(...Object.entries(values).map(pair));
   }
 
-  /** Keeps the old data on the page, and shows its time. */
-  lose(error) {
-    const why = error.isFromNode ? visible(error.message) : "starling-web is not responding";
+  /** Shows the connection error and the time of the stale data that remains on the page. */
+  showDisconnected(error) {
+    const reason = error.isFromNode ? visible(error.message) : "starling-web is not responding";
     const old = this.info === null ? "" : ` Showing data from ${this.seen.textContent}.`;
-    const text = `Disconnected: ${why}.${old} Retrying.`;
-    // Screen readers say it again whenever it is set.
+    const text = `Disconnected: ${reason}.${old} Retrying.`;
+    // Avoid redundant updates, which screen readers would announce again.
     if (this.lost.textContent !== text || this.lost.hidden) this.lost.textContent = text;
     this.lost.hidden = false;
-    document.title = `Disconnected: ${why}`;
+    document.title = `Disconnected: ${reason}`;
   }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Tables of figures.
+// The latency and drop tables.
 
 import { duration, element, figure } from "./text.js";
 
-/** Percentiles as a table: {text, half, p90, p99, longest, count}. */
+/** Draws one row for each {text, p50, p90, p99, longest, count}. */
 export function drawTimes(body, times) {
   const cell = (ms, isKnown) => element("td", {}, isKnown ? duration(ms) : "–");
   body.replaceChildren(
@@ -12,13 +12,13 @@ export function drawTimes(body, times) {
         "tr",
         {},
         element("th", { scope: "row" }, t.text),
-        ...[t.half, t.p90, t.p99, t.longest].map((ms) => cell(ms, t.count > 0)),
+        ...[t.p50, t.p90, t.p99, t.longest].map((ms) => cell(ms, t.count > 0)),
       ),
     ),
   );
 }
 
-/** Drops by reason, the most frequent now first. */
+/** Draws the drop counters, sorted by current rate. */
 export function drawDrops({ body, none }, drops) {
   const seen = drops.filter((drop) => drop.count > 0);
   seen.sort((a, b) => b.per_second - a.per_second || b.count - a.count);

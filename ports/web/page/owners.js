@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Groups, such as addresses, that have one owner at a time. Most nodes have none.
+// The table of VIP groups, which is hidden if there are none.
 
 import { read } from "./source.js";
 import { mark } from "./status.js";
@@ -15,17 +15,17 @@ function row([group, owner, ...cells]) {
   );
 }
 
-function cellsOf(one) {
-  const addresses = [one.address4, one.address6].filter(Boolean).join(", ") || "–";
-  const here = one.active ? `active: ${one.reason}` : one.reason;
-  return [one.group, one.owner, addresses, `${one.votes} of ${one.voters}`, here, String(one.changes)];
+function formatCells(entry) {
+  const addresses = [entry.address4, entry.address6].filter(Boolean).join(", ") || "–";
+  const localState = entry.active ? `active: ${entry.reason}` : entry.reason;
+  return [entry.group, entry.owner, addresses, `${entry.votes} of ${entry.voters}`, localState, String(entry.changes)];
 }
 
-/** Requests the groups only if there are any. stats: the answer to `starling stats`. */
+/** Fetches and shows the groups if the v1/stats response reports any. */
 export async function showOwners({ section, body }, stats) {
   section.hidden = !stats.vip?.groups;
   if (section.hidden) return;
   const { groups } = await read("vip").catch(() => ({ groups: [] }));
-  const rows = groups.map(cellsOf).map((cells) => [JSON.stringify(cells), () => row(cells)]);
+  const rows = groups.map(formatCells).map((cells) => [JSON.stringify(cells), () => row(cells)]);
   fill(body, rows);
 }

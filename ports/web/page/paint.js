@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Draws cells and what is written beside them. A square, which almost all cells are, costs a tenth of another shape.
+// Draws map cells and labels on a canvas. Most cells are squares, which draw ten times faster than other shapes.
 
 import { LABEL } from "./layout.js";
 import { STATUSES, drawnStatus } from "./status.js";
 import { count, visible } from "./text.js";
 
-const SOFT = 0.22; // opacity of members that a filter leaves out
+const DIMMED_OPACITY = 0.22; // opacity of filtered-out members
 const SHAPE_MIN = 3; // pixels; in a smaller cell, a shape would only make the color pale
 const PATHS = Object.fromEntries(Object.entries(STATUSES).map(([status, { shape }]) => [status, new Path2D(shape)]));
 
@@ -14,7 +14,7 @@ export class Painter {
 
   constructor(canvas) {
     this.canvas = canvas;
-    this.pen = canvas.getContext("2d");
+    this.context = canvas.getContext("2d");
   }
 
   /** Sizes the canvas, which clears it, and reads the colors again. */
@@ -26,7 +26,7 @@ export class Painter {
     this.style = getComputedStyle(this.canvas);
     this.font = this.style.fontFamily;
     this.#colors.clear();
-    this.pen.setTransform(this.scale, 0, 0, this.scale, 0, 0);
+    this.context.setTransform(this.scale, 0, 0, this.scale, 0, 0);
   }
 
   color(name) {
@@ -34,30 +34,30 @@ export class Painter {
     return this.#colors.get(name);
   }
 
-  /** margin: what was drawn may be rounded outwards. */
+  /** Clears a rectangle, plus a margin because drawing may have rounded outward. */
   clear(x = 0, y = 0, width = this.canvas.width, height = this.canvas.height, margin = 0.5) {
-    this.pen.clearRect(x - margin, y - margin, width + 2 * margin, height + 2 * margin);
+    this.context.clearRect(x - margin, y - margin, width + 2 * margin, height + 2 * margin);
   }
 
-  /** isSoft: a filter leaves it out. */
-  cell(member, x, y, cell, isSoft) {
+  /** Draws a member's cell, dimmed if it is filtered out. */
+  cell(member, x, y, cell, isDimmed) {
     const status = drawnStatus(member);
-    this.pen.globalAlpha = isSoft ? SOFT : 1;
+    this.context.globalAlpha = isDimmed ? DIMMED_OPACITY : 1;
     if (cell.isNamed) this.#tile(member, status, x, y, cell);
     else this.#shape(status, x, y, cell.height, cell.width);
-    this.pen.globalAlpha = 1;
+    this.context.globalAlpha = 1;
   }
 
-  /** A zone's name, how many members it has, and how many of them are failing. */
+  /** Draws a zone's name, member count, and number of failing members. */
   label(block, failing) {
-    const { pen } = this;
+    const { context } = this;
     this.clear(block.x, block.top - LABEL, block.width, LABEL - 2);
-    pen.textBaseline = "alphabetic";
+    context.textBaseline = "alphabetic";
     const draw = (text, x, color, weight = "") => {
-      pen.font = `${weight} 12px ${this.font}`;
-      pen.fillStyle = this.color(color);
-      pen.fillText(text, x, block.top - 8, Math.max(1, block.x + block.width - x));
-      return x + pen.measureText(text).width + 7;
+      context.font = `${weight} 12px ${this.font}`;
+      context.fillStyle = this.color(color);
+      context.fillText(text, x, block.top - 8, Math.max(1, block.x + block.width - x));
+      return x + context.measureText(text).width + 7;
     };
     let x = draw(visible(block.name), block.x, "ink", "600");
     if (x < block.x + block.width - 8) x = draw(count(block.count), x, "quiet");
@@ -65,29 +65,29 @@ export class Painter {
   }
 
   #tile(member, status, x, y, cell) {
-    const { pen } = this;
-    pen.save();
-    pen.fillStyle = this.color(`${status}-tile`);
-    pen.beginPath();
-    pen.roundRect(x, y, cell.width, cell.height, 3);
-    pen.fill();
-    pen.clip();
+    const { context } = this;
+    context.save();
+    context.fillStyle = this.color(`${status}-tile`);
+    context.beginPath();
+    context.roundRect(x, y, cell.width, cell.height, 3);
+    context.fill();
+    context.clip();
     this.#shape(status, x + 9, y + 9, 10);
-    pen.fillStyle = this.color(`${status}-text`);
-    pen.font = `${status === "alive" ? 500 : 600} 13px ${this.font}`;
-    pen.textBaseline = "middle";
-    pen.fillText(visible(member.name), x + 26, y + cell.height / 2 + 1);
-    pen.restore();
+    context.fillStyle = this.color(`${status}-text`);
+    context.font = `${status === "alive" ? 500 : 600} 13px ${this.font}`;
+    context.textBaseline = "middle";
+    context.fillText(visible(member.name), x + 26, y + cell.height / 2 + 1);
+    context.restore();
   }
 
-  /** On whole pixels of the screen, so that edges stay sharp. */
+  /** Draws a status shape, aligned to device pixels so that its edges stay sharp. */
   #shape(status, x, y, size, width = size) {
-    const { pen, scale } = this;
+    const { context, scale } = this;
     const [left, top, side, wide] = [x, y, size, width].map((length) => Math.round(length * scale));
-    pen.fillStyle = this.color(status);
-    if (status === "alive" || size < SHAPE_MIN) return pen.fillRect(left / scale, top / scale, wide / scale, side / scale);
-    pen.setTransform(side / 10, 0, 0, side / 10, left, top);
-    pen.fill(PATHS[status], "evenodd");
-    pen.setTransform(scale, 0, 0, scale, 0, 0);
+    context.fillStyle = this.color(status);
+    if (status === "alive" || size < SHAPE_MIN) return context.fillRect(left / scale, top / scale, wide / scale, side / scale);
+    context.setTransform(side / 10, 0, 0, side / 10, left, top);
+    context.fill(PATHS[status], "evenodd");
+    context.setTransform(scale, 0, 0, scale, 0, 0);
   }
 }

@@ -1,76 +1,76 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Polls the node through starling-web.
 
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 const PAUSE_MS = 1000;
-const LIST_PAUSE_MS = 300; // events that need a new list rarely come alone
-const LIST_COST = 10; // a list that takes long to read is read less often
-const MEMBER_PAUSE_MS = 1; // the most for each member: a short list is late only if the node or the network paused
+const LIST_PAUSE_MS = 300; // coalesces bursts of refresh requests
+const LIST_COST = 10; // after a fetch, pause for this multiple of its duration
+const MEMBER_PAUSE_MS = 1; // per-member cap on that pause, so that one stall does not delay a short list
 const LIST_AGE_MS = 60_000;
 
-let behind_ms = 0;
+let clockOffset_ms = 0;
 
-/* The time on the node's machine, which dates its events. */
-export const now_ms = () => Date.now() + behind_ms;
+/* Returns the current time by the node's clock, which event timestamps use. */
+export const now_ms = () => Date.now() + clockOffset_ms;
 
 function setClock(date) {
   const difference = Date.parse(date) - Date.now();
-  // The header has whole seconds.
-  behind_ms = Math.abs(difference) > 2000 ? difference : 0;
+  // Ignore small offsets, because the Date header has a resolution of one second.
+  clockOffset_ms = Math.abs(difference) > 2000 ? difference : 0;
 }
 
-/** Addresses are relative, so that the page may lie behind a proxy. Throws an Error that says what is wrong. */
-export async function read(what) {
-  const answer = await fetch(`v1/${what}`, { cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MS) });
-  setClock(answer.headers.get("date"));
-  const body = await answer.json().catch(() => ({ error: { text: answer.ok ? "the response was truncated" : null } }));
-  const text = body.error?.text ?? (answer.ok ? null : `starling-web returned HTTP ${answer.status}`);
+/** Fetches a JSON resource, or throws a descriptive Error. The URL is relative so that it works behind a proxy. */
+export async function read(path) {
+  const response = await fetch(`v1/${path}`, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS) });
+  setClock(response.headers.get("date"));
+  const body = await response.json().catch(() => ({ error: { text: response.ok ? "the response was truncated" : null } }));
+  const text = body.error?.text ?? (response.ok ? null : `starling-web returned HTTP ${response.status}`);
   if (text) throw Object.assign(new Error(text), { isFromNode: true });
   return body;
 }
 
-/* Calls take(answer) in a turn of its own, so that an error in it is reported and stops nothing else. */
-const hand = (take, answer) => setTimeout(take, 0, answer);
+/* Runs the handler in a separate task, so that an exception is reported without stopping the polling loop. */
+const dispatch = (onResponse, response) => setTimeout(onResponse, 0, response);
 
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
-/** take(body) gets each answer; lost(error) is called when there is none. */
-export async function repeat(what, take, lost = () => {}) {
+/** Polls a resource forever, calling onResponse(body) or onError(error) each time. */
+export async function poll(path, onResponse, onError = () => {}) {
   for (;;) {
     try {
-      hand(take, await read(what));
+      dispatch(onResponse, await read(path));
     } catch (error) {
-      lost(error);
+      onError(error);
     }
     await pause(PAUSE_MS);
   }
 }
 
-/* An answer that may be long. It is read again on request, with pauses in between. */
+/* A potentially large resource that is refetched on demand, with rate limiting, and about once per minute. */
 export class List {
-  #isWanted = true;
+  #isStale = true;
 
-  /** what(): the address to read next. */
-  constructor(what, pause_ms = LIST_PAUSE_MS, sizeOf = (answer) => answer.members.length) {
-    Object.assign(this, { what, pause_ms, sizeOf });
+  /** path() returns the resource to fetch next. */
+  constructor(path, pause_ms = LIST_PAUSE_MS, sizeOf = (response) => response.members.length) {
+    Object.assign(this, { path, pause_ms, sizeOf });
   }
 
-  want() {
-    this.#isWanted = true;
+  refresh() {
+    this.#isStale = true;
   }
 
-  async run(take) {
+  async run(onResponse) {
     for (let age = 0; ; age += this.pause_ms, await pause(this.pause_ms)) {
-      if (!this.#isWanted && age < LIST_AGE_MS) continue;
-      this.#isWanted = false;
+      if (!this.#isStale && age < LIST_AGE_MS) continue;
+      this.#isStale = false;
       const start = performance.now();
       try {
-        const answer = await read(this.what());
-        hand(take, answer);
+        const response = await read(this.path());
+        dispatch(onResponse, response);
         age = 0;
-        await pause(Math.min(LIST_COST * (performance.now() - start), MEMBER_PAUSE_MS * this.sizeOf(answer)));
+        await pause(Math.min(LIST_COST * (performance.now() - start), MEMBER_PAUSE_MS * this.sizeOf(response)));
       } catch {
-        this.#isWanted = true;
+        this.#isStale = true;
         if (this.pause_ms < LIST_PAUSE_MS) await pause(LIST_PAUSE_MS);
       }
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members' statuses, the gravest first. Each status has a color (page.css) and a shape, because colors alone do
-// not reach everybody. Shapes are paths on 10 x 10, filled by the even-odd rule, for the canvas and for SVG alike.
+// Member statuses, most severe first. Each has a color (page.css) and, for color-blind users, a shape. Shapes are 10 x
+// 10 paths with even-odd fill, used for both canvas and SVG.
 
 const SQUARE = "M0 0H10V10H0Z";
 
@@ -21,14 +21,14 @@ export const FAILING = ["dead", "unreachable", "suspect"];
 
 const IDLE = new Set(["pending", "maintenance", "draining", "expired", "unhealthy"]);
 
-/** A member that is alive, but gets no traffic for a reason of its own, is drawn as idle. */
+/** Returns the status to draw. Live members that are out of service are all drawn as idle. */
 export const drawnStatus = (member) => (IDLE.has(member.status) ? "idle" : member.status);
 
-export const gravity = Object.fromEntries(Object.keys(STATUSES).map((status, i) => [status, i]));
+export const severityRank = Object.fromEntries(Object.keys(STATUSES).map((status, i) => [status, i]));
 
 const SVG = "http://www.w3.org/2000/svg";
 
-/** The shape as a small picture. The word beside it says the same, so screen readers skip it. */
+/** Returns a status icon. It is hidden from screen readers because the adjacent text repeats it. */
 export function mark(status) {
   const svg = document.createElementNS(SVG, "svg");
   const path = document.createElementNS(SVG, "path");

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Events as they come. All tabs share one stream, because a browser opens no more than six connections to a server, and
-// a stream keeps one for itself.
+// The server-sent event stream. All tabs share one, because browsers allow only six connections per server.
 
 const ADDRESS = "v1/events";
 const RETRY_MS = 1000;
 
-/** Begins a stream; close() ends it. take(event) gets what comes; began() is called each time the server answers. */
-function connect(take, began) {
+/** Opens a stream and returns an object with close(). onOpen() is called after every reconnection too. */
+function connect(onEvent, onOpen) {
   let source, timer;
   const open = () => {
     source = new EventSource(ADDRESS);
-    source.onopen = began;
-    source.onmessage = (message) => take(JSON.parse(message.data));
+    source.onopen = onOpen;
+    source.onmessage = (message) => onEvent(JSON.parse(message.data));
     source.onerror = () => {
-      // The browser tries again by itself, except after an answer that is no stream.
+      // EventSource reconnects automatically, unless the response was not an event stream.
       if (source.readyState === EventSource.CLOSED) timer = setTimeout(open, RETRY_MS);
     };
   };
@@ -21,57 +20,55 @@ function connect(take, began) {
   return { close: () => (clearTimeout(timer), source.close()) };
 }
 
-/**
- * The tab that was shown last has the stream, because a browser may halt hidden ones. If that tab closes, another
- * begins its own.
- */
-async function shareOne(name, begin) {
+/** Uses a Web Lock to run the stream in the most recently shown tab, because browsers may suspend hidden ones. If that
+ * tab closes, another takes over. */
+async function shareAcrossTabs(name, openStream) {
   let held = 0;
   const hold = async (steal) => {
     let stream;
-    const keep = () => {
+    const onAcquired = () => {
       held++;
-      stream = begin();
+      stream = openStream();
       return new Promise(() => {}); // until another tab steals the lock
     };
-    await navigator.locks.request(name, { steal }, keep).catch(() => {
+    await navigator.locks.request(name, { steal }, onAcquired).catch(() => {
       held--;
       stream.close();
     });
   };
-  const look = () => document.hidden || held > 0 || hold(true);
-  document.addEventListener("visibilitychange", look);
-  look();
+  const checkVisibility = () => document.hidden || held > 0 || hold(true);
+  document.addEventListener("visibilitychange", checkVisibility);
+  checkVisibility();
   for (;;) await hold(false);
 }
 
-function openWhileShown(begin) {
+function openWhileShown(openStream) {
   let stream = null;
-  const look = () => {
+  const checkVisibility = () => {
     if (document.hidden) stream?.close();
-    stream = document.hidden ? null : (stream ?? begin());
+    stream = document.hidden ? null : (stream ?? openStream());
   };
-  document.addEventListener("visibilitychange", look);
-  look();
+  document.addEventListener("visibilitychange", checkVisibility);
+  checkVisibility();
 }
 
-/** Events, also those that the node still remembers. missed(): some may have been missed. */
-export function follow(take, missed) {
+/** Calls onEvent(event) for buffered and new events, and onGap() if some may have been missed. */
+export function follow(onEvent, onGap) {
   let last = null;
-  const hand = (event) => {
-    // After a break the node begins again with what it remembers; after its own restart, with number 1.
-    const had = event.instance_id === last?.instance_id ? last.sequence : 0;
-    if (event.sequence <= had || event.type === undefined) return;
-    if (event.sequence > had + 1) missed();
+  const deliver = (event) => {
+    // Skip the events replayed after a reconnection. Sequence numbers start over when the node restarts.
+    const lastSequence = event.instance_id === last?.instance_id ? last.sequence : 0;
+    if (event.sequence <= lastSequence || event.type === undefined) return;
+    if (event.sequence > lastSequence + 1) onGap();
     last = event;
-    take(event);
+    onEvent(event);
   };
-  // Browsers have locks only for pages from this machine or by HTTPS.
-  if (!navigator.locks) return openWhileShown(() => connect(hand, missed));
+  // Web Locks are available only in secure contexts (localhost or HTTPS).
+  if (!navigator.locks) return openWhileShown(() => connect(deliver, onGap));
   const name = new URL(ADDRESS, location).href;
   const tabs = new BroadcastChannel(name);
   // A tab that has not been shown yet has no older events; it only keeps its list, and so its title, up to date.
-  tabs.onmessage = ({ data }) => (last === null ? missed() : hand(data));
-  const share = (event) => (hand(event), tabs.postMessage(event));
-  shareOne(name, () => connect(share, missed));
+  tabs.onmessage = ({ data }) => (last === null ? onGap() : deliver(data));
+  const share = (event) => (deliver(event), tabs.postMessage(event));
+  shareAcrossTabs(name, () => connect(share, onGap));
 }

@@ -1,85 +1,85 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Events become stories: who accused whom, when, and how it ended.
+// Groups events into incidents, each of which tracks one suspicion from the accusation to its outcome.
 
-const STORIES_MAX = 20_000;
-// Members of a zone that fall silent together are one line.
-const TOGETHER_MS = 3000;
-const FEW = 3;
-const NEAR = /^neighbor-(down|up)$/;
+const INCIDENTS_MAX = 20_000;
+// More than UNGROUPED_MAX incidents in one zone, each within this time of the last, are shown as one row.
+const GROUP_WINDOW_MS = 3000;
+const UNGROUPED_MAX = 3;
+const NEIGHBOR_EVENT = /^neighbor-(down|up)$/;
 
 export class Suspicions {
-  stories = []; // oldest first
-  open = new Map(); // by the member's or zone's id
+  incidents = []; // oldest first
+  open = new Map(); // unresolved incidents by member or zone ID
 
-  /** event: a line of `starling events --json`. */
+  /** Processes one event, in the format of `starling events --json`. */
   add(event) {
     const at = event.time_ns / 1e6;
-    const near = NEAR.exec(event.type);
-    if (near) this.#neighbor({ ...event, id: `near ${event.id}` }, at, near[1]);
-    const story = this.open.get(event.id);
-    if (event.type === "zone-unreachable") this.#begin(event, at, { isZone: true });
-    else if (event.type === "zone-reachable") this.#end(event, story, at, "back");
-    else if (event.type === "suspect") this.#begin(event, at, { accuser: event.accuser_name ?? event.accuser });
+    const neighborMatch = NEIGHBOR_EVENT.exec(event.type);
+    if (neighborMatch) this.#neighbor({ ...event, id: `near ${event.id}` }, at, neighborMatch[1]);
+    const incident = this.open.get(event.id);
+    if (event.type === "zone-unreachable") this.#openIncident(event, at, { isZone: true });
+    else if (event.type === "zone-reachable") this.#closeIncident(event, incident, at, "back");
+    else if (event.type === "suspect") this.#openIncident(event, at, { accuser: event.accuser_name ?? event.accuser });
     else if (event.type === "self-suspected") this.#refute(event, at);
-    else if (event.type === "dead") this.#die(event, story, at);
-    else if (event.type === "alive" && story !== undefined) this.#end(event, story, at, "back");
+    else if (event.type === "dead") this.#recordDeath(event, incident, at);
+    else if (event.type === "alive" && incident !== undefined) this.#closeIncident(event, incident, at, "back");
     else if (event.type === "left" || event.type === "removed" || event.type === "reaped") {
-      this.#end(event, story, at, event.type);
+      this.#closeIncident(event, incident, at, event.type);
     }
   }
 
-  /** How long suspicions took that ended with a death, in ms. */
+  /** Returns the suspect-to-dead times in ms. */
   detections() {
-    return this.stories.filter((s) => s.diedAt && s.accuser).map((s) => s.diedAt - s.from);
+    return this.incidents.filter((s) => s.diedAt && s.accuser).map((s) => s.diedAt - s.from);
   }
 
-  /** Newest first; those of a zone that began together are one: {stories, ...}. */
+  /** Returns {zone, incidents} groups, newest first. Simultaneous incidents in one zone share a group. */
   grouped(zoneOf) {
     const groups = [];
     const latest = new Map(); // by zone
-    for (const story of this.stories) {
-      const zone = story.isZone ? null : zoneOf(story.id);
+    for (const incident of this.incidents) {
+      const zone = incident.isZone ? null : zoneOf(incident.id);
       let group = zone === null ? undefined : latest.get(zone);
-      if (group === undefined || story.from - group.until > TOGETHER_MS) {
-        group = { zone, stories: [] };
+      if (group === undefined || incident.from - group.until > GROUP_WINDOW_MS) {
+        group = { zone, incidents: [] };
         groups.push(group);
         latest.set(zone, group);
       }
-      group.stories.push(story);
-      group.until = story.from;
+      group.incidents.push(incident);
+      group.until = incident.from;
     }
     return groups
-      .flatMap((g) => (g.stories.length > FEW ? [g] : g.stories.map((story) => ({ ...g, stories: [story] }))))
-      .sort((a, b) => b.stories[0].from - a.stories[0].from);
+      .flatMap((g) => (g.incidents.length > UNGROUPED_MAX ? [g] : g.incidents.map((incident) => ({ ...g, incidents: [incident] }))))
+      .sort((a, b) => b.incidents[0].from - a.incidents[0].from);
   }
 
-  #begin(event, from, more) {
-    const story = { id: event.id, name: event.name, from, ...more };
-    this.open.set(event.id, story);
-    this.stories.push(story);
-    if (this.stories.length > STORIES_MAX) this.stories.shift();
+  #openIncident(event, from, more) {
+    const incident = { id: event.id, name: event.name, from, ...more };
+    this.open.set(event.id, incident);
+    this.incidents.push(incident);
+    if (this.incidents.length > INCIDENTS_MAX) this.incidents.shift();
   }
 
-  /* A fast neighbor is probed by this node alone, in addition to the cluster's own detection. */
+  /* Fast probing is local to this node, so it is tracked separately from the cluster's suspicions. */
   #neighbor(event, at, state) {
-    const story = this.open.get(event.id);
-    if (state === "down") this.#begin(event, at, { isNear: true });
-    else if (state === "up") this.#end(event, story, at, "back");
+    const incident = this.open.get(event.id);
+    if (state === "down") this.#openIncident(event, at, { isFastProbe: true });
+    else if (state === "up") this.#closeIncident(event, incident, at, "back");
   }
 
-  /** This node itself was accused, and has answered already. */
+  /** Records a suspicion of this node, which it has already refuted. */
   #refute(event, at) {
-    this.#begin(event, at, {});
-    this.#end(event, this.open.get(event.id), at, "refuted");
+    this.#openIncident(event, at, {});
+    this.#closeIncident(event, this.open.get(event.id), at, "refuted");
   }
 
-  #die(event, story, at) {
-    if (story === undefined || story.diedAt) this.#begin(event, at, {});
-    Object.assign(this.open.get(event.id), { diedAt: at, judge: event.accuser_name ?? event.accuser });
+  #recordDeath(event, incident, at) {
+    if (incident === undefined || incident.diedAt) this.#openIncident(event, at, {});
+    Object.assign(this.open.get(event.id), { diedAt: at, declaredBy: event.accuser_name ?? event.accuser });
   }
 
-  #end(event, story, endedAt, end) {
-    if (story !== undefined) Object.assign(story, { endedAt, end });
+  #closeIncident(event, incident, endedAt, end) {
+    if (incident !== undefined) Object.assign(incident, { endedAt, end });
     this.open.delete(event.id);
   }
 }

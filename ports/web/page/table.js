@@ -3,26 +3,26 @@
 
 import { tagsOf } from "./filters.js";
 import { byName } from "./members.js";
-import { drawnStatus, gravity, mark } from "./status.js";
+import { drawnStatus, severityRank, mark } from "./status.js";
 import { count, element, fill, name, visible } from "./text.js";
 
 const ROWS = 50;
 const MORE = 4; // "Show more" multiplies the rows by this
 
-const WORDS = new Intl.Collator("en", { numeric: true });
+const COLLATOR = new Intl.Collator("en", { numeric: true });
 const ORDERS = {
   status: () => 0, // statuses change often, so only the rows that may be shown are sorted by them
   name: byName,
   zone: () => 0, // members are in this order already
-  address: (a, b) => WORDS.compare(a.address ?? "", b.address ?? ""),
+  address: (a, b) => COLLATOR.compare(a.address ?? "", b.address ?? ""),
 };
 
-const byStatus = (a, b) => gravity[drawnStatus(a)] - gravity[drawnStatus(b)] || a.place - b.place;
+const byStatus = (a, b) => severityRank[drawnStatus(a)] - severityRank[drawnStatus(b)] || a.index - b.index;
 
 const pathText = ({ address, state }) => (state === "down" ? `${address} (down)` : address);
 const addressesOf = (m) => (m.paths?.length > 0 ? m.paths.map(pathText).join(", ") : m.address);
 
-/** All that a row shows. */
+/** Returns a key that changes whenever the row's contents do. */
 const keyOf = (m) => JSON.stringify([m.id, m.name, m.status, m.zone, addressesOf(m), m.tags_text, m.self]);
 
 export class Table {
@@ -32,7 +32,7 @@ export class Table {
   #sorted = [];
   #sortedAs = "";
 
-  /** changed(): the reader wants other rows; open(member): this one. */
+  /** changed() is called when the user sorts or expands the table, and open(member) when a row is selected. */
   constructor({ table, summary, more, open, changed }) {
     Object.assign(this, { table, summary, more, open, changed });
     more.addEventListener("click", () => {
@@ -44,13 +44,13 @@ export class Table {
     }
   }
 
-  /** isShown(member): false for members that a filter leaves out. */
+  /** isShown(member) returns false for members that are filtered out. */
   draw(members, isShown) {
     const found = this.#inOrder(members).filter(isShown);
     if (this.#isReversed) found.reverse();
-    let first = found.slice(0, this.#rows + members.unwell.size);
+    let first = found.slice(0, this.#rows + members.notAlive.size);
     if (this.#order === "status") {
-      first = [...new Set([...first, ...members.unwell])].filter(isShown).sort(byStatus);
+      first = [...new Set([...first, ...members.notAlive])].filter(isShown).sort(byStatus);
       if (this.#isReversed) first.reverse();
     }
     const shown = first.slice(0, this.#rows);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Text for the page. Names, tags and values come from strangers, so all text becomes text nodes, never HTML.
+// DOM and formatting helpers. Names, tags, and values are untrusted, so text is never parsed as HTML.
 
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cn}\p{Cs}]/gu;
 const NUMBER = new Intl.NumberFormat("en");
@@ -7,22 +7,20 @@ const TIME = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digi
 const DAY = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
 const DAY_MS = 86_400_000;
 
-/** Makes an element. Attributes that are null or false are left out. */
+/** Creates an element, omitting attributes that are null or false. */
 export function element(tag, attributes = {}, ...children) {
-  const made = document.createElement(tag);
+  const created = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
-    if (value !== null && value !== false) made.setAttribute(name, value);
+    if (value !== null && value !== false) created.setAttribute(name, value);
   }
-  made.append(...children);
-  return made;
+  created.append(...children);
+  return created;
 }
 
-const filled = new WeakMap(); // rows by key, of each element
+const filled = new WeakMap(); // parent element -> its rows by key
 
-/**
- * Puts rows into an element, and leaves those there that are the same as before, with the reader's focus and selection.
- * rows: [key, make]; the key holds all that is shown.
- */
+/** Updates an element's children from [key, make] pairs. Rows with an unchanged key are reused, which preserves focus
+ * and selection, so the key must cover everything that the row shows. */
 export function fill(parent, rows) {
   const before = filled.get(parent) ?? new Map();
   const now = new Map(rows.map(([key, make]) => [key, before.get(key) ?? make()]));
@@ -35,12 +33,12 @@ export function fill(parent, rows) {
   }
 }
 
-/** Characters that could hide or turn around what stands beside them become visible. */
+/** Replaces control, bidirectional, and other invisible characters that could disguise nearby text. */
 export function visible(text) {
   return String(text ?? "").replace(INVISIBLE, "\u{fffd}");
 }
 
-/** A name from the cluster: set apart, so that it cannot pass for words of the page. */
+/** Renders an untrusted name in its own style, so that it cannot be mistaken for the page's text. */
 export function name(text) {
   return element("bdi", { class: "name" }, visible(text));
 }
@@ -50,7 +48,7 @@ export function count(number) {
 }
 
 /** "1 member", "2 members". */
-export function counted(number, noun) {
+export function pluralize(number, noun) {
   return `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 }
 

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Latency, from the node's histograms and from what became of suspicions. All in ms.
+// Computes latency statistics, in ms, from the node's histograms and from observed suspicions.
 
 const SHORTEST_MS = 0.001; // a logarithmic axis has no 0
 const ms = (ns) => ns / 1e6;
 
-/**
- * Returns the percentile `share` of the last second's times; null if there were none. buckets: cumulative rates of
- * times up to each `up_to_ns`.
- */
+/** Interpolates the quantile `share` over the last second, or returns null without samples. Each bucket holds the
+ * cumulative rate of samples up to its `up_to_ns`. */
 export function percentileNow(buckets, share) {
   const wanted = share * buckets.at(-1).per_second;
   if (wanted === 0) return null;
@@ -17,19 +15,19 @@ export function percentileNow(buckets, share) {
   return ms(before.up_to_ns + part * (to.up_to_ns - before.up_to_ns));
 }
 
-/** Rows of a table: {text, half, p90, p99, longest, count}. detections: from accusations until deaths. */
-export function timesTaken(stats, detections) {
+/** Returns the latency table's rows. detections lists the suspect-to-dead times. */
+export function latencyRows(stats, detections) {
   const of = (text, h) => ({
     text,
     count: h.count,
-    half: ms(h.p50),
+    p50: ms(h.p50),
     p90: ms(h.p90),
     p99: ms(h.p99),
     longest: ms(h.max),
   });
   const sorted = detections.toSorted((a, b) => a - b);
   const at = (share) => sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))];
-  const found = { count: sorted.length, half: at(0.5), p90: at(0.9), p99: at(0.99), longest: sorted.at(-1) };
+  const found = { count: sorted.length, p50: at(0.5), p90: at(0.9), p99: at(0.99), longest: sorted.at(-1) };
   return [
     of("Packet processing", stats.packet_latency_ns),
     of("Probe RTT", stats.probe_rtt_ns),
@@ -38,16 +36,16 @@ export function timesTaken(stats, detections) {
   ];
 }
 
-/** Cumulative distributions: columns of times, and of percentages of detections and of convergence. */
-export function spread(stats, detections) {
+/** Returns three uPlot columns: durations, the detection CDF, and the convergence CDF, both in percent. */
+export function cdfColumns(stats, detections) {
   const { convergence_lag_buckets: buckets, convergence_lag_ns: all } = stats;
-  const sorted = detections.map((taken) => Math.max(SHORTEST_MS, taken)).sort((a, b) => a - b);
+  const sorted = detections.map((elapsed) => Math.max(SHORTEST_MS, elapsed)).sort((a, b) => a - b);
   const until = buckets.findIndex((bucket) => bucket.count === all.count);
   const agreed =
     all.count === 0 ? [] : buckets.slice(0, until + 1).filter((b, i) => b.count > 0 || buckets[i + 1].count > 0);
   const points = [
-    ...sorted.slice(0, 1).map((taken) => [taken, 0, null]),
-    ...sorted.map((taken, i) => [taken, (100 * (i + 1)) / sorted.length, null]),
+    ...sorted.slice(0, 1).map((elapsed) => [elapsed, 0, null]),
+    ...sorted.map((elapsed, i) => [elapsed, (100 * (i + 1)) / sorted.length, null]),
     ...agreed.map((bucket) => [ms(bucket.up_to_ns), null, (100 * bucket.count) / all.count]),
   ];
   points.sort((a, b) => a[0] - b[0]);

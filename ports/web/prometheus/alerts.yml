@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Alerts of Starling for Prometheus, whose scrape of starling-web is the job "starling". alerts_test.yml tests them.
+# Prometheus alerting rules. They expect the job "starling" to scrape starling-web, and are tested by alerts_test.yml.
 groups:
   - name: starling
     rules:

@@ -1,6 +1,6 @@
 {{/* SPDX-License-Identifier: BSD-3-Clause */}}
 
-{{/* What all pods have. Their user is "nobody", whose group may read the key and use the control socket. */}}
+{{/* Settings common to all pods. They run as "nobody", whose group may read the key and use the control socket. */}}
 {{- define "starling.pod" -}}
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
@@ -12,7 +12,7 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
-{{/* A container's security context at the level "restricted". */}}
+{{/* Container security context for the "restricted" Pod Security Standard. */}}
 {{- define "starling.restricted" -}}
 {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
 {{- end }}

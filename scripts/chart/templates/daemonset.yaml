@@ -60,14 +60,14 @@ spec:
         {{- include "starling.image" . | nindent 8 }}
         env:
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-        # The node saves here, for its next start, whether it drains and some members' addresses.
+        # The node persists its drain state and some member addresses here across restarts.
         - {name: STATE_DIRECTORY, value: /var/lib/starling}
         # DPDK would otherwise try the read-only /tmp.
         - {name: RUNTIME_DIRECTORY, value: /run}
         resources: {{ toJson .Values.resources }}
         {{- with .Values.polling }}
         args: {{ toJson .args }}
-        # Kubernetes gives capabilities to root alone.
+        # Kubernetes grants added capabilities only to root.
         securityContext:
           runAsUser: 0
           runAsNonRoot: false
@@ -77,7 +77,7 @@ spec:
         {{- else }}
         securityContext: {{ include "starling.restricted" . }}
         {{- end }}
-        # starling-web answers for the node. If it hangs itself, its own probe restarts it before this one fails.
+        # This probe goes through starling-web. If starling-web hangs, its own probe restarts it before this one fails.
         livenessProbe: {httpGet: {path: /v1/info, port: 7980}, timeoutSeconds: 5, failureThreshold: 9}
         volumeMounts:
         - {name: configuration, mountPath: /etc/starling, readOnly: true}

@@ -2,7 +2,7 @@
 {{- if .Values.controller.enabled }}
 {{- $replicas := include "starling.replicas" . }}
 {{- $maxUnavailable := sub $replicas 1 | max 1 }}
-# A few copies without a leader, and no DaemonSet, because this token must not lie on every machine.
+# A few leaderless replicas. A DaemonSet would put this privileged token on every Node.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: starling-kube, namespace: {{ .Release.Namespace }}}
@@ -86,7 +86,7 @@ metadata: {name: starling-kube, namespace: default}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: starling-kube}
 subjects: [{kind: ServiceAccount, name: starling-kube, namespace: {{ .Release.Namespace }}}]
 ---
-# The right to patch pods/status would also let the token change a pod's address, phase and labels.
+# Without this policy, permission to patch pods/status would also allow changing a pod's address, phase, and labels.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: starling-kube}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The seeds: its DNS name has the addresses of all pods, also of those that have not joined yet.
+# Headless Service for seed discovery. It resolves to all pods, including those that have not joined yet.
 apiVersion: v1
 kind: Service
 metadata: {name: starling, namespace: {{ .Release.Namespace }}}
@@ -11,7 +11,7 @@ spec:
   - {name: gossip, port: 7947, protocol: UDP}
   - {name: metrics, port: 7980}
 ---
-# Leads each pod to the node of its own machine, also while that node drains.
+# Routes each client to the Starling pod on its own Node, even while that pod is draining.
 apiVersion: v1
 kind: Service
 metadata: {name: starling-local, namespace: {{ .Release.Namespace }}}

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A load balancer in a DPDK loop: packets for one address go to a live member with the tag
- * role=backend, which answers its client directly.
+/* A DPDK load balancer with direct server return. It forwards packets for one service address to
+ * live members tagged role=backend.
  *
- *     forwarder [EAL's arguments] -- NAME IPV4 SEED SERVICE KEYS
+ *     forwarder [EAL options] -- NAME IPV4 SEED SERVICE KEYS
  *
  * KEYS is the path of the key file, or "insecure" to run without encryption.
- * A flow keeps its backend while that lives. The network of all addresses has 24 bits. */
+ * A flow stays on its backend while that backend is up. All addresses are in one /24. */
 #include <arpa/inet.h>
 #include <rte_eal.h>
 #include <rte_ethdev.h>
@@ -16,11 +16,11 @@
 #include <stdio.h>
 #include <string.h>
 
-static volatile sig_atomic_t must_end;
+static volatile sig_atomic_t force_quit;
 
-static void end(int signal_number)
+static void handle_signal(int signal_number)
 {
-    must_end = signal_number;
+    force_quit = signal_number;
 }
 
 static struct rte_mempool *open_port(void)
@@ -36,13 +36,13 @@ static struct rte_mempool *open_port(void)
     return packets;
 }
 
-static struct sl_endpoint endpoint_of(const char *ipv4)
+static struct sl_endpoint parse_endpoint(const char *ipv4)
 {
     const in_addr_t ip = inet_addr(ipv4);
     return sl_endpoint_v4((const uint8_t *)&ip, SL_UDP_PORT);
 }
 
-/* The backend's MAC address takes the place of this host's. */
+/* Picks a backend and rewrites the MAC addresses. Returns false if the packet must be dropped. */
 static bool steer(const struct sl_dpdk *dpdk, const struct sl_pool *backends, in_addr_t service,
                   struct rte_mbuf *m)
 {
@@ -61,7 +61,7 @@ static bool steer(const struct sl_dpdk *dpdk, const struct sl_pool *backends, in
 
 static void serve(struct sl_dpdk *dpdk, struct sl_pool *backends, in_addr_t service)
 {
-    while (!must_end) {
+    while (!force_quit) {
         struct rte_mbuf *packets[32];
         uint16_t count = rte_eth_rx_burst(0, 0, packets, 32), ready = 0;
         count = sl_dpdk_rx(dpdk, 0, packets, count);
@@ -78,39 +78,38 @@ static void serve(struct sl_dpdk *dpdk, struct sl_pool *backends, in_addr_t serv
     }
 }
 
-int main(int count, char **arguments)
+int main(int count, char **argv)
 {
-    char keys[4096] = "", why[SL_ERRBUF_SIZE] = "no port";
-    int used = rte_eal_init(count, arguments);
+    char keys[4096] = "", errbuf[SL_ERRBUF_SIZE] = "no port";
+    int used = rte_eal_init(count, argv);
     if (used < 0 || count - used < 6)
-        return fprintf(stderr,
-                       "usage: forwarder [EAL's arguments] -- NAME IPV4 SEED SERVICE KEYS\n"),
+        return fprintf(stderr, "usage: forwarder [EAL options] -- NAME IPV4 SEED SERVICE KEYS\n"),
                2;
-    arguments += used;
-    FILE *file = fopen(arguments[5], "r");
+    argv += used;
+    FILE *file = fopen(argv[5], "r");
     if (file != NULL)
         keys[fread(keys, 1, sizeof(keys) - 1, file)] = '\0';
     struct sl_node_options node = {
-        .size_bytes = sizeof(node), .cluster = "demo", .name = arguments[1], .profile = "fast"};
-    node.v4 = endpoint_of(arguments[2]);
+        .size_bytes = sizeof(node), .cluster = "demo", .name = argv[1], .profile = "fast"};
+    node.v4 = parse_endpoint(argv[2]);
     node.max_pause_ns = 200000000;
     node.keys = keys[0] != '\0' ? keys : NULL;
-    node.is_insecure = strcmp(arguments[5], "insecure") == 0;
+    node.is_insecure = strcmp(argv[5], "insecure") == 0;
     struct sl_dpdk_options options = {
         .size_bytes = sizeof(options), .node = &node, .v4.prefix_bits = 24, .workers = 1};
     options.packets = open_port();
-    const struct sl_endpoint seed = endpoint_of(arguments[3]);
+    const struct sl_endpoint seed = parse_endpoint(argv[3]);
     struct sl_dpdk *dpdk;
     const struct sl_pool_options filter = {.size_bytes = sizeof(filter), .tag = "role=backend"};
     struct sl_pool *backends;
-    if (options.packets == NULL || sl_dpdk_attach(&options, &dpdk, why) != 0 ||
+    if (options.packets == NULL || sl_dpdk_attach(&options, &dpdk, errbuf) != 0 ||
         sl_pool_create(sl_dpdk_node(dpdk), &filter, &backends) != 0)
-        return fprintf(stderr, "forwarder: %s\n", why), 1;
-    signal(SIGINT, end);
-    signal(SIGTERM, end);
+        return fprintf(stderr, "forwarder: %s\n", errbuf), 1;
+    signal(SIGINT, handle_signal);
+    signal(SIGTERM, handle_signal);
     sl_dpdk_begin(dpdk, 0);
     sl_node_join(sl_dpdk_node(dpdk), 0, &seed, 1);
-    serve(dpdk, backends, inet_addr(arguments[4]));
+    serve(dpdk, backends, inet_addr(argv[4]));
     sl_pool_destroy(backends);
     sl_dpdk_end(dpdk, 0);
     sl_dpdk_detach(dpdk);

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A member on port 0 of a forwarder with one packet core, for one C file of that program. The
- * environment configures it, so that the program's own arguments stay as they are:
+/* Embeds a node on port 0 of a single-core forwarder. Include it in one C file. It is configured
+ * through the environment, so the application's command line is unchanged:
  *
- *     STARLING_NAME, STARLING_ADDRESS, STARLING_SEED   needed; the network has 24 bits
+ *     STARLING_NAME, STARLING_ADDRESS, STARLING_SEED   required; the network is a /24
  *     STARLING_KEYS        the text of the cluster's key file
  *     STARLING_INSECURE    if set, the node may run without keys, and so without encryption
- *     STARLING_FAST        if set, next hops are fast neighbors
+ *     STARLING_FAST        if set, enables fast probing of the next hops
  *     STARLING_SOCKET      path of a control socket
  *     STARLING_TELEMETRY   if set, DPDK's telemetry shows the node
- *     STARLING_SAVED       a file that keeps the next hops for the next start
+ *     STARLING_SAVED       file in which the next hops persist across restarts
  *
  * Next hops are the members with the tag role=hop. docs/l3fwd.md explains the parts. */
 #include <arpa/inet.h>
@@ -20,14 +20,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define GUEST_BURST  32
-#define GUEST_ROUNDS 64 /* under full load, the node gets a turn in one of this many rounds */
+#define GUEST_BURST 32
+#under full load, poll the node once in this many iterations
 
 static struct {
-    struct sl_dpdk *dpdk; /* NULL: it did not start, and all calls for it do nothing */
+    struct sl_dpdk *dpdk; /* NULL if startup failed, which makes all calls no-ops */
     struct sl_pool *hops;
     unsigned rounds;
-    bool is_behind; /* the last burst was full, so more packets wait */
+    bool is_behind; /* the last burst was full, so more packets are queued */
 } guest;
 
 static inline struct sl_endpoint guest_endpoint(const char *variable)
@@ -47,7 +47,7 @@ static inline void guest_log(void *context, int level, const char *line)
     fprintf(stderr, "<%d>starling: %s\n", level, line);
 }
 
-/* Call it in the thread that forwards. tx_queue: the one that this thread uses on port 0. */
+/* Call this on the forwarding thread. tx_queue is that thread's TX queue on port 0. */
 static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
 {
     const struct sl_node_options node = {
@@ -93,8 +93,8 @@ static inline uint16_t guest_rx(uint16_t port, struct rte_mbuf **packets, uint16
     return port == 0 ? sl_dpdk_rx(guest.dpdk, 0, packets, count) : count;
 }
 
-/* Call it in each round of the loop. false: the node had no turn, because packets wait. */
-static inline bool guest_turn(void)
+/* Call this in every loop iteration. Returns false if polling was skipped due to an RX backlog. */
+static inline bool guest_poll(void)
 {
     const bool must_wait = guest.is_behind && ++guest.rounds % GUEST_ROUNDS != 0;
     guest.is_behind = false;
@@ -121,7 +121,7 @@ static inline bool guest_has_left(void)
            event.type == SL_EVENT_SELF_LEFT;
 }
 
-/* Leaves the cluster, so that the others need not find this node dead. */
+/* Leaves the cluster gracefully, so that other members do not have to detect a failure. */
 static inline void guest_close(void)
 {
     struct rte_mbuf *packets[GUEST_BURST];

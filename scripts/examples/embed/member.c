@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A sealed member that prints who comes and goes. */
+/* Joins an encrypted cluster and prints its events. */
 #include <starling/agent.h>
 #include <stdio.h>
 
-int main(int count, const char **words)
+int main(int argc, const char **argv)
 {
-    if (count < 4)
+    if (argc < 4)
         return fprintf(stderr, "usage: member NAME HOST:PORT KEYFILE [SEED...]\n"), 2;
-    struct sl_node_options node = {sizeof(node), .cluster = "demo", .name = words[1]};
-    struct sl_agent_options options = {sizeof(options), &node, .listen = words[2],
-                                       .key_file = words[3], .seeds = words + 4};
+    struct sl_node_options node = {sizeof(node), .cluster = "demo", .name = argv[1]};
+    struct sl_agent_options options = {sizeof(options), &node, .listen = argv[2],
+                                       .key_file = argv[3], .seeds = argv + 4};
     struct sl_agent *agent;
     char errbuf[SL_ERRBUF_SIZE];
     if (sl_agent_start(&options, &agent, errbuf) != 0)

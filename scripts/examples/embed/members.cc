@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// In C++: prints the members whenever they have changed: members NAME IPV4 [SEED]
+// C++ example that prints the member list whenever it changes. Usage: members NAME IPV4 [SEED]
 #include <starling/members.h>
 
 #include <iostream>
@@ -23,31 +23,30 @@ static void print(const sl_node *node)
     std::cout << std::endl;
 }
 
-int main(int count, char **arguments)
+int main(int argc, char **argv)
 {
-    sl_endpoint own, seed;
-    if (count < 3 || !udp_address(arguments[2], &own) ||
-        (count > 3 && !udp_address(arguments[3], &seed))) {
+    sl_endpoint local, seed;
+    if (argc < 3 || !udp_address(argv[2], &local) || (argc > 3 && !udp_address(argv[3], &seed))) {
         std::cerr << "usage: members NAME IPV4 [SEED]\n";
         return 2;
     }
-    int fd = udp_open(&own);
+    int fd = udp_open(&local);
     sl_node_options options{};
     options.size_bytes = sizeof(options);
     options.cluster = "demo";
-    options.name = arguments[1];
-    options.v4 = own;
+    options.name = argv[1];
+    options.v4 = local;
     options.is_insecure = 1; // set options.keys in production
     options.context = &fd;
     options.send = udp_send;
-    sl_node *made = nullptr;
+    sl_node *created = nullptr;
     char errbuf[SL_ERRBUF_SIZE] = "the address is in use";
-    if (fd < 0 || sl_node_create(&options, udp_now_ns(), &made, errbuf) != 0) {
+    if (fd < 0 || sl_node_create(&options, udp_now_ns(), &created, errbuf) != 0) {
         std::cerr << errbuf << "\n";
         return 1;
     }
-    Node node(made, sl_node_destroy);
-    sl_node_join(node.get(), udp_now_ns(), &seed, count > 3);
+    Node node(created, sl_node_destroy);
+    sl_node_join(node.get(), udp_now_ns(), &seed, argc > 3);
     for (uint64_t printed = 0;; udp_serve(fd, node.get(), udp_now_ns() + 100000000)) {
         if (sl_node_view_version(node.get()) == printed)
             continue;

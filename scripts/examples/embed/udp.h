@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The outside of a node for the examples with a loop of their own: a UDP socket and a clock. */
+/* UDP socket and clock helpers for the examples that run their own event loop. */
 #include <arpa/inet.h>
 #include <poll.h>
 #include <starling/node.h>
@@ -18,15 +18,15 @@ static inline uint64_t udp_now_ns(void)
 static inline bool udp_address(const char *ipv4, struct sl_endpoint *out)
 {
     uint8_t ip[4];
-    bool is_good = inet_pton(AF_INET, ipv4, ip) == 1;
+    bool is_valid = inet_pton(AF_INET, ipv4, ip) == 1;
     *out = sl_endpoint_v4(ip, SL_UDP_PORT);
-    return is_good;
+    return is_valid;
 }
 
-/* Returns a socket at this address, or -1. */
-static inline int udp_open(const struct sl_endpoint *own)
+/* Returns a socket bound to the address, or -1 on error. */
+static inline int udp_open(const struct sl_endpoint *local)
 {
-    struct sockaddr_in6 address = sl_endpoint_to_socket(own);
+    struct sockaddr_in6 address = sl_endpoint_to_socket(local);
     int fd = socket(AF_INET6, SOCK_DGRAM, 0);
     if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
         return fd;
@@ -34,14 +34,14 @@ static inline int udp_open(const struct sl_endpoint *own)
     return -1;
 }
 
-/* The `send` function for the node's options; their context points to the socket. */
+/* The node's `send` callback. The context points to the socket descriptor. */
 static inline void udp_send(void *fd, const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
     struct sockaddr_in6 address = sl_endpoint_to_socket(to);
     (void)!sendto(*(const int *)fd, frame, bytes, 0, (struct sockaddr *)&address, sizeof(address));
 }
 
-/* Serves the node until this time. */
+/* Runs the node's timers and receives its packets until until_ns. */
 static inline void udp_serve(int fd, struct sl_node *node, uint64_t until_ns)
 {
     uint8_t frame[SL_FRAME_BYTES];

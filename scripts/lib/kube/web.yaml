@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The Service that the demo and the tests watch. It has two pods on each of three machines.
+# The Service that the demo and the tests watch. It has two pods on each of three hosts.
 apiVersion: v1
 kind: Service
 metadata: {name: web}
