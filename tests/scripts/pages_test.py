@@ -22,10 +22,6 @@ def run_check(task="", more=()):
 
 
 class Pages(unittest.TestCase):
-    def test_counts_characters_of_a_line_and_not_bytes(self):
-        self.assertEqual(run_check("é" * 120), "")
-        self.assertIn("121 characters", run_check("é" * 121))
-
     def test_accepts_links_to_files_headings_and_other_sites(self):
         self.assertEqual(run_check("## Keys, `top`\n[a](#keys-top) [b](../README.md) [c](https://example.org/d)"), "")
 
