@@ -19,6 +19,7 @@ CLONE_NEWNET = 0x40000000
 TEMPLATES = pathlib.Path(__file__).resolve().parents[2] / "scripts/chart/templates"
 CHART = "".join(file.read_text(encoding="utf-8") for file in TEMPLATES.iterdir())
 USER, GROUP, FILE_GROUP, MODE = (re.search(rf"{name}: (\d\d+)", CHART)[1] for name in ("runAsUser", "runAsGroup", "fsGroup", "defaultMode"))
+CONFIG = re.search(r"\[security\][^{]*", CHART)[0]
 
 
 def in_pod(program, *words):
@@ -37,6 +38,8 @@ def make_volumes():
     for name, mode in ("run", 0o2777), ("..data", 0o755):
         (directory / name).mkdir()
         (directory / name).chmod(mode)
+    (directory / "node.conf").write_text(CONFIG.replace("/secret", str(directory)))
+    (directory / "node.conf").chmod(0o644)
     (directory / "keys").symlink_to("..data/keys")
     (directory / "keys").write_text(f"AES-128-GCM {'1' * 64}\n")
     os.chown(directory / "keys", 0, int(FILE_GROUP))
@@ -52,7 +55,7 @@ with tempfile.TemporaryDirectory() as temporary:
     directory = pathlib.Path(temporary)
     make_volumes()
     subprocess.run(in_pod("starling-kube", "--version"), check=True)
-    with subprocess.Popen(in_pod("starlingd", "--node.name=n1", "--cluster.name=pods", "--eal.memory=64MiB", f"--security.key_file={directory}/keys",
+    with subprocess.Popen(in_pod("starlingd", "--node.name=n1", "--cluster.name=pods", "--eal.memory=64MiB", f"--config={directory}/node.conf",
                                  f"--control.socket={directory}/run/sock"), stdin=subprocess.DEVNULL) as node:
         try:
             end = time.monotonic() + 120

@@ -44,7 +44,7 @@ spec:
             [cluster]
             name = {{ .Values.clusterName }}
             [security]
-            keys = /secret/keys
+            key_file = /secret/keys
             {{- if not (regexMatch `(?m)^\s*memory\b` .Values.config) }}
             [eal]
             memory = 64MiB
