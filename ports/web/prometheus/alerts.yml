@@ -35,21 +35,21 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "a health check fails on {{ $labels.instance }}"
-          advice: "starling info, on that machine, shows the check and its output"
+          summary: "A health check fails on {{ $labels.instance }}"
+          description: "Run starling info on that host to see the check and its output."
       - alert: StarlingCheckFlapping
         expr: increase(starling_checks_failures_total[10m]) > 5
         labels: {severity: warning}
         annotations:
-          summary: "a health check keeps failing and recovering on {{ $labels.instance }}"
-          advice: "look for a service in a crash loop; the log of starlingd names the check"
+          summary: "A health check keeps failing and recovering on {{ $labels.instance }}"
+          description: "Look for a service in a crash loop. The starlingd log names the check."
       - alert: StarlingBfdSessionDown
         expr: starling_bfd_sessions_down > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "a BFD session of {{ $labels.instance }} is down"
-          advice: "starling bfd peers, on that machine, names the peer"
+          summary: "A BFD session of {{ $labels.instance }} is down"
+          description: "Run starling bfd peers on that host to identify the peer."
       - alert: StarlingMassExpiry
         expr: starling_alarms{kind="mass-expiry"} > 0
         labels: {severity: critical}
