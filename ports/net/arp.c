@@ -64,12 +64,12 @@ struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_
     msg.has_mac = rte_is_valid_assigned_ether_addr(&msg.mac);
     msg.is_v4 = true;
     msg.overrides = true;
-    msg.probes_me = msg.has_mac && is_probe(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *), arp);
     msg.answers_probe = arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REPLY) &&
                         arp->arp_data.arp_tip == 0 &&
                         rte_is_same_ether_addr(&arp->arp_data.arp_tha, &net->mac);
     msg.asks_me = msg.has_mac && arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REQUEST) &&
                   memcmp(&arp->arp_data.arp_tip, net->v4.address, 4) == 0;
+    msg.probes_me = msg.asks_me && is_probe(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *), arp);
     return msg;
 }
 

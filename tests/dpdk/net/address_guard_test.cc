@@ -204,6 +204,14 @@ TEST_F(AddressGuard, OneThatAsksForAnAddressInUseIsAnsweredAndTold)
 
 /* Switches track their hosts by such requests: to one host alone, or to all in another host's
  * name. */
+TEST_F(AddressGuard, ProbeForUnspecifiedAddressIsNoConflict)
+{
+    sl_neighbor_start(table, now);
+    run(10 * MS);
+    receive(ethernet(EVERYBODY_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, NOBODY, ZERO)));
+    EXPECT_EQ(state(), SL_ADDRESS_ASKING);
+}
+
 TEST_F(AddressGuard, WhatOnlyLooksLikeAProbeEndsNobodyAndIsNoConflict)
 {
     const Bytes to_one =
