@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Request parsing, dispatch, pipelining, and output buffering for one control client. */
 #include "ports/control/call.h"
 
 #include <errno.h>
@@ -16,9 +17,9 @@
 #include "ports/os/local_peer.h"
 #include "ports/os/log_event.h"
 
-#define CALL_LINE  "control socket: %s by uid %u, process %u: %s"
-#define OK_LINE    "{\"ok\": true}\n"
-#define KEPT_BYTES 65536u /* a larger buffer for output is freed when it is empty */
+#define CALL_LINE             "control socket: %s by uid %u, process %u: %s"
+#define OK_LINE               "{\"ok\": true}\n"
+#define IDLE_BUFFER_BYTES_MAX 65536u /* larger output buffers are freed once they drain */
 
 #define DECLARE(name) extern const struct sl_request sl_##name##_requests[];
 #define TABLE(name)   sl_##name##_requests,
@@ -28,31 +29,31 @@ static const struct sl_request *const tables[] = {sl_node_requests, sl_state_req
 
 /* ---- output ---- */
 
-static int append(const char *bytes, size_t count, void *session)
+static int append_output(const char *bytes, size_t count, void *session)
 {
     struct sl_control_session *s = session;
     if (s->out_room - s->out_end < count) {
-        const size_t room = (s->out_end + count) * 3 / 2 + 4096;
-        char *grown = realloc(s->out, room);
+        const size_t capacity = (s->out_end + count) * 3 / 2 + 4096;
+        char *grown = realloc(s->out, capacity);
         if (grown == NULL)
             return -1;
         s->out = grown;
-        s->out_room = room;
+        s->out_room = capacity;
     }
     memcpy(s->out + s->out_end, bytes, count);
     s->out_end += count;
     return 0;
 }
 
-static void put(struct sl_control_session *s, json_t *line)
+static void queue_line(struct sl_control_session *s, json_t *line)
 {
-    if (json_dump_callback(line, append, s, 0) != 0 || append("\n", 1, s) != 0)
+    if (json_dump_callback(line, append_output, s, 0) != 0 || append_output("\n", 1, s) != 0)
         s->end = SL_CONTROL_END_MEMORY;
     json_decref(line);
 }
 
-/* 0: all is sent; -EAGAIN: the client must read first; or another -errno. */
-static int flush(struct sl_control_session *s)
+/* Return 0 once all output is sent, -EAGAIN if the socket is full, or another -errno. */
+static int flush_output(struct sl_control_session *s)
 {
     while (s->out_at < s->out_end) {
         const ssize_t sent = send(s->source.fd, s->out + s->out_at, s->out_end - s->out_at,
@@ -63,7 +64,7 @@ static int flush(struct sl_control_session *s)
         s->deadline_ns = UINT64_MAX;
     }
     s->out_at = s->out_end = 0;
-    if (s->out_room > KEPT_BYTES) {
+    if (s->out_room > IDLE_BUFFER_BYTES_MAX) {
         free(s->out);
         s->out = NULL;
         s->out_room = 0;
@@ -71,10 +72,10 @@ static int flush(struct sl_control_session *s)
     return 0;
 }
 
-/* ---- the end of a call ---- */
+/* ---- Call completion ---- */
 
 /* strerror() would mislead: "No space left on device" would send an operator to the disk. */
-static const char *refusal_text(int error)
+static const char *default_error_text(int error)
 {
     static const struct {
         int error;
@@ -110,20 +111,21 @@ static const char *refusal_text(int error)
     return strerror(error);
 }
 
-static void put_end(struct sl_control_session *s, int status, const char *why, json_t *result)
+static void queue_status_line(struct sl_control_session *s, int status, const char *message,
+                              json_t *result)
 {
     if (status == 0 && result == NULL) { /* the reply to every write, so skip the encoder */
-        if (append(OK_LINE, strlen(OK_LINE), s) != 0)
+        if (append_output(OK_LINE, strlen(OK_LINE), s) != 0)
             s->end = SL_CONTROL_END_MEMORY;
         return;
     }
     json_t *line = json_pack("{s:b}", "ok", status == 0);
     if (status != 0)
         json_object_update_new(line, json_pack("{s:s?, s:o}", "error", strerrorname_np(-status),
-                                               "text", sl_text_json(why)));
+                                               "text", sl_text_json(message)));
     else
         json_object_update(line, result);
-    put(s, line);
+    queue_line(s, line);
 }
 
 static void log_call(const struct sl_call *call, int status, const char *outcome)
@@ -180,11 +182,13 @@ static void detach_call(struct sl_call *call)
 void sl_call_done(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
-    const char *why = status == 0 ? "done" : call->why[0] ? call->why : refusal_text(-status);
+    const char *message = status == 0    ? "done"
+                          : call->why[0] ? call->why
+                                         : default_error_text(-status);
     (void)token;
-    log_call(call, status, why);
+    log_call(call, status, message);
     if (call->session != NULL) {
-        put_end(call->session, status, why, call->result);
+        queue_status_line(call->session, status, message, call->result);
         call->session->source.due_ns = 0;
         end_watch(call);
         detach_call(call);
@@ -203,16 +207,16 @@ void sl_call_retry(struct sl_call *call, uint64_t delay_ns)
     call->session->source.due_ns = call->retry_ns;
 }
 
-/* ---- what a request's function may do ---- */
+/* ---- Handler API ---- */
 
 /* A random number identifies this process, because neither its pid nor the time can: a container
  * starts with the same pid, and a clock may be set back. */
 uint32_t sl_control_life(void)
 {
-    static uint32_t life;
-    if (life == 0 && getrandom(&life, sizeof(life), 0) == sizeof(life))
-        life |= 1;
-    return life;
+    static uint32_t instance_id;
+    if (instance_id == 0 && getrandom(&instance_id, sizeof(instance_id), 0) == sizeof(instance_id))
+        instance_id |= 1;
+    return instance_id;
 }
 
 int sl_call_refuse(struct sl_call *call, int error, const char *format, ...)
@@ -227,17 +231,17 @@ int sl_call_refuse(struct sl_call *call, int error, const char *format, ...)
 int sl_call_unpack(struct sl_call *call, const char *format, ...)
 {
     json_error_t error;
-    va_list places;
-    va_start(places, format);
-    const int failed = json_vunpack_ex(call->arguments, &error, 0, format, places);
-    va_end(places);
+    va_list args;
+    va_start(args, format);
+    const int failed = json_vunpack_ex(call->arguments, &error, 0, format, args);
+    va_end(args);
     return failed ? sl_call_refuse(call, EBADMSG, "a field is wrong or missing: %s", error.text)
                   : 0;
 }
 
 void sl_call_put(struct sl_call *call, json_t *item)
 {
-    put(call->session, item);
+    queue_line(call->session, item);
 }
 
 int sl_call_answer(struct sl_call *call, json_t *result)
@@ -248,36 +252,38 @@ int sl_call_answer(struct sl_call *call, json_t *result)
 
 int sl_call_watch(struct sl_call *call)
 {
-    struct sl_node_watch *begun = NULL;
+    struct sl_node_watch *watch = NULL;
     end_watch(call);
     if (!call->may_change && call->session->readers->watches == SL_WATCHES_MAX / 2)
         return sl_call_refuse(call, EMFILE, "readers have half of the node's watches; end one");
-    const int error = call->node->watch(call->node->context, &call->query, &begun);
-    call->watch = error == 0 ? begun : NULL;
+    const int error = call->node->watch(call->node->context, &call->query, &watch);
+    call->watch = error == 0 ? watch : NULL;
     call->session->readers->watches += call->watch != NULL && !call->may_change;
     return error;
 }
 
-/* No output waits while a function runs for the first time, so the line may be sent directly. */
+/* The output buffer is empty on a handler's first invocation, so it is safe to bypass it. */
 int sl_call_hand_over(struct sl_call *call)
 {
     static char line[] = OK_LINE;
-    _Alignas(struct cmsghdr) char room[CMSG_SPACE(sizeof(int))] = {0};
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {0};
     struct iovec part = {line, sizeof(line) - 1};
-    struct msghdr message = {
-        .msg_iov = &part, .msg_iovlen = 1, .msg_control = room, .msg_controllen = sizeof(room)};
+    struct msghdr message = {.msg_iov = &part,
+                             .msg_iovlen = 1,
+                             .msg_control = control,
+                             .msg_controllen = sizeof(control)};
     struct cmsghdr *rights = CMSG_FIRSTHDR(&message);
-    int ends[2], *own = &call->session->source.fd;
+    int ends[2], *session_fd = &call->session->source.fd;
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return -errno;
     *rights = (struct cmsghdr){
         .cmsg_len = CMSG_LEN(sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
     memcpy(CMSG_DATA(rights), &ends[1], sizeof(int));
-    const int error = sendmsg(*own, &message, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0;
+    const int error = sendmsg(*session_fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0;
     close(ends[1]);
-    sl_local_peer_close(error == 0 ? *own : ends[0]);
+    sl_local_peer_close(error == 0 ? *session_fd : ends[0]);
     if (error == 0) {
-        *own = ends[0];
+        *session_fd = ends[0];
         log_call(call, 0, "begins");
     }
     return error;
@@ -285,7 +291,7 @@ int sl_call_hand_over(struct sl_call *call)
 
 void sl_call_write(struct sl_call *call, const void *bytes, size_t count)
 {
-    if (append(bytes, count, call->session) != 0)
+    if (append_output(bytes, count, call->session) != 0)
         call->session->end = SL_CONTROL_END_MEMORY;
 }
 
@@ -296,18 +302,18 @@ int sl_call_submit(struct sl_call *call, sl_command_run_fn run, const void *argu
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
-/* ---- a client's turn ---- */
+/* ---- Session processing ---- */
 
-enum turn {
-    TURN_AGAIN, /* go on as soon as the loop's other sources have run */
-    TURN_NEXT,  /* a write was pipelined, so start the next request immediately */
-    TURN_READ,  /* wait for more input */
-    TURN_WRITE, /* wait until the client has read */
-    TURN_WAIT,  /* wait for the node */
-    TURN_CLOSE,
+enum step {
+    STEP_AGAIN, /* continue after the loop's other sources have run */
+    STEP_NEXT,  /* a write was pipelined, so start the next request immediately */
+    STEP_READ,  /* wait for more input */
+    STEP_WRITE, /* wait until the client has read */
+    STEP_WAIT,  /* wait for the node */
+    STEP_CLOSE,
 };
 
-static const struct sl_request *find(const char *name)
+static const struct sl_request *find_request(const char *name)
 {
     for (size_t i = 0; tables[i] != NULL; i++) {
         for (const struct sl_request *request = tables[i]; request->name != NULL; request++) {
@@ -318,8 +324,8 @@ static const struct sl_request *find(const char *name)
     return NULL;
 }
 
-/* Finds the request that a line names. 0 or -errno. */
-static int parse(struct sl_call *call, const char *line, size_t bytes)
+/* Parse a request line, find its handler, and check permissions. Return 0 or -errno. */
+static int parse_request(struct sl_call *call, const char *line, size_t bytes)
 {
     json_error_t error;
     const char *name;
@@ -328,7 +334,7 @@ static int parse(struct sl_call *call, const char *line, size_t bytes)
         return sl_call_refuse(call, EBADMSG, "the line is not JSON: %s", error.text);
     if (sl_call_unpack(call, "{s:s}", "request", &name) != 0)
         return -EBADMSG;
-    call->request = find(name);
+    call->request = find_request(name);
     if (call->request == NULL)
         return sl_call_refuse(call, EBADRQC,
                               "starlingd %s has no request '%.40s'; correct the name, "
@@ -351,70 +357,70 @@ static bool pipeline_call(struct sl_control_session *s)
 
 /* Only a write may start behind other writes, so that reads see their effects. If it fails, it runs
  * again later, which keeps replies in order. */
-static enum turn run(struct sl_control_session *s)
+static enum step run_handler(struct sl_control_session *s)
 {
     const bool is_behind = !LIST_EMPTY(&s->pipeline);
     const int error = s->call->parse_error;
     if (is_behind && (error != 0 || !s->call->request->is_routine))
-        return TURN_WAIT;
+        return STEP_WAIT;
     if (s->call->retry_ns != 0 && sl_loop_now_ns() < s->call->retry_ns)
-        return TURN_WAIT;
+        return STEP_WAIT;
     s->call->retry_ns = 0;
     const int status = error != 0 ? error : s->call->request->run(s->call);
-    if (s->call == NULL) /* the node has called sl_call_done() at once */
-        return TURN_AGAIN;
+    if (s->call == NULL) /* the call completed synchronously */
+        return STEP_AGAIN;
     if (is_behind && status < 0)
-        return TURN_WAIT;
+        return STEP_WAIT;
     s->call->is_first = false;
     s->call->is_pending = status == SL_CALL_PENDING && s->call->retry_ns == 0;
     if (s->call->is_pending && pipeline_call(s))
-        return TURN_NEXT;
+        return STEP_NEXT;
     if (status <= 0)
         sl_call_done(s->call, 0, status);
-    return status > SL_CALL_MORE ? TURN_WAIT : TURN_AGAIN;
+    return status > SL_CALL_MORE ? STEP_WAIT : STEP_AGAIN;
 }
 
-/* Begins to answer the first `bytes` of the input. */
-static enum turn begin(struct sl_control_session *s, size_t bytes)
+/* Start a call for the request line in the first `bytes` of the input buffer. */
+static enum step start_call(struct sl_control_session *s, size_t bytes)
 {
     s->call = malloc(sizeof(*s->call));
     if (s->call == NULL)
-        return TURN_CLOSE;
+        return STEP_CLOSE;
     *s->call = (struct sl_call){.node = s->node,
                                 .may_change = s->may_change,
                                 .is_first = true,
                                 .session = s,
                                 .uid = s->uid,
                                 .pid = s->pid};
-    s->call->parse_error = parse(s->call, s->in, bytes);
+    s->call->parse_error = parse_request(s->call, s->in, bytes);
     s->in_bytes -= bytes;
     memmove(s->in, s->in + bytes, s->in_bytes);
     s->has_asked = true;
-    return run(s);
+    return run_handler(s);
 }
 
-static enum turn take_line(struct sl_control_session *s)
+static enum step read_request(struct sl_control_session *s)
 {
     const char *end;
     while ((end = memchr(s->in, '\n', s->in_bytes)) == NULL && s->in_bytes < sizeof(s->in)) {
         const ssize_t got =
             sl_local_peer_receive(s->source.fd, s->in + s->in_bytes, sizeof(s->in) - s->in_bytes);
         if (got == 0 && !LIST_EMPTY(&s->pipeline)) /* a half-closed client still reads replies */
-            return TURN_WAIT;
+            return STEP_WAIT;
         if (got <= 0)
-            return got == -EAGAIN ? TURN_READ : TURN_CLOSE;
+            return got == -EAGAIN ? STEP_READ : STEP_CLOSE;
         s->in_bytes += (size_t)got;
     }
     if (end != NULL)
-        return begin(s, (size_t)(end + 1 - s->in));
+        return start_call(s, (size_t)(end + 1 - s->in));
     if (!LIST_EMPTY(&s->pipeline))
-        return TURN_WAIT;
+        return STEP_WAIT;
     s->end = SL_CONTROL_END_PROTOCOL;
-    put_end(s, -EMSGSIZE, "the line is longer than any request", NULL);
-    return TURN_AGAIN;
+    queue_status_line(s, -EMSGSIZE, "the line is longer than any request", NULL);
+    return STEP_AGAIN;
 }
 
-/* While output waits, events stay in the node, which may have to forget some. */
+/* The node's event feed may overwrite events while this client's output is blocked. */
 static bool has_missed_events(const struct sl_call *call)
 {
     struct sl_feed_event event;
@@ -424,40 +430,40 @@ static bool has_missed_events(const struct sl_call *call)
             (call->node->event(call->node->context, &ahead, &event) > 0 && ahead.lost > 0));
 }
 
-/* Output goes before work, so that a client that does not read costs one run's output at most. */
-static enum turn take_turn(struct sl_control_session *s)
+/* Flush before running a handler, so that a stalled client buffers at most one batch of output. */
+static enum step process_session(struct sl_control_session *s)
 {
-    enum turn turn = TURN_WAIT;
+    enum step step = STEP_WAIT;
     if (s->call != NULL && has_missed_events(s->call))
         s->end = SL_CONTROL_END_SLOW;
-    int error = s->end > SL_CONTROL_END_PROTOCOL ? -ECANCELED : flush(s);
+    int error = s->end > SL_CONTROL_END_PROTOCOL ? -ECANCELED : flush_output(s);
     if (error == 0 && s->end != SL_CONTROL_OPEN)
-        return TURN_CLOSE;
+        return STEP_CLOSE;
     if (error == 0 && (s->call == NULL || !s->call->is_pending || pipeline_call(s))) {
-        turn = s->call != NULL ? run(s) : take_line(s);
-        while (turn == TURN_NEXT)
-            turn = take_line(s);
-        error = s->end == SL_CONTROL_END_MEMORY ? -ENOMEM : flush(s);
+        step = s->call != NULL ? run_handler(s) : read_request(s);
+        while (step == STEP_NEXT)
+            step = read_request(s);
+        error = s->end == SL_CONTROL_END_MEMORY ? -ENOMEM : flush_output(s);
     }
-    return error == 0 ? turn : error == -EAGAIN ? TURN_WRITE : TURN_CLOSE;
+    return error == 0 ? step : error == -EAGAIN ? STEP_WRITE : STEP_CLOSE;
 }
 
 bool sl_control_session_serve(struct sl_control_session *s, short ready, uint32_t unread_ms)
 {
-    const enum turn turn = take_turn(s);
-    if (turn == TURN_CLOSE || (sl_control_session_is_busy(s) && (ready & (POLLHUP | POLLERR)) != 0))
+    const enum step step = process_session(s);
+    if (step == STEP_CLOSE || (sl_control_session_is_busy(s) && (ready & (POLLHUP | POLLERR)) != 0))
         return false;
-    if (turn == TURN_WRITE && s->call != NULL)
+    if (step == STEP_WRITE && s->call != NULL)
         s->call->is_lagging = true;
-    const bool is_unread = turn == TURN_WRITE && (s->call == NULL || !s->call->is_endless);
+    const bool is_unread = step == STEP_WRITE && (s->call == NULL || !s->call->is_endless);
     if (s->has_asked && !is_unread)
         s->deadline_ns = UINT64_MAX;
     else if (s->deadline_ns == UINT64_MAX)
         s->deadline_ns = sl_loop_now_ns() + unread_ms * 1000000ull;
-    s->source.due_ns = turn == TURN_AGAIN ? 0 : s->deadline_ns;
-    if (turn == TURN_WAIT && s->call != NULL && s->call->retry_ns != 0)
+    s->source.due_ns = step == STEP_AGAIN ? 0 : s->deadline_ns;
+    if (step == STEP_WAIT && s->call != NULL && s->call->retry_ns != 0)
         s->source.due_ns = s->call->retry_ns;
-    s->source.events = turn == TURN_READ ? POLLIN : turn == TURN_WRITE ? POLLOUT : 0;
+    s->source.events = step == STEP_READ ? POLLIN : step == STEP_WRITE ? POLLOUT : 0;
     s->source.wants_news = s->call != NULL;
     return true;
 }
@@ -465,7 +471,7 @@ bool sl_control_session_serve(struct sl_control_session *s, short ready, uint32_
 void sl_control_session_close(struct sl_control_session *s)
 {
     if (s->end == SL_CONTROL_OPEN)
-        flush(s);
+        flush_output(s);
     while (!LIST_EMPTY(&s->pipeline))
         detach_call(LIST_FIRST(&s->pipeline));
     if (s->call != NULL && s->call->is_pending)

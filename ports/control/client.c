@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Blocking control socket client. */
 #include "ports/control/client.h"
 
 #include <errno.h>
@@ -37,27 +38,27 @@ int sl_control_send(struct sl_control_client *client, const char *request, json_
     return send_all(client->fd, line, bytes + 1);
 }
 
-/* Makes a socket give up after the client's timeout. 0 or -errno. */
-static int set_patience(const struct sl_control_client *client)
+/* Apply the client's timeout to its socket. Return 0 or -errno. */
+static int set_socket_timeout(const struct sl_control_client *client)
 {
-    const struct timeval patience = {client->timeout_ms / 1000, client->timeout_ms % 1000 * 1000};
-    if (setsockopt(client->fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) != 0 ||
-        setsockopt(client->fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) != 0)
+    const struct timeval timeout = {client->timeout_ms / 1000, client->timeout_ms % 1000 * 1000};
+    if (setsockopt(client->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) != 0 ||
+        setsockopt(client->fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) != 0)
         return -errno;
     return 0;
 }
 
-/* Adds what has arrived to the input. The kernel closes descriptors that find no room. */
+/* Read into the input buffer. Accept one passed descriptor; the kernel closes any others. */
 static int receive_more(struct sl_control_client *client)
 {
-    _Alignas(struct cmsghdr) char room[CMSG_SPACE(sizeof(int))];
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
     client->end -= client->at;
     memmove(client->in, client->in + client->at, client->end);
     client->at = 0;
     struct iovec part = {client->in + client->end, SL_CONTROL_LINE_BYTES_MAX - client->end};
     struct msghdr message = {.msg_iov = &part,
                              .msg_iovlen = 1,
-                             .msg_control = room,
+                             .msg_control = control,
                              .msg_controllen = CMSG_LEN(sizeof(int))};
     if (part.iov_len == 0)
         return -EPROTO;
@@ -70,7 +71,7 @@ static int receive_more(struct sl_control_client *client)
         return got == 0 ? -ECONNRESET : 0;
     close(client->fd);
     memcpy(&client->fd, CMSG_DATA(rights), sizeof(int));
-    return set_patience(client);
+    return set_socket_timeout(client);
 }
 
 bool sl_control_has_line(const struct sl_control_client *client)
@@ -78,7 +79,7 @@ bool sl_control_has_line(const struct sl_control_client *client)
     return memchr(client->in + client->at, '\n', client->end - client->at) != NULL;
 }
 
-static int error_named(const char *name)
+static int parse_errno_name(const char *name)
 {
     for (int error = 1; error <= EHWPOISON; error++) {
         if (strerrorname_np(error) != NULL && strcmp(strerrorname_np(error), name) == 0)
@@ -109,7 +110,8 @@ int sl_control_receive(struct sl_control_client *client, json_t **line)
     *line = object;
     if (json_object_get(object, "ok") == NULL)
         return 1;
-    client->refusal = sl_json_flag(object, "ok") ? 0 : error_named(sl_json_text(object, "error"));
+    client->refusal =
+        sl_json_flag(object, "ok") ? 0 : parse_errno_name(sl_json_text(object, "error"));
     SL_JSON_COPY(client->why, object, "text");
     json_object_del(object, "ok");
     return 0;
@@ -134,7 +136,7 @@ int sl_control_ask(struct sl_control_client *client, const char *request, json_t
     return status;
 }
 
-static int connect_to(int fd, const char *path)
+static int connect_unix_socket(int fd, const char *path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     if (strlen(path) >= sizeof(address.sun_path))
@@ -151,9 +153,9 @@ int sl_control_client_open(struct sl_control_client *client, const char *path, u
     *client = (struct sl_control_client){.timeout_ms = timeout_ms,
                                          .in = malloc(SL_CONTROL_LINE_BYTES_MAX)};
     client->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    int error = client->fd < 0 ? -errno : client->in == NULL ? -ENOMEM : set_patience(client);
+    int error = client->fd < 0 ? -errno : client->in == NULL ? -ENOMEM : set_socket_timeout(client);
     if (error == 0)
-        error = connect_to(client->fd, path);
+        error = connect_unix_socket(client->fd, path);
     if (error == 0)
         error = sl_control_ask(client, "hello", NULL, NULL, &hello);
     if (error == 0)

@@ -1,43 +1,56 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A blocking client of the control socket (PROTOCOL.md). It trusts nothing that the daemon sends:
- * lines are bounded, and texts in them are not yet safe for a terminal. One thread. */
+/*
+ * Blocking client for the control socket (PROTOCOL.md). Not thread-safe.
+ *
+ * Replies are untrusted. Line length is bounded, but the caller must sanitize strings before
+ * printing them.
+ */
 #include "ports/control/json.h"
 #include "ports/control/protocol.h"
 
 __BEGIN_DECLS
 
 struct sl_control_client {
-    int fd;              /* -1: closed */
-    uint32_t timeout_ms; /* a daemon that is silent for this long counts as stuck */
-    uint32_t pid, life;  /* the daemon's; `life` is random for each process */
-    int refusal;         /* the errno with which the node refused the last request, or 0 */
-    char why[512];       /* the node's text for `refusal` */
+    int fd;              /* -1 if closed */
+    uint32_t timeout_ms; /* send and receive timeout */
+    uint32_t pid, life;  /* identify the daemon process */
+    int refusal;         /* errno that the node returned for the last request, or 0 */
+    char why[512];       /* the node's message for `refusal` */
     const char *line;    /* the last line, without its newline; valid until the next one */
-    char *in;            /* SL_CONTROL_LINE_BYTES_MAX, of which at..end is not taken yet */
+    char *in;            /* input buffer of SL_CONTROL_LINE_BYTES_MAX; [at, end) is unparsed */
     size_t at, end;
 };
 
-/* Connects, and asks who the daemon is. Each step waits at most `timeout_ms`. Returns 0 or -errno.
- * -EUSERS: the daemon has too many clients; -ETIMEDOUT: it does not answer. */
+/*
+ * Connect and send a "hello" request, waiting up to `timeout_ms` for each step. Return 0, -EUSERS
+ * if the daemon has too many clients, -ETIMEDOUT, or another -errno.
+ */
 int sl_control_client_open(struct sl_control_client *client, const char *path, uint32_t timeout_ms);
 void sl_control_client_close(struct sl_control_client *client);
 
-/* Sends a request. arguments: an object, which this frees, or NULL. 0 or -errno. */
+/* Send a request and free `arguments`, which is an object or NULL. Return 0 or -errno. */
 int sl_control_send(struct sl_control_client *client, const char *request, json_t *arguments);
 
-/* Reads a line, which the caller frees. Returns 1: it is an item; 0: it ends the answer, has lost
- * its field "ok", and `refusal` is set. Otherwise *line is NULL, and it returns -errno of the
- * connection: -ECONNRESET: closed by the daemon; -EPROTO: not a valid line. If the daemon passes a
- * descriptor with the line, it takes the place of `fd`. */
+/*
+ * Read one reply line, which the caller must free. A descriptor passed with the line replaces
+ * client->fd.
+ *
+ * Return 1 for an item. Return 0 for the last line, after removing its "ok" field and setting
+ * client->refusal. On failure, set *line to NULL and return -ECONNRESET if the daemon disconnected,
+ * -EPROTO for a malformed line, or another -errno.
+ */
 int sl_control_receive(struct sl_control_client *client, json_t **line);
 
-/* Sends a request and reads its whole answer. Items are added to the array `items`. *result gets
- * the last line. Both may be NULL. 0, also after a refusal, or -errno of the connection. */
+/*
+ * Send a request and read the entire reply. Items are appended to `items`, and the last line is
+ * stored in *result; either may be NULL. Return -errno on a connection error, and otherwise 0, even
+ * if the node rejected the request.
+ */
 int sl_control_ask(struct sl_control_client *client, const char *request, json_t *arguments,
                    json_t *items, json_t **result);
 
-/* Whether a line has arrived that poll() no longer shows. */
+/* Return true if a complete line is buffered. poll() does not report such lines. */
 bool sl_control_has_line(const struct sl_control_client *client);
 
 __END_DECLS

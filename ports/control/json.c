@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* JSON value helpers, based on jansson. */
 #include "ports/control/json.h"
 
 #include <arpa/inet.h>
@@ -58,10 +59,10 @@ json_t *sl_text_json_endpoint(const struct sl_endpoint *e)
 bool sl_json_is_text(const void *bytes, size_t count)
 {
     uint32_t code;
-    for (size_t at = 0, taken; at < count; at += taken) {
-        taken = sl_character((const char *)bytes + at, &code);
+    for (size_t at = 0, char_bytes; at < count; at += char_bytes) {
+        char_bytes = sl_character((const char *)bytes + at, &code);
         const bool is_control = code < 0x20 || (code >= 0x7f && code <= 0x9f);
-        if (taken == 0 || (is_control && code != '\t' && code != '\n' && code != '\r'))
+        if (char_bytes == 0 || (is_control && code != '\t' && code != '\n' && code != '\r'))
             return false;
     }
     return true;
@@ -105,17 +106,17 @@ ssize_t sl_json_decode_base64(const json_t *string, void *out, size_t size)
     return (ssize_t)count;
 }
 
-ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t room)
+ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t size)
 {
     const bool has_text = sl_json_has(object, name), is_encoded = sl_json_has(object, "base64");
     const json_t *string = json_object_get(object, is_encoded ? "base64" : name);
     const size_t length = json_string_length(string);
     if (!has_text && !is_encoded)
         return 0;
-    if (!json_is_string(string) || (has_text && (is_encoded || length > room)))
+    if (!json_is_string(string) || (has_text && (is_encoded || length > size)))
         return -EINVAL;
     if (is_encoded)
-        return sl_json_decode_base64(string, out, room);
+        return sl_json_decode_base64(string, out, size);
     memcpy(out, json_string_value(string), length);
     return (ssize_t)length;
 }
@@ -173,7 +174,7 @@ void sl_json_copy(char *out, size_t out_bytes, const json_t *object, const char 
     out[bytes] = '\0';
 }
 
-static int compare(const void *a, const void *b, void *names)
+static int compare_by_fields(const void *a, const void *b, void *names)
 {
     int order = 0;
     for (const char **name = names; order == 0 && *name != NULL; name++)
@@ -190,7 +191,7 @@ void sl_json_sort(json_t *array, const char *const *names)
         return;
     for (size_t i = 0; i < count; i++)
         all[i] = json_incref(json_array_get(array, i));
-    qsort_r(all, count, sizeof(json_t *), compare, (void *)(uintptr_t)names);
+    qsort_r(all, count, sizeof(json_t *), compare_by_fields, (void *)(uintptr_t)names);
     for (size_t i = 0; i < count; i++)
         json_array_set_new(array, i, all[i]);
     free(all);

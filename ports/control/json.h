@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Single values in JSON. Functions that make a value return NULL without memory. Functions that
- * read a field return zero or an empty text if the field is missing or has another type, so the
- * other side may be of any release, or hostile. */
+/*
+ * JSON value helpers. Constructors return NULL if out of memory. Getters return zero or an empty
+ * string if a field is missing or has the wrong type, so they are safe on untrusted input and
+ * across releases.
+ */
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,7 +14,7 @@
 
 __BEGIN_DECLS
 
-/* Both make a string, in which bytes that are not UTF-8 become U+FFFD. */
+/* Create a JSON string, replacing invalid UTF-8 with U+FFFD. */
 json_t *sl_text_json(const char *text);
 json_t *sl_text_json_bytes(const char *text, size_t bytes);
 
@@ -20,8 +22,10 @@ json_t *sl_text_json_or_null(const char *text);             /* null for an empty
 json_t *sl_text_json_id(uint64_t id);                       /* 16 hexadecimal digits */
 json_t *sl_text_json_endpoint(const struct sl_endpoint *e); /* null if it is not set */
 
-/* Returns whether the bytes are UTF-8 without control characters, except tabs and line ends. A zero
- * must follow them. */
+/*
+ * Return true if the bytes are UTF-8 with no control characters except tab, CR, and LF. The buffer
+ * must be NUL-terminated.
+ */
 bool sl_json_is_text(const void *bytes, size_t count);
 
 /** Encode bytes as a JSON string in padded base64 (RFC 4648). Return NULL if out of memory. */
@@ -35,13 +39,17 @@ json_t *sl_json_encode_base64(const void *bytes, size_t count);
  */
 ssize_t sl_json_decode_base64(const json_t *string, void *out, size_t size);
 
-/* Adds up to SL_VALUE_BYTES_MAX bytes to an object: text as the field `name`, other bytes as the
- * field "base64". The other field is null. A zero must follow the bytes. */
+/*
+ * Store text in the field `name`, or binary data in the field "base64", and set the other field to
+ * null. The buffer must be NUL-terminated.
+ */
 void sl_json_set_bytes(json_t *object, const char *name, const void *bytes, size_t count);
 
-/* Reverses sl_json_set_bytes(). Returns the count; -EINVAL: the fields are malformed, both are set,
- * or the bytes exceed `room`. */
-ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t room);
+/*
+ * Decode the output of sl_json_set_bytes(). Return the length, or -EINVAL if the fields are
+ * malformed, both are set, or the data exceeds `size`.
+ */
+ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t size);
 
 const char *sl_json_text(const json_t *object, const char *name); /* valid as long as `object` */
 bool sl_json_is(const json_t *object, const char *name, const char *text);
@@ -51,12 +59,14 @@ uint64_t sl_json_number(const json_t *object, const char *name);
 uint64_t sl_json_id(const json_t *object, const char *name);
 struct sl_endpoint sl_json_endpoint(const json_t *object, const char *name);
 
-/* Copies a text into a buffer, and cuts it to fit. */
+/* Copy a string field into a buffer, truncating it if necessary. */
 void sl_json_copy(char *out, size_t out_bytes, const json_t *object, const char *name);
 #define SL_JSON_COPY(array, object, name) sl_json_copy(array, sizeof(array), object, name)
 
-/* Sorts an array of objects by the texts in the fields `names`, which end with NULL. Without
- * memory, the order stays. */
+/*
+ * Sort an array of objects by the string fields in the NULL-terminated list `names`. The array is
+ * unchanged if allocation fails.
+ */
 void sl_json_sort(json_t *array, const char *const *names);
 
 __END_DECLS

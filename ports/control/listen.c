@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Creation of the control socket file, and client authorization. */
 #include "ports/control/listen.h"
 
 #include <ctype.h>
@@ -34,7 +35,8 @@ bool sl_control_rights_allow(const struct sl_control_rights *rights, uid_t user,
 
 /* Checks the peer's supplementary groups. If they cannot be read, the peer counts as having
  * none. */
-static bool allows_further_groups(const struct sl_control_rights *rights, uid_t user, int fd)
+static bool has_supplementary_admin_group(const struct sl_control_rights *rights, uid_t user,
+                                          int fd)
 {
     socklen_t bytes = 0;
     getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &bytes); /* fails, but returns the size */
@@ -49,16 +51,16 @@ bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd)
 {
     const struct ucred peer = sl_local_peer(fd);
     return sl_control_rights_allow(rights, peer.uid, &peer.gid, 1) ||
-           allows_further_groups(rights, peer.uid, fd);
+           has_supplementary_admin_group(rights, peer.uid, fd);
 }
 
 /* ---- the socket and its file ---- */
 
-#define BACKLOG     256
-#define READ_GROUP  "starling-read" /* the unit of starling-web names it, too */
-#define PATIENCE_MS 5000
-#define PATH_BYTES  sizeof(((struct sl_control_listener *)0)->path)
-#define LOCK_BYTES  (PATH_BYTES + 8)
+#define BACKLOG         256
+#define READ_GROUP      "starling-read" /* also used in the starling-web systemd unit */
+#define LOCK_TIMEOUT_MS 5000
+#define PATH_BYTES      sizeof(((struct sl_control_listener *)0)->path)
+#define LOCK_BYTES      (PATH_BYTES + 8)
 
 static int log_failure(const char *path, const char *what, int error)
 {
@@ -68,17 +70,17 @@ static int log_failure(const char *path, const char *what, int error)
     return -error;
 }
 
-static int log_group_failure(const struct sl_control_place *place, int error)
+static int log_group_failure(const struct sl_control_place *config, int error)
 {
     SL_LOG(
         SL_LOG_ERROR,
         "control socket %s: cannot give it to group '%s': %s; run as root or as a member of that "
         "group, or change [control] group",
-        place->path, place->group, strerror(error));
+        config->path, config->group, strerror(error));
     return -error;
 }
 
-/* name: the value of `key`. *group: -1 if none is configured. */
+/* Resolve `name`, the value of option `key`, to a GID. An empty name yields -1. */
 static int find_group(const char *path, const char *key, const char *name, gid_t *group)
 {
     char *end;
@@ -97,53 +99,57 @@ static int find_group(const char *path, const char *key, const char *name, gid_t
     return -EINVAL;
 }
 
-static int find_groups(const struct sl_control_place *place, gid_t *group, gid_t *admins)
+static int find_groups(const struct sl_control_place *config, gid_t *group, gid_t *admins)
 {
-    const int error = find_group(place->path, "group", place->group, group);
-    return error != 0 ? error : find_group(place->path, "admin_group", place->admin_group, admins);
+    const int error = find_group(config->path, "group", config->group, group);
+    return error != 0 ? error
+                      : find_group(config->path, "admin_group", config->admin_group, admins);
 }
 
-int sl_control_place_check(const struct sl_control_place *place)
+int sl_control_place_check(const struct sl_control_place *config)
 {
     char path[PATH_BYTES];
     struct stat file;
     gid_t group, admins;
-    snprintf(path, sizeof(path), "%s", place->path);
+    snprintf(path, sizeof(path), "%s", config->path);
     if (lstat(path, &file) == 0 && !S_ISSOCK(file.st_mode))
         return log_failure(path, "replace a file that is not a socket", EEXIST);
-    if (access(dirname(dirname(path)), F_OK) != 0) /* a start makes only the last directory */
-        return log_failure(place->path, "make its directory", errno);
-    return find_groups(place, &group, &admins);
+    if (access(dirname(dirname(path)), F_OK) != 0) /* startup creates only the last directory */
+        return log_failure(config->path, "make its directory", errno);
+    return find_groups(config, &group, &admins);
 }
 
 /* Lets READ_GROUP, if it exists, connect like the file's group, whose members are admins by
  * default. A second group needs an access control list: see acl(5). */
-static void admit_readers(const struct sl_control_place *place, const char *name)
+static void add_read_group_acl(const struct sl_control_place *config, const char *name)
 {
     static const char *const permissions[] = {"---", "--x", "-w-", "-wx",
                                               "r--", "r-x", "rw-", "rwx"};
     const struct group *readers = getgrnam(READ_GROUP);
-    const char *group = permissions[place->mode >> 3 & 7];
+    const char *group = permissions[config->mode >> 3 & 7];
     char text[64];
     if (readers == NULL)
         return;
     snprintf(text, sizeof(text), "u::%s,g::%s,g:%u:%s,m::%s,o::%s",
-             permissions[place->mode >> 6 & 7], group, readers->gr_gid, group, group,
-             permissions[place->mode & 7]);
+             permissions[config->mode >> 6 & 7], group, readers->gr_gid, group, group,
+             permissions[config->mode & 7]);
     acl_t acl = acl_from_text(text);
     if (acl == NULL || acl_set_file(name, ACL_TYPE_ACCESS, acl) != 0)
         SL_LOG(
             SL_LOG_NOTICE,
             "control socket %s: cannot admit the group " READ_GROUP
             ": %s; if starling-web is to read it, set [control] socket to a file system with ACLs",
-            place->path, strerror(errno));
+            config->path, strerror(errno));
     acl_free(acl);
 }
 
-/* Gives its group, and the bits that the umask has taken, to the file that `fd` has found. The
- * folder's owner may have exchanged that file, so it must be like the one that bind() has made: a
- * socket of this user, with one name, at which nobody listens yet. */
-static int finish_file(const struct sl_control_place *place, gid_t group, int fd, struct stat *file)
+/*
+ * Set the group and mode of the socket file that `fd` refers to. The directory's owner could have
+ * swapped the file since bind(), so first verify that it is a socket of this user, with one link
+ * and no listener.
+ */
+static int set_file_permissions(const struct sl_control_place *config, gid_t group, int fd,
+                                struct stat *file)
 {
     char name[32];
     snprintf(name, sizeof(name), "/proc/self/fd/%d", fd);
@@ -151,36 +157,36 @@ static int finish_file(const struct sl_control_place *place, gid_t group, int fd
     if (served >= 0)
         sl_local_peer_close(served);
     if (served == -ENOENT)
-        return log_failure(place->path, "set its mode without /proc", ENOENT);
+        return log_failure(config->path, "set its mode without /proc", ENOENT);
     if ((served != -ECONNREFUSED && served != -EACCES) || fstat(fd, file) != 0 ||
         file->st_uid != geteuid() || file->st_nlink != 1)
-        return log_failure(place->path, "use a file that somebody has exchanged", EEXIST);
+        return log_failure(config->path, "use a file that somebody has exchanged", EEXIST);
     if (group != (gid_t)-1 && chown(name, (uid_t)-1, group) != 0)
-        return log_group_failure(place, errno);
-    if (chmod(name, place->mode) != 0 || fstat(fd, file) != 0)
-        return log_failure(place->path, "set its mode", errno);
-    admit_readers(place, name);
+        return log_group_failure(config, errno);
+    if (chmod(name, config->mode) != 0 || fstat(fd, file) != 0)
+        return log_failure(config->path, "set its mode", errno);
+    add_read_group_acl(config, name);
     return 0;
 }
 
 /* bind() gives the file the socket's mode. listen() comes last, so that no client connects before
  * the file has its group. */
-static int bind_and_listen(struct sl_control_listener *l, const struct sl_control_place *place)
+static int bind_and_listen(struct sl_control_listener *l, const struct sl_control_place *config)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     strcpy(address.sun_path, l->path);
     struct stat file = {.st_ino = 0};
     gid_t group, admins;
-    int error = find_groups(place, &group, &admins);
+    int error = find_groups(config, &group, &admins);
     if (error)
         return error;
-    if (fchmod(l->fd, place->mode) != 0 ||
+    if (fchmod(l->fd, config->mode) != 0 ||
         bind(l->fd, (struct sockaddr *)&address, sizeof(address)) != 0)
         return log_failure(l->path, "bind", errno);
     const int found = sl_socket_file_find(l->path, NULL);
     if (found < 0)
         return log_failure(l->path, "find its file again", -found);
-    error = finish_file(place, group, found, &file);
+    error = set_file_permissions(config, group, found, &file);
     close(found);
     if (error == 0 && sl_local_peer_listen(l->fd, BACKLOG) != 0)
         error = log_failure(l->path, "listen", errno);
@@ -193,9 +199,11 @@ static int bind_and_listen(struct sl_control_listener *l, const struct sl_contro
     return error;
 }
 
-/* Makes the socket's directory if it is missing. Only then is the umask changed, which other
- * threads share. The directory is never removed, because a container that has mounted it would keep
- * the deleted one. 0 or -errno. */
+/*
+ * Create the socket's directory if it is missing. Check first, because changing the umask affects
+ * other threads. The directory is never removed, since a container that mounted it would keep the
+ * deleted one. Return 0 or -errno.
+ */
 static int make_directory(const struct sl_control_listener *l)
 {
     char path[PATH_BYTES];
@@ -217,20 +225,20 @@ static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES
 {
     snprintf(name, LOCK_BYTES, "%s.lock", l->path);
     struct sl_process_name holder;
-    int fd = sl_lock_file_take(name, PATIENCE_MS, &holder);
+    int fd = sl_lock_file_take(name, LOCK_TIMEOUT_MS, &holder);
     if (fd == -EBUSY)
         SL_LOG(SL_LOG_ERROR,
                "control socket %s: %s has held %s for %d s; end it, or choose another path with "
                "[control] socket",
-               l->path, holder.text, name, PATIENCE_MS / 1000);
+               l->path, holder.text, name, LOCK_TIMEOUT_MS / 1000);
     else if (fd < 0 && fd != -EPERM)
         return log_failure(l->path, "lock it", -fd);
     return fd;
 }
 
-int sl_control_listen(struct sl_control_listener *l, const struct sl_control_place *place)
+int sl_control_listen(struct sl_control_listener *l, const struct sl_control_place *config)
 {
-    const char *path = place->path;
+    const char *path = config->path;
     memset(l, 0, sizeof(*l));
     l->fd = -1;
     if (*path == '\0' || strlen(path) >= sizeof(l->path))
@@ -249,7 +257,7 @@ int sl_control_listen(struct sl_control_listener *l, const struct sl_control_pla
                path, errbuf);
     } else {
         l->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        error = l->fd < 0 ? log_failure(path, "make a socket", errno) : bind_and_listen(l, place);
+        error = l->fd < 0 ? log_failure(path, "make a socket", errno) : bind_and_listen(l, config);
     }
     if (lock >= 0)
         sl_lock_file_release(name, lock);
@@ -261,24 +269,24 @@ int sl_control_listen(struct sl_control_listener *l, const struct sl_control_pla
     return error;
 }
 
-/* ---- what a sandboxed node leaves to its opener ---- */
+/* ---- Operations that a sandboxed node delegates to the broker ---- */
 
-static int make_file(const char *path, const void *place)
+static int create_socket_job(const char *path, const void *config)
 {
     struct sl_control_listener fresh;
-    const int error = sl_control_listen(&fresh, place);
+    const int error = sl_control_listen(&fresh, config);
     (void)path;
     return error != 0 ? error : fresh.fd;
 }
 
-void sl_control_listen_add_jobs(const struct sl_control_place *place)
+void sl_control_listen_add_jobs(const struct sl_control_place *config)
 {
-    sl_broker_add(sl_socket_file_find, place->path, NULL);
-    sl_broker_add(make_file, place->path, place);
-    sl_broker_add(sl_socket_file_remove, place->path, NULL);
+    sl_broker_add(sl_socket_file_find, config->path, NULL);
+    sl_broker_add(create_socket_job, config->path, config);
+    sl_broker_add(sl_socket_file_remove, config->path, NULL);
 }
 
-static int look_at_file(const char *path, struct stat *file)
+static int stat_socket_file(const char *path, struct stat *file)
 {
     if (lstat(path, file) == 0)
         return 0;
@@ -292,17 +300,18 @@ static int look_at_file(const char *path, struct stat *file)
 bool sl_control_listener_is_reachable(const struct sl_control_listener *l)
 {
     struct stat file;
-    return look_at_file(l->path, &file) == 0 && file.st_dev == l->device && file.st_ino == l->inode;
+    return stat_socket_file(l->path, &file) == 0 && file.st_dev == l->device &&
+           file.st_ino == l->inode;
 }
 
-int sl_control_listen_again(struct sl_control_listener *l, const struct sl_control_place *place)
+int sl_control_listen_again(struct sl_control_listener *l, const struct sl_control_place *config)
 {
     struct stat file = {.st_ino = 0};
-    const int fd = sl_broker_run(make_file, l->path, place);
+    const int fd = sl_broker_run(create_socket_job, l->path, config);
     if (fd < 0)
         return fd;
     (void)listen(fd, BACKLOG); /* clients see the process that called this last as their peer */
-    (void)look_at_file(l->path, &file);
+    (void)stat_socket_file(l->path, &file);
     close(l->fd);
     l->fd = fd;
     l->device = file.st_dev;

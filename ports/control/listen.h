@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The listening control socket, its file, and its clients' rights. Control thread. */
+/*
+ * The listening control socket: its file, permissions, and client authorization. Runs on the
+ * control thread.
+ */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -8,7 +11,7 @@
 
 __BEGIN_DECLS
 
-/* Which clients may change the node. The others may only read. */
+/* Determines which clients have write access. All others are read-only. */
 struct sl_control_rights {
     uid_t owner;  /* the user who started the node */
     gid_t admins; /* members of this group may change the node */
@@ -21,41 +24,47 @@ bool sl_control_rights_allow(const struct sl_control_rights *rights, uid_t user,
 /* Returns whether the socket's peer may change the node, by its credentials when it connected. */
 bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd);
 
-/* The socket's file, and which processes may connect. */
+/* Path and permissions of the socket file. */
 struct sl_control_place {
     const char *path;
-    const char *group;       /* a name or a number; "": that of this process */
-    uint32_t mode;           /* permission bits, 0660 as a rule */
-    const char *admin_group; /* the group whose members may change the node; "": the file's group */
+    const char *group;       /* name or GID; empty for the process's group */
+    uint32_t mode;           /* permission bits, typically 0660 */
+    const char *admin_group; /* group with write access; empty for the file's group */
 };
 
-/* Checks the path and the groups, and changes nothing. 0, or -errno after logging one line. */
-int sl_control_place_check(const struct sl_control_place *place);
+/*
+ * Validate the path and groups without side effects. Return 0, or log an error and return -errno.
+ */
+int sl_control_place_check(const struct sl_control_place *config);
 
 struct sl_control_listener {
     int fd; /* non-blocking */
     struct sl_control_rights rights;
     dev_t device;
-    ino_t inode; /* with `device`: the file that this process made */
+    ino_t inode; /* with `device`, identifies the file that this process created */
     char path[108];
 };
 
-/* Listens at place->path; makes its directory if it is missing; replaces the file of a dead
-   process. Nobody can connect before the file has its group and mode. Returns 0 or -errno after
-   logging one line; -EADDRINUSE: a live process listens there; -EINVAL: no such group. */
-int sl_control_listen(struct sl_control_listener *listener, const struct sl_control_place *place);
+/*
+ * Listen on config->path, creating its directory and replacing a stale socket if necessary. Clients
+ * cannot connect until the group and mode are set.
+ *
+ * Return 0, or log an error and return -EADDRINUSE if another process is listening, -EINVAL for an
+ * unknown group, or another -errno.
+ */
+int sl_control_listen(struct sl_control_listener *listener, const struct sl_control_place *config);
 
-/* false: its file was removed or replaced, so nobody finds the socket any more. */
+/* Return false if the socket file has been removed or replaced. */
 bool sl_control_listener_is_reachable(const struct sl_control_listener *listener);
 
-/* Replaces the socket and its file. Clients' rights stay as they were. 0 or -errno. */
+/* Recreate the socket and its file, keeping the access rights. Return 0 or -errno. */
 int sl_control_listen_again(struct sl_control_listener *listener,
-                            const struct sl_control_place *place);
+                            const struct sl_control_place *config);
 
-/* Lets the opener (ports/os/broker.h) find, make and remove the file. */
-void sl_control_listen_add_jobs(const struct sl_control_place *place);
+/* Register the broker jobs (ports/os/broker.h) that find, create, and remove the socket file. */
+void sl_control_listen_add_jobs(const struct sl_control_place *config);
 
-/* Closes, and removes the file unless somebody has replaced it. */
+/* Close the socket and remove its file, unless the file has been replaced. */
 void sl_control_listener_close(struct sl_control_listener *listener);
 
 __END_DECLS

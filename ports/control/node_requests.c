@@ -16,43 +16,43 @@
 #include "ports/control/times.h"
 #include "ports/os/plain_text.h"
 
-#define PATTERN_BYTES_MAX 320   /* of a filter, because a longer one could take long to match */
-#define CAPTURED_BYTES    32768 /* of packets in one run */
-#define ROW_BYTES         1024  /* more than any member takes in the form "row" */
+#define PATTERN_BYTES_MAX 320   /* limits the time spent matching a filter pattern */
+#define CAPTURED_BYTES    32768 /* captured data sent per handler invocation */
+#define ROW_BYTES         1024  /* upper bound for a member in the compact "row" form */
 
 #define DRAIN_POLL_NS 20000000ull /* between two checks of a drain that waits for a handover */
 
 /* ---- the node ---- */
 
-static int hello(struct sl_call *call)
+static int handle_hello(struct sl_call *call)
 {
     return sl_call_answer(call, json_pack("{s:s, s:i, s:I}", "version", sl_build_version, "pid",
                                           getpid(), "instance_id", (json_int_t)sl_control_life()));
 }
 
-static int info(struct sl_call *call)
+static int handle_info(struct sl_call *call)
 {
     struct sl_node_info node = {0};
     const int error = call->node->info(call->node->context, &node);
     return error != 0 ? error : sl_call_answer(call, sl_info_json(&node));
 }
 
-static void put_metric(void *call, const struct sl_metric *metric)
+static void send_metric(void *call, const struct sl_metric *metric)
 {
     sl_call_put(call, sl_metric_json(metric));
 }
 
-static int stats(struct sl_call *call)
+static int handle_stats(struct sl_call *call)
 {
     struct sl_node_stats all = {0};
     const int error = call->node->stats(call->node->context, &all);
     if (error != 0)
         return error;
-    sl_metrics_show(&all, put_metric, call);
+    sl_metrics_show(&all, send_metric, call);
     return sl_call_answer(call, json_pack("{s:I}", "time_ns", (json_int_t)all.time_ns));
 }
 
-static int histogram(struct sl_call *call)
+static int handle_histogram(struct sl_call *call)
 {
 #define NAME(constant, name, help) name,
     static const char *const names[] = {SL_HISTOGRAMS(NAME)};
@@ -75,7 +75,7 @@ static int histogram(struct sl_call *call)
     return 0;
 }
 
-static void finish_health(void *context, uint64_t token, int status)
+static void complete_set_service(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
     if (status == -EINPROGRESS) {
@@ -93,7 +93,7 @@ static void finish_health(void *context, uint64_t token, int status)
     sl_call_done(call, token, status);
 }
 
-static int health(struct sl_call *call)
+static int handle_set_service(struct sl_call *call)
 {
     const char *name;
     json_int_t for_ns = 0;
@@ -106,12 +106,13 @@ static int health(struct sl_call *call)
         (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
         return sl_call_refuse(call, EINVAL,
                               "there is no such service, or for_ns is too long or missing");
-    const int error = call->node->announce(call->node->context, &service, finish_health, call);
+    const int error =
+        call->node->announce(call->node->context, &service, complete_set_service, call);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
-/* keys: separated by ", ". */
-static json_t *list_of(const char *keys)
+/* Convert a comma-separated list of option names to a JSON array. */
+static json_t *split_to_json_array(const char *keys)
 {
     json_t *list = json_array();
     for (size_t bytes; (bytes = strcspn(keys, ", ")) > 0;
@@ -120,26 +121,27 @@ static json_t *list_of(const char *keys)
     return list;
 }
 
-static void end_reload(void *call, const struct sl_node_reloaded *r)
+static void complete_reload(void *call, const struct sl_node_reloaded *r)
 {
-    sl_call_done(call, 0,
-                 r->error[0] != '\0'
-                     ? sl_call_refuse(call, EINVAL, "%s", r->error)
-                     : sl_call_answer(call, json_pack("{s:o, s:o}", "applied", list_of(r->taken),
-                                                      "needs_restart", list_of(r->waiting))));
+    sl_call_done(
+        call, 0,
+        r->error[0] != '\0'
+            ? sl_call_refuse(call, EINVAL, "%s", r->error)
+            : sl_call_answer(call, json_pack("{s:o, s:o}", "applied", split_to_json_array(r->taken),
+                                             "needs_restart", split_to_json_array(r->waiting))));
 }
 
-static int reload(struct sl_call *call)
+static int handle_reload(struct sl_call *call)
 {
     if (sl_call_is_embedded(call))
         return -ENOSYS;
-    const int error = call->node->reload(call->node->context, end_reload, call);
+    const int error = call->node->reload(call->node->context, complete_reload, call);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
 /* ---- joining and leaving ---- */
 
-static int join(struct sl_call *call)
+static int handle_join(struct sl_call *call)
 {
     const char *texts[SL_SEEDS_MAX];
     const json_t *list = json_object_get(call->arguments, "seeds");
@@ -159,7 +161,7 @@ static int join(struct sl_call *call)
     return error;
 }
 
-static int seeds(struct sl_call *call)
+static int handle_seeds(struct sl_call *call)
 {
     static const char *const states[] = {"resolving", "resolved", "skipped"};
     struct sl_node_seed all[SL_SEEDS_MAX] = {0};
@@ -173,7 +175,7 @@ static int seeds(struct sl_call *call)
     return count < 0 ? count : 0;
 }
 
-static int leave(struct sl_call *call)
+static int handle_leave(struct sl_call *call)
 {
     return sl_call_is_embedded(call) ? -ENOSYS : sl_call_submit(call, sl_command_leave, NULL, 0);
 }
@@ -183,7 +185,7 @@ static int run_removal(struct sl_engine *engine, uint64_t now_ns, const void *na
     return sl_engine_remove(engine, now_ns, name, bytes);
 }
 
-static int remove_member(struct sl_call *call)
+static int handle_remove(struct sl_call *call)
 {
     const char *name = sl_json_text(call->arguments, "name");
     if (!sl_name_is_valid(name, strlen(name))) /* keeps such a name out of the log */
@@ -195,13 +197,13 @@ static int remove_member(struct sl_call *call)
 /* ---- members ---- */
 
 struct filter {
-    const char *id, *name, *status, *zone; /* NULL: any */
-    bool or_unhealthy;                     /* widens is_up */
+    const char *id, *name, *status, *zone; /* NULL matches any value */
+    bool or_unhealthy;                     /* with is_up, also match unhealthy members */
     json_t *tags;                          /* texts "key" or "key=pattern" */
     int is_up, is_silent;
 };
 
-static int take_filter(struct sl_call *call, struct filter *f)
+static int parse_filter(struct sl_call *call, struct filter *f)
 {
     if (sl_call_unpack(call, "{s?s, s?s, s?s, s?s, s?o, s?b, s?b}", "id", &f->id, "name", &f->name,
                        "status", &f->status, "zone", &f->zone, "tags", &f->tags, "up", &f->is_up,
@@ -223,7 +225,7 @@ static int take_filter(struct sl_call *call, struct filter *f)
                                  SL_CONTROL_TAGS_MAX, PATTERN_BYTES_MAX);
 }
 
-/* A member's record may have only its first tags; soft state has all. */
+/* The tags in the member record may be truncated, so fall back to the key-value state. */
 static bool has_tag(const struct sl_node_access *node, const struct sl_member_info *m,
                     const char *wanted)
 {
@@ -245,8 +247,8 @@ static bool has_tag(const struct sl_node_access *node, const struct sl_member_in
     return fnmatch(pattern, (const char *)item.value, 0) == 0;
 }
 
-static bool matches(const struct sl_node_access *node, const struct filter *f,
-                    const struct sl_member_info *m)
+static bool matches_filter(const struct sl_node_access *node, const struct filter *f,
+                           const struct sl_member_info *m)
 {
     bool is_match = (f->status != NULL ? strcmp(f->status, sl_member_status_name(m->status)) == 0
                                        : m->status != SL_STATUS_REMOVED) &&
@@ -261,14 +263,17 @@ static bool matches(const struct sl_node_access *node, const struct filter *f,
     return is_match;
 }
 
-/* Notes the last event before any member is read, so that the members include that event. */
-static int begin_members(struct sl_call *call, const struct filter *filter)
+/*
+ * Record the event sequence number before reading members, so that the list is at least that
+ * recent.
+ */
+static int start_member_listing(struct sl_call *call, const struct filter *filter)
 {
     struct sl_node_info node = {0};
     const int error = call->node->info(call->node->context, &node);
     if (error != 0)
         return error;
-    /* A program would take a part of the list for all of it, and drop the other members. */
+    /* A client would mistake a partial list for a complete one and drop the missing members. */
     if (filter->is_up && node.phase < SL_PHASE_MEMBER)
         return sl_call_refuse(call, ENOTCONN,
                               "this node has not joined yet, so it does not know which members are "
@@ -289,8 +294,8 @@ static int begin_members(struct sl_call *call, const struct filter *filter)
                                           (json_int_t)revision, "slices", listed));
 }
 
-/* Whether all that a row leaves out has its usual value. */
-static bool fits_row(const struct sl_member_info *m)
+/* Return true if every field that the compact "row" form omits has its default value. */
+static bool fits_compact_row(const struct sl_member_info *m)
 {
     return m->status == SL_STATUS_ALIVE && m->up && !m->self && !m->indirect &&
            !m->tags_truncated && m->refused == 0 && m->second.port == 0 &&
@@ -299,7 +304,7 @@ static bool fits_row(const struct sl_member_info *m)
 
 /* Sends an item with one field. Plain ASCII is written directly, because jansson would take twice
  * as long as it takes to find the member. */
-static void put_short(struct sl_call *call, const char *field, const char *text)
+static void send_single_field(struct sl_call *call, const char *field, const char *text)
 {
     char line[2 * ROW_BYTES], *at = stpcpy(stpcpy(stpcpy(line, "{\""), field), "\": \"");
     const char *c = text;
@@ -311,28 +316,28 @@ static void put_short(struct sl_call *call, const char *field, const char *text)
         sl_call_put(call, json_pack("{s:o}", field, sl_text_json(text)));
 }
 
-static void put_member(struct sl_call *call, const struct sl_member_info *m, const char *form)
+static void send_member(struct sl_call *call, const struct sl_member_info *m, const char *form)
 {
     char row[ROW_BYTES];
     if (strcmp(form, "name") == 0 && !m->self)
-        return put_short(call, "name", m->name);
-    if (strcmp(form, "row") != 0 || !fits_row(m))
+        return send_single_field(call, "name", m->name);
+    if (strcmp(form, "row") != 0 || !fits_compact_row(m))
         return sl_call_put(call, sl_member_json(m));
     snprintf(row, sizeof(row), "%016" PRIx64 "\n%s\n%s\n%s\n%" PRIu64 "\n%" PRIu32 "\n%s\n%s",
              m->id, m->name, m->zone, sl_endpoint_text(sl_member_endpoint(m)).text,
              sl_word_generation(m->word), sl_word_refutations(m->word), m->version, m->tags);
-    put_short(call, "row", row);
+    send_single_field(call, "row", row);
 }
 
-static int members(struct sl_call *call)
+static int handle_members(struct sl_call *call)
 {
     struct sl_member_info page[SL_CALL_ITEMS] = {0};
     struct filter filter = {0};
     const uint64_t id = sl_json_id(call->arguments, "id");
     const char *form = sl_json_text(call->arguments, "form");
-    int error = take_filter(call, &filter);
+    int error = parse_filter(call, &filter);
     if (error == 0 && call->is_first && filter.id == NULL)
-        error = begin_members(call, &filter);
+        error = start_member_listing(call, &filter);
     if (error != 0)
         return error;
     const struct sl_member_query query = {
@@ -345,21 +350,22 @@ static int members(struct sl_call *call)
                                          filter.id != NULL ? 1 : SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
         call->after = page[i].id;
-        if ((filter.id == NULL || page[i].id == id) && matches(call->node, &filter, &page[i]))
-            put_member(call, &page[i], form);
+        if ((filter.id == NULL || page[i].id == id) &&
+            matches_filter(call->node, &filter, &page[i]))
+            send_member(call, &page[i], form);
     }
     return sl_call_page(count);
 }
 
-/* ---- the members' keys ---- */
+/* ---- Keyring ---- */
 
-static uint32_t shown_behind(const struct sl_node_keys *keys)
+static uint32_t count_listed_out_of_sync(const struct sl_node_keys *keys)
 {
     return keys->behind_count < SL_NODE_KEYS_BEHIND_MAX ? keys->behind_count
                                                         : SL_NODE_KEYS_BEHIND_MAX;
 }
 
-static struct sl_key_ids ids_had(const struct sl_node_key_behind *member)
+static struct sl_key_ids member_key_ids(const struct sl_node_key_behind *member)
 {
     struct sl_key_ids ids = {""};
     for (uint32_t i = 0; i < member->count; i++)
@@ -367,9 +373,12 @@ static struct sl_key_ids ids_had(const struct sl_node_key_behind *member)
     return ids;
 }
 
-/* The node's keys that a member lacks. None, if the member's keys are not known. */
-static struct sl_key_ids ids_lacked(const struct sl_node_keys *keys,
-                                    const struct sl_node_key_behind *member)
+/*
+ * Return the IDs of this node's keys that a member lacks. The list is empty if its keys are
+ * unknown.
+ */
+static struct sl_key_ids missing_key_ids(const struct sl_node_keys *keys,
+                                         const struct sl_node_key_behind *member)
 {
     struct sl_key_ids ids = {""};
     for (uint32_t i = 0; i < keys->count && member->count > 0; i++) {
@@ -382,8 +391,11 @@ static struct sl_key_ids ids_lacked(const struct sl_node_keys *keys,
     return ids;
 }
 
-/* Returns why the next step is not safe, or NULL. expected: NULL: any keys will do. */
-static const char *why_unsafe(const struct sl_node_keys *keys, const char *expected)
+/*
+ * Return the reason why the next key rotation step is unsafe, or NULL if it is safe. `expected`
+ * optionally lists the key IDs that this node must have.
+ */
+static const char *check_rotation_safety(const struct sl_node_keys *keys, const char *expected)
 {
     struct sl_key_ids own = {""};
     for (uint32_t i = 0; i < keys->count; i++)
@@ -419,9 +431,10 @@ static json_t *keys_json(const struct sl_node_keys *keys, const char *unsafe)
                                               (json_int_t)key->accepting_count, "used_by",
                                               (json_int_t)key->sealing_count));
     }
-    for (uint32_t i = 0; i < shown_behind(keys); i++) {
+    for (uint32_t i = 0; i < count_listed_out_of_sync(keys); i++) {
         const struct sl_node_key_behind *member = &keys->behind[i];
-        const struct sl_key_ids had = ids_had(member), lacked = ids_lacked(keys, member);
+        const struct sl_key_ids had = member_key_ids(member),
+                                lacked = missing_key_ids(keys, member);
         json_array_append_new(behind,
                               json_pack("{s:o, s:s, s:s, s:s}", "name", sl_text_json(member->name),
                                         "status", sl_member_status_name(member->status), "keys",
@@ -433,14 +446,16 @@ static json_t *keys_json(const struct sl_node_keys *keys, const char *unsafe)
                      "out_of_sync_members", behind);
 }
 
-static int keyring(struct sl_call *call)
+static int handle_keyring(struct sl_call *call)
 {
     struct sl_node_keys keys = {0};
     const char *expected = NULL;
     int error = sl_call_unpack(call, "{s?s}", "expect", &expected);
     if (error == 0)
         error = call->node->keys(call->node->context, &keys);
-    return error != 0 ? error : sl_call_answer(call, keys_json(&keys, why_unsafe(&keys, expected)));
+    return error != 0
+               ? error
+               : sl_call_answer(call, keys_json(&keys, check_rotation_safety(&keys, expected)));
 }
 
 /* ---- streams ---- */
@@ -450,7 +465,7 @@ static int keyring(struct sl_call *call)
 
 /* Clients resume by sequence number, so events cannot overtake messages. Instead, a follower that
  * does not keep up loses the messages that would delay an event about the cluster. */
-static void look_past_messages(struct sl_call *call)
+static void skip_message_backlog(struct sl_call *call)
 {
     const struct sl_node_access *node = call->node;
     struct sl_feed_event event;
@@ -463,7 +478,7 @@ static void look_past_messages(struct sl_call *call)
     }
 }
 
-static int events(struct sl_call *call)
+static int handle_events(struct sl_call *call)
 {
     json_int_t after = 0;
     int follows = 0;
@@ -474,7 +489,7 @@ static int events(struct sl_call *call)
     if (call->is_first)
         call->cursor.sequence = (uint64_t)after;
     if (follows && call->is_lagging)
-        look_past_messages(call);
+        skip_message_backlog(call);
     for (int i = 0; i < SL_CALL_ITEMS; i++) {
         struct sl_feed_event event = {0};
         const int found = call->node->event(call->node->context, &call->cursor, &event);
@@ -483,7 +498,7 @@ static int events(struct sl_call *call)
             return found == 0 && follows ? SL_CALL_WAIT : found;
         }
         if (call->has_event && call->cursor.lost > 0)
-            break; /* the session sees the gap, and ends */
+            break; /* the session detects the gap and disconnects */
         call->cursor.lost = 0;
         call->has_event = true;
         if (event.type == SL_EVENT_MESSAGE && event.sequence < call->skip_messages_before)
@@ -496,15 +511,15 @@ static int events(struct sl_call *call)
     return SL_CALL_MORE;
 }
 
-static int capture(struct sl_call *call)
+static int handle_capture(struct sl_call *call)
 {
     const struct sl_node_access *node = call->node;
     if (call->is_first) {
-        struct sl_capture *begun;
-        int error = node->capture(node->context, &begun);
+        struct sl_capture *started;
+        int error = node->capture(node->context, &started);
         if (error == 0) {
             call->is_endless = true;
-            call->capture = begun;
+            call->capture = started;
             error = sl_call_hand_over(call);
         }
         if (error != 0)
@@ -521,20 +536,20 @@ static int capture(struct sl_call *call)
 }
 
 const struct sl_request sl_node_requests[] = {
-    {"hello", .run = hello},
-    {"info", .run = info},
-    {"stats", .run = stats},
-    {"histogram", .run = histogram},
-    {"seeds", .run = seeds},
-    {"members", .run = members},
+    {"hello", .run = handle_hello},
+    {"info", .run = handle_info},
+    {"stats", .run = handle_stats},
+    {"histogram", .run = handle_histogram},
+    {"seeds", .run = handle_seeds},
+    {"members", .run = handle_members},
     {"problems", .run = sl_problems_answer},
-    {"keyring", .run = keyring},
-    {"events", .run = events},
-    {"set-service", .needs_admin = true, .run = health},
-    {"reload", .needs_admin = true, .run = reload},
-    {"join", .needs_admin = true, .run = join},
-    {"leave", .needs_admin = true, .run = leave},
-    {"remove", .needs_admin = true, .run = remove_member},
-    {"capture", .needs_admin = true, .run = capture},
+    {"keyring", .run = handle_keyring},
+    {"events", .run = handle_events},
+    {"set-service", .needs_admin = true, .run = handle_set_service},
+    {"reload", .needs_admin = true, .run = handle_reload},
+    {"join", .needs_admin = true, .run = handle_join},
+    {"leave", .needs_admin = true, .run = handle_leave},
+    {"remove", .needs_admin = true, .run = handle_remove},
+    {"capture", .needs_admin = true, .run = handle_capture},
     {.name = NULL},
 };

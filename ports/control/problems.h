@@ -2,5 +2,5 @@
 #pragma once
 #include "ports/control/call.h"
 
-/* Answers the request `problems`: what is wrong now, and what to do. */
+/* Handle the `problems` request, which lists current problems and their remedies. */
 int sl_problems_answer(struct sl_call *call);

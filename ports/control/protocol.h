@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What both ends of the control socket agree on. PROTOCOL.md describes the exchange. */
+/* Constants shared by the control socket's client and server. See PROTOCOL.md. */
 #include "lib/api/node_access.h"
 
 #define SL_CONTROL_SOCKET            "/run/starling/starling.sock"
-#define SL_CONTROL_REQUEST_BYTES_MAX 16384u  /* a request's line, with its newline */
-#define SL_CONTROL_LINE_BYTES_MAX    131072u /* a line of an answer, with its newline */
-#define SL_CONTROL_TAGS_MAX          8       /* tags that one request for members may name */
+#define SL_CONTROL_REQUEST_BYTES_MAX 16384u  /* request line, including the newline */
+#define SL_CONTROL_LINE_BYTES_MAX    131072u /* reply line, including the newline */
+#define SL_CONTROL_TAGS_MAX          8       /* tag filters per `members` request */
 
-/* `port` of struct sl_node_info begins with this if the node runs inside another program. */
+/* Prefix of sl_node_info.port for a node that is embedded in an application. */
 #define SL_CONTROL_EMBEDDED_PORT "embedded:"

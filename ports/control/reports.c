@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* JSON encoders and decoders for control socket replies. */
 #include "ports/control/reports.h"
 
 #include <errno.h>
@@ -36,18 +37,18 @@ const struct sl_endpoint *sl_member_endpoint_of(const struct sl_member_info *m, 
     return sl_endpoint_is_v4(&m->second) != is_v6 ? &m->second : &none;
 }
 
-/* Returns the number whose name is `name`, or `count`. */
-static uint32_t number_of(const char *name, const char *(*name_of)(uint32_t), uint32_t count)
+/* Return the enum value with this name, or `count` if there is none. */
+static uint32_t parse_enum(const char *name, const char *(*to_name)(uint32_t), uint32_t count)
 {
     uint32_t number = 0;
-    while (number < count && strcmp(name, name_of(number)) != 0)
+    while (number < count && strcmp(name, to_name(number)) != 0)
         number++;
     return number;
 }
 
 uint32_t sl_member_status_of(const char *name)
 {
-    return number_of(name, sl_member_status_name, SL_STATUS_COUNT);
+    return parse_enum(name, sl_member_status_name, SL_STATUS_COUNT);
 }
 
 static const char *service_name(uint32_t service)
@@ -57,10 +58,10 @@ static const char *service_name(uint32_t service)
 
 uint32_t sl_service_named(const char *name)
 {
-    return number_of(name, service_name, SL_SERVICE_COUNT);
+    return parse_enum(name, service_name, SL_SERVICE_COUNT);
 }
 
-/* A path for each plane in which the member and a node with two planes both have an address. */
+/* List the member's path in each plane that it shares with this dual-plane node. */
 static json_t *paths_json(const struct sl_member_info *m)
 {
     json_t *paths = json_array();
@@ -130,10 +131,10 @@ static void read_paths(const json_t *json, struct sl_member_info *m)
     }
     for (size_t i = 0; i < json_array_size(paths); i++) {
         const json_t *path = json_array_get(paths, i);
-        const uint32_t plane = number_of(sl_json_text(path, "plane"), sl_plane_name, SL_PLANES);
+        const uint32_t plane = parse_enum(sl_json_text(path, "plane"), sl_plane_name, SL_PLANES);
         if (plane < SL_PLANES)
-            m->paths[plane] = (uint8_t)number_of(sl_json_text(path, "state"), sl_path_state_name,
-                                                 SL_PATH_DOWN + 1);
+            m->paths[plane] = (uint8_t)parse_enum(sl_json_text(path, "state"), sl_path_state_name,
+                                                  SL_PATH_DOWN + 1);
     }
 }
 
@@ -151,11 +152,11 @@ void sl_member_read(const json_t *json, struct sl_member_info *m)
                                                    : SL_STATUS_UNREACHABLE);
     m->service = (uint8_t)(service < SL_SERVICE_COUNT ? service : SL_SERVICE_SERVING);
     m->id = sl_json_id(json, "id");
-    const uint32_t of_word = m->status <= SL_STATUS_LEFT      ? m->status
-                             : m->status <= SL_STATUS_REVOKED ? SL_LEFT
-                                                              : SL_ALIVE;
+    const uint32_t word_status = m->status <= SL_STATUS_LEFT      ? m->status
+                                 : m->status <= SL_STATUS_REVOKED ? SL_LEFT
+                                                                  : SL_ALIVE;
     m->word = sl_word(sl_json_number(json, "generation"),
-                      (uint32_t)sl_json_number(json, "refutations"), (enum sl_status)of_word);
+                      (uint32_t)sl_json_number(json, "refutations"), (enum sl_status)word_status);
     m->accuser_id = sl_json_id(json, "accuser");
     m->refused = (uint32_t)sl_json_number(json, "refused_records");
     SL_JSON_COPY(m->name, json, "name");
@@ -182,7 +183,7 @@ static json_t *alarms_json(const struct sl_node_info *info)
     return list;
 }
 
-/* null: the node is not revoked. */
+/* Return JSON null unless the node is revoked. */
 static json_t *revocation_json(const struct sl_node_info *info)
 {
     if (!info->self.revoked)
@@ -247,7 +248,7 @@ void sl_info_read(const json_t *json, struct sl_node_info *info)
         .view_hash = sl_json_id(json, "view_hash"),
         .last_event = sl_json_number(json, "sequence"),
         .revocation = sl_json_number(revocation, "revision"),
-        .phase = number_of(sl_json_text(json, "phase"), sl_phase_name, SL_PHASE_LEFT + 1),
+        .phase = parse_enum(sl_json_text(json, "phase"), sl_phase_name, SL_PHASE_LEFT + 1),
         .max_members = (uint32_t)sl_json_number(json, "max_members"),
         .workers = (uint32_t)sl_json_number(json, "workers"),
     };
@@ -275,7 +276,7 @@ void sl_key_ids_add(struct sl_key_ids *ids, uint16_t id)
     snprintf(ids->text + used, sizeof(ids->text) - used, "%s%04x", used > 0 ? "," : "", id);
 }
 
-/* ---- a figure ---- */
+/* ---- Metrics ---- */
 
 json_t *sl_metric_json(const struct sl_metric *m)
 {
@@ -284,7 +285,7 @@ json_t *sl_metric_json(const struct sl_metric *m)
                      "label", m->label, "item", m->item, "help", m->help);
 }
 
-static bool is_word(const char *word)
+static bool is_printable_token(const char *word)
 {
     const char *end = word;
     while (*end > ' ' && *end <= '~')
@@ -301,10 +302,10 @@ int sl_metric_read(const json_t *json, struct sl_control_metric *m)
     SL_JSON_COPY(m->label, json, "label");
     SL_JSON_COPY(m->item, json, "item");
     SL_JSON_COPY(m->help, json, "help");
-    const bool is_one = m->label[0] == '\0' && m->item[0] == '\0';
-    const bool is_of_several =
-        strchr(m->name, '.') != NULL && is_word(m->label) && is_word(m->item);
-    return is_word(m->name) && (is_one || is_of_several) ? 0 : -EPROTO;
+    const bool is_unlabeled = m->label[0] == '\0' && m->item[0] == '\0';
+    const bool is_labeled =
+        strchr(m->name, '.') != NULL && is_printable_token(m->label) && is_printable_token(m->item);
+    return is_printable_token(m->name) && (is_unlabeled || is_labeled) ? 0 : -EPROTO;
 }
 
 /* ---- an event ---- */
@@ -344,7 +345,7 @@ static void add_details(json_t *line, const struct sl_feed_event *e)
         json_object_set_new(line, "duration_ns", json_integer((json_int_t)e->lasted_ns));
 }
 
-json_t *sl_event_json(const struct sl_feed_event *e, uint32_t life)
+json_t *sl_event_json(const struct sl_feed_event *e, uint32_t instance_id)
 {
     char incarnation[SL_INCARNATION_TEXT_BYTES];
     const char *status = sl_member_status_name(
@@ -352,11 +353,12 @@ json_t *sl_event_json(const struct sl_feed_event *e, uint32_t life)
     sl_text_incarnation(incarnation, e->word);
     json_t *line = json_pack(
         "{s:I, s:I, s:I, s:s, s:o, s:o, s:s, s:I, s:I, s:s?, s:s?, s:o, s:o, s:o}", "instance_id",
-        (json_int_t)life, "sequence", (json_int_t)e->sequence, "time_ns", (json_int_t)e->time_ns,
-        "type", sl_event_name(e->type), "name", sl_text_json(e->name), "id", sl_text_json_id(e->id),
-        "incarnation", incarnation, "generation", (json_int_t)sl_word_generation(e->word),
-        "refutations", (json_int_t)sl_word_refutations(e->word), "status",
-        e->word != 0 ? status : NULL, "previous_status",
+        (json_int_t)instance_id, "sequence", (json_int_t)e->sequence, "time_ns",
+        (json_int_t)e->time_ns, "type", sl_event_name(e->type), "name", sl_text_json(e->name), "id",
+        sl_text_json_id(e->id), "incarnation", incarnation, "generation",
+        (json_int_t)sl_word_generation(e->word), "refutations",
+        (json_int_t)sl_word_refutations(e->word), "status", e->word != 0 ? status : NULL,
+        "previous_status",
         e->previous_word != 0 ? sl_status_name(sl_word_status(e->previous_word)) : NULL, "accuser",
         e->accuser_id != 0 ? sl_text_json_id(e->accuser_id) : json_null(), "accuser_name",
         sl_text_json_or_null(e->accuser), "endpoint", sl_text_json_endpoint(&e->endpoint));
@@ -373,13 +375,13 @@ bool sl_event_json_redact(json_t *event)
     return true;
 }
 
-/* ---- an item of soft state ---- */
+/* ---- Key-value items ---- */
 
 json_t *sl_item_json(const struct sl_soft_item *item)
 {
     const bool is_number = item->type == SL_VALUE_NUMBER;
     const char *type = sl_json_is_text(item->value, item->value_bytes) ? "text" : "binary";
-    /* The age depends on the clocks of both machines. */
+    /* The age is affected by clock skew between the two hosts. */
     const uint64_t now_us = sl_time_ns(CLOCK_REALTIME) / 1000;
     const uint64_t age_ns = now_us > item->version ? (now_us - item->version) * 1000 : 0;
     json_t *json = json_pack(

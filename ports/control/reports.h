@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The JSON of what a node reports: the daemon sends it, and `starling --json` prints it. Clients
- * that compute with a report read it back into its struct, in which all texts then end and all
- * counts are within their arrays. Functions that write return NULL without memory. */
+/*
+ * JSON encoding of members, node status, metrics, and events, as sent by the daemon and printed by
+ * `starling --json`. Encoders return NULL if out of memory. Decoders guarantee that strings are
+ * NUL-terminated and that counts are within array bounds.
+ */
 #include "lib/base/metrics.h"
 #include "ports/control/json.h"
 #include "ports/control/protocol.h"
@@ -12,17 +14,17 @@ __BEGIN_DECLS
 #define SL_INCARNATION_TEXT_BYTES 32
 void sl_text_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word);
 
-/* What the member claims in one plane: the IPv4 endpoint if there is one, else the IPv6 one. */
+/* Return the member's advertised endpoint in a plane, preferring IPv4. */
 const struct sl_endpoint *sl_member_endpoint_in(const struct sl_member_info *member,
                                                 uint32_t plane);
 
-/* Its endpoint in plane a, or that in plane b while it claims a stand-in in plane a. */
+/* Return the member's endpoint in plane a, or in plane b if the former is a placeholder. */
 const struct sl_endpoint *sl_member_endpoint(const struct sl_member_info *member);
 
-/* Like sl_member_endpoint(), for one address family; port 0: none. */
+/* Like sl_member_endpoint(), for one address family. The port is 0 if there is no such endpoint. */
 const struct sl_endpoint *sl_member_endpoint_of(const struct sl_member_info *member, bool is_v6);
 
-/* These return the number of a name, or the enumeration's count for an unknown one. */
+/* Convert a name to its enum value. An unknown name yields the enum's _COUNT value. */
 uint32_t sl_member_status_of(const char *name);
 uint32_t sl_service_named(const char *name);
 
@@ -42,18 +44,18 @@ struct sl_control_metric {
 
 json_t *sl_metric_json(const struct sl_metric *metric);
 
-/* 0; -EPROTO: a name that is needed to show the figure is missing, or is not printable ASCII. */
+/* Return 0, or -EPROTO if a required name is missing or is not printable ASCII. */
 int sl_metric_read(const json_t *json, struct sl_control_metric *out);
 
-/* life: identifies the process that has numbered the event. */
-json_t *sl_event_json(const struct sl_feed_event *event, uint32_t life);
+/* Encode an event. `instance_id` identifies the process that assigned its sequence number. */
+json_t *sl_event_json(const struct sl_feed_event *event, uint32_t instance_id);
 /** Remove the payload if the event is a message, and return whether it is one. */
 bool sl_event_json_redact(json_t *event);
 
-/* A zero must follow the value. */
+/* Encode a key-value item, whose value must be NUL-terminated. */
 json_t *sl_item_json(const struct sl_soft_item *item);
 
-/* Ids of keys as people read and write them: "52e2,00a1". */
+/* A list of key IDs in text form, such as "52e2,00a1". */
 struct sl_key_ids {
     char text[5 * SL_NODE_KEYS_MAX];
 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Admission, eviction, and scheduling of control socket clients. */
 #include "ports/control/server.h"
 
 #include <errno.h>
@@ -13,16 +14,16 @@
 #include "ports/os/local_peer.h"
 #include "ports/os/log.h"
 
-#define LOOK_NS     SL_SECOND_NS /* between two checks that the socket's file exists */
-#define WAITING_MAX 256          /* threads that drop the clients' descriptors */
-#define BUSY_NS     10000000ull  /* pause in accepting while that many threads run */
-#define PLACES      (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
-#define NEWCOMERS   16 /* the latest clients, which may be between two requests, and not idle */
-#define READERS_NS  5000000ull /* once readers have taken this time of a turn, no other one runs */
-/* In one turn. Root waits in the kernel's queue behind readers, so that queue must move quickly. */
-#define ACCEPTS_MAX 128
+#define FILE_CHECK_NS    SL_SECOND_NS /* interval between checks that the socket file exists */
+#define WAITING_MAX      256         /* limit on threads that close descriptors passed by clients */
+#define BUSY_NS          10000000ull /* pause in accepting when that limit is reached */
+#define SLOT_COUNT       (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
+#define NEWCOMERS        16 /* the newest clients never count as idle; they may be between requests */
+#define READER_BUDGET_NS 5000000ull /* time budget for read-only clients per loop iteration */
+/* Accepts per loop iteration. Root shares the backlog with readers, so it must drain quickly. */
+#define ACCEPTS_MAX      128
 
-_Static_assert(PLACES + 2 * ACCEPTS_MAX <= SL_LOOP_SOURCES_MAX,
+_Static_assert(SLOT_COUNT + 2 * ACCEPTS_MAX <= SL_LOOP_SOURCES_MAX,
                "a displaced client keeps its source until the turn ends");
 
 enum rank { RANK_READER, RANK_ADMIN, RANK_ROOT, RANK_HOOK };
@@ -30,8 +31,8 @@ enum rank { RANK_READER, RANK_ADMIN, RANK_ROOT, RANK_HOOK };
 struct client {
     struct sl_control_session session;
     enum rank rank;
-    uint32_t place;
-    uint64_t number;     /* counts.accepted when it came */
+    uint32_t slot;
+    uint64_t number;     /* value of counts.accepted when the client connected */
     uint64_t active_ns;  /* when it last sent or read something */
     uint64_t next_round; /* a reader does not run before this round */
 };
@@ -40,22 +41,22 @@ struct sl_control_server {
     struct sl_source source; /* the listening socket */
     struct sl_loop *loop;
     const struct sl_node_access *node;
-    struct sl_control_place place;
+    struct sl_control_place config;
     struct sl_control_listener listener;
-    uint64_t restore_ns; /* earliest time to make the file again */
-    struct sl_control_patience patience;
-    struct client *clients[PLACES]; /* admins, then readers; NULL = free */
-    const int32_t *hook_pid; /* the hook's process writes *hook_pid; NULL: there is no hook */
+    uint64_t restore_ns; /* earliest time to recreate the socket file */
+    struct sl_control_patience timeouts;
+    struct client *clients[SLOT_COUNT]; /* admins, then readers; NULL = free */
+    const int32_t *hook_pid;            /* written by the hook process; NULL if there is no hook */
     struct sl_control_readers readers;
     uint32_t pipelined_count;
-    struct sl_source next_turn; /* runs before the clients, if a reader was due in the last turn */
+    struct sl_source budget_reset; /* resets the readers' time budget before the clients run */
     uint64_t round, readers_ns;
     struct sl_control_server_counts counts;
 };
 
 static void close_client(struct sl_control_server *server, struct client *client)
 {
-    server->clients[client->place] = NULL;
+    server->clients[client->slot] = NULL;
     if (client->session.end == SL_CONTROL_END_PROTOCOL)
         server->counts.ended_protocol++;
     if (client->session.end == SL_CONTROL_END_SLOW) {
@@ -69,44 +70,46 @@ static void close_client(struct sl_control_server *server, struct client *client
     free(client);
 }
 
-static void end_idle(struct sl_control_server *server, struct client *client)
+static void evict_client(struct sl_control_server *server, struct client *client)
 {
     server->counts.ended_idle++;
     close_client(server, client);
 }
 
-static void run_client(struct sl_source *source, short ready)
+static void serve_client(struct sl_source *source, short ready)
 {
     struct client *client = (struct client *)source;
     struct sl_control_server *server = source->context;
     if (ready != 0)
         client->active_ns = sl_loop_now_ns();
-    if (!sl_control_session_serve(&client->session, ready, server->patience.unread_ms))
+    if (!sl_control_session_serve(&client->session, ready, server->timeouts.unread_ms))
         close_client(server, client);
     else if (sl_loop_now_ns() >= client->session.deadline_ns)
-        end_idle(server, client);
+        evict_client(server, client);
 }
 
-/* Each reader runs once in a round. A round takes several turns of the loop if it must, so that the
- * number of readers does not decide how long all others wait. */
-static void run_reader(struct sl_source *source, short ready)
+/*
+ * Serve read-only clients round-robin within a time budget. A round may span several loop
+ * iterations, so that many readers cannot delay other work.
+ */
+static void serve_read_only_client(struct sl_source *source, short ready)
 {
     struct client *client = (struct client *)source;
     struct sl_control_server *server = source->context;
     const uint64_t began_ns = sl_loop_now_ns();
-    server->next_turn.due_ns = source->due_ns = 0;
-    if (server->readers_ns >= READERS_NS || server->round < client->next_round)
+    server->budget_reset.due_ns = source->due_ns = 0;
+    if (server->readers_ns >= READER_BUDGET_NS || server->round < client->next_round)
         return;
     client->next_round = server->round + 1;
-    run_client(source, ready);
+    serve_client(source, ready);
     server->readers_ns += sl_loop_now_ns() - began_ns;
 }
 
-static void begin_turn(struct sl_source *source, short ready)
+static void reset_reader_budget(struct sl_source *source, short ready)
 {
     struct sl_control_server *server = source->context;
     (void)ready;
-    server->round += server->readers_ns < READERS_NS;
+    server->round += server->readers_ns < READER_BUDGET_NS;
     server->readers_ns = 0;
     source->due_ns = UINT64_MAX;
 }
@@ -126,21 +129,23 @@ static bool is_idle(const struct sl_control_server *server, const struct client 
            client->number + NEWCOMERS < server->counts.accepted;
 }
 
-static bool goes_before(const struct sl_control_server *server, const struct client *a,
-                        const struct client *b)
+static bool should_evict_before(const struct sl_control_server *server, const struct client *a,
+                                const struct client *b)
 {
     if (is_idle(server, a) != is_idle(server, b))
         return is_idle(server, a);
     return a->rank != b->rank ? a->rank < b->rank : a->active_ns < b->active_ns;
 }
 
-/* Returns a free place, or that of the client that must give way; PLACES: there is none. Only root
- * and the hook displace a client that is not idle. */
-static uint32_t find_place(const struct sl_control_server *server, enum rank rank, uid_t user)
+/*
+ * Return a free slot, the slot of a client to evict, or SLOT_COUNT if there is neither. Only root
+ * and the hook can evict an active client.
+ */
+static uint32_t find_slot(const struct sl_control_server *server, enum rank rank, uid_t user)
 {
     const uint32_t first = rank == RANK_READER ? SL_CONTROL_ADMINS_MAX : 0;
-    const uint32_t end = rank == RANK_READER ? PLACES : SL_CONTROL_ADMINS_MAX;
-    uint32_t own = 0, found = PLACES;
+    const uint32_t end = rank == RANK_READER ? SLOT_COUNT : SL_CONTROL_ADMINS_MAX;
+    uint32_t own = 0, found = SLOT_COUNT;
     for (uint32_t i = first; i < end && rank == RANK_READER; i++)
         own += server->clients[i] != NULL && server->clients[i]->session.uid == user;
     for (uint32_t i = first; i < end; i++) {
@@ -150,13 +155,14 @@ static uint32_t find_place(const struct sl_control_server *server, enum rank ran
         if (one == NULL)
             return i;
         if (one->rank != RANK_HOOK && (rank >= RANK_ROOT || is_idle(server, one)) &&
-            (found == PLACES || goes_before(server, one, server->clients[found])))
+            (found == SLOT_COUNT || should_evict_before(server, one, server->clients[found])))
             found = i;
     }
     return found;
 }
 
-static enum rank rank_of(const struct sl_control_server *server, int fd, const struct ucred *peer)
+static enum rank classify_peer(const struct sl_control_server *server, int fd,
+                               const struct ucred *peer)
 {
     if (peer->uid != 0 && peer->uid != server->listener.rights.owner)
         return sl_control_rights_of_peer(&server->listener.rights, fd) ? RANK_ADMIN : RANK_READER;
@@ -167,19 +173,19 @@ static enum rank rank_of(const struct sl_control_server *server, int fd, const s
 static void accept_client(struct sl_control_server *server, int fd)
 {
     const struct ucred peer = sl_local_peer(fd);
-    const enum rank rank = rank_of(server, fd, &peer);
-    const uint32_t place = find_place(server, rank, peer.uid);
-    struct client *client = place < PLACES ? calloc(1, sizeof(*client)) : NULL;
+    const enum rank rank = classify_peer(server, fd, &peer);
+    const uint32_t slot = find_slot(server, rank, peer.uid);
+    struct client *client = slot < SLOT_COUNT ? calloc(1, sizeof(*client)) : NULL;
     if (client == NULL || sl_loop_add(server->loop, &client->session.source) != 0) {
         free(client);
         refuse_client(server, fd);
         return;
     }
-    if (server->clients[place] != NULL)
-        end_idle(server, server->clients[place]);
-    server->clients[place] = client;
+    if (server->clients[slot] != NULL)
+        evict_client(server, server->clients[slot]);
+    server->clients[slot] = client;
     client->rank = rank;
-    client->place = place;
+    client->slot = slot;
     client->number = server->counts.accepted++;
     client->active_ns = sl_loop_now_ns();
     struct sl_control_session *session = &client->session;
@@ -189,19 +195,19 @@ static void accept_client(struct sl_control_server *server, int fd)
     session->node = server->node;
     session->pipelined_count = &server->pipelined_count;
     session->readers = &server->readers;
-    session->deadline_ns = client->active_ns + server->patience.first_ms * 1000000ull;
+    session->deadline_ns = client->active_ns + server->timeouts.first_ms * 1000000ull;
     session->source = (struct sl_source){
         .fd = fd,
         .events = POLLIN,
         .due_ns = session->deadline_ns,
-        .run = rank == RANK_READER ? run_reader : run_client,
+        .run = rank == RANK_READER ? serve_read_only_client : serve_client,
         .context = server,
     };
 }
 
-static void restore(struct sl_control_server *server)
+static void recreate_socket(struct sl_control_server *server)
 {
-    if (sl_control_listen_again(&server->listener, &server->place) != 0)
+    if (sl_control_listen_again(&server->listener, &server->config) != 0)
         return;
     server->source.fd = server->listener.fd;
     SL_LOG(SL_LOG_WARNING, "control socket %s: its file was removed, and is made again",
@@ -209,19 +215,19 @@ static void restore(struct sl_control_server *server)
 }
 
 /* Connected clients stay connected even if the file is gone. */
-static void look_at_file(struct sl_control_server *server)
+static void check_socket_file(struct sl_control_server *server)
 {
     uint64_t now_ns = sl_loop_now_ns();
     if (now_ns < server->source.due_ns)
         return;
-    server->source.due_ns = now_ns + LOOK_NS;
+    server->source.due_ns = now_ns + FILE_CHECK_NS;
     if (sl_control_listener_is_reachable(&server->listener) || now_ns < server->restore_ns)
         return;
     server->restore_ns = now_ns + SL_CONTROL_RESTORE_MS * 1000000ull;
-    restore(server);
+    recreate_socket(server);
 }
 
-static void run_server(struct sl_source *source, short ready)
+static void serve_listener(struct sl_source *source, short ready)
 {
     struct sl_control_server *server = source->context;
     int fd = -EAGAIN;
@@ -230,9 +236,9 @@ static void run_server(struct sl_source *source, short ready)
             break;
         accept_client(server, fd);
     }
-    /* After an error the socket stays readable, so it rests until the next check of its file. */
+    /* The socket stays readable after an error, so stop polling it until the next file check. */
     source->events = fd >= 0 || fd == -EAGAIN ? POLLIN : 0;
-    look_at_file(server);
+    check_socket_file(server);
     if (fd == -EBUSY)
         source->due_ns = sl_loop_now_ns() + BUSY_NS;
     sl_log_rate_flush(&server->readers.refusals, sl_loop_now_ns());
@@ -244,30 +250,30 @@ static void close_server(struct sl_source *source)
 }
 
 int sl_control_server_create(struct sl_control_server **out, struct sl_loop *loop,
-                             const struct sl_control_place *place,
-                             struct sl_control_patience patience, const struct sl_node_access *node)
+                             const struct sl_control_place *config,
+                             struct sl_control_patience timeouts, const struct sl_node_access *node)
 {
     struct sl_control_server *server = calloc(1, sizeof(*server));
     if (server == NULL)
         return -ENOMEM;
     server->loop = loop;
     server->node = node;
-    server->place = *place;
-    server->patience = patience;
-    int error = sl_control_listen(&server->listener, place);
+    server->config = *config;
+    server->timeouts = timeouts;
+    int error = sl_control_listen(&server->listener, config);
     if (error == 0) {
         server->source = (struct sl_source){.fd = server->listener.fd,
                                             .events = POLLIN,
-                                            .due_ns = sl_loop_now_ns() + LOOK_NS,
-                                            .run = run_server,
+                                            .due_ns = sl_loop_now_ns() + FILE_CHECK_NS,
+                                            .run = serve_listener,
                                             .close = close_server,
                                             .context = server};
         error = sl_loop_add(loop, &server->source);
     }
-    server->next_turn =
-        (struct sl_source){.fd = -1, .due_ns = UINT64_MAX, .run = begin_turn, .context = server};
+    server->budget_reset = (struct sl_source){
+        .fd = -1, .due_ns = UINT64_MAX, .run = reset_reader_budget, .context = server};
     if (error == 0)
-        error = sl_loop_add(loop, &server->next_turn);
+        error = sl_loop_add(loop, &server->budget_reset);
     if (error)
         sl_control_server_destroy(server);
     else
@@ -284,12 +290,12 @@ void sl_control_server_destroy(struct sl_control_server *server)
 {
     if (server == NULL)
         return;
-    for (uint32_t i = 0; i < PLACES; i++) {
+    for (uint32_t i = 0; i < SLOT_COUNT; i++) {
         if (server->clients[i] != NULL)
             close_client(server, server->clients[i]);
     }
     sl_log_rate_finish(&server->readers.refusals);
-    sl_loop_remove(server->loop, &server->next_turn);
+    sl_loop_remove(server->loop, &server->budget_reset);
     sl_loop_remove(server->loop, &server->source);
     sl_control_listener_close(&server->listener);
     free(server);

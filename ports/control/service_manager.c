@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The sd_notify(3) protocol. */
 #include "ports/control/service_manager.h"
 
 #include <errno.h>
@@ -14,7 +15,7 @@
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 
-static int send_to(const char *path, const char *state)
+static int send_notification(const char *path, const char *state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     size_t bytes = strlen(path);
@@ -55,7 +56,7 @@ bool sl_service_notify(const char *state)
     if (!sl_service_is_managed())
         return true;
     const char *path = getenv("NOTIFY_SOCKET");
-    int error = send_to(path, state);
+    int error = send_notification(path, state);
     if (error != 0 && !has_failed)
         SL_LOG(SL_LOG_WARNING,
                "service manager at %s: cannot send %s: %s; see NotifyAccess of the service", path,

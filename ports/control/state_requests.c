@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Requests that read, write and watch soft state, and that send a user's event. */
+/* Request handlers for key-value state, user events, and messages. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 
 _Static_assert(SL_KEY_BYTES_MAX == SL_NAME_BYTES_MAX, "sl_name_is_valid() checks keys too");
 
-/* Copies the argument `field`, a key or a name, without its zero. Returns its bytes or -EILSEQ. */
-static int take_name(const struct sl_call *call, const char *field, char out[SL_KEY_BYTES_MAX])
+/* Validate and copy a key or name argument, without a NUL. Return its length or -EILSEQ. */
+static int parse_name(const struct sl_call *call, const char *field, char out[SL_KEY_BYTES_MAX])
 {
     const char *name = sl_json_text(call->arguments, field);
     const size_t bytes = strlen(name);
@@ -34,14 +34,14 @@ static bool find_member(const struct sl_node_access *node, uint64_t id,
 }
 
 /* Sets call->query from the arguments "member" and "prefix". */
-static int take_query(struct sl_call *call)
+static int parse_query(struct sl_call *call)
 {
     const char *name = "", *prefix = "";
     struct sl_node_info info = {0};
     struct sl_member_info member;
     if (sl_call_unpack(call, "{s?s, s?s}", "member", &name, "prefix", &prefix) != 0)
         return -EBADMSG;
-    const int bytes = prefix[0] != '\0' ? take_name(call, "prefix", call->query.prefix) : 0;
+    const int bytes = prefix[0] != '\0' ? parse_name(call, "prefix", call->query.prefix) : 0;
     if (bytes < 0)
         return bytes;
     call->query.prefix_bytes = (uint8_t)bytes;
@@ -63,19 +63,19 @@ static json_t *item_json(struct sl_soft_item *item)
     return sl_item_json(item);
 }
 
-/* item: NULL: the change has none. */
-static void put_change(struct sl_call *call, const char *type, uint64_t time_ns, json_t *item)
+/* Send a change notification. `item` may be NULL. */
+static void send_change(struct sl_call *call, const char *type, uint64_t time_ns, json_t *item)
 {
     json_t *line = json_pack("{s:s, s:I}", "change", type, "time_ns", (json_int_t)time_ns);
     json_object_update_new(line, item);
     sl_call_put(call, line);
 }
 
-static int get(struct sl_call *call)
+static int handle_get(struct sl_call *call)
 {
     char key[SL_KEY_BYTES_MAX + 1] = "";
     struct sl_soft_item item = {0};
-    int error = take_name(call, "key", key) < 0 ? -EILSEQ : take_query(call);
+    int error = parse_name(call, "key", key) < 0 ? -EILSEQ : parse_query(call);
     if (error == 0)
         error = call->node->get(call->node->context, call->query.owner_id, key, &item);
     return error != 0 ? error : sl_call_answer(call, item_json(&item));
@@ -135,8 +135,8 @@ static bool skip_if_stale(struct listing *listing, const struct sl_soft_item *ch
     return false;
 }
 
-/* Puts the query's next items; for a watch, as changes of the type "present". */
-static int put_page(struct sl_call *call)
+/* Send the next page of items. A watch receives them as changes of type "present". */
+static int send_page(struct sl_call *call)
 {
     struct sl_soft_item items[SL_CALL_ITEMS] = {0};
     const int count = call->node->state(call->node->context, &call->query, items, SL_CALL_ITEMS);
@@ -146,22 +146,24 @@ static int put_page(struct sl_call *call)
         json_t *item = item_json(&items[i]);
         call->query.after_id = items[i].id;
         if (call->watch != NULL)
-            put_change(call, "present", items[i].version * 1000, item);
+            send_change(call, "present", items[i].version * 1000, item);
         else
             sl_call_put(call, item);
     }
     return sl_call_page(count);
 }
 
-static int state(struct sl_call *call)
+static int handle_list(struct sl_call *call)
 {
-    const int error = call->is_first ? take_query(call) : 0;
-    return error != 0 ? error : put_page(call);
+    const int error = call->is_first ? parse_query(call) : 0;
+    return error != 0 ? error : send_page(call);
 }
 
-/* Watches first and lists then, so that no change is missed between the two. While the list is
- * under way, call->after is 0. */
-static int begin_watch(struct sl_call *call)
+/*
+ * Subscribe before listing, so that no change is missed. call->after is 0 until the listing is
+ * complete.
+ */
+static int start_watch(struct sl_call *call)
 {
     call->after = call->query.after_id = 0;
     free_listing(call);
@@ -169,7 +171,7 @@ static int begin_watch(struct sl_call *call)
     return error != 0 ? error : SL_CALL_MORE;
 }
 
-static int put_changes(struct sl_call *call)
+static int send_changes(struct sl_call *call)
 {
     static const char *const types[] = {"present", "set", "deleted", "expired", "reaped"};
     for (int i = 0; i < SL_CALL_ITEMS; i++) {
@@ -180,32 +182,32 @@ static int put_changes(struct sl_call *call)
             return found < 0 ? found : SL_CALL_WAIT;
         }
         if (change.lost > 0) {
-            put_change(call, "lost", change.time_ns, NULL);
-            return begin_watch(call);
+            send_change(call, "lost", change.time_ns, NULL);
+            return start_watch(call);
         }
         if (!skip_if_stale(call->memory, &change.item))
-            put_change(call, types[change.type], change.time_ns, item_json(&change.item));
+            send_change(call, types[change.type], change.time_ns, item_json(&change.item));
     }
     return SL_CALL_MORE;
 }
 
-static int watch(struct sl_call *call)
+static int handle_watch(struct sl_call *call)
 {
     if (call->is_first) {
-        const int error = take_query(call);
+        const int error = parse_query(call);
         call->is_endless = true;
-        return error != 0 ? error : begin_watch(call);
+        return error != 0 ? error : start_watch(call);
     }
     if (call->after != 0)
-        return put_changes(call);
-    const int status = put_page(call);
+        return send_changes(call);
+    const int status = send_page(call);
     call->after = status == 0;
     return status < 0 ? status : SL_CALL_MORE;
 }
 
 /* ---- writing ---- */
 
-static int set(struct sl_call *call)
+static int handle_set(struct sl_call *call)
 {
     const json_t *value = json_object_get(call->arguments, "value");
     struct sl_soft_write write = {.number = json_integer_value(value),
@@ -214,7 +216,7 @@ static int set(struct sl_call *call)
     json_int_t ttl_ns = 0;
     if (sl_call_unpack(call, "{s?I}", "ttl_ns", &ttl_ns) != 0)
         return -EBADMSG;
-    const int key_bytes = take_name(call, "key", write.bytes);
+    const int key_bytes = parse_name(call, "key", write.bytes);
     if (key_bytes < 0)
         return key_bytes;
     const ssize_t bytes =
@@ -233,10 +235,10 @@ static int set(struct sl_call *call)
                           offsetof(struct sl_soft_write, bytes) + (size_t)(key_bytes + bytes));
 }
 
-static int del(struct sl_call *call)
+static int handle_del(struct sl_call *call)
 {
     struct sl_soft_write write = {0};
-    const int key_bytes = take_name(call, "key", write.bytes);
+    const int key_bytes = parse_name(call, "key", write.bytes);
     if (key_bytes < 0)
         return key_bytes;
     write.key_bytes = (uint8_t)key_bytes;
@@ -244,7 +246,7 @@ static int del(struct sl_call *call)
                           offsetof(struct sl_soft_write, bytes) + write.key_bytes);
 }
 
-static int tags(struct sl_call *call)
+static int handle_replace_tags(struct sl_call *call)
 {
     const char *text;
     size_t bytes;
@@ -255,10 +257,10 @@ static int tags(struct sl_call *call)
     return sl_call_submit(call, sl_tags_replace, text, bytes);
 }
 
-static int event(struct sl_call *call)
+static int handle_send_event(struct sl_call *call)
 {
     struct sl_user_event sent = {0};
-    const int name_bytes = take_name(call, "name", sent.bytes);
+    const int name_bytes = parse_name(call, "name", sent.bytes);
     if (name_bytes < 0)
         return name_bytes;
     const ssize_t bytes =
@@ -282,7 +284,7 @@ static int resolve_recipient(struct sl_call *call)
         return -ENXIO;
     if (strcmp(name, s->recipient) == 0)
         return 0;
-    const int error = take_query(call);
+    const int error = parse_query(call);
     if (error != 0)
         return error;
     s->recipient_id = call->query.owner_id;
@@ -306,13 +308,13 @@ static int send_message(struct sl_call *call)
 }
 
 const struct sl_request sl_state_requests[] = {
-    {"get", .run = get},
-    {"list", .run = state},
-    {"watch", .run = watch},
-    {"replace-tags", .needs_admin = true, .run = tags},
-    {"set", .needs_admin = true, .run = set, .is_routine = true},
-    {"del", .needs_admin = true, .run = del, .is_routine = true},
-    {"send-event", .needs_admin = true, .run = event, .is_routine = true},
+    {"get", .run = handle_get},
+    {"list", .run = handle_list},
+    {"watch", .run = handle_watch},
+    {"replace-tags", .needs_admin = true, .run = handle_replace_tags},
+    {"set", .needs_admin = true, .run = handle_set, .is_routine = true},
+    {"del", .needs_admin = true, .run = handle_del, .is_routine = true},
+    {"send-event", .needs_admin = true, .run = handle_send_event, .is_routine = true},
     {"send", .needs_admin = true, .run = send_message, .is_routine = true},
     {.name = NULL},
 };

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The histogram in which times are added up and passed on. */
+/* The histogram layout used to merge and report latencies. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/api/histogram.h"
 
-/* Returns an empty one for 1 ns to a day, exact to 1 %; free() frees it. NULL: no memory. */
+/*
+ * Allocate an empty histogram for 1 ns to 1 day with 1% precision. Release it with free(). Return
+ * NULL if out of memory.
+ */
 static inline struct sl_histogram *sl_times_histogram(void)
 {
     static const struct sl_histogram_config config = {1, 86400000000000, 2};
