@@ -81,28 +81,27 @@ static const char *default_error_text(int error)
         int error;
         const char *text;
     } refusals[] = {
-        {EACCES, "this user may only read; [control] admin_group names the group that may do more"},
-        {EAGAIN, "the node is busy or has no room now"},
-        {EALREADY, "the node is leaving already"},
-        {EBUSY, "it is still in use"},
-        {EDQUOT,
-         "this node has as much state as one member may have ([protocol] kv_max_member_keys, "
-         "kv_max_member_bytes, max_events)"},
+        {EACCES,
+         "this user has read-only access; run as root or as a member of [control] admin_group"},
+        {EAGAIN, "the node is busy or its queue is full; try again"},
+        {EALREADY, "the node is already leaving"},
+        {EBUSY, "the resource is still in use"},
+        {EDQUOT, "this node has reached its per-member quota ([protocol] kv_max_member_keys, "
+                 "kv_max_member_bytes, max_events)"},
         {EHOSTUNREACH, "that member is not alive"},
-        {EILSEQ, "it is not a valid name: UTF-8 without control characters"},
+        {EILSEQ, "invalid name: expected UTF-8 without control characters"},
         {EINPROGRESS, "the previous change is still running"},
-        {EMSGSIZE, "it does not fit a frame"},
-        {ENOENT, "nothing has this name"},
-        {ENOLINK, "the node is neither a candidate nor a witness of the group"},
-        {ENOSPC, "this node's room for the state of all members is full ([protocol] kv_max_keys, "
-                 "max_events)"},
+        {EMSGSIZE, "the data does not fit in one packet"},
+        {ENOENT, "name not found"},
+        {ENOLINK, "the node is neither a candidate nor a voter of the group"},
+        {ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys, max_events)"},
         {ENOSYS, "the node runs inside another program, and only that program can do this"},
         {ENOTCONN, "the node has not joined yet"},
-        {ENXIO, "the node knows no such member"},
-        {EOPNOTSUPP, "this node keeps no such state"},
-        {EPERM, "the node keeps this key for itself"},
+        {ENXIO, "unknown member"},
+        {EOPNOTSUPP, "the feature is not enabled on this node"},
+        {EPERM, "the key is reserved for internal use"},
         {ESHUTDOWN, "the node is leaving"},
-        {ESRCH, "no group has this name"},
+        {ESRCH, "unknown group"},
     };
     for (size_t i = 0; i < SL_COUNT_OF(refusals); i++) {
         if (refusals[i].error == error)
@@ -235,8 +234,7 @@ int sl_call_unpack(struct sl_call *call, const char *format, ...)
     va_start(args, format);
     const int failed = json_vunpack_ex(call->arguments, &error, 0, format, args);
     va_end(args);
-    return failed ? sl_call_refuse(call, EBADMSG, "a field is wrong or missing: %s", error.text)
-                  : 0;
+    return failed ? sl_call_refuse(call, EBADMSG, "invalid or missing field: %s", error.text) : 0;
 }
 
 void sl_call_put(struct sl_call *call, json_t *item)
@@ -255,7 +253,8 @@ int sl_call_watch(struct sl_call *call)
     struct sl_node_watch *watch = NULL;
     end_watch(call);
     if (!call->may_change && call->session->readers->watches == SL_WATCHES_MAX / 2)
-        return sl_call_refuse(call, EMFILE, "readers have half of the node's watches; end one");
+        return sl_call_refuse(call, EMFILE,
+                              "too many watches by read-only clients; stop one first");
     const int error = call->node->watch(call->node->context, &call->query, &watch);
     call->watch = error == 0 ? watch : NULL;
     call->session->readers->watches += call->watch != NULL && !call->may_change;
@@ -416,7 +415,7 @@ static enum step read_request(struct sl_control_session *s)
     if (!LIST_EMPTY(&s->pipeline))
         return STEP_WAIT;
     s->end = SL_CONTROL_END_PROTOCOL;
-    queue_status_line(s, -EMSGSIZE, "the line is longer than any request", NULL);
+    queue_status_line(s, -EMSGSIZE, "the request line is too long", NULL);
     return STEP_AGAIN;
 }
 

@@ -72,11 +72,10 @@ static int log_failure(const char *path, const char *what, int error)
 
 static int log_group_failure(const struct sl_control_place *config, int error)
 {
-    SL_LOG(
-        SL_LOG_ERROR,
-        "control socket %s: cannot give it to group '%s': %s; run as root or as a member of that "
-        "group, or change [control] group",
-        config->path, config->group, strerror(error));
+    SL_LOG(SL_LOG_ERROR,
+           "control socket %s: cannot change its group to '%s': %s; run as root or as a member of "
+           "that group, or change [control] group",
+           config->path, config->group, strerror(error));
     return -error;
 }
 
@@ -93,7 +92,7 @@ static int find_group(const char *path, const char *key, const char *name, gid_t
     if (named != NULL || (*end == '\0' && isdigit((unsigned char)name[0])))
         return 0;
     SL_LOG(SL_LOG_ERROR,
-           "control socket %s: no group '%s' on this machine; make it (groupadd), or change "
+           "control socket %s: no group '%s' on this host; create it (groupadd), or change "
            "[control] %s",
            path, name, key);
     return -EINVAL;
@@ -115,7 +114,7 @@ int sl_control_place_check(const struct sl_control_place *config)
     if (lstat(path, &file) == 0 && !S_ISSOCK(file.st_mode))
         return log_failure(path, "replace a file that is not a socket", EEXIST);
     if (access(dirname(dirname(path)), F_OK) != 0) /* startup creates only the last directory */
-        return log_failure(config->path, "make its directory", errno);
+        return log_failure(config->path, "create its directory", errno);
     return find_groups(config, &group, &admins);
 }
 
@@ -160,7 +159,7 @@ static int set_file_permissions(const struct sl_control_place *config, gid_t gro
         return log_failure(config->path, "set its mode without /proc", ENOENT);
     if ((served != -ECONNREFUSED && served != -EACCES) || fstat(fd, file) != 0 ||
         file->st_uid != geteuid() || file->st_nlink != 1)
-        return log_failure(config->path, "use a file that somebody has exchanged", EEXIST);
+        return log_failure(config->path, "use a file that another process has replaced", EEXIST);
     if (group != (gid_t)-1 && chown(name, (uid_t)-1, group) != 0)
         return log_group_failure(config, errno);
     if (chmod(name, config->mode) != 0 || fstat(fd, file) != 0)
@@ -185,7 +184,7 @@ static int bind_and_listen(struct sl_control_listener *l, const struct sl_contro
         return log_failure(l->path, "bind", errno);
     const int found = sl_socket_file_find(l->path, NULL);
     if (found < 0)
-        return log_failure(l->path, "find its file again", -found);
+        return log_failure(l->path, "reopen its file", -found);
     error = set_file_permissions(config, group, found, &file);
     close(found);
     if (error == 0 && sl_local_peer_listen(l->fd, BACKLOG) != 0)
@@ -214,7 +213,7 @@ static int make_directory(const struct sl_control_listener *l)
     const int failure = mkdir(directory, 0755) == 0 ? 0 : errno;
     umask(mask);
     if (failure != 0 && failure != EEXIST)
-        return log_failure(l->path, "make its directory", failure);
+        return log_failure(l->path, "create its directory", failure);
     return 0;
 }
 
@@ -257,7 +256,8 @@ int sl_control_listen(struct sl_control_listener *l, const struct sl_control_pla
                path, errbuf);
     } else {
         l->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        error = l->fd < 0 ? log_failure(path, "make a socket", errno) : bind_and_listen(l, config);
+        error =
+            l->fd < 0 ? log_failure(path, "create a socket", errno) : bind_and_listen(l, config);
     }
     if (lock >= 0)
         sl_lock_file_release(name, lock);

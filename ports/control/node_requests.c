@@ -105,7 +105,7 @@ static int handle_set_service(struct sl_call *call)
     if (service.service >= SL_SERVICE_UNHEALTHY || service.for_ns > SL_MAINTENANCE_NS_MAX ||
         (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
         return sl_call_refuse(call, EINVAL,
-                              "there is no such service, or for_ns is too long or missing");
+                              "invalid service state, or duration_ns is missing or too large");
     const int error =
         call->node->announce(call->node->context, &service, complete_set_service, call);
     return error != 0 ? error : SL_CALL_PENDING;
@@ -151,12 +151,13 @@ static int handle_join(struct sl_call *call)
     for (; count < SL_SEEDS_MAX && json_string_length(json_array_get(list, count)) > 0; count++)
         texts[count] = json_string_value(json_array_get(list, count));
     if (count == 0 || count != json_array_size(list))
-        return sl_call_refuse(call, EINVAL, "seeds must be 1 to %d texts", SL_SEEDS_MAX);
+        return sl_call_refuse(call, EINVAL, "seeds must be an array of 1 to %d strings",
+                              SL_SEEDS_MAX);
     const int error = call->node->join(call->node->context, texts, count);
     if (error == -EINVAL)
         return sl_call_refuse(
             call, EINVAL,
-            "each seed must be HOST or HOST:PORT, and there can be %d with those of the file",
+            "each seed must be HOST or HOST:PORT, and the limit is %d, including configured seeds",
             SL_SEEDS_MAX);
     return error;
 }
@@ -211,7 +212,7 @@ static int parse_filter(struct sl_call *call, struct filter *f)
         return -EBADMSG;
     f->or_unhealthy = sl_json_flag(call->arguments, "or_unhealthy");
     if (f->status != NULL && sl_member_status_of(f->status) == SL_STATUS_COUNT)
-        return sl_call_refuse(call, EINVAL, "no member can have the status '%.40s'", f->status);
+        return sl_call_refuse(call, EINVAL, "invalid member status '%.40s'", f->status);
     bool fits = (f->name == NULL || strlen(f->name) <= PATTERN_BYTES_MAX) &&
                 (f->tags == NULL || json_is_array(f->tags)) &&
                 json_array_size(f->tags) <= SL_CONTROL_TAGS_MAX;
@@ -221,7 +222,8 @@ static int parse_filter(struct sl_call *call, struct filter *f)
     }
     return fits ? 0
                 : sl_call_refuse(call, EINVAL,
-                                 "a filter has a name and up to %d tags, each of up to %d bytes",
+                                 "invalid filter: expected a name and at most %d tags, each up to "
+                                 "%d bytes long",
                                  SL_CONTROL_TAGS_MAX, PATTERN_BYTES_MAX);
 }
 
@@ -401,21 +403,21 @@ static const char *check_rotation_safety(const struct sl_node_keys *keys, const 
     for (uint32_t i = 0; i < keys->count; i++)
         sl_key_ids_add(&own, keys->keys[i].id);
     if (keys->count == 0)
-        return "frames are in the clear, because the configuration says security.encryption = off";
+        return "packets are not encrypted (security.encryption = off)";
     if (keys->obstacle == SL_KEYS_FILE_DIFFERS)
-        return "this node does not have the keys of its key file; if this lasts for more than 2 s, "
-               "`starling info` says why";
+        return "this node has not loaded the keys in its key file; if this persists for more than "
+               "2 s, run `starling info`";
     if (expected != NULL && strcasecmp(expected, own.text) != 0)
-        return "this node does not have the keys that --expect names, in that order; see whether "
-               "its key file has arrived";
+        return "this node's keys or their order do not match --expect; check that its key file has "
+               "been updated";
     if (keys->obstacle == SL_KEYS_STEP_SKIPPED)
-        return "this node has just lost the key that it sealed with, so the members may not "
-               "answer it any more; ask again in 10 s";
+        return "this node's active key was just removed, so members may no longer respond; try "
+               "again in 10 s";
     if (keys->obstacle != SL_KEYS_NO_BLOCKER)
         return "this node has not reached its cluster; `starling info` says why";
     if (keys->behind_count > 0)
-        return "some members have other keys, or do not answer; give each the same key file and "
-               "start it, or run `starling remove NAME` for a dead one that is gone";
+        return "some members have different keys or are not responding; install the same key file "
+               "on each and start it, or run `starling remove NAME` if it is permanently down";
     return NULL;
 }
 

@@ -24,7 +24,7 @@
 #define ACCEPTS_MAX      128
 
 _Static_assert(SLOT_COUNT + 2 * ACCEPTS_MAX <= SL_LOOP_SOURCES_MAX,
-               "a displaced client keeps its source until the turn ends");
+               "an evicted client keeps its source until the iteration ends");
 
 enum rank { RANK_READER, RANK_ADMIN, RANK_ROOT, RANK_HOOK };
 
@@ -210,7 +210,7 @@ static void recreate_socket(struct sl_control_server *server)
     if (sl_control_listen_again(&server->listener, &server->config) != 0)
         return;
     server->source.fd = server->listener.fd;
-    SL_LOG(SL_LOG_WARNING, "control socket %s: its file was removed, and is made again",
+    SL_LOG(SL_LOG_WARNING, "control socket %s: its file was removed and has been recreated",
            server->listener.path);
 }
 

@@ -224,10 +224,10 @@ static int handle_set(struct sl_call *call)
             ? 0
             : sl_json_bytes(call->arguments, "value", write.bytes + key_bytes, SL_VALUE_BYTES_MAX);
     if (bytes < 0 || (uint64_t)ttl_ns > SL_SOFT_TTL_NS_MAX)
-        return sl_call_refuse(call, EINVAL,
-                              "the value must be a whole number or up to %d bytes, and ttl_ns 0 to "
-                              "%llu",
-                              SL_VALUE_BYTES_MAX, SL_SOFT_TTL_NS_MAX);
+        return sl_call_refuse(
+            call, EINVAL,
+            "the value must be an integer or up to %d bytes, and ttl_ns must be 0 to %llu",
+            SL_VALUE_BYTES_MAX, SL_SOFT_TTL_NS_MAX);
     write.ttl_ns = (uint64_t)ttl_ns;
     write.key_bytes = (uint8_t)key_bytes;
     write.value_bytes = (uint16_t)bytes;
