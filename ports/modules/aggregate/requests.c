@@ -8,22 +8,22 @@
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
 
-static bool is_key(const char *key)
+static bool is_valid_key(const char *key)
 {
     return strlen(key) <= SL_AGGREGATE_KEY_BYTES_MAX && sl_name_is_valid(key, strlen(key));
 }
 
 /* Makes the members exchange samples of a key for a minute. */
-static int sample(struct sl_call *call)
+static int handle_sample(struct sl_call *call)
 {
     const char *key = sl_json_text(call->arguments, "key");
-    if (!is_key(key))
+    if (!is_valid_key(key))
         return -EILSEQ;
     return sl_call_submit(call, call->may_change ? sl_aggregate_ask : sl_aggregate_ask_as_reader,
                           key, strlen(key));
 }
 
-static json_t *to_json(const struct sl_aggregate *a)
+static json_t *aggregate_to_json(const struct sl_aggregate *a)
 {
     json_t *percentiles = json_array();
     for (size_t i = 0; a->count != 0 && i < SL_COUNT_OF(a->percentiles); i++)
@@ -35,17 +35,17 @@ static json_t *to_json(const struct sl_aggregate *a)
                      "percentiles", percentiles);
 }
 
-static int aggregate(struct sl_call *call)
+static int handle_aggregate(struct sl_call *call)
 {
     const char *key = sl_json_text(call->arguments, "key");
     const char *zone = sl_json_text(call->arguments, "zone");
     struct sl_aggregate found = {0};
-    if (!is_key(key) || strlen(zone) > SL_ZONE_BYTES_MAX)
+    if (!is_valid_key(key) || strlen(zone) > SL_ZONE_BYTES_MAX)
         return -EILSEQ;
     const int error =
         SL_NODE_MODULE(call->node, aggregate)->read(call->node->context, key, zone, &found);
-    return error != 0 ? error : sl_call_answer(call, to_json(&found));
+    return error != 0 ? error : sl_call_answer(call, aggregate_to_json(&found));
 }
 
 const struct sl_request sl_aggregate_requests[] = {
-    {"sample", .run = sample}, {"aggregate", .run = aggregate}, {.name = NULL}};
+    {"sample", .run = handle_sample}, {"aggregate", .run = handle_aggregate}, {.name = NULL}};

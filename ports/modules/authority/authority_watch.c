@@ -15,7 +15,7 @@ static void raise_revoked(struct sl_alarms *t, const struct sl_node_info *info)
                     "the authority has revoked this node, so all members reject its packets");
 }
 
-static void watch_self(struct sl_alarms *t, const struct sl_node_access *node)
+static void check_self_revoked(struct sl_alarms *t, const struct sl_node_access *node)
 {
     struct sl_node_info info = {0};
     if (node->info(node->context, &info) != 0 || !info.self.revoked)
@@ -24,18 +24,20 @@ static void watch_self(struct sl_alarms *t, const struct sl_node_access *node)
         raise_revoked(t, &info);
 }
 
-/* A node that has just started may wait for its first heartbeat. */
-static void watch_freshness(struct sl_alarms *t, const struct sl_node_authority *now)
+/* Do not report staleness before the first heartbeat, unless it has made the node stop serving. */
+static void check_freshness(struct sl_alarms *t, const struct sl_node_authority *authority_state)
 {
     static const char advice[] = "check that the store is running and reachable from the members; "
                                  "run `starling authority status` for details";
-    const char *place = now->store.place[0] != '\0' ? now->store.place : "the policy store";
-    if (now->status.is_closed)
+    const char *url =
+        authority_state->store.place[0] != '\0' ? authority_state->store.place : "the policy store";
+    if (authority_state->status.is_closed)
         sl_alarms_raise(t, SL_ALARM_POLICY_STALE, "", 0, advice,
-                        "no member can reach %s, so this node has stopped serving", place);
-    else if (now->status.freshness == SL_STALE && now->status.heartbeat_age_ns != UINT64_MAX)
+                        "no member can reach %s, so this node has stopped serving", url);
+    else if (authority_state->status.freshness == SL_STALE &&
+             authority_state->status.heartbeat_age_ns != UINT64_MAX)
         sl_alarms_raise(t, SL_ALARM_POLICY_STALE, "", 0, advice,
-                        "no member can reach %s, so this node may be missing revocations", place);
+                        "no member can reach %s, so this node may be missing revocations", url);
     else
         sl_alarms_clear(t, SL_ALARM_POLICY_STALE, NULL);
 }
@@ -56,9 +58,9 @@ static bool read_status(const struct sl_monitor *m, struct sl_node_authority *ou
 
 void sl_authority_watch_poll(struct sl_monitor *m)
 {
-    struct sl_node_authority now = {0};
-    if (!read_status(m, &now))
+    struct sl_node_authority authority_state = {0};
+    if (!read_status(m, &authority_state))
         return;
-    watch_self(&m->reporter->alarms, m->reporter->node);
-    watch_freshness(&m->reporter->alarms, &now);
+    check_self_revoked(&m->reporter->alarms, m->reporter->node);
+    check_freshness(&m->reporter->alarms, &authority_state);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Request framing and reply parsing for etcd's JSON gateway. */
 #include "ports/modules/authority/etcd_call.h"
 
 #include <errno.h>
@@ -14,14 +15,16 @@
 #define CALL_TIMEOUT_MS 3000l
 #define LINE_BYTES_MAX  (16u << 20) /* etcd's own limit for a request is 1.5 MB */
 
-/* ---- answers ---- */
+/* ---- Replies ---- */
 
-/* An error has a `message`, which for streams lies within `error`. Only older servers also have
- * `error` in answers to calls. */
-static const char *error_of(const json_t *answer)
+/*
+ * Return the error text of a reply, or NULL. It is in `message`, which streams nest inside `error`.
+ * Older servers also set `error` to a string.
+ */
+static const char *get_reply_error(const json_t *reply)
 {
-    const json_t *error = json_object_get(answer, "error");
-    const json_t *message = json_object_get(json_is_object(error) ? error : answer, "message");
+    const json_t *error = json_object_get(reply, "error");
+    const json_t *message = json_object_get(json_is_object(error) ? error : reply, "message");
     if (json_is_string(message))
         return json_string_value(message);
     if (error == NULL)
@@ -29,20 +32,21 @@ static const char *error_of(const json_t *answer)
     return json_is_string(error) ? json_string_value(error) : "an error without a text";
 }
 
-static bool take_line(struct sl_etcd_call *call)
+static bool parse_reply_line(struct sl_etcd_call *call)
 {
-    json_error_t wrong;
-    json_t *whole = json_loadb(call->line, call->line_bytes, 0, &wrong);
-    const char *error = error_of(whole);
-    const json_t *result = json_object_get(whole, "result"); /* only streams have it */
+    json_error_t parse_error;
+    json_t *root = json_loadb(call->line, call->line_bytes, 0, &parse_error);
+    const char *error = get_reply_error(root);
+    const json_t *result = json_object_get(root, "result"); /* only streams have it */
     call->line_bytes = 0;
-    if (whole == NULL)
-        snprintf(call->error, sizeof(call->error), "the answer is not JSON: %.200s", wrong.text);
+    if (root == NULL)
+        snprintf(call->error, sizeof(call->error), "the answer is not JSON: %.200s",
+                 parse_error.text);
     else if (error != NULL)
         snprintf(call->error, sizeof(call->error), "%.300s", error);
     bool is_good =
-        call->error[0] == '\0' && call->answer(call->context, result != NULL ? result : whole);
-    json_decref(whole);
+        call->error[0] == '\0' && call->answer(call->context, result != NULL ? result : root);
+    json_decref(root);
     return is_good;
 }
 
@@ -53,19 +57,19 @@ static bool add_to_line(struct sl_etcd_call *call, const char *bytes, size_t cou
         return false;
     }
     if (call->line_bytes + count > call->line_room) {
-        size_t room = 2 * (call->line_bytes + count);
-        char *grown = realloc(call->line, room);
+        size_t capacity = 2 * (call->line_bytes + count);
+        char *grown = realloc(call->line, capacity);
         if (grown == NULL)
             return false;
         call->line = grown;
-        call->line_room = room;
+        call->line_room = capacity;
     }
     memcpy(call->line + call->line_bytes, bytes, count);
     call->line_bytes += count;
     return true;
 }
 
-static bool take_data(void *context, const char *bytes, size_t count)
+static bool handle_body_data(void *context, const char *bytes, size_t count)
 {
     struct sl_etcd_call *call = context;
     while (count > 0) {
@@ -75,7 +79,7 @@ static bool take_data(void *context, const char *bytes, size_t count)
             return false;
         if (newline == NULL)
             return true;
-        if (call->line_bytes > 0 && !take_line(call))
+        if (call->line_bytes > 0 && !parse_reply_line(call))
             return false;
         bytes += part + 1;
         count -= part + 1;
@@ -83,36 +87,36 @@ static bool take_data(void *context, const char *bytes, size_t count)
     return true;
 }
 
-static void forget_line(struct sl_etcd_call *call)
+static void free_line(struct sl_etcd_call *call)
 {
     free(call->line);
     call->line = NULL;
     call->line_bytes = call->line_room = 0;
 }
 
-/* No newline follows the last object: a call's answer, or a stopping server's last message. */
-static void end_call(void *context, long status, const char *why)
+/* The last object has no trailing newline, so parse whatever is still buffered. */
+static void end_call(void *context, long status, const char *failure)
 {
     struct sl_etcd_call *call = context;
     char text[SL_HTTP_WHY];
-    if (call->line_bytes > 0 && (why == NULL || call->request.stays_open))
-        take_line(call);
-    forget_line(call);
+    if (call->line_bytes > 0 && (failure == NULL || call->request.stays_open))
+        parse_reply_line(call);
+    free_line(call);
     if (call->error[0] != '\0')
-        why = call->error;
-    if (why == NULL && status != 200) {
+        failure = call->error;
+    if (failure == NULL && status != 200) {
         snprintf(call->error, sizeof(call->error), "HTTP status %ld", status);
-        why = call->error;
+        failure = call->error;
     }
-    if (why != NULL)
-        snprintf(text, sizeof(text), "%s", why);
-    call->end(call->context, why != NULL ? text : NULL);
+    if (failure != NULL)
+        snprintf(text, sizeof(text), "%s", failure);
+    call->end(call->context, failure != NULL ? text : NULL);
 }
 
 /* ---- calls ---- */
 
-static int begin(struct sl_etcd_call *call, struct sl_http *http, struct sl_http_post *post,
-                 const char *endpoint, const char *method, json_t *body)
+static int start_request(struct sl_etcd_call *call, struct sl_http *http, struct sl_http_post *post,
+                         const char *endpoint, const char *method, json_t *body)
 {
     char url[512];
     char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
@@ -120,10 +124,10 @@ static int begin(struct sl_etcd_call *call, struct sl_http *http, struct sl_http
     if (text == NULL)
         return -ENOMEM;
     snprintf(url, sizeof(url), "%s%s", endpoint, method);
-    forget_line(call);
+    free_line(call);
     call->error[0] = '\0';
     call->request.context = call;
-    call->request.data = take_data;
+    call->request.data = handle_body_data;
     call->request.end = end_call;
     post->url = url;
     post->body = text;
@@ -137,14 +141,14 @@ int sl_etcd_call_begin(struct sl_etcd_call *call, struct sl_http *http, const ch
 {
     struct sl_http_post post = {
         .token = token, .timeout_ms = call->timeout_ms > 0 ? call->timeout_ms : CALL_TIMEOUT_MS};
-    return begin(call, http, &post, endpoint, method, body);
+    return start_request(call, http, &post, endpoint, method, body);
 }
 
 int sl_etcd_stream_begin(struct sl_etcd_call *call, struct sl_http *http, const char *endpoint,
                          const char *method, const char *token, json_t *body)
 {
     struct sl_http_post post = {.token = token, .stays_open = true};
-    return begin(call, http, &post, endpoint, method, body);
+    return start_request(call, http, &post, endpoint, method, body);
 }
 
 bool sl_etcd_call_send(struct sl_etcd_call *call, const char *text)
@@ -155,7 +159,7 @@ bool sl_etcd_call_send(struct sl_etcd_call *call, const char *text)
 void sl_etcd_call_cancel(struct sl_etcd_call *call)
 {
     sl_http_cancel(&call->request);
-    forget_line(call);
+    free_line(call);
 }
 
 /* ---- values ---- */
@@ -196,7 +200,7 @@ json_t *sl_etcd_from_number(uint64_t number)
 
 #define PASSWORD_BYTES 256
 
-/* Reads the file's first line into `out`, which is all zeros. */
+/* Read the file's first line into `out`, which must be zeroed. */
 static int read_password(const char *path, char out[PASSWORD_BYTES])
 {
     const int fd = sl_broker_read(path);
@@ -221,9 +225,9 @@ int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const c
     return error;
 }
 
-bool sl_etcd_login_take(const json_t *answer, char token[SL_ETCD_TOKEN_BYTES])
+bool sl_etcd_login_take(const json_t *reply, char token[SL_ETCD_TOKEN_BYTES])
 {
-    const char *text = json_string_value(json_object_get(answer, "token"));
+    const char *text = json_string_value(json_object_get(reply, "token"));
     return text != NULL &&
            snprintf(token, SL_ETCD_TOKEN_BYTES, "%s", text) < (int)SL_ETCD_TOKEN_BYTES;
 }

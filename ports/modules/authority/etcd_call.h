@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Calls of etcd's JSON gateway. A call is answered by one object, or by a stream of them, one a
- * line. Numbers of 64 bits are strings there, and what is zero is absent. One thread.
+ * Client for etcd's JSON gateway. A reply is one object, or a stream with one object per line. The
+ * gateway encodes 64-bit integers as strings and omits zero values. Not thread-safe.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,11 +16,11 @@ __BEGIN_DECLS
 
 struct sl_etcd_call {
     void *context;
-    /* Receives each object of the answer. Returning false ends the call as failed. */
-    bool (*answer)(void *context, const json_t *answer);
-    /* why: NULL, or what failed. The function may begin calls, including this one. */
-    void (*end)(void *context, const char *why);
-    long timeout_ms; /* for a whole call; 0: 3 s. Streams may last for ever */
+    /* Called for each reply object. Return false to abort the call. */
+    bool (*answer)(void *context, const json_t *reply);
+    /* Called on completion; `failure` is NULL on success. May start calls, including this one. */
+    void (*end)(void *context, const char *failure);
+    long timeout_ms; /* 0 selects the default of 3 s; streams have no timeout */
 
     /* Private to etcd_call.c. */
     struct sl_http_request request;
@@ -29,20 +29,23 @@ struct sl_etcd_call {
     char error[SL_HTTP_WHY]; /* the error that the server reported */
 };
 
-/* Begins a call and takes over the body. `method` is a path such as "/v3/kv/range". 0 or -errno;
- * then `end` is not called. */
+/*
+ * Start a call and free `body`. `method` is a path such as "/v3/kv/range". Return 0, or -errno
+ * without calling `end`.
+ */
 int sl_etcd_call_begin(struct sl_etcd_call *call, struct sl_http *http, const char *endpoint,
                        const char *method, const char *token, json_t *body);
 
-/* Like sl_etcd_call_begin(), but begins a stream, which lasts until one side ends it.
- * sl_etcd_call_send() adds to it. */
+/*
+ * Like sl_etcd_call_begin(), but open a bidirectional stream. Write to it with sl_etcd_call_send().
+ */
 int sl_etcd_stream_begin(struct sl_etcd_call *call, struct sl_http *http, const char *endpoint,
                          const char *method, const char *token, json_t *body);
 
 /* Returns false if the previous text has not been sent yet. */
 bool sl_etcd_call_send(struct sl_etcd_call *call, const char *text);
 
-/* Must not be called from within `answer`. Does nothing if the call is not under way. */
+/* Cancel the call if it is in progress. Must not be called from `on_reply`. */
 void sl_etcd_call_cancel(struct sl_etcd_call *call);
 
 static inline bool sl_etcd_call_is_busy(const struct sl_etcd_call *call)
@@ -52,15 +55,15 @@ static inline bool sl_etcd_call_is_busy(const struct sl_etcd_call *call)
 
 /* ---- values ---- */
 
-/* Decodes a key or value and appends a zero. The caller frees it. NULL: malformed, or no memory. */
+/* Decode a base64 key or value into an allocated, NUL-terminated buffer. Return NULL on failure. */
 char *sl_etcd_text(const json_t *encoded, size_t *count);
 
-/* A number of 64 bits; 0: it is absent or malformed. */
+/* Parse a 64-bit integer field. Return 0 if it is absent or malformed. */
 uint64_t sl_etcd_number(const json_t *object, const char *name);
 
 json_t *sl_etcd_from_number(uint64_t number);
 
-/* ---- a user's login, which yields the token for all later calls ---- */
+/* ---- Password authentication ---- */
 
 #define SL_ETCD_TOKEN_BYTES 512
 
@@ -69,7 +72,7 @@ json_t *sl_etcd_from_number(uint64_t number);
 int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const char *server,
                         const struct sl_authority_store *store);
 
-/* false: the answer has no token. */
-bool sl_etcd_login_take(const json_t *answer, char token[SL_ETCD_TOKEN_BYTES]);
+/* Copy the token from a login reply. Return false if it is missing or too long. */
+bool sl_etcd_login_take(const json_t *reply, char token[SL_ETCD_TOKEN_BYTES]);
 
 __END_DECLS

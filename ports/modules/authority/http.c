@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* HTTP client based on libcurl's multi-socket API. */
 #include "ports/modules/authority/http.h"
 
 #include <dlfcn.h>
@@ -23,10 +24,10 @@
 struct sl_http {
     struct sl_loop *loop;
     CURLM *multi;
-    struct sl_http_identity by;
-    int copies[3]; /* of the files in `by`, if this process may not read them; 0: none */
+    struct sl_http_identity identity;
+    int copies[3]; /* memfd copies of TLS files that this process cannot open, or 0 */
     struct sl_source timer;
-    struct sl_source sockets[SOCKETS_MAX]; /* context NULL: free */
+    struct sl_source sockets[SOCKETS_MAX]; /* a slot is free if its context is NULL */
 };
 
 /* ---- loading libcurl ---- */
@@ -65,7 +66,7 @@ static void *open_library(void)
     return library != NULL ? library : dlopen("libcurl-gnutls.so.4", RTLD_NOW | RTLD_LOCAL);
 }
 
-static bool find_all(void *library)
+static bool resolve_symbols(void *library)
 {
     bool has_all = true;
 #define FIND(name)                                                   \
@@ -76,11 +77,11 @@ static bool find_all(void *library)
     return has_all;
 }
 
-static void load(void)
+static void load_libcurl(void)
 {
     void *library = open_library();
-    is_loaded =
-        library != NULL && find_all(library) && libcurl.global_init(CURL_GLOBAL_ALL) == CURLE_OK;
+    is_loaded = library != NULL && resolve_symbols(library) &&
+                libcurl.global_init(CURL_GLOBAL_ALL) == CURLE_OK;
 }
 
 /* Returns false if libcurl is not installed. Any thread. libcurl pulls in thirty other libraries,
@@ -89,7 +90,7 @@ static void load(void)
 bool sl_http_load(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, load);
+    pthread_once(&once, load_libcurl);
     return is_loaded;
 }
 
@@ -113,10 +114,13 @@ const char *sl_http_get_status(const char *url, long *status)
     return result == CURLE_OK ? NULL : libcurl.easy_strerror(result);
 }
 
-/* ---- between libcurl and the loop ---- */
+/* ---- Event loop integration ---- */
 
-/* libcurl's detailed text is more precise, but it contains varying times if no server answers. */
-static const char *reason(const struct sl_http_request *request, CURLcode result)
+/*
+ * Prefer libcurl's detailed message, except for connection failures and timeouts, where it includes
+ * an elapsed time that varies.
+ */
+static const char *describe_curl_error(const struct sl_http_request *request, CURLcode result)
 {
     bool is_silent = result == CURLE_COULDNT_CONNECT || result == CURLE_OPERATION_TIMEDOUT;
     if (result == CURLE_OK)
@@ -124,7 +128,7 @@ static const char *reason(const struct sl_http_request *request, CURLcode result
     return is_silent || request->error[0] == '\0' ? libcurl.easy_strerror(result) : request->error;
 }
 
-static void report_ends(const struct sl_http *http)
+static void dispatch_completions(const struct sl_http *http)
 {
     const CURLMsg *message;
     int left;
@@ -135,11 +139,11 @@ static void report_ends(const struct sl_http *http)
         libcurl.easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &request);
         libcurl.easy_getinfo(message->easy_handle, CURLINFO_RESPONSE_CODE, &status);
         sl_http_cancel(request);
-        request->end(request->context, status, reason(request, result));
+        request->end(request->context, status, describe_curl_error(request, result));
     }
 }
 
-static void run_socket(struct sl_source *source, short ready)
+static void handle_socket_event(struct sl_source *source, short ready)
 {
     const struct sl_http *http = source->context;
     int events = ((ready & (POLLIN | POLLHUP)) != 0 ? CURL_CSELECT_IN : 0) |
@@ -147,17 +151,17 @@ static void run_socket(struct sl_source *source, short ready)
                  ((ready & (POLLERR | POLLNVAL)) != 0 ? CURL_CSELECT_ERR : 0);
     int running;
     libcurl.multi_socket_action(http->multi, source->fd, events, &running);
-    report_ends(http);
+    dispatch_completions(http);
 }
 
-static void run_timer(struct sl_source *source, short ready)
+static void handle_timer(struct sl_source *source, short ready)
 {
     const struct sl_http *http = source->context;
     int running;
     (void)ready;
     source->due_ns = UINT64_MAX;
     libcurl.multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    report_ends(http);
+    dispatch_completions(http);
 }
 
 static int set_timer(CURLM *multi, long timeout_ms, void *context)
@@ -169,7 +173,7 @@ static int set_timer(CURLM *multi, long timeout_ms, void *context)
     return 0;
 }
 
-/* NULL: there are too many. */
+/* Register a libcurl socket with the loop. Return NULL if no slot is free. */
 static struct sl_source *add_socket(struct sl_http *http, curl_socket_t fd)
 {
     struct sl_source *source = http->sockets;
@@ -177,8 +181,8 @@ static struct sl_source *add_socket(struct sl_http *http, curl_socket_t fd)
         source++;
     if (source == http->sockets + SOCKETS_MAX)
         return NULL;
-    *source =
-        (struct sl_source){.fd = fd, .due_ns = UINT64_MAX, .run = run_socket, .context = http};
+    *source = (struct sl_source){
+        .fd = fd, .due_ns = UINT64_MAX, .run = handle_socket_event, .context = http};
     if (sl_loop_add(http->loop, source) != 0) {
         source->context = NULL;
         return NULL;
@@ -206,7 +210,8 @@ static int watch_socket(CURL *handle, curl_socket_t fd, int what, void *context,
     return 0;
 }
 
-int sl_http_open(struct sl_http **out, struct sl_loop *loop, const struct sl_http_identity *by)
+int sl_http_open(struct sl_http **out, struct sl_loop *loop,
+                 const struct sl_http_identity *identity)
 {
     if (!sl_http_load())
         return -ELIBACC;
@@ -214,10 +219,10 @@ int sl_http_open(struct sl_http **out, struct sl_loop *loop, const struct sl_htt
     if (http == NULL)
         return -ENOMEM;
     http->loop = loop;
-    http->by = *by;
+    http->identity = *identity;
     http->multi = libcurl.multi_init();
     http->timer =
-        (struct sl_source){.fd = -1, .due_ns = UINT64_MAX, .run = run_timer, .context = http};
+        (struct sl_source){.fd = -1, .due_ns = UINT64_MAX, .run = handle_timer, .context = http};
     int error = http->multi == NULL ? -ENOMEM : sl_loop_add(loop, &http->timer);
     if (error != 0) {
         libcurl.multi_cleanup(http->multi);
@@ -247,13 +252,13 @@ void sl_http_close(struct sl_http *http)
 
 /* ---- requests ---- */
 
-static size_t take_data(char *bytes, size_t size, size_t count, void *context)
+static size_t handle_body_data(char *bytes, size_t size, size_t count, void *context)
 {
     const struct sl_http_request *request = context;
     return request->data(request->context, bytes, size * count) ? size * count : 0;
 }
 
-static size_t give_upload(char *out, size_t size, size_t count, void *context)
+static size_t fill_upload_buffer(char *out, size_t size, size_t count, void *context)
 {
     struct sl_http_request *request = context;
     size_t left = request->upload_bytes - request->upload_at;
@@ -266,12 +271,12 @@ static size_t give_upload(char *out, size_t size, size_t count, void *context)
     return bytes;
 }
 
-static const char *unless_empty(const char *text)
+static const char *null_if_empty(const char *text)
 {
     return text != NULL && text[0] != '\0' ? text : NULL;
 }
 
-/* An HTTP/1.1 server answers before the request has ended only after "Expect: 100-continue". */
+/* "Expect: 100-continue" lets an HTTP/1.1 server respond while the request is still streaming. */
 static int set_headers(struct sl_http_request *request, const struct sl_http_post *post)
 {
     char token[600];
@@ -279,12 +284,12 @@ static int set_headers(struct sl_http_request *request, const struct sl_http_pos
     if (post->stays_open) {
         list = libcurl.slist_append(list, "Transfer-Encoding: chunked");
         list = libcurl.slist_append(list, "Expect: 100-continue");
-        /* The gateway passes it on: a server without a leader then ends the request. */
+        /* Make etcd end the stream if the server has no leader. */
         list = libcurl.slist_append(list, "Grpc-Metadata-hasleader: true");
     } else {
         list = libcurl.slist_append(list, "Expect:");
     }
-    if (unless_empty(post->token) != NULL) {
+    if (null_if_empty(post->token) != NULL) {
         snprintf(token, sizeof(token), "Authorization: %s", post->token);
         list = libcurl.slist_append(list, token);
     }
@@ -293,9 +298,9 @@ static int set_headers(struct sl_http_request *request, const struct sl_http_pos
     return list != NULL ? 0 : -ENOMEM;
 }
 
-int sl_http_copy_file(const char *path, const void *none)
+int sl_http_copy_file(const char *path, const void *unused)
 {
-    const int file = sl_broker_file(path, none);
+    const int file = sl_broker_file(path, unused);
     if (file < 0)
         return file;
     const int copy = memfd_create("copy", MFD_CLOEXEC);
@@ -306,13 +311,14 @@ int sl_http_copy_file(const char *path, const void *none)
     return error != 0 ? error : copy;
 }
 
-/* libcurl opens the file by itself, so it gets a copy of one that only the opener may read. Each
- * copy takes the last one's descriptor, because libcurl reuses a connection only if the paths are
- * equal. */
-static void set_file(CURL *handle, CURLoption option, const char *path, int *copy)
+/*
+ * libcurl opens TLS files by path, so give it a memfd copy of a file that only the broker can read.
+ * Keep the descriptor number stable, because libcurl reuses a connection only if the paths match.
+ */
+static void set_tls_file(CURL *handle, CURLoption option, const char *path, int *copy)
 {
     char name[32];
-    if (unless_empty(path) == NULL)
+    if (null_if_empty(path) == NULL)
         return;
     const bool needs_copy = sl_broker_has(sl_http_copy_file, path) && access(path, R_OK) != 0;
     const int fresh = needs_copy ? sl_broker_run(sl_http_copy_file, path, NULL) : -1;
@@ -328,9 +334,9 @@ static void set_file(CURL *handle, CURLoption option, const char *path, int *cop
 
 static void set_identity(CURL *handle, struct sl_http *http)
 {
-    set_file(handle, CURLOPT_CAINFO, http->by.ca, &http->copies[0]);
-    set_file(handle, CURLOPT_SSLCERT, http->by.certificate, &http->copies[1]);
-    set_file(handle, CURLOPT_SSLKEY, http->by.key, &http->copies[2]);
+    set_tls_file(handle, CURLOPT_CAINFO, http->identity.ca, &http->copies[0]);
+    set_tls_file(handle, CURLOPT_SSLCERT, http->identity.certificate, &http->copies[1]);
+    set_tls_file(handle, CURLOPT_SSLKEY, http->identity.key, &http->copies[2]);
 }
 
 static int set_body(struct sl_http_request *request, const struct sl_http_post *post)
@@ -344,25 +350,25 @@ static int set_body(struct sl_http_request *request, const struct sl_http_post *
                    ? 0
                    : -ENOMEM;
     }
-    libcurl.easy_setopt(handle, CURLOPT_READFUNCTION, give_upload);
+    libcurl.easy_setopt(handle, CURLOPT_READFUNCTION, fill_upload_buffer);
     libcurl.easy_setopt(handle, CURLOPT_READDATA, request);
     request->upload_at = request->upload_bytes = 0;
     return sl_http_send(request, post->body) ? 0 : -EMSGSIZE;
 }
 
-static void set_way(struct sl_http_request *request, const struct sl_http_post *post)
+static void set_transport_options(struct sl_http_request *request, const struct sl_http_post *post)
 {
     CURL *handle = request->handle;
     libcurl.easy_setopt(handle, CURLOPT_URL, post->url);
     libcurl.easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
-    libcurl.easy_setopt(handle, CURLOPT_PROXY, ""); /* whatever the environment says */
+    libcurl.easy_setopt(handle, CURLOPT_PROXY, ""); /* ignore proxy environment variables */
     libcurl.easy_setopt(handle, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_2TLS);
     libcurl.easy_setopt(handle, CURLOPT_NOSIGNAL, 1l);
     libcurl.easy_setopt(handle, CURLOPT_QUICK_EXIT, 1l); /* does not wait for the resolver */
     libcurl.easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1l);
     libcurl.easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
     libcurl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, post->timeout_ms);
-    libcurl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_data);
+    libcurl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, handle_body_data);
     libcurl.easy_setopt(handle, CURLOPT_WRITEDATA, request);
     libcurl.easy_setopt(handle, CURLOPT_ERRORBUFFER, request->error);
     libcurl.easy_setopt(handle, CURLOPT_PRIVATE, request);
@@ -379,7 +385,7 @@ int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
     request->error[0] = '\0';
     if (request->handle == NULL)
         return -ENOMEM;
-    set_way(request, post);
+    set_transport_options(request, post);
     set_identity(request->handle, http);
     int error = set_headers(request, post);
     if (error == 0)

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* HTTP requests by libcurl, which is loaded on first use. They run on a loop of sources: no call
- * waits. One thread. */
+/*
+ * Nonblocking HTTP client that drives libcurl from an sl_loop. libcurl is loaded on first use. Not
+ * thread-safe.
+ */
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -15,26 +17,31 @@ __BEGIN_DECLS
 
 struct sl_http; /* opaque: connections, and the requests on them */
 
-/* Paths; NULL or empty: none. Copied by libcurl at each request, so they must stay. */
+/* TLS file paths, each of which may be NULL or empty. They must outlive the client. */
 struct sl_http_identity {
     const char *ca, *certificate, *key;
 };
 
-/* The opener's job (ports/os/broker.h) for each file of an identity. */
-int sl_http_copy_file(const char *path, const void *none);
+/* Broker job (ports/os/broker.h) that returns a memfd copy of a TLS file. */
+int sl_http_copy_file(const char *path, const void *unused);
 
-/* The caller sets the functions and keeps the struct until `end`, or until it cancels. */
+/*
+ * The caller sets the callbacks and keeps the struct alive until `end` runs or it cancels the
+ * request.
+ */
 struct sl_http_request {
     void *context;
-    /* Receives a part of the answer. Returning false ends the request as failed. */
+    /* Called for each chunk of the response body. Return false to abort the request. */
     bool (*data)(void *context, const char *bytes, size_t count);
-    /* status: the HTTP status, or 0 without an answer. why: NULL, or the transport's error. The
-     * function may begin requests, including this one. */
-    void (*end)(void *context, long status, const char *why);
+    /*
+     * Called on completion with the HTTP status (0 if there was no response) and the transport
+     * error (NULL on success). May start requests, including this one.
+     */
+    void (*end)(void *context, long status, const char *failure);
 
     /* Private to http.c. */
     struct sl_http *http;
-    void *handle; /* NULL: not under way */
+    void *handle; /* NULL while idle */
     void *headers;
     bool stays_open, is_paused;
     size_t upload_at, upload_bytes;
@@ -42,28 +49,29 @@ struct sl_http_request {
     char error[256];
 };
 
-/* 0; -ELIBACC: libcurl is not installed; or another -errno. */
-int sl_http_open(struct sl_http **out, struct sl_loop *loop, const struct sl_http_identity *by);
+/* Create a client. Return 0, -ELIBACC if libcurl is not installed, or another -errno. */
+int sl_http_open(struct sl_http **out, struct sl_loop *loop,
+                 const struct sl_http_identity *identity);
 
 /* All requests must have ended or been canceled. Does nothing for NULL. */
 void sl_http_close(struct sl_http *http);
 
 struct sl_http_post {
     const char *url;
-    const char *token; /* NULL or empty: none */
+    const char *token; /* Authorization header; may be NULL or empty */
     const char *body;  /* copied */
-    bool stays_open;   /* sl_http_send() adds to the body while the answer comes */
-    long timeout_ms;   /* for the whole request; 0: it may last for ever */
+    bool stays_open;   /* stream the request body with sl_http_send() */
+    long timeout_ms;   /* for the whole request; 0 for no timeout */
 };
 
-/* 0, or -errno; then `end` is not called. */
+/* Start a POST request. Return 0, or -errno without calling `end`. */
 int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
                   const struct sl_http_post *post);
 
 /* Returns false if the previous text has not been sent yet. */
 bool sl_http_send(struct sl_http_request *request, const char *text);
 
-/* Must not be called from within `data`. Does nothing if the request is not under way. */
+/* Cancel the request if it is in progress. Must not be called from `data`. */
 void sl_http_cancel(struct sl_http_request *request);
 
 /** Load libcurl ahead of its first use. Return false if it is not installed. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Verification and deduplication of policy records from a store. */
 #include "ports/modules/authority/intake.h"
 
 #include <errno.h>
@@ -11,14 +12,14 @@
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/policy_file.h"
 
-#define SEEN_LEAST 256u
-#define SEEN_MOST  (1u << 20) /* at this size the cache is cleared */
+#define CACHE_SLOTS_MIN 256u
+#define CACHE_SLOTS_MAX (1u << 20) /* at this size the cache is cleared */
 
 int sl_intake_open(struct sl_intake *in, const struct sl_authority_store *store,
-                   const struct sl_authority_news *news)
+                   const struct sl_authority_news *callbacks)
 {
     *in = (struct sl_intake){
-        .store = store, .news = *news, .cluster = sl_cluster_from_name(store->cluster)};
+        .store = store, .news = *callbacks, .cluster = sl_cluster_from_name(store->cluster)};
     if (!sl_ed25519_start() ||
         getrandom(&in->secret, sizeof(in->secret), 0) != (ssize_t)sizeof(in->secret))
         return -EIO;
@@ -40,31 +41,31 @@ static void raise_alarm(struct sl_intake *in, enum sl_authority_alarm alarm, con
     in->news.alarm(in->news.context, alarm, text, advice);
 }
 
-static void end_alarm(struct sl_intake *in, enum sl_authority_alarm alarm)
+static void clear_alarm(struct sl_intake *in, enum sl_authority_alarm alarm)
 {
     if (in->raised[alarm])
         in->news.alarm(in->news.context, alarm, NULL, NULL);
     in->raised[alarm] = false;
 }
 
-void sl_intake_fail(struct sl_intake *in, const char *why, const char *advice)
+void sl_intake_fail(struct sl_intake *in, const char *reason, const char *advice)
 {
     char text[SL_STORE_PLACE_BYTES + 400], whole[300];
-    snprintf(text, sizeof(text), "cannot read the policy store: %s: %s", in->store->place, why);
+    snprintf(text, sizeof(text), "cannot read the policy store: %s: %s", in->store->place, reason);
     snprintf(whole, sizeof(whole), "%s; known policy records remain in effect", advice);
     raise_alarm(in, SL_AUTHORITY_UNREACHABLE, text, whole);
 }
 
 void sl_intake_recover(struct sl_intake *in)
 {
-    end_alarm(in, SL_AUTHORITY_UNREACHABLE);
+    clear_alarm(in, SL_AUTHORITY_UNREACHABLE);
 }
 
-void sl_intake_compare(struct sl_intake *in, bool are_apart)
+void sl_intake_compare(struct sl_intake *in, bool is_mismatch)
 {
     char text[SL_STORE_PLACE_BYTES + 100];
-    if (!are_apart) {
-        end_alarm(in, SL_AUTHORITY_APART);
+    if (!is_mismatch) {
+        clear_alarm(in, SL_AUTHORITY_APART);
         return;
     }
     snprintf(text, sizeof(text), "the policy store's servers belong to different etcd clusters: %s",
@@ -74,65 +75,67 @@ void sl_intake_compare(struct sl_intake *in, bool are_apart)
                 "and run `starling policy restore` to copy the missing records to it");
 }
 
-static void refuse_policy(struct sl_intake *in, const char *where, const char *why)
+static void report_invalid_record(struct sl_intake *in, const char *where, const char *reason)
 {
     char text[400];
     in->list_has_bad = true;
-    snprintf(text, sizeof(text), "%.120s in the policy store has no effect: %s", where, why);
+    snprintf(text, sizeof(text), "%.120s in the policy store has no effect: %s", where, reason);
     raise_alarm(in, SL_AUTHORITY_BAD_POLICY, text,
                 "find out who wrote it, then overwrite it with `starling revoke`, `starling "
                 "unrevoke`, or `starling policy set`");
 }
 
-/* ---- facts that were checked before ---- */
+/* ---- Cache of verified records ---- */
 
-/* Returns the fact's slot, or the free slot where it belongs. */
-static struct sl_intake_seen *find_seen(struct sl_intake_seen *seen, uint32_t room, uint64_t digest)
+/* Return the slot with this digest, or the free slot where it belongs (linear probing). */
+static struct sl_intake_seen *find_cache_slot(struct sl_intake_seen *seen, uint32_t capacity,
+                                              uint64_t digest)
 {
-    uint32_t at = (uint32_t)digest & (room - 1);
+    uint32_t at = (uint32_t)digest & (capacity - 1);
     while (seen[at].digest != 0 && seen[at].digest != digest)
-        at = (at + 1) & (room - 1);
+        at = (at + 1) & (capacity - 1);
     return &seen[at];
 }
 
-/* Makes room for one more. false: no memory, so facts are checked each time. */
-static bool reserve_seen(struct sl_intake *in)
+/* Ensure capacity for one more entry. Return false if out of memory; the cache is then bypassed. */
+static bool reserve_cache_slot(struct sl_intake *in)
 {
     if (2 * in->seen_count < in->seen_room)
         return true;
-    if (in->seen_room == SEEN_MOST) {
-        memset(in->seen, 0, SEEN_MOST * sizeof(*in->seen));
+    if (in->seen_room == CACHE_SLOTS_MAX) {
+        memset(in->seen, 0, CACHE_SLOTS_MAX * sizeof(*in->seen));
         in->seen_count = 0;
         return true;
     }
-    uint32_t room = in->seen_room != 0 ? 2 * in->seen_room : SEEN_LEAST;
-    struct sl_intake_seen *grown = calloc(room, sizeof(*grown));
+    uint32_t capacity = in->seen_room != 0 ? 2 * in->seen_room : CACHE_SLOTS_MIN;
+    struct sl_intake_seen *grown = calloc(capacity, sizeof(*grown));
     if (grown == NULL)
         return false;
     for (uint32_t i = 0; i < in->seen_room; i++) {
         if (in->seen[i].digest != 0)
-            *find_seen(grown, room, in->seen[i].digest) = in->seen[i];
+            *find_cache_slot(grown, capacity, in->seen[i].digest) = in->seen[i];
     }
     free(in->seen);
     in->seen = grown;
-    in->seen_room = room;
+    in->seen_room = capacity;
     return true;
 }
 
-/* ---- facts ---- */
+/* ---- Records and listings ---- */
 
-static bool check(struct sl_intake *in, const char *where, const char *text, size_t bytes,
-                  struct sl_policy *policy)
+static bool verify_record(struct sl_intake *in, const char *where, const char *text, size_t bytes,
+                          struct sl_policy *policy)
 {
-    json_error_t wrong;
-    char why[SL_POLICY_WHY];
-    json_t *json = json_loadb(text, bytes, 0, &wrong);
-    int error = sl_policy_from_json(json, policy, why, sizeof(why));
+    json_error_t parse_error;
+    char reason[SL_POLICY_WHY];
+    json_t *json = json_loadb(text, bytes, 0, &parse_error);
+    int error = sl_policy_from_json(json, policy, reason, sizeof(reason));
     json_decref(json);
     if (error == 0 && sl_policy_is_good(policy, &in->cluster, &in->store->authority))
         return true;
-    refuse_policy(in, where,
-                  error != 0 ? why : "this cluster's authority did not sign it under that name");
+    report_invalid_record(in, where,
+                          error != 0 ? reason
+                                     : "this cluster's authority did not sign it under that name");
     return false;
 }
 
@@ -141,10 +144,10 @@ uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *tex
     struct sl_policy policy;
     uint64_t digest = sl_hash(&in->secret, text, bytes) | 1; /* 0 marks a free slot */
     struct sl_intake_seen *seen =
-        reserve_seen(in) ? find_seen(in->seen, in->seen_room, digest) : NULL;
+        reserve_cache_slot(in) ? find_cache_slot(in->seen, in->seen_room, digest) : NULL;
     if (seen != NULL && seen->digest == digest)
         return seen->revision;
-    if (!check(in, where, text, bytes, &policy))
+    if (!verify_record(in, where, text, bytes, &policy))
         return 0;
     if (seen != NULL) {
         *seen = (struct sl_intake_seen){digest, policy.revision};
@@ -163,19 +166,21 @@ void sl_intake_begin_list(struct sl_intake *in)
     in->list_fewest = in->most;
 }
 
-/* Facts that the store has lost stay in force, because only a newer fact replaces a fact. Such a
- * store does not count as unreachable either: otherwise anybody who can write to it could stop the
- * cluster by deleting one key, without the authority's private key. */
+/*
+ * Lost records remain in effect, because only a newer record replaces one. Data loss does not make
+ * the store count as unreachable. Otherwise, anyone with write access to it could stop the cluster
+ * by deleting a key.
+ */
 void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
 {
     char text[400];
     if (!in->list_has_bad)
-        end_alarm(in, SL_AUTHORITY_BAD_POLICY);
+        clear_alarm(in, SL_AUTHORITY_BAD_POLICY);
     if (count > in->most)
         in->most = count;
     in->has_lost = revision < in->list_least || revision > in->greatest || count < in->list_fewest;
     if (!in->has_lost) {
-        end_alarm(in, SL_AUTHORITY_LOST);
+        clear_alarm(in, SL_AUTHORITY_LOST);
         return;
     }
     if (revision > in->greatest)

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The part that all kinds of stores share: checks each incoming fact and reports it once. A list
- * has all facts of the store; single facts arrive between lists. One thread. */
+/*
+ * Record validation shared by the store backends. It verifies and deduplicates policy records, and
+ * detects data loss by comparing each full listing with earlier ones. Not thread-safe.
+ */
 #include "lib/base/hash.h"
 #include "ports/modules/authority/source.h"
 
-/* A cache of checked facts, by the hash of their text. Most facts of a list are in it. */
+/*
+ * Cache entry for a verified record, keyed by a hash of its JSON. Avoids repeated signature checks.
+ */
 struct sl_intake_seen {
-    uint64_t digest, revision; /* digest 0: free */
+    uint64_t digest, revision; /* the slot is free if digest is 0 */
 };
 
 struct sl_intake {
@@ -16,38 +20,42 @@ struct sl_intake {
     struct sl_cluster cluster;
     struct sl_hash_key secret;
     struct sl_intake_seen *seen;
-    uint32_t seen_count, seen_room; /* a power of two, or 0 */
-    uint64_t greatest;              /* the greatest revision of any signed fact seen */
-    uint32_t most;                  /* the greatest number of facts seen; facts are never deleted */
-    uint64_t list_least;            /* `greatest` when the list began; the list must reach it */
-    uint32_t list_fewest;           /* `most` when the list began */
-    bool has_lost;                  /* the last list lacked facts */
-    bool list_has_bad;              /* a bad fact was seen since the list began */
+    uint32_t seen_count, seen_room; /* the capacity is a power of two, or 0 */
+    uint64_t greatest;              /* highest revision of any verified record */
+    uint32_t most;                  /* highest record count seen; records are never deleted */
+    uint64_t list_least;  /* max_revision at the start of the listing, which must reach it */
+    uint32_t list_fewest; /* max_count at the start of the listing */
+    bool has_lost;        /* the last listing was missing records */
+    bool list_has_bad;    /* an invalid record was seen since the listing started */
     bool raised[SL_AUTHORITY_ALARMS];
 };
 
-/* `store` must outlive it. 0 or -errno. */
+/* `store` must outlive the intake. Return 0 or -errno. */
 int sl_intake_open(struct sl_intake *in, const struct sl_authority_store *store,
-                   const struct sl_authority_news *news);
+                   const struct sl_authority_news *callbacks);
 void sl_intake_close(struct sl_intake *in);
 
 void sl_intake_begin_list(struct sl_intake *in);
 
-/* Takes a fact's JSON; `where` names its place in the store, for messages. Returns its revision; 0:
- * it is bad, which has been reported. */
+/*
+ * Verify and deliver a JSON record. `where` identifies it in messages. Return its revision, or
+ * raise an alarm and return 0 if it is invalid.
+ */
 uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *text, size_t bytes);
 
-/* Ends a complete list. revision: the greatest of its facts and of the store's counter. count: the
- * number of its valid facts. */
+/*
+ * Finish a listing of `count` valid records. `revision` is the maximum of their revisions and the
+ * store's counter.
+ */
 void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count);
 
-/* The store has answered. is_complete: all of its facts were taken. */
+/* Report that the store responded. `is_complete` means that all its records have been processed. */
 void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete);
 
 /* Reports whether the store's servers belong to different clusters. */
-void sl_intake_compare(struct sl_intake *in, bool are_apart);
+void sl_intake_compare(struct sl_intake *in, bool is_mismatch);
 
-/* The store cannot be read. */
-void sl_intake_fail(struct sl_intake *in, const char *why, const char *advice);
-/* Reports that the store can be read. */
+/* Raise the alarm for an unreadable store. */
+void sl_intake_fail(struct sl_intake *in, const char *reason, const char *advice);
+/* Clear the alarm for an unreadable store. */
 void sl_intake_recover(struct sl_intake *in);

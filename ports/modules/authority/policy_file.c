@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Reading and writing policy records as JSON. */
 #include "ports/modules/authority/policy_file.h"
 
 #include <errno.h>
@@ -16,54 +17,55 @@
 #include "ports/control/json.h"
 #include "ports/os/broker.h"
 
-json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t why_bytes)
+json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t errbuf_size)
 {
-    json_error_t wrong;
+    json_error_t parse_error;
     int fd = sl_broker_read(path);
     *error = fd < 0 ? fd : -EBADMSG;
     if (fd < 0) {
-        snprintf(errbuf, why_bytes, "%s", strerror(-*error));
+        snprintf(errbuf, errbuf_size, "%s", strerror(-*error));
         return NULL;
     }
-    json_t *whole = json_loadfd(fd, 0, &wrong);
+    json_t *root = json_loadfd(fd, 0, &parse_error);
     close(fd);
-    if (whole == NULL) {
-        snprintf(errbuf, why_bytes, "it is not JSON: %.200s, line %d", wrong.text, wrong.line);
+    if (root == NULL) {
+        snprintf(errbuf, errbuf_size, "it is not JSON: %.200s, line %d", parse_error.text,
+                 parse_error.line);
         return NULL;
     }
-    if (json_is_array(json_object_get(whole, "facts")) &&
-        json_is_integer(json_object_get(whole, "revision"))) {
+    if (json_is_array(json_object_get(root, "facts")) &&
+        json_is_integer(json_object_get(root, "revision"))) {
         *error = 0;
-        return whole;
+        return root;
     }
-    snprintf(errbuf, why_bytes, "it has no \"revision\" or no list of \"facts\"");
-    json_decref(whole);
+    snprintf(errbuf, errbuf_size, "it has no \"revision\" or no list of \"facts\"");
+    json_decref(root);
     return NULL;
 }
 
-static int write_whole(int fd, const json_t *whole)
+static int write_and_sync(int fd, const json_t *root)
 {
     errno = 0;
-    bool is_written = json_dumpfd(whole, fd, JSON_INDENT(1)) == 0 && write(fd, "\n", 1) == 1 &&
+    bool is_written = json_dumpfd(root, fd, JSON_INDENT(1)) == 0 && write(fd, "\n", 1) == 1 &&
                       fchmod(fd, 0644) == 0 && fsync(fd) == 0;
     return is_written ? 0 : errno != 0 ? -errno : -EIO;
 }
 
-int sl_policy_file_write(const char *path, const json_t *whole)
+int sl_policy_file_write(const char *path, const json_t *root)
 {
-    char fresh[PATH_MAX];
-    if (snprintf(fresh, sizeof(fresh), "%s.new", path) >= (int)sizeof(fresh))
+    char temp_path[PATH_MAX];
+    if (snprintf(temp_path, sizeof(temp_path), "%s.new", path) >= (int)sizeof(temp_path))
         return -ENAMETOOLONG;
-    unlink(fresh); /* left by a writer that was killed */
-    int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    unlink(temp_path); /* left by a writer that was killed */
+    int fd = open(temp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return -errno;
-    int error = write_whole(fd, whole);
+    int error = write_and_sync(fd, root);
     close(fd);
-    if (error == 0 && rename(fresh, path) != 0)
+    if (error == 0 && rename(temp_path, path) != 0)
         error = -errno;
     if (error != 0)
-        unlink(fresh);
+        unlink(temp_path);
     return error;
 }
 
@@ -79,8 +81,8 @@ const char *sl_policy_operation_name(uint8_t operation)
 
 /* ---- writing ---- */
 
-/* Only text can be a JSON string, and C programs stop reading at a zero byte. */
-static json_t *to_text(const struct sl_policy *policy)
+/* Return the value as a JSON string, or NULL if it contains a NUL or is not UTF-8. */
+static json_t *value_to_json_string(const struct sl_policy *policy)
 {
     bool has_zero = memchr(policy->value, '\0', policy->value_bytes) != NULL;
     return has_zero ? NULL : json_stringn((const char *)policy->value, policy->value_bytes);
@@ -88,7 +90,7 @@ static json_t *to_text(const struct sl_policy *policy)
 
 json_t *sl_policy_to_json(const struct sl_policy *policy)
 {
-    json_t *value = to_text(policy);
+    json_t *value = value_to_json_string(policy);
     const char *name = value != NULL ? "value" : "value_base64";
     if (value == NULL)
         value = sl_json_encode_base64(policy->value, policy->value_bytes);
@@ -103,15 +105,15 @@ json_t *sl_policy_to_json(const struct sl_policy *policy)
 /* ---- reading ---- */
 
 /* An absent number is 0, as in etcd's own JSON. */
-static bool take_number(const json_t *json, const char *name, uint64_t most, uint64_t *out)
+static bool parse_number(const json_t *json, const char *name, uint64_t max, uint64_t *out)
 {
     const json_t *number = json_object_get(json, name);
     json_int_t value = json_integer_value(number);
     *out = (uint64_t)value;
-    return number == NULL || (json_is_integer(number) && value >= 0 && *out <= most);
+    return number == NULL || (json_is_integer(number) && value >= 0 && *out <= max);
 }
 
-static bool take_key(const json_t *json, struct sl_policy *out)
+static bool parse_key(const json_t *json, struct sl_policy *out)
 {
     const json_t *key = json_object_get(json, "key");
     size_t bytes = json_string_length(key);
@@ -122,7 +124,7 @@ static bool take_key(const json_t *json, struct sl_policy *out)
     return true;
 }
 
-static bool take_operation(const json_t *json, struct sl_policy *out)
+static bool parse_operation(const json_t *json, struct sl_policy *out)
 {
     const char *name = json_string_value(json_object_get(json, "operation"));
     for (uint8_t i = 0; name != NULL && i < SL_POLICY_OPERATIONS; i++) {
@@ -133,7 +135,7 @@ static bool take_operation(const json_t *json, struct sl_policy *out)
     return false;
 }
 
-static bool take_signer(const json_t *json, struct sl_policy *out)
+static bool parse_signer(const json_t *json, struct sl_policy *out)
 {
     const char *digits = json_string_value(json_object_get(json, "signer"));
     if (digits == NULL || strlen(digits) != 4 || strspn(digits, "0123456789abcdef") != 4)
@@ -142,7 +144,7 @@ static bool take_signer(const json_t *json, struct sl_policy *out)
     return true;
 }
 
-static bool take_value(const json_t *json, struct sl_policy *out)
+static bool parse_value(const json_t *json, struct sl_policy *out)
 {
     const json_t *text = json_object_get(json, "value");
     const json_t *encoded = json_object_get(json, "value_base64");
@@ -157,45 +159,45 @@ static bool take_value(const json_t *json, struct sl_policy *out)
     return decoded >= 0;
 }
 
-int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *errbuf, size_t why_bytes)
+int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *errbuf, size_t errbuf_size)
 {
     uint64_t from_s, until_s;
     memset(out, 0, sizeof(*out));
     if (!json_is_object(json))
-        return sl_refuse(EBADMSG, errbuf, why_bytes, "it is not a JSON object");
-    if (!take_key(json, out))
-        return sl_refuse(EBADMSG, errbuf, why_bytes, "it has no \"key\" of at most %d bytes",
+        return sl_refuse(EBADMSG, errbuf, errbuf_size, "it is not a JSON object");
+    if (!parse_key(json, out))
+        return sl_refuse(EBADMSG, errbuf, errbuf_size, "it has no \"key\" of at most %d bytes",
                          SL_KEY_BYTES_MAX);
-    if (!take_operation(json, out))
-        return sl_refuse(EBADMSG, errbuf, why_bytes,
+    if (!parse_operation(json, out))
+        return sl_refuse(EBADMSG, errbuf, errbuf_size,
                          "its \"operation\" is not set, revoke or allow");
-    if (!take_number(json, "revision", SL_REVISION_MAX, &out->revision) || out->revision == 0)
-        return sl_refuse(EBADMSG, errbuf, why_bytes,
+    if (!parse_number(json, "revision", SL_REVISION_MAX, &out->revision) || out->revision == 0)
+        return sl_refuse(EBADMSG, errbuf, errbuf_size,
                          "its \"revision\" is not a number of at least 1");
-    if (!take_number(json, "from", UINT32_MAX, &from_s) ||
-        !take_number(json, "until", UINT32_MAX, &until_s))
-        return sl_refuse(EBADMSG, errbuf, why_bytes,
+    if (!parse_number(json, "from", UINT32_MAX, &from_s) ||
+        !parse_number(json, "until", UINT32_MAX, &until_s))
+        return sl_refuse(EBADMSG, errbuf, errbuf_size,
                          "\"from\" or \"until\" is not a time in seconds since 1970");
-    if (!take_value(json, out))
-        return sl_refuse(EBADMSG, errbuf, why_bytes,
+    if (!parse_value(json, out))
+        return sl_refuse(EBADMSG, errbuf, errbuf_size,
                          "its value is malformed, or longer than %d bytes",
                          SL_POLICY_VALUE_BYTES_MAX);
-    if (!take_signer(json, out))
-        return sl_refuse(EBADMSG, errbuf, why_bytes,
+    if (!parse_signer(json, out))
+        return sl_refuse(EBADMSG, errbuf, errbuf_size,
                          "it has no \"signer\" of 4 hexadecimal digits");
     out->from_s = (uint32_t)from_s;
     out->until_s = (uint32_t)until_s;
     if (sl_json_decode_base64(json_object_get(json, "signature"), out->signature,
                               SL_SIGNATURE_BYTES) != SL_SIGNATURE_BYTES)
-        return sl_refuse(EBADMSG, errbuf, why_bytes,
+        return sl_refuse(EBADMSG, errbuf, errbuf_size,
                          "it has no \"signature\" of %d bytes in base64", SL_SIGNATURE_BYTES);
     return 0;
 }
 
-/* ---- saved facts ---- */
+/* ---- Local policy cache ---- */
 
-static bool read_line(const char *line, size_t bytes, const struct sl_authority_store *store,
-                      struct sl_policy *policy)
+static bool parse_cached_record(const char *line, size_t bytes,
+                                const struct sl_authority_store *store, struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(store->cluster);
     char errbuf[SL_POLICY_WHY];
@@ -206,12 +208,12 @@ static bool read_line(const char *line, size_t bytes, const struct sl_authority_
 }
 
 int sl_saved_policies_read(int fd, const struct sl_authority_store *store,
-                           void (*take)(void *context, const struct sl_policy *policy),
+                           void (*on_policy)(void *context, const struct sl_policy *policy),
                            void *context)
 {
     struct sl_policy policy;
     char *line = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
     ssize_t bytes;
     int bad = 0, copy = dup(fd);
     FILE *file = copy < 0 ? NULL : fdopen(copy, "r");
@@ -221,9 +223,9 @@ int sl_saved_policies_read(int fd, const struct sl_authority_store *store,
             close(copy);
         return -error;
     }
-    while ((bytes = getline(&line, &room, file)) > 0) {
-        if (read_line(line, (size_t)bytes, store, &policy))
-            take(context, &policy);
+    while ((bytes = getline(&line, &capacity, file)) > 0) {
+        if (parse_cached_record(line, (size_t)bytes, store, &policy))
+            on_policy(context, &policy);
         else
             bad += bytes > 1;
     }

@@ -13,7 +13,7 @@ static json_t *key_json(const uint8_t key[SL_PUBLIC_KEY_BYTES])
     return json_string(sl_hex_write(text, key, SL_PUBLIC_KEY_BYTES));
 }
 
-static json_t *to_json(const struct sl_node_authority *a)
+static json_t *authority_to_json(const struct sl_node_authority *a)
 {
     static const char *const freshness[] = {
         [SL_FRESH] = "fresh", [SL_DEGRADED] = "degraded", [SL_STALE] = "stale"};
@@ -35,16 +35,16 @@ static json_t *to_json(const struct sl_node_authority *a)
         s->is_relay, "is_reading", a->is_reading, "is_drained", s->is_closed);
 }
 
-static int authority(struct sl_call *call)
+static int handle_authority(struct sl_call *call)
 {
     struct sl_node_authority found = {0};
     if (sl_call_is_embedded(call))
         return -ENOSYS;
     const int error = SL_NODE_MODULE(call->node, authority)->status(call->node->context, &found);
-    return error != 0 ? error : sl_call_answer(call, to_json(&found));
+    return error != 0 ? error : sl_call_answer(call, authority_to_json(&found));
 }
 
-static int policies(struct sl_call *call)
+static int handle_policy(struct sl_call *call)
 {
     struct sl_policy page[SL_CALL_ITEMS] = {0};
     if (sl_call_is_embedded(call))
@@ -57,4 +57,4 @@ static int policies(struct sl_call *call)
 }
 
 const struct sl_request sl_authority_requests[] = {
-    {"authority", .run = authority}, {"policy", .run = policies}, {.name = NULL}};
+    {"authority", .run = handle_authority}, {"policy", .run = handle_policy}, {.name = NULL}};

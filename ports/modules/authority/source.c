@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Selects the file or etcd backend for a policy store. */
 #include "ports/modules/authority/source.h"
 
 #include <errno.h>
@@ -17,13 +18,13 @@ struct sl_authority_source {
 
 int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *loop,
                              const struct sl_authority_store *store,
-                             const struct sl_authority_news *news)
+                             const struct sl_authority_news *callbacks)
 {
     struct sl_authority_source *source = calloc(1, sizeof(*source));
     if (source == NULL)
         return -ENOMEM;
     source->store = *store;
-    int error = sl_intake_open(&source->intake, &source->store, news);
+    int error = sl_intake_open(&source->intake, &source->store, callbacks);
     if (error == 0 && sl_store_path(store->place) != NULL)
         error = sl_watched_file_open(&source->file, loop, &source->intake);
     else if (error == 0)
@@ -36,7 +37,7 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
     return 0;
 }
 
-/* A file is one machine's copy, and may be older than the facts of other members. */
+/* A file store is local to one host, so it may legitimately lag behind other members. */
 void sl_authority_source_know(struct sl_authority_source *source, uint64_t revision, uint32_t count)
 {
     struct sl_intake *in = &source->intake;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Parsing of policy store URLs. */
 #include "ports/modules/authority/store.h"
 
 #include <errno.h>
@@ -7,12 +8,12 @@
 
 #include "lib/api/macros.h"
 
-static const char OF_FILE[] = "file:";
+static const char FILE_SCHEME[] = "file:";
 
-const char *sl_store_path(const char *place)
+const char *sl_store_path(const char *url)
 {
-    bool is_file = strncmp(place, OF_FILE, sizeof(OF_FILE) - 1) == 0;
-    return is_file ? place + sizeof(OF_FILE) - 1 : NULL;
+    bool is_file = strncmp(url, FILE_SCHEME, sizeof(FILE_SCHEME) - 1) == 0;
+    return is_file ? url + sizeof(FILE_SCHEME) - 1 : NULL;
 }
 
 static bool has_port(const char *host, size_t bytes)
@@ -23,25 +24,25 @@ static bool has_port(const char *host, size_t bytes)
     return digits > 0 && digits <= 5 && digits + 1 < bytes && host[bytes - 1 - digits] == ':';
 }
 
-/* A server is http://HOST:PORT; neither a path nor a user follows. */
-static bool is_server(const char *text, size_t bytes)
+/* Accept only http[s]://HOST:PORT, with no path or user name. */
+static bool is_valid_server_url(const char *text, size_t bytes)
 {
-    static const char *const kinds[] = {"http://", "https://"};
-    for (size_t i = 0; i < SL_COUNT_OF(kinds); i++) {
-        size_t head = strlen(kinds[i]);
-        if (bytes > head && bytes < SL_ETCD_SERVER_BYTES && strncmp(text, kinds[i], head) == 0)
+    static const char *const schemes[] = {"http://", "https://"};
+    for (size_t i = 0; i < SL_COUNT_OF(schemes); i++) {
+        size_t head = strlen(schemes[i]);
+        if (bytes > head && bytes < SL_ETCD_SERVER_BYTES && strncmp(text, schemes[i], head) == 0)
             return strcspn(text + head, "/?#@ ") >= bytes - head &&
                    has_port(text + head, bytes - head);
     }
     return false;
 }
 
-int sl_store_servers(const char *place, char out[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES])
+int sl_store_servers(const char *url, char out[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES])
 {
     int count = 0;
-    for (const char *at = place;; at++) {
+    for (const char *at = url;; at++) {
         size_t bytes = strcspn(at, ",");
-        if (count == SL_ETCD_SERVERS || !is_server(at, bytes))
+        if (count == SL_ETCD_SERVERS || !is_valid_server_url(at, bytes))
             return -EINVAL;
         memcpy(out[count], at, bytes);
         out[count++][bytes] = '\0';
@@ -51,11 +52,11 @@ int sl_store_servers(const char *place, char out[SL_ETCD_SERVERS][SL_ETCD_SERVER
     }
 }
 
-bool sl_store_is_valid(const char *place)
+bool sl_store_is_valid(const char *url)
 {
     char servers[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES];
-    const char *path = sl_store_path(place);
-    return path != NULL ? path[0] == '/' : sl_store_servers(place, servers) > 0;
+    const char *path = sl_store_path(url);
+    return path != NULL ? path[0] == '/' : sl_store_servers(url, servers) > 0;
 }
 
 void sl_store_key(const struct sl_authority_store *store, const char *name,

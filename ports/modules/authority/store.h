@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Where an authority keeps its facts, and how to get there. In etcd the keys are
+ * Policy store URLs and key layout. All functions are pure. The etcd keys are:
  *
- *   PREFIX/CLUSTER/revision      the greatest revision that any fact was given
- *   PREFIX/CLUSTER/facts/KEY     the latest fact of each key, as JSON (policy_file.h)
+ *   PREFIX/CLUSTER/revision    the highest revision assigned to any record
+ *   PREFIX/CLUSTER/facts/KEY   the latest record for each key, as JSON (policy_file.h)
  *
- * A file has the same in one object: {"revision": 1798000007, "facts": [...]}, the latest fact
- * last. Revisions grow with the time (lib/modules/authority/policy_api.h). Pure functions.
+ * A file store holds the same data in one object, with the newest record last. Revisions are
+ * derived from the wall clock (lib/modules/authority/policy_api.h).
  */
 #include <stdbool.h>
 
@@ -22,15 +22,18 @@ __BEGIN_DECLS
 #define SL_ETCD_SERVERS      8
 #define SL_ETCD_SERVER_BYTES 128
 
-bool sl_store_is_valid(const char *place);
+bool sl_store_is_valid(const char *url);
 
 /* Returns the path after "file:", or NULL for another kind of store. */
-const char *sl_store_path(const char *place);
+const char *sl_store_path(const char *url);
 
-/* Returns how many servers; -EINVAL: one is malformed, or there are too many. */
-int sl_store_servers(const char *place, char out[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES]);
+/*
+ * Split a list of etcd URLs. Return their number, or -EINVAL if one is malformed or there are too
+ * many.
+ */
+int sl_store_servers(const char *url, char out[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES]);
 
-/* A key in etcd: "PREFIX/CLUSTER/NAME". */
+/* Format the etcd key "PREFIX/CLUSTER/NAME". */
 void sl_store_key(const struct sl_authority_store *store, const char *name,
                   char out[SL_ETCD_KEY_BYTES]);
 

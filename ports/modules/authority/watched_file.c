@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Reloads a file store when inotify or polling detects a change. */
 #include "ports/modules/authority/watched_file.h"
 
 #include <errno.h>
@@ -15,21 +16,21 @@
 #include "ports/os/broker.h"
 
 /* How often the file is polled, because inotify misses changes on network file systems. */
-#define LOOK_NS SL_SECOND_NS
+#define POLL_INTERVAL_NS SL_SECOND_NS
 
 struct sl_watched_file {
     struct sl_intake *in;
     struct sl_loop *loop;
     const char *path;
     struct sl_source source;
-    int watch; /* inotify watch on the file's folder; -1: none */
+    int watch; /* inotify watch on the parent directory, or -1 */
     struct stat seen;
     bool is_good;
     uint64_t revision;
 };
 
-/* A file that is replaced is another inode, so its folder is watched. */
-static void watch_folder(struct sl_watched_file *f)
+/* Watch the directory, because replacing the file changes its inode. */
+static void watch_directory(struct sl_watched_file *f)
 {
     char path[SL_STORE_PLACE_BYTES];
     strcpy(path, f->path);
@@ -38,7 +39,7 @@ static void watch_folder(struct sl_watched_file *f)
                                      IN_MOVED_TO | IN_CLOSE_WRITE | IN_ONLYDIR);
 }
 
-/* true: the folder itself has gone. */
+/* Discard pending inotify events. Return true if the directory watch was removed. */
 static bool drain_events(const struct sl_watched_file *f)
 {
     char events[4096] __attribute__((aligned(__alignof__(struct inotify_event))));
@@ -68,16 +69,16 @@ static bool has_changed(struct sl_watched_file *f)
     return !is_same;
 }
 
-static void take_policies(struct sl_watched_file *f, const json_t *whole)
+static void process_records(struct sl_watched_file *f, const json_t *root)
 {
     const json_t *policy;
     size_t i;
     uint32_t count = 0;
-    uint64_t greatest = (uint64_t)json_integer_value(json_object_get(whole, "revision"));
-    if (greatest > SL_REVISION_MAX) /* somebody else wrote it */
+    uint64_t greatest = (uint64_t)json_integer_value(json_object_get(root, "revision"));
+    if (greatest > SL_REVISION_MAX) /* not written by Starling */
         greatest = 0;
     sl_intake_begin_list(f->in);
-    json_array_foreach(json_object_get(whole, "facts"), i, policy)
+    json_array_foreach(json_object_get(root, "facts"), i, policy)
     {
         char where[SL_STORE_PLACE_BYTES + 32];
         char *text = json_dumps(policy, JSON_COMPACT | JSON_ENCODE_ANY);
@@ -91,7 +92,7 @@ static void take_policies(struct sl_watched_file *f, const json_t *whole)
     sl_intake_end_list(f->in, greatest, count);
 }
 
-static const char *advice_of(int error)
+static const char *advice_for_error(int error)
 {
     if (error == -ENOENT)
         return "`starling revoke` and `policy set` make it";
@@ -101,34 +102,34 @@ static const char *advice_of(int error)
     return "let this node read it";
 }
 
-/* The known facts stay in force if the new file is bad. */
+/* Known records remain in effect if the file cannot be parsed. */
 static void read_file(struct sl_watched_file *f)
 {
     char errbuf[SL_POLICY_FILE_WHY];
     int error;
-    json_t *whole = sl_policy_file_read(f->path, &error, errbuf, sizeof(errbuf));
-    f->is_good = whole != NULL;
-    if (whole == NULL) {
-        sl_intake_fail(f->in, errbuf, advice_of(error));
+    json_t *root = sl_policy_file_read(f->path, &error, errbuf, sizeof(errbuf));
+    f->is_good = root != NULL;
+    if (root == NULL) {
+        sl_intake_fail(f->in, errbuf, advice_for_error(error));
         return;
     }
     sl_intake_recover(f->in);
-    take_policies(f, whole);
-    json_decref(whole);
+    process_records(f, root);
+    json_decref(root);
 }
 
-static void run(struct sl_source *source, short ready)
+static void poll_file(struct sl_source *source, short ready)
 {
     struct sl_watched_file *f = source->context;
     if (ready != 0 && drain_events(f))
         f->watch = -1;
-    watch_folder(f);
+    watch_directory(f);
     /* A read error may go away without a change of the file. */
     if (has_changed(f) || !f->is_good)
         read_file(f);
     if (f->is_good)
         sl_intake_heartbeat(f->in, f->revision, true);
-    source->due_ns = sl_loop_now_ns() + LOOK_NS;
+    source->due_ns = sl_loop_now_ns() + POLL_INTERVAL_NS;
 }
 
 int sl_watched_file_open(struct sl_watched_file **out, struct sl_loop *loop, struct sl_intake *in)
@@ -140,7 +141,7 @@ int sl_watched_file_open(struct sl_watched_file **out, struct sl_loop *loop, str
     if (error == 0) {
         *f = (struct sl_watched_file){
             .in = in, .loop = loop, .path = sl_store_path(in->store->place), .watch = -1};
-        f->source = (struct sl_source){.fd = fd, .events = POLLIN, .run = run, .context = f};
+        f->source = (struct sl_source){.fd = fd, .events = POLLIN, .run = poll_file, .context = f};
         error = sl_loop_add(loop, &f->source);
     }
     if (error != 0) {
@@ -149,7 +150,7 @@ int sl_watched_file_open(struct sl_watched_file **out, struct sl_loop *loop, str
             close(fd);
         return error;
     }
-    watch_folder(f); /* a sandboxed node may lack the right */
+    watch_directory(f); /* do this now, because the sandbox may prevent it later */
     *out = f;
     return 0;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Follows the facts in a file, as source.h promises. */
+/* The file backend of the policy source (source.h). */
 #include "ports/modules/authority/intake.h"
 
 struct sl_watched_file; /* opaque */
 
-/* `in` must outlive it. 0 or -errno. */
+/* Start watching the file. `in` must outlive the backend. Return 0 or -errno. */
 int sl_watched_file_open(struct sl_watched_file **out, struct sl_loop *loop, struct sl_intake *in);
 void sl_watched_file_close(struct sl_watched_file *file);

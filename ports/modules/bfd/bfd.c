@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* BFD packet encapsulation. */
 #include "ports/modules/bfd/bfd.h"
 
 #include <rte_byteorder.h>
@@ -46,8 +47,10 @@ bool sl_net_bfd_next_hop(const struct sl_net *net, const struct sl_bfd_path *pat
     return sl_endpoint_is_v4(&remote) ? net->v4.set : net->v6.set;
 }
 
-/* The kernel on the same interface may have the address from which a routing daemon speaks. */
-static void set_source(struct sl_net *net, const struct sl_bfd_path *path, bool is_v4)
+/*
+ * The session's source may be a kernel address on the same interface, not the port's own address.
+ */
+static void set_source_address(struct sl_net *net, const struct sl_bfd_path *path, bool is_v4)
 {
     static const uint8_t any[16];
     bool is_known = memcmp(path->local, any, sizeof(any)) != 0;
@@ -59,23 +62,24 @@ static void set_source(struct sl_net *net, const struct sl_bfd_path *path, bool 
         memcpy(net->v6.address, net->link_local, 16);
 }
 
-static void wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_bfd_path *path,
-                 const struct rte_ether_addr *next_hop, uint16_t from_port, uint16_t to_port,
-                 uint8_t ttl)
+static void prepend_headers(const struct sl_net *net, struct rte_mbuf *m,
+                            const struct sl_bfd_path *path, const struct rte_ether_addr *next_hop,
+                            uint16_t from_port, uint16_t to_port, uint8_t ttl)
 {
     struct sl_net own = *net;
     const struct sl_endpoint to = sl_endpoint_v6(path->remote, to_port);
     own.hop_limit = ttl;
     own.udp_port = from_port;
     own.spread = NULL;
-    set_source(&own, path, sl_endpoint_is_v4(&to));
+    set_source_address(&own, path, sl_endpoint_is_v4(&to));
     sl_net_wrap(&own, m, &to, next_hop, 0);
 }
 
 void sl_net_bfd_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_bfd_path *path,
                      const struct rte_ether_addr *next_hop, uint16_t source_port)
 {
-    wrap(net, m, path, next_hop, source_port, sl_bfd_remote_endpoint(path).port, SL_BFD_TTL_DIRECT);
+    prepend_headers(net, m, path, next_hop, source_port, sl_bfd_remote_endpoint(path).port,
+                    SL_BFD_TTL_DIRECT);
 }
 
 void sl_net_bfd_wrap_echo(const struct sl_net *net, struct rte_mbuf *m,
@@ -85,5 +89,5 @@ void sl_net_bfd_wrap_echo(const struct sl_net *net, struct rte_mbuf *m,
     struct sl_bfd_path path = {.is_multihop = false};
     memcpy(path.local, head->from.ip, sizeof(path.local));
     memcpy(path.remote, head->to.ip, sizeof(path.remote));
-    wrap(net, m, &path, next_hop, head->from.port, head->to.port, head->ttl);
+    prepend_headers(net, m, &path, next_hop, head->from.port, head->to.port, head->ttl);
 }

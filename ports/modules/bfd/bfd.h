@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The layers below a BFD packet (RFC 5881, RFC 5883). Runs on packet cores. */
+/* IP and UDP encapsulation of BFD packets (RFC 5881, RFC 5883). Runs on packet cores. */
 #include <rte_ether.h>
 #include <rte_mbuf.h>
 #include <stdbool.h>
@@ -11,17 +11,19 @@
 
 __BEGIN_DECLS
 
-/* All that a session needs of a packet, so that its buffer is free again. */
+/* A copy of a received BFD packet, which allows its mbuf to be freed. */
 struct sl_net_bfd_rx {
-    struct sl_bfd_path path; /* its interface is left to the caller */
-    uint16_t echo_port;      /* an echo packet's source port; 0: a control packet */
+    struct sl_bfd_path path; /* the caller sets path.interface */
+    uint16_t echo_port;      /* source port of an echo packet; 0 for a control packet */
     uint8_t ttl;
     uint8_t payload_bytes;
-    uint8_t payload[SL_BFD_PACKET_BYTES_MAX]; /* the rest of a longer packet is not needed */
+    uint8_t payload[SL_BFD_PACKET_BYTES_MAX]; /* longer packets are truncated */
 };
 
-/* Sessions name a port by this number, because the kernel's index changes when an interface is made
- * again. Those of a node with one plane have 0, which stands for any. */
+/*
+ * Return the interface number that sessions use for a plane. Unlike an ifindex, it survives
+ * recreation of the interface. Single-plane nodes use 0, which matches any interface.
+ */
 static inline uint32_t sl_net_bfd_interface(uint32_t plane)
 {
     return plane + 1;
@@ -32,11 +34,14 @@ static inline uint32_t sl_net_bfd_plane(uint32_t interface)
     return interface == sl_net_bfd_interface(1);
 }
 
-/* A packet that sl_net_classify() took for BFD. */
+/* Parse a packet that sl_net_classify() identified as BFD. */
 void sl_net_bfd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3,
                      struct sl_net_bfd_rx *rx);
 
-/* A direct neighbor is its own next hop, whatever the port's network is. false: there is none. */
+/*
+ * Find the next hop, or return false if there is none. Single-hop peers are always treated as
+ * on-link.
+ */
 bool sl_net_bfd_next_hop(const struct sl_net *net, const struct sl_bfd_path *path,
                          uint8_t next_hop[16]);
 
@@ -44,7 +49,7 @@ bool sl_net_bfd_next_hop(const struct sl_net *net, const struct sl_bfd_path *pat
 void sl_net_bfd_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_bfd_path *path,
                      const struct rte_ether_addr *next_hop, uint16_t source_port);
 
-/* Puts the headers in `head` before an echo packet. */
+/* Prepend the headers described by `head` to an echo packet. */
 void sl_net_bfd_wrap_echo(const struct sl_net *net, struct rte_mbuf *m,
                           const struct sl_bfd_echo_head *head,
                           const struct rte_ether_addr *next_hop);

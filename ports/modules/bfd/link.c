@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Message handling for one bfdd connection. */
 #include "ports/modules/bfd/link.h"
 
 #include <errno.h>
@@ -9,9 +10,9 @@
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"
 
-#define READS_AT_ONCE 16 /* most reads before other sources of the loop have their turn */
+#define READS_AT_ONCE 16 /* maximum reads before yielding to other event sources */
 
-/* ---- answers ---- */
+/* ---- Output ---- */
 
 bool sl_bfdd_link_has_room(const struct sl_bfdd_link *link)
 {
@@ -19,8 +20,8 @@ bool sl_bfdd_link_has_room(const struct sl_bfdd_link *link)
            sizeof(link->out);
 }
 
-/* Where the next answer goes; there must be room. */
-static uint8_t *answer_at(struct sl_bfdd_link *link)
+/* Return the write position for the next message, compacting the buffer if necessary. */
+static uint8_t *reserve_output(struct sl_bfdd_link *link)
 {
     if (link->out_end + SL_BFDD_ANSWER_BYTES_MAX > sizeof(link->out)) {
         memmove(link->out, link->out + link->out_at, link->out_end - link->out_at);
@@ -30,7 +31,7 @@ static uint8_t *answer_at(struct sl_bfdd_link *link)
     return link->out + link->out_end;
 }
 
-static int write_out(struct sl_bfdd_link *link)
+static int flush_output(struct sl_bfdd_link *link)
 {
     while (link->out_at < link->out_end) {
         ssize_t sent = send(link->source.fd, link->out + link->out_at, link->out_end - link->out_at,
@@ -54,13 +55,13 @@ void sl_bfdd_link_tell(struct sl_bfdd_link *link, const struct sl_bfd_status *st
     if (!is_settled && sl_bfd_wanted_owes(link->wanted, status->discriminator))
         return;
     sl_bfd_wanted_told(link->wanted, status->discriminator);
-    link->out_end += sl_bfdd_state_write(answer_at(link), link->version, status);
+    link->out_end += sl_bfdd_state_write(reserve_output(link), link->version, status);
     link->source.events |= POLLOUT;
 }
 
 /* ---- requests ---- */
 
-static const char *explain(int error)
+static const char *describe_error(int error)
 {
     switch (error) {
     case -ENOSPC:
@@ -79,52 +80,54 @@ static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *c
     struct sl_endpoint remote = sl_bfd_remote_endpoint(&config->path);
     sl_log_rate_line(link->refusals, sl_loop_now_ns(), SL_LOG_WARNING, &event,
                      "bfdd: cannot take its session with %s: %s", sl_endpoint_text(&remote).text,
-                     explain(error));
+                     describe_error(error));
 }
 
 /* bfdd considers a session that it hands over down until it receives another state. A session that
  * cannot be changed continues as it was. */
 static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *config)
 {
-    const struct sl_bfd_provider *judge = link->judge;
+    const struct sl_bfd_provider *provider = link->judge;
     struct sl_bfd_status status;
     uint32_t replaced;
     int error = sl_bfd_wanted_add(link->wanted, config, link, &replaced);
     if (error != 0) {
-        judge->remove(judge->context, config->discriminator);
+        provider->remove(provider->context, config->discriminator);
         log_refused(link, config, error);
         return;
     }
     sl_bfd_wanted_owe(link->wanted, config->discriminator, sl_loop_now_ns() + SL_BFD_DOWN_HELD_NS);
     link->handed_over++;
-    error = judge->set(judge->context, config);
-    if (replaced != 0) /* only now: the new session continues one with the same path */
-        judge->remove(judge->context, replaced);
+    error = provider->set(provider->context, config);
+    if (replaced != 0) /* after set(), so that the new session can inherit from the old one */
+        provider->remove(provider->context, replaced);
     if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT) /* see provider.h */
         log_refused(link, config, error);
-    if (judge->status(judge->context, config->discriminator, &status))
+    if (provider->status(provider->context, config->discriminator, &status))
         sl_bfdd_link_tell(link, &status);
 }
 
-/* bfdd frees room in its buffer only when it reads three messages at once. Without fillers the
- * buffer would be full after a hundred answers, and bfdd would close the link. */
+/*
+ * bfdd reclaims input buffer space only when it reads three messages at once. Without fillers, its
+ * buffer fills up after about 100 replies and it closes the link.
+ */
 static void write_fillers(struct sl_bfdd_link *link, uint8_t version)
 {
-    const struct sl_bfdd_message nobody_asked = {.version = version};
+    const struct sl_bfdd_message dummy_request = {.version = version};
     for (int i = 0; i < SL_BFDD_FILLERS; i++)
-        link->out_end +=
-            sl_bfdd_echo_write(answer_at(link), &nobody_asked, sl_time_ns(CLOCK_REALTIME) / 1000);
+        link->out_end += sl_bfdd_echo_write(reserve_output(link), &dummy_request,
+                                            sl_time_ns(CLOCK_REALTIME) / 1000);
 }
 
-/* bfdd blocks until the answer arrives, so unknown sessions get an answer, too. */
-static void answer_counters(struct sl_bfdd_link *link, const struct sl_bfdd_message *message)
+/* bfdd blocks until it gets a reply, so reply even for an unknown session. */
+static void send_counters(struct sl_bfdd_link *link, const struct sl_bfdd_message *message)
 {
     uint32_t discriminator = sl_bfdd_counters_request_read(message);
     struct sl_bfd_status status;
     if (!link->judge->status(link->judge->context, discriminator, &status))
         status = (struct sl_bfd_status){.discriminator = discriminator};
     write_fillers(link, message->version);
-    link->out_end += sl_bfdd_counters_write(answer_at(link), message, &status);
+    link->out_end += sl_bfdd_counters_write(reserve_output(link), message, &status);
 }
 
 static int read_session(const struct sl_bfdd_message *message, struct sl_bfd_config *config)
@@ -135,8 +138,8 @@ static int read_session(const struct sl_bfdd_message *message, struct sl_bfd_con
     return error;
 }
 
-/* There must be room for an answer. */
-static int act(struct sl_bfdd_link *link, const struct sl_bfdd_message *message)
+/* The output buffer must have space for a reply. */
+static int handle_message(struct sl_bfdd_link *link, const struct sl_bfdd_message *message)
 {
     struct sl_bfd_config config;
     int error = 0;
@@ -154,11 +157,11 @@ static int act(struct sl_bfdd_link *link, const struct sl_bfdd_message *message)
         }
         break;
     case SL_BFDD_COUNTERS_REQUEST:
-        answer_counters(link, message);
+        send_counters(link, message);
         break;
     case SL_BFDD_ECHO_REQUEST:
         link->out_end +=
-            sl_bfdd_echo_write(answer_at(link), message, sl_time_ns(CLOCK_REALTIME) / 1000);
+            sl_bfdd_echo_write(reserve_output(link), message, sl_time_ns(CLOCK_REALTIME) / 1000);
         break;
     default: /* a type of a later version */
         break;
@@ -166,8 +169,8 @@ static int act(struct sl_bfdd_link *link, const struct sl_bfdd_message *message)
     return error == -EPROTO ? error : 0;
 }
 
-/* Stops while the output buffer is full: this node does not read while bfdd does not. */
-static int act_on_all(struct sl_bfdd_link *link)
+/* Stop when the output buffer is full, which applies backpressure to bfdd. */
+static int handle_buffered_messages(struct sl_bfdd_link *link)
 {
     struct sl_bfdd_message message;
     uint32_t at = 0;
@@ -177,7 +180,7 @@ static int act_on_all(struct sl_bfdd_link *link)
         if (length <= 0)
             break;
         link->version = message.version;
-        error = act(link, &message);
+        error = handle_message(link, &message);
         at += (uint32_t)length;
     }
     link->in_bytes -= at;
@@ -185,30 +188,29 @@ static int act_on_all(struct sl_bfdd_link *link)
     return length < 0 ? length : error;
 }
 
-/* Repeats when writing has made room for more answers, because no event may wake this link
- * again. */
-static int act_and_write(struct sl_bfdd_link *link)
+/* Repeat if flushing freed output space, because buffered input triggers no further poll event. */
+static int process_and_flush(struct sl_bfdd_link *link)
 {
     int result;
-    bool had_room;
+    bool had_space;
     do {
-        result = act_on_all(link);
-        had_room = sl_bfdd_link_has_room(link);
+        result = handle_buffered_messages(link);
+        had_space = sl_bfdd_link_has_room(link);
         if (result == 0)
-            result = write_out(link);
-    } while (result == 0 && !had_room && sl_bfdd_link_has_room(link));
+            result = flush_output(link);
+    } while (result == 0 && !had_space && sl_bfdd_link_has_room(link));
     return result;
 }
 
 /* Returns the number of bytes read, 0 if none are waiting, or -errno. */
-static int read_in(struct sl_bfdd_link *link)
+static int read_input(struct sl_bfdd_link *link)
 {
-    size_t room = sizeof(link->in) - link->in_bytes;
+    size_t free_bytes = sizeof(link->in) - link->in_bytes;
     ssize_t got = -1;
-    if (room == 0)
+    if (free_bytes == 0)
         return 0;
     do
-        got = recv(link->source.fd, link->in + link->in_bytes, room, MSG_DONTWAIT);
+        got = recv(link->source.fd, link->in + link->in_bytes, free_bytes, MSG_DONTWAIT);
     while (got < 0 && errno == EINTR);
     if (got < 0)
         return errno == EAGAIN ? 0 : -errno;
@@ -218,10 +220,10 @@ static int read_in(struct sl_bfdd_link *link)
 
 int sl_bfdd_link_serve(struct sl_bfdd_link *link)
 {
-    int result = write_out(link);
+    int result = flush_output(link);
     for (int i = 0; result == 0 && i < READS_AT_ONCE; i++) {
-        int got = read_in(link);
-        result = act_and_write(link);
+        int got = read_input(link);
+        result = process_and_flush(link);
         if (got < 0 && result != -EPROTO)
             result = got;
         if (got == 0)

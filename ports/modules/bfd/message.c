@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Codec for FRR's BFD data plane protocol. */
 #include "ports/modules/bfd/message.h"
 
 #include <errno.h>
@@ -13,7 +14,7 @@
 #define STATE_BYTES    28
 #define COUNTERS_BYTES 72
 
-/* A session's fields. */
+/* Field offsets in a session message. */
 enum {
     FLAGS_AT = 0,
     LOCAL_AT = 4,
@@ -64,7 +65,9 @@ int sl_bfdd_message_read(const uint8_t *bytes, size_t length_bytes, struct sl_bf
     return (int)own_bytes;
 }
 
-/* An IPv4 address is in the first four bytes; all zeros stay "any". */
+/*
+ * bfdd stores an IPv4 address in the first four bytes. Map it to IPv6, unless it is the wildcard.
+ */
 static void read_address(uint8_t out[16], const uint8_t *at, bool is_ipv6)
 {
     static const uint8_t any[4];
@@ -111,7 +114,7 @@ uint32_t sl_bfdd_counters_request_read(const struct sl_bfdd_message *message)
 
 /* ---- messages to bfdd ---- */
 
-/* Returns where the body begins, which is all zeros. */
+/* Write the header, zero the body, and return a pointer to the body. */
 static uint8_t *write_head(uint8_t *out, uint8_t version, enum sl_bfdd_type type, uint16_t id,
                            uint32_t body_bytes)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Messages between FRR's bfdd and its data plane, which is this node. The format is bfdd's
- * (bfdd/bfddp_packet.h in FRR): a header of 8 bytes, then a struct of C in network byte order, with
- * its padding. Version 2 has more fields at a session's end.
+ * Codec for FRR's BFD data plane protocol (bfdd/bfddp_packet.h in FRR). A message is an 8-byte
+ * header followed by a padded C struct in network byte order. Version 2 appends fields to the
+ * session message.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,8 +13,8 @@
 
 __BEGIN_DECLS
 
-#define SL_BFDD_MESSAGE_BYTES_MAX 8192 /* bfdd has no room for longer ones */
-#define SL_BFDD_ANSWER_BYTES_MAX  80   /* the longest answer that this library writes */
+#define SL_BFDD_MESSAGE_BYTES_MAX 8192 /* size of bfdd's buffer */
+#define SL_BFDD_ANSWER_BYTES_MAX  80   /* longest message that this codec writes */
 
 enum sl_bfdd_type {
     SL_BFDD_ECHO_REQUEST = 0,
@@ -27,25 +27,31 @@ enum sl_bfdd_type {
 };
 
 struct sl_bfdd_message {
-    uint8_t version; /* bfdd refuses answers with another one */
-    uint16_t type;   /* enum sl_bfdd_type, or one that is not known yet */
-    uint16_t id;     /* a request's id, which its answer repeats */
+    uint8_t version; /* replies must use the same version */
+    uint16_t type;   /* enum sl_bfdd_type, or an unknown value */
+    uint16_t id;     /* request ID, echoed in the reply */
     const uint8_t *body;
     uint32_t body_bytes;
 };
 
-/* Returns the first message's length; 0: it is not complete yet; -EPROTO: it is malformed. */
+/*
+ * Parse the first message. Return its length, 0 if it is incomplete, or -EPROTO if it is malformed.
+ */
 int sl_bfdd_message_read(const uint8_t *bytes, size_t length_bytes, struct sl_bfdd_message *out);
 
-/* The session that SESSION_SET or SESSION_REMOVE names. 0; -EPROTO: too short; -ENOTSUP: of a kind
- * that only bfdd knows. */
+/*
+ * Parse SESSION_SET or SESSION_REMOVE. Return 0, -EPROTO if it is truncated, or -ENOTSUP for
+ * Seamless BFD.
+ */
 int sl_bfdd_session_read(const struct sl_bfdd_message *message, struct sl_bfd_config *out);
 
-/* The session that COUNTERS_REQUEST names; 0: none. */
+/* Return the discriminator in a COUNTERS_REQUEST, or 0 if it is truncated. */
 uint32_t sl_bfdd_counters_request_read(const struct sl_bfdd_message *message);
 
-/* These write up to SL_BFDD_ANSWER_BYTES_MAX and return how many. The state is that of this node's
- * side, which bfdd takes over as it is (bfddp_packet.h, struct bfddp_state_change). */
+/*
+ * Each encoder writes up to SL_BFDD_ANSWER_BYTES_MAX bytes and returns the length. bfdd adopts the
+ * reported local state unchanged (struct bfddp_state_change).
+ */
 uint32_t sl_bfdd_state_write(uint8_t *out, uint8_t version, const struct sl_bfd_status *status);
 uint32_t sl_bfdd_counters_write(uint8_t *out, const struct sl_bfdd_message *request,
                                 const struct sl_bfd_status *status);

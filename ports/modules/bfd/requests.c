@@ -4,8 +4,10 @@
 #include "lib/modules/bfd/packet.h"
 #include "ports/control/call.h"
 
-/* The detection time (RFC 5880, 6.8.4); 0: nothing was received yet. With echo, missing echo
- * packets are noticed first. */
+/*
+ * Return the detection time (RFC 5880, 6.8.4), or 0 if nothing has been received. While echo is
+ * active, return the echo detection time.
+ */
 static uint64_t detection_us(const struct sl_node_bfd *b)
 {
     if (b->echo_us != 0)
@@ -14,8 +16,8 @@ static uint64_t detection_us(const struct sl_node_bfd *b)
     return (uint64_t)b->remote_multiplier * interval_us;
 }
 
-static json_t *side(uint32_t discriminator, uint8_t diagnostic, uint32_t min_tx_us,
-                    uint32_t min_rx_us, uint8_t multiplier)
+static json_t *parameters_to_json(uint32_t discriminator, uint8_t diagnostic, uint32_t min_tx_us,
+                                  uint32_t min_rx_us, uint8_t multiplier)
 {
     return json_pack("{s:I, s:s, s:I, s:I, s:i}", "discriminator", (json_int_t)discriminator,
                      "diagnostic", sl_bfd_diagnostic_name(diagnostic), "min_tx_us",
@@ -23,7 +25,7 @@ static json_t *side(uint32_t discriminator, uint8_t diagnostic, uint32_t min_tx_
                      multiplier);
 }
 
-static json_t *to_json(const struct sl_node_bfd *b)
+static json_t *session_to_json(const struct sl_node_bfd *b)
 {
     static const char *const states[] = {"admin-down", "down", "init", "up"};
     return json_pack(
@@ -35,19 +37,21 @@ static json_t *to_json(const struct sl_node_bfd *b)
         "packets_received", (json_int_t)b->received, "packets_sent", (json_int_t)b->sent,
         "provider", b->by_gossip ? "gossip" : "packets", "client",
         b->is_bfdd ? "bfdd" : "configuration", "local",
-        side(b->discriminator, b->diagnostic, b->min_tx_us, b->min_rx_us, b->multiplier), "remote",
-        side(b->remote_discriminator, b->remote_diagnostic, b->remote_min_tx_us,
-             b->remote_min_rx_us, b->remote_multiplier));
+        parameters_to_json(b->discriminator, b->diagnostic, b->min_tx_us, b->min_rx_us,
+                           b->multiplier),
+        "remote",
+        parameters_to_json(b->remote_discriminator, b->remote_diagnostic, b->remote_min_tx_us,
+                           b->remote_min_rx_us, b->remote_multiplier));
 }
 
-static int bfd(struct sl_call *call)
+static int handle_bfd(struct sl_call *call)
 {
     struct sl_node_bfd page[SL_CALL_ITEMS] = {0};
     const int count = SL_NODE_MODULE(call->node, bfd)
                           ->sessions(call->node->context, &call->after, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++)
-        sl_call_put(call, to_json(&page[i]));
+        sl_call_put(call, session_to_json(&page[i]));
     return sl_call_page(count);
 }
 
-const struct sl_request sl_bfd_requests[] = {{"bfd", .run = bfd}, {.name = NULL}};
+const struct sl_request sl_bfd_requests[] = {{"bfd", .run = handle_bfd}, {.name = NULL}};

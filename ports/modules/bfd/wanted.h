@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The sessions that bfdd wants, and the link on which it requested each. If that link ends, bfdd
- * may only have lost it or be restarting, so the sessions continue for a while.
+ * Registry of the sessions that bfdd has requested, and the link that carried each. Sessions
+ * outlive their link for a grace period, because bfdd may be reconnecting or restarting. Runs on
+ * the control thread.
  *
- * bfdd is owed some states. It considers a session that it hands over down, but does not report
- * that to its clients, such as BGP. So a session that was up before this node or bfdd restarted
- * gets some time to come up again before Down is sent to bfdd. States that were sent over a link
- * that then ended are owed, too, because they may be lost.
+ * The registry also schedules state reports. bfdd treats a session that it hands over as down, but
+ * does not notify clients such as BGP. Delaying the Down report therefore lets a session recover
+ * from a restart unnoticed. Reports are also repeated after a link fails, since they may have been
+ * lost.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,22 +21,22 @@ __BEGIN_DECLS
 #define SL_BFD_WANTED_MAX     10000
 /* How long sessions survive without a link. watchfrr needs 10 s to restart a crashed bfdd. */
 #define SL_BFD_WANTED_KEPT_NS 15000000000ull
-#define SL_BFD_DOWN_HELD_NS   5000000000ull /* how long Down is held back after a handover */
+#define SL_BFD_DOWN_HELD_NS   5000000000ull /* delay of a Down report after a handover */
 
 struct sl_bfd_want {
     bool is_taken;
-    const void *link;     /* NULL: it ended */
+    const void *link;     /* NULL if the link has closed */
     uint64_t unlinked_ns; /* when the link ended */
     struct sl_bfd_path path;
-    uint64_t owed_ns; /* when its state is due to bfdd; 0: none is owed */
+    uint64_t owed_ns; /* when a state report is due, or 0 */
 };
 
 struct sl_bfd_wanted {
     struct sl_slot_map map; /* from discriminators to indexes */
     struct sl_bfd_want wants[SL_BFD_WANTED_MAX];
-    uint32_t unlinked;   /* how many have no link */
-    uint32_t owed;       /* how many have a state that is owed to bfdd */
-    uint32_t next;       /* index at which the search for old sessions continues */
+    uint32_t unlinked;   /* number of sessions without a link */
+    uint32_t owed;       /* number of scheduled state reports */
+    uint32_t next;       /* cursor of the expiry scan */
     uint64_t awaited_ns; /* when bfdd was last seen to start; set by the caller */
     void *memory;
 };
@@ -44,9 +45,13 @@ struct sl_bfd_wanted {
 int sl_bfd_wanted_open(struct sl_bfd_wanted *wanted);
 void sl_bfd_wanted_close(struct sl_bfd_wanted *wanted);
 
-/* *replaced: a session without a link that must end, because the new one has its path or needs its
- * slot; 0: none. A session with a link keeps its path: bfdd requests a path twice only in two VRFs,
- * which its messages do not distinguish. Returns 0, -ENOSPC or -EADDRINUSE. */
+/*
+ * Register a session. Return 0, -ENOSPC, or -EADDRINUSE.
+ *
+ * If it displaces a session without a link, to reuse its path or slot, set *replaced to that
+ * discriminator; the caller must remove it from the provider. A linked session is never displaced:
+ * bfdd requests the same path twice only in different VRFs, which its messages do not identify.
+ */
 int sl_bfd_wanted_add(struct sl_bfd_wanted *wanted, const struct sl_bfd_config *config,
                       const void *link, uint32_t *replaced);
 void sl_bfd_wanted_remove(struct sl_bfd_wanted *wanted, uint32_t discriminator);
@@ -64,11 +69,13 @@ void sl_bfd_wanted_owe_all(struct sl_bfd_wanted *wanted, uint64_t at_ns);
 bool sl_bfd_wanted_owes(const struct sl_bfd_wanted *wanted, uint32_t discriminator);
 /* Records that the session's state was sent to bfdd. */
 void sl_bfd_wanted_told(struct sl_bfd_wanted *wanted, uint32_t discriminator);
-/* The next session whose time has come; 0: there is none. */
+/* Return the discriminator of a session whose report is due, or 0. */
 uint32_t sl_bfd_wanted_due(const struct sl_bfd_wanted *wanted, uint64_t now_ns);
 
-/* Returns the next session that has a link and is owed no state, or 0 at the end. The search begins
- * at *place, and advances it. */
-uint32_t sl_bfd_wanted_next(const struct sl_bfd_wanted *wanted, uint32_t *place);
+/*
+ * Iterate over linked sessions with no scheduled report. Advance *slot and return a discriminator,
+ * or 0 at the end.
+ */
+uint32_t sl_bfd_wanted_next(const struct sl_bfd_wanted *wanted, uint32_t *slot);
 
 __END_DECLS

@@ -6,7 +6,7 @@
 #include "lib/modules/fastprobe/fast_neighbors.h"
 #include "ports/control/call.h"
 
-static json_t *to_json(const struct sl_node_neighbor *one)
+static json_t *neighbor_to_json(const struct sl_node_neighbor *one)
 {
     const struct sl_fastprobe_figures *f = &one->figures;
     const bool is_measured = f->round_trip_ns != 0;
@@ -19,22 +19,23 @@ static json_t *to_json(const struct sl_node_neighbor *one)
         (json_int_t)f->lost_ppm, "flaps", (json_int_t)f->flaps);
 }
 
-static int by_name(const void *one, const void *other)
+static int compare_by_name(const void *one, const void *other)
 {
     const struct sl_node_neighbor *a = one, *b = other;
     return strcmp(a->name, b->name);
 }
 
-static int neighbors(struct sl_call *call)
+static int handle_neighbors(struct sl_call *call)
 {
     struct sl_node_neighbor all[SL_FASTPROBE_MAX] = {0};
     const int count = SL_NODE_MODULE(call->node, fastprobe)->neighbors(call->node->context, all);
     if (count < 0)
         return count;
-    qsort(all, (size_t)count, sizeof(all[0]), by_name);
+    qsort(all, (size_t)count, sizeof(all[0]), compare_by_name);
     for (int i = 0; i < count; i++)
-        sl_call_put(call, to_json(&all[i]));
+        sl_call_put(call, neighbor_to_json(&all[i]));
     return 0;
 }
 
-const struct sl_request sl_fastprobe_requests[] = {{"neighbors", .run = neighbors}, {.name = NULL}};
+const struct sl_request sl_fastprobe_requests[] = {{"neighbors", .run = handle_neighbors},
+                                                   {.name = NULL}};

@@ -31,14 +31,15 @@ struct name {
 };
 
 /* Return how long the value has been unchanged. */
-static uint64_t track(const struct snapshot *s, struct sl_tracked_value *tracked, uint64_t value)
+static uint64_t track_stable_ns(const struct snapshot *s, struct sl_tracked_value *tracked,
+                                uint64_t value)
 {
     if (tracked->since_ns == 0 || tracked->value != value)
         *tracked = (struct sl_tracked_value){value, s->alarms->now_ns};
     return s->alarms->now_ns - tracked->since_ns;
 }
 
-static uint64_t id_of(const struct snapshot *s, const char *name)
+static uint64_t member_id_from_name(const struct snapshot *s, const char *name)
 {
     return sl_member_id(&s->cluster, name, strlen(name));
 }
@@ -67,25 +68,26 @@ static struct name voter_name(const struct snapshot *s, uint64_t id)
         list = &s->config->voters;
     snprintf(name.text, sizeof(name.text), "%016" PRIx64, id);
     for (uint32_t i = 0; i < list->count; i++) {
-        if (id_of(s, list->names[i]) == id)
+        if (member_id_from_name(s, list->names[i]) == id)
             memcpy(name.text, list->names[i], sizeof(name.text));
     }
     return name;
 }
 
-static bool is_stuck(uint64_t reason)
+static bool is_awaiting_quorum(uint64_t reason)
 {
     return reason == SL_OWNER_NO_QUORUM || reason == SL_OWNER_VOTER_MISMATCH ||
            reason == SL_OWNER_WAITING;
 }
 
-static void report_majority(const struct snapshot *s)
+static void report_no_quorum(const struct snapshot *s)
 {
     uint32_t group = 0;
-    while (group < s->group_count && !is_stuck(s->groups[group].reason))
+    while (group < s->group_count && !is_awaiting_quorum(s->groups[group].reason))
         group++;
     const bool has_stuck_group = group < s->group_count;
-    if (track(s, &s->monitor->lease.is_stuck, has_stuck_group) < TIMEOUT_NS || !has_stuck_group)
+    if (track_stable_ns(s, &s->monitor->lease.is_stuck, has_stuck_group) < TIMEOUT_NS ||
+        !has_stuck_group)
         sl_alarms_clear(s->alarms, SL_ALARM_NO_QUORUM, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_NO_QUORUM, "", 0,
@@ -103,10 +105,10 @@ static void report_voters(const struct snapshot *s)
     for (uint32_t i = 0; i < s->group_count; i++)
         is_requesting |= s->groups[i].reason < SL_OWNER_NO_CANDIDATE;
     for (uint32_t i = s->voter_count; i-- > 0;) {
-        if (track(s, &watch->replies[i], s->voters[i].answered_ns) >= TIMEOUT_NS)
+        if (track_stable_ns(s, &watch->replies[i], s->voters[i].answered_ns) >= TIMEOUT_NS)
             silent_id = s->voters[i].id;
     }
-    if (track(s, &watch->is_requesting, is_requesting) < TIMEOUT_NS || !is_requesting ||
+    if (track_stable_ns(s, &watch->is_requesting, is_requesting) < TIMEOUT_NS || !is_requesting ||
         silent_id == 0)
         sl_alarms_clear(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "");
     else
@@ -117,7 +119,7 @@ static void report_voters(const struct snapshot *s)
 }
 
 /* Only voters and the group's candidates learn who owns it. */
-static bool is_involved(const struct snapshot *s, const struct sl_owner_group *group)
+static bool is_voter_or_candidate(const struct snapshot *s, const struct sl_owner_group *group)
 {
     const struct sl_engine_reader *reader = &s->monitor->reader;
     bool found = false;
@@ -135,8 +137,9 @@ static void report_outages(const struct snapshot *s, bool is_starting)
         const struct sl_owner_group *group = &s->config->groups[i];
         const uint64_t owner_id = s->groups[i].owner_id;
         const bool is_out =
-            track(s, &s->monitor->lease.owners[i], owner_id) >= OUTAGE_NS && owner_id == 0;
-        if (is_out && !is_starting && is_involved(s, group) && count++ < OUTAGES_MAX)
+            track_stable_ns(s, &s->monitor->lease.owners[i], owner_id) >= OUTAGE_NS &&
+            owner_id == 0;
+        if (is_out && !is_starting && is_voter_or_candidate(s, group) && count++ < OUTAGES_MAX)
             sl_alarms_raise(s->alarms, SL_ALARM_NO_OWNER, group->name, 0,
                             "run `starling vip` on each candidate to see why it is not serving",
                             "group '%s' has no owner", group->name);
@@ -159,7 +162,7 @@ static void report_unknown_names(const struct snapshot *s)
     for (uint32_t group = 0; group < s->group_count; group++) {
         const struct sl_owner_group *g = &s->config->groups[group];
         for (uint32_t i = 0; i < g->candidate_count; i++) {
-            if (find_member(s, id_of(s, g->candidates[i].name), NULL))
+            if (find_member(s, member_id_from_name(s, g->candidates[i].name), NULL))
                 continue;
             sl_alarms_raise(s->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
                             "[vip %s] candidates lists '%s', but no member has this name", g->name,
@@ -184,7 +187,7 @@ void sl_lease_watch_poll(struct sl_monitor *m)
     s.group_count = sl_ownership_list(m->reader.engine, s.groups);
     s.voter_count = sl_ownership_voters(m->reader.engine, s.voters);
     report_outages(&s, is_starting);
-    report_majority(&s);
+    report_no_quorum(&s);
     report_voters(&s);
     if (!is_starting)
         report_unknown_names(&s);

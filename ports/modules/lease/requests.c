@@ -7,7 +7,7 @@
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
 
-static json_t *to_json(const struct sl_node_owner *o)
+static json_t *group_to_json(const struct sl_node_owner *o)
 {
     json_t *candidates = json_array();
     for (const char *at = o->candidates; *at != '\0'; at += strspn(at, " ")) {
@@ -25,7 +25,7 @@ static json_t *to_json(const struct sl_node_owner *o)
         "lease_remaining_ns", (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
 }
 
-static int owners(struct sl_call *call)
+static int handle_vip(struct sl_call *call)
 {
     struct sl_node_owner all[SL_OWNER_GROUPS_MAX] = {0};
     const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
@@ -33,32 +33,34 @@ static int owners(struct sl_call *call)
         return sl_call_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
     const int count = lease->owners(call->node->context, all);
     for (int i = 0; i < count; i++)
-        sl_call_put(call, to_json(&all[i]));
+        sl_call_put(call, group_to_json(&all[i]));
     return count < 0 ? count : 0;
 }
 
-/* A group that is already where it shall go is no error. */
-static void end_move(void *call, uint64_t token, int status)
+/* Moving a group to its current owner counts as success. */
+static void complete_move(void *call, uint64_t token, int status)
 {
     sl_call_done(call, token, status == -EALREADY ? 0 : status == -EPERM ? -ENOLINK : status);
 }
 
-static int move(struct sl_call *call)
+static int handle_move_vip(struct sl_call *call)
 {
     const char *group = sl_json_text(call->arguments, "group");
     const char *to = sl_json_text(call->arguments, "to");
-    struct sl_node_move wish = {.group = ""};
+    struct sl_node_move request = {.group = ""};
     const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
     if (lease == NULL)
         return sl_call_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
     if (!sl_name_is_valid(group, strlen(group)) || !sl_name_is_valid(to, strlen(to)))
         return -EILSEQ;
-    strcpy(wish.group, group);
-    strcpy(wish.to, to);
-    snprintf(call->text, sizeof(call->text), "vip move '%s' '%s'", wish.group, wish.to);
-    const int error = lease->move(call->node->context, &wish, end_move, call);
+    strcpy(request.group, group);
+    strcpy(request.to, to);
+    snprintf(call->text, sizeof(call->text), "vip move '%s' '%s'", request.group, request.to);
+    const int error = lease->move(call->node->context, &request, complete_move, call);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
 const struct sl_request sl_lease_requests[] = {
-    {"vip", .run = owners}, {"move-vip", .needs_admin = true, .run = move}, {.name = NULL}};
+    {"vip", .run = handle_vip},
+    {"move-vip", .needs_admin = true, .run = handle_move_vip},
+    {.name = NULL}};

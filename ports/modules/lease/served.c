@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* ARP, ND, and ICMP echo replies for VIPs. */
 #include "ports/modules/lease/served.h"
 
 #include "ports/net/arp.h"
@@ -6,8 +7,8 @@
 #include "ports/net/mine.h"
 #include "ports/os/clocks.h"
 
-/* Returns the port as it would be with this address. */
-static struct sl_net with_address(const struct sl_net *net, const struct sl_endpoint *at)
+/* Return a copy of the port's network settings with `at` as the local address. */
+static struct sl_net copy_net_with_address(const struct sl_net *net, const struct sl_endpoint *at)
 {
     struct sl_net other = *net;
     const bool is_v4 = sl_endpoint_is_v4(at);
@@ -17,9 +18,11 @@ static struct sl_net with_address(const struct sl_net *net, const struct sl_endp
     return other;
 }
 
-/* Returns the address that the packet is for, or asks for. The classification has found that its IP
- * header or ARP message is complete. */
-static struct sl_endpoint target_of(const uint8_t *l3, uint32_t bytes)
+/*
+ * Return the packet's destination, or the target of an ARP or ND request. The classifier has
+ * already validated the length of the IP header or ARP message.
+ */
+static struct sl_endpoint get_target_address(const uint8_t *l3, uint32_t bytes)
 {
     const uint16_t type = sl_net_type_before(l3);
     if (type == RTE_BE16(RTE_ETHER_TYPE_ARP))
@@ -28,12 +31,12 @@ static struct sl_endpoint target_of(const uint8_t *l3, uint32_t bytes)
         return sl_endpoint_v4(l3 + offsetof(struct rte_ipv4_hdr, dst_addr), 0);
     const struct rte_ipv6_hdr *ip = (const struct rte_ipv6_hdr *)l3;
     const struct sl_nd_message *nd = (const struct sl_nd_message *)(ip + 1);
-    const bool asks =
+    const bool is_solicitation =
         bytes >= SL_NET_MINE_BYTES && ip->proto == IPPROTO_ICMPV6 && nd->type == SL_ND_SOLICITATION;
-    return sl_endpoint_v6(asks ? nd->target : sl_ipv6_destination(ip), 0);
+    return sl_endpoint_v6(is_solicitation ? nd->target : sl_ipv6_destination(ip), 0);
 }
 
-static bool is_served(const struct sl_served *s, const struct sl_endpoint *at)
+static bool has_valid_lease(const struct sl_served *s, const struct sl_endpoint *at)
 {
     for (uint32_t i = 0; i < s->count; i++) {
         if (sl_ip_equal(&s->all[i].at, at))
@@ -46,11 +49,11 @@ static bool is_served(const struct sl_served *s, const struct sl_endpoint *at)
 bool sl_served_answer(const struct sl_served *s, const struct sl_net *net, struct rte_mbuf *m,
                       const struct sl_net_l3 *l3)
 {
-    const struct sl_endpoint at = target_of(rte_pktmbuf_mtod_offset(m, const uint8_t *, l3->at),
-                                            (uint32_t)m->data_len - l3->at);
-    if (!is_served(s, &at))
+    const struct sl_endpoint at = get_target_address(
+        rte_pktmbuf_mtod_offset(m, const uint8_t *, l3->at), (uint32_t)m->data_len - l3->at);
+    if (!has_valid_lease(s, &at))
         return false;
-    const struct sl_net other = with_address(net, &at);
+    const struct sl_net other = copy_net_with_address(net, &at);
     struct sl_net_rx rx;
     const enum sl_net_kind kind = sl_net_classify(&other, m, &rx);
     if (kind == SL_NET_ECHO)
@@ -66,7 +69,7 @@ bool sl_served_answer(const struct sl_served *s, const struct sl_net *net, struc
 
 void sl_served_announce(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *at)
 {
-    const struct sl_net other = with_address(net, at);
+    const struct sl_net other = copy_net_with_address(net, at);
     if (sl_endpoint_is_v4(at))
         sl_arp_ask(&other, m, other.v4.address, NULL);
     else

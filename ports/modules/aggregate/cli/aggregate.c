@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The `starling kv aggregate` command. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,37 +15,37 @@
 #include "ports/cli/text.h"
 #include "ports/os/plain_text.h"
 
-#define WAIT_NS  (5ull * SL_SECOND_NS)
-#define AGAIN_NS (100ull * 1000000) /* between two polls of the samples */
+#define WAIT_NS          (5ull * SL_SECOND_NS)
+#define POLL_INTERVAL_NS (100ull * 1000000) /* interval between polls for samples */
 
 _Static_assert(SL_AGGREGATES_MAX == 4 && SL_AGGREGATE_KEY_BYTES_MAX == 49,
                "the texts below name these limits");
 
-struct wishes {
-    const char *key, *zone; /* zone empty: all members */
+struct query {
+    const char *key, *zone; /* an empty zone selects all members */
     uint64_t wait_ns;
 };
 
-static void take_option(const struct sl_cli *cli, int letter, struct wishes *wishes)
+static void parse_option(const struct sl_cli *cli, int letter, struct query *query)
 {
     if (letter == 'w') {
-        wishes->wait_ns = sl_cli_parse_duration(cli, "--wait", optarg, SL_AGGREGATE_ASKED_NS);
+        query->wait_ns = sl_cli_parse_duration(cli, "--wait", optarg, SL_AGGREGATE_ASKED_NS);
         return;
     }
     if (optarg[0] == '\0' || strlen(optarg) > SL_ZONE_BYTES_MAX)
         sl_cli_usage(cli, "invalid zone name '%.80s'", optarg);
-    wishes->zone = optarg;
+    query->zone = optarg;
 }
 
 static const struct option options[] = {
     {"zone", required_argument, NULL, 'z'}, {"wait", required_argument, NULL, 'w'}, SL_CLI_OPTIONS};
 
-static struct wishes take_arguments(struct sl_cli *cli, int argc, char **argv)
+static struct query parse_arguments(struct sl_cli *cli, int argc, char **argv)
 {
-    struct wishes wishes = {.zone = "", .wait_ns = WAIT_NS};
+    struct query query = {.zone = "", .wait_ns = WAIT_NS};
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1)
-        take_option(cli, letter, &wishes);
+        parse_option(cli, letter, &query);
     if (optind == argc)
         sl_cli_usage(cli, "missing key");
     if (argc - optind > 1)
@@ -53,37 +54,37 @@ static struct wishes take_arguments(struct sl_cli *cli, int argc, char **argv)
     if (strlen(argv[optind]) > SL_AGGREGATE_KEY_BYTES_MAX)
         sl_cli_usage(cli, "key '%s' is too long to aggregate: the limit is %d bytes", argv[optind],
                      SL_AGGREGATE_KEY_BYTES_MAX);
-    wishes.key = argv[optind];
-    return wishes;
+    query.key = argv[optind];
+    return query;
 }
 
-/* Waits until the samples have all members, or for wait_ns. */
-static int gather(struct sl_cli *cli, const struct wishes *wishes, json_t **out)
+/* Start sampling, and poll until every member is sampled or wait_ns has elapsed. */
+static int collect_samples(struct sl_cli *cli, const struct query *query, json_t **out)
 {
-    const struct timespec pause = {.tv_nsec = AGAIN_NS};
+    const struct timespec pause = {.tv_nsec = POLL_INTERVAL_NS};
     json_auto_t *wanted =
-        json_pack("{s:s, s:o}", "key", wishes->key, "zone", sl_text_json(wishes->zone));
+        json_pack("{s:s, s:o}", "key", query->key, "zone", sl_text_json(query->zone));
     int code = sl_cli_ask(cli, "sample", json_incref(wanted), NULL);
     uint64_t samples = 0;
-    for (uint64_t at_ns = 0; code == SL_CLI_OK; at_ns += AGAIN_NS) {
+    for (uint64_t at_ns = 0; code == SL_CLI_OK; at_ns += POLL_INTERVAL_NS) {
         json_decref(*out);
         code = sl_cli_ask(cli, "aggregate", json_incref(wanted), out);
         samples = sl_json_number(*out, "samples");
-        if ((samples != 0 && samples == sl_json_number(*out, "members")) ||
-            at_ns >= wishes->wait_ns)
+        if ((samples != 0 && samples == sl_json_number(*out, "members")) || at_ns >= query->wait_ns)
             break;
         nanosleep(&pause, NULL);
     }
     if (code == SL_CLI_OK && samples == 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no samples received%s",
-                           wishes->zone[0] != '\0' ? "; does the zone have live members?" : "");
+                           query->zone[0] != '\0' ? "; does the zone have live members?" : "");
     return code;
 }
 
-/* No sample has a value. The node's own soft state says why: the key has another type, or is a
- * typo.
+/*
+ * No sample had a value. Use the local key-value state to tell whether the key is missing or is not
+ * an integer.
  */
-static int explain_none(struct sl_cli *cli, const char *key)
+static int explain_empty_result(struct sl_cli *cli, const char *key)
 {
     json_auto_t *items = NULL;
     const json_t *text = NULL;
@@ -111,7 +112,7 @@ static int explain_none(struct sl_cli *cli, const char *key)
     return code;
 }
 
-static double real_of(const json_t *a, const char *name)
+static double get_double(const json_t *a, const char *name)
 {
     return json_number_value(json_object_get(a, name));
 }
@@ -124,7 +125,7 @@ static void print_estimate(const char *name, double value, double error)
     putchar('\n');
 }
 
-static void print(const json_t *a)
+static void print_aggregate(const json_t *a)
 {
     static const struct {
         const char *name;
@@ -132,33 +133,33 @@ static void print(const json_t *a)
     } rows[] = {{"min", 0}, {"p50", 50}, {"p90", 90}, {"p99", 99}, {"max", 100}};
     printf("%" PRIu64 " live members, %" PRIu64 " sampled\n", sl_json_number(a, "members"),
            sl_json_number(a, "samples"));
-    print_estimate("count", real_of(a, "count"), real_of(a, "count_error"));
-    if (real_of(a, "count") == 0)
+    print_estimate("count", get_double(a, "count"), get_double(a, "count_error"));
+    if (get_double(a, "count") == 0)
         return;
-    print_estimate("sum", real_of(a, "sum"), real_of(a, "sum_error"));
-    print_estimate("mean", real_of(a, "mean"), real_of(a, "mean_error"));
+    print_estimate("sum", get_double(a, "sum"), get_double(a, "sum_error"));
+    print_estimate("mean", get_double(a, "mean"), get_double(a, "mean_error"));
     for (size_t i = 0; i < SL_COUNT_OF(rows); i++)
         printf(
             "  %-8s %lld\n", rows[i].name,
             json_integer_value(json_array_get(json_object_get(a, "percentiles"), rows[i].percent)));
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_aggregate(struct sl_cli *cli, int argc, char **argv)
 {
-    struct wishes wishes = take_arguments(cli, argc, argv);
+    struct query query = parse_arguments(cli, argc, argv);
     json_auto_t *aggregate = NULL;
-    int code = gather(cli, &wishes, &aggregate);
-    if (code == SL_CLI_OK && real_of(aggregate, "count") == 0)
-        code = explain_none(cli, wishes.key);
+    int code = collect_samples(cli, &query, &aggregate);
+    if (code == SL_CLI_OK && get_double(aggregate, "count") == 0)
+        code = explain_empty_result(cli, query.key);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_incref(aggregate), 0);
-    print(aggregate);
+    print_aggregate(aggregate);
     return SL_CLI_OK;
 }
 
-static const char *refusal(int error)
+static const char *describe_error(int error)
 {
     return error == EBUSY ? "the cluster is already sampling the maximum of 4 keys (3 for "
                             "read-only users); try again in a minute"
@@ -181,9 +182,9 @@ const struct sl_cli_command sl_cli_aggregate = {
             "  --zone NAME          Include only members in this zone.\n"
             "  --wait DURATION      Maximum time to wait for samples, up to 60s (default: 5s).\n",
     .examples = "  starling kv aggregate load --zone east\n",
-    .refusal = refusal,
+    .refusal = describe_error,
     .options = options,
-    .run = run,
+    .run = run_aggregate,
 };
 
 const struct sl_cli_command *const sl_aggregate_commands[] = {&sl_cli_aggregate, NULL};

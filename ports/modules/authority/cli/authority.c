@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Shared setup for commands that write policy records. */
 #include "ports/modules/authority/cli/authority.h"
 
 #include <errno.h>
@@ -46,29 +47,31 @@ bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_au
     return letter == 'a';
 }
 
-/* ---- what the node knows ---- */
+/* ---- Defaults from the local node ---- */
 
-static void complete(char *field, const char *known)
+static void set_default(char *field, const char *known)
 {
     if (field[0] == '\0')
         strcpy(field, known);
 }
 
-/* Code in a node that was broken into could give any answer. So the node chooses no file that this
- * command writes or sends, and no server that gets a password. */
-static int complete_store(const struct sl_cli *cli, struct sl_authority_store *store,
-                          const struct sl_authority_store *known)
+/*
+ * The node could be compromised, so never let it choose a file that this command writes or sends,
+ * or a server that receives a password.
+ */
+static int apply_store_defaults(const struct sl_cli *cli, struct sl_authority_store *store,
+                                const struct sl_authority_store *known)
 {
     if (store->place[0] == '\0' && (sl_store_path(known->place) != NULL || store->user[0] != '\0'))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "--store is required for a file store or with --user, because the node "
                            "is not trusted to supply it; pass the value of authority.store");
-    complete(store->cluster, known->cluster);
-    complete(store->prefix, known->prefix);
-    complete(store->prefix, SL_ETCD_PREFIX);
-    complete(store->place, known->place);
+    set_default(store->cluster, known->cluster);
+    set_default(store->prefix, known->prefix);
+    set_default(store->prefix, SL_ETCD_PREFIX);
+    set_default(store->place, known->place);
     if (strcmp(store->place, known->place) == 0)
-        complete(store->ca, known->ca);
+        set_default(store->ca, known->ca);
     return SL_CLI_OK;
 }
 
@@ -78,39 +81,39 @@ const char *sl_authority_refusal(int error)
                                : NULL;
 }
 
-static void read_key(const json_t *json, const char *name, uint8_t out[SL_PUBLIC_KEY_BYTES])
+static void parse_public_key(const json_t *json, const char *name, uint8_t out[SL_PUBLIC_KEY_BYTES])
 {
     const char *digits = sl_json_text(json, name);
     if (!sl_hex_read(digits, strlen(digits), out, SL_PUBLIC_KEY_BYTES))
         memset(out, 0, SL_PUBLIC_KEY_BYTES);
 }
 
-/* Reads the part of the node's answer that a writer needs. */
-static void read_node(const json_t *json, struct sl_node_authority *node)
+/* Parse the fields of the `authority` reply that a writer needs. */
+static void parse_authority_reply(const json_t *json, struct sl_node_authority *node)
 {
     SL_JSON_COPY(node->store.place, json, "store");
     SL_JSON_COPY(node->store.cluster, json, "cluster");
     SL_JSON_COPY(node->store.prefix, json, "prefix");
     SL_JSON_COPY(node->store.ca, json, "ca");
-    read_key(json, "authority", node->store.authority.first);
-    read_key(json, "second_authority", node->store.authority.second);
+    parse_public_key(json, "authority", node->store.authority.first);
+    parse_public_key(json, "second_authority", node->store.authority.second);
     node->status.revision = sl_json_number(json, "revision");
     node->status.bytes_max = (uint32_t)sl_json_number(json, "max_record_bytes");
 }
 
 /* Without a node, the options must name the store and the cluster. */
-static int ask_node(struct sl_cli *cli, const struct sl_authority_wish *wish,
-                    struct sl_cli_writer *w)
+static int fetch_node_defaults(struct sl_cli *cli, const struct sl_authority_wish *args,
+                               struct sl_cli_writer *w)
 {
-    json_auto_t *answer = NULL;
+    json_auto_t *reply = NULL;
     int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
     if (error == 0)
-        error = sl_control_ask(&cli->client, "authority", NULL, NULL, &answer);
+        error = sl_control_ask(&cli->client, "authority", NULL, NULL, &reply);
     sl_control_client_close(&cli->client);
     w->has_node = error == 0 && cli->client.refusal == 0;
     if (w->has_node)
-        read_node(answer, &w->node);
-    if (w->has_node || (wish->store.place[0] != '\0' && wish->store.cluster[0] != '\0'))
+        parse_authority_reply(reply, &w->node);
+    if (w->has_node || (args->store.place[0] != '\0' && args->store.cluster[0] != '\0'))
         return SL_CLI_OK;
     if (error == -ENOENT || error == -ECONNREFUSED)
         return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
@@ -125,7 +128,7 @@ static int ask_node(struct sl_cli *cli, const struct sl_authority_wish *wish,
 static int load_key(const struct sl_cli *cli, const char *path, struct sl_private_key *out)
 {
     struct sl_credential key;
-    char why[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_WHY];
     if (path == NULL)
         sl_cli_usage(cli, "missing --authority FILE (the authority's private key)");
     if (access(path, F_OK) != 0)
@@ -135,8 +138,8 @@ static int load_key(const struct sl_cli *cli, const char *path, struct sl_privat
                            path, strerror(errno));
     if (!sl_ed25519_start())
         return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot initialize libsodium");
-    if (sl_credential_load(path, SL_CREDENTIAL_AUTHORITY_KEY, &key, why, sizeof(why)) != 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
+    if (sl_credential_load(path, SL_CREDENTIAL_AUTHORITY_KEY, &key, errbuf, sizeof(errbuf)) != 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
     sl_ed25519_key(out, key.seed);
     explicit_bzero(&key, sizeof(key));
     return SL_CLI_OK;
@@ -165,16 +168,16 @@ bool sl_cli_writer_uses_node(const struct sl_cli_writer *w)
            strcmp(store->prefix, w->node.store.prefix) == 0;
 }
 
-int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_authority_wish *wish,
+int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_authority_wish *args,
                        bool signs)
 {
-    struct sl_authority_store *store = &wish->store;
-    *w = (struct sl_cli_writer){.wish = wish};
-    int code = signs ? load_key(cli, wish->authority, &w->key) : SL_CLI_OK;
+    struct sl_authority_store *store = &args->store;
+    *w = (struct sl_cli_writer){.wish = args};
+    int code = signs ? load_key(cli, args->authority, &w->key) : SL_CLI_OK;
     if (code == SL_CLI_OK)
-        code = ask_node(cli, wish, w);
+        code = fetch_node_defaults(cli, args, w);
     if (code == SL_CLI_OK)
-        code = complete_store(cli, store, &w->node.store);
+        code = apply_store_defaults(cli, store, &w->node.store);
     if (code != SL_CLI_OK)
         return code;
     store->authority = w->node.store.authority;
@@ -188,7 +191,7 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_au
     w->writer = (struct sl_writer){
         .store = store,
         .authority = signs ? &w->key : NULL,
-        .known = w->node.status.revision, /* it is signed; members' reports may be false */
+        .known = w->node.status.revision, /* signed, unlike the revisions that members report */
         .timeout_ms = cli->timeout_ms,
         .is_right_key = sl_cli_writer_uses_node(w),
     };
@@ -200,8 +203,8 @@ void sl_cli_writer_close(struct sl_cli_writer *w)
     explicit_bzero(&w->key, sizeof(w->key));
 }
 
-/* Members refuse a fact that does not fit into a frame, and a signature cannot be taken back. */
-static bool is_too_long(const struct sl_cli_writer *w, const struct sl_policy *policy)
+/* Members reject a record that does not fit in a frame, so check before it is signed and stored. */
+static bool exceeds_record_limit(const struct sl_cli_writer *w, const struct sl_policy *policy)
 {
     size_t bytes = SL_STATE_HEAD_BYTES + SL_POLICY_HEAD_BYTES + SL_STATE_TAIL_BYTES +
                    (size_t)policy->key_bytes + policy->value_bytes;
@@ -210,7 +213,7 @@ static bool is_too_long(const struct sl_cli_writer *w, const struct sl_policy *p
 
 int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *w, struct sl_policy *policy)
 {
-    if (is_too_long(w, policy))
+    if (exceeds_record_limit(w, policy))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "the policy record does not fit in one packet; shorten its value, or "
                            "raise protocol.max_udp_payload on every node");

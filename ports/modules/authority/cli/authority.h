@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The key and the store for writing facts. Options name them; the node supplies the defaults. */
+/*
+ * Options and setup shared by the commands that write policy records. The local node supplies
+ * defaults for omitted options.
+ */
 #include "ports/cli/cli.h"
 #include "ports/modules/authority/writer.h"
 
@@ -28,37 +31,42 @@
 extern const struct sl_cli_command sl_cli_revoke, sl_cli_unrevoke;
 
 struct sl_authority_wish {
-    const char *authority; /* the private key's file */
+    const char *authority; /* path of the private key */
     struct sl_authority_store store;
 };
 
-/* Takes one of SL_AUTHORITY_OPTIONS. Returns false for any other option. */
-bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_authority_wish *wish);
+/* Parse one of SL_AUTHORITY_OPTIONS. Return false for any other option. */
+bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_authority_wish *args);
 
-/* A `refusal` function for struct sl_cli_command: explains that the node knows no authority. */
+/* Error text callback for struct sl_cli_command. Explains that no authority is configured. */
 const char *sl_authority_refusal(int error);
 
-/* Fills in the options that were not given, and writes facts. */
+/* A policy writer, with its key and the defaults obtained from the local node. */
 struct sl_cli_writer {
     struct sl_authority_wish *wish;
     struct sl_private_key key;
     struct sl_writer writer;
-    bool has_node; /* a node answered; none is needed with complete options */
+    bool has_node; /* the local node responded; optional if all options are given */
     struct sl_node_authority node;
 };
 
-/* signs: the private key is needed. SL_CLI_OK, or an exit code after printing an error. */
+/*
+ * Prepare the writer, loading the private key if `signs` is true. Return SL_CLI_OK, or an exit code
+ * after printing an error.
+ */
 int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *writer,
-                       struct sl_authority_wish *wish, bool signs);
+                       struct sl_authority_wish *args, bool signs);
 void sl_cli_writer_close(struct sl_cli_writer *writer);
 
 /* Returns whether the store is the one that the node reads, for the node's own cluster. */
 bool sl_cli_writer_uses_node(const struct sl_cli_writer *writer);
 
-/* Checks that the store's options are complete and its files readable. Returns SL_CLI_OK or an exit
- * code; inconsistent options end the process as wrong usage. */
+/*
+ * Check that the store options are complete and their files are readable. Return SL_CLI_OK or an
+ * exit code. Exit with a usage error if the options are inconsistent.
+ */
 int sl_authority_check_store(const struct sl_cli *cli, const struct sl_authority_store *store);
 
-/* Writes the fact. Returns SL_CLI_OK, or an exit code after printing an error. */
+/* Write a policy record. Return SL_CLI_OK, or an exit code after printing an error. */
 int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *writer,
                       struct sl_policy *policy);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The `starling authority status` command. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,11 +23,11 @@ static void print_freshness(const json_t *a)
 
 static void print_revision(const json_t *a)
 {
-    const uint64_t own = sl_json_number(a, "revision"), heard = sl_json_number(a, "peer_revision"),
+    const uint64_t own = sl_json_number(a, "revision"), peer = sl_json_number(a, "peer_revision"),
                    stored = sl_json_number(a, "store_revision");
     printf("%-12s %" PRIu64, "revision", own);
-    if (heard > own)
-        printf("; other members have %" PRIu64, heard);
+    if (peer > own)
+        printf("; other members have %" PRIu64, peer);
     if (sl_json_has(a, "heartbeat_age_ns") && stored < own)
         printf("; the store has only %" PRIu64 ", so run `starling policy restore`", stored);
     putchar('\n');
@@ -49,7 +50,7 @@ static int print_text(const json_t *a)
     return SL_CLI_OK;
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_authority_status(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *authority = NULL;
     while (sl_cli_next_option(cli, argc, argv) != -1)
@@ -71,5 +72,5 @@ const struct sl_cli_command sl_cli_authority = {
     .help = "",
     .examples = "  starling authority status\n",
     .refusal = sl_authority_refusal,
-    .run = run,
+    .run = run_authority_status,
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The output includes hints that the command may have been a mistake. */
+/* Prints the result of a policy write, with warnings about likely mistakes. */
 #include "ports/modules/authority/cli/decision.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
                       const struct sl_policy *policy, const struct sl_member_match *member)
 {
     bool has_replaced = writer->replaced < SL_POLICY_OPERATIONS;
-    /* Nodes' events have a time_ns, too; the difference is how long the fact took to arrive. */
+    /* Subtracting time_ns from that of a node's event gives the propagation delay. */
     json_t *object = json_pack(
         "{s:o, s:I, s:b, s:o}", "record", sl_policy_to_json(policy), "time_ns",
         (json_int_t)writer->sent_ns, "is_first", writer->is_first, "replaced",
@@ -25,7 +25,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
     return sl_cli_print_json(cli, object, 0);
 }
 
-static void print_member(const struct sl_member_match *member)
+static void warn_unknown_member(const struct sl_member_match *member)
 {
     char clean[SL_TEXT_CLEAN_BYTES];
     sl_text_sanitize(clean, sizeof(clean), member->closest);
@@ -45,7 +45,7 @@ int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *
         return print_json(cli, &w->writer, policy, member);
     printf("%s (revision %llu of %s).\n", done, (unsigned long long)policy->revision, store->place);
     if (member != NULL)
-        print_member(member);
+        warn_unknown_member(member);
     if (policy->operation == SL_POLICY_ALLOW && w->writer.replaced != SL_POLICY_REVOKE)
         puts("It was not revoked in this store.");
     if (policy->until_s == SL_POLICY_UNSET_S && w->writer.replaced == SL_POLICY_OPERATIONS)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The `starling policy` command. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,19 +14,19 @@
 #include "ports/modules/authority/policy_file.h"
 #include "ports/os/credential_file.h"
 
-static const char OF_SET[] = "set/";
+static const char SETTING_PREFIX[] = "set/";
 
-/* ---- what the node holds ---- */
+/* ---- Fetching the node's records ---- */
 
 struct policies {
     struct sl_policy *all; /* sorted by key; the caller frees it */
     size_t count;
 };
 
-static int fetch(struct sl_cli *cli, struct policies *policies)
+static int fetch_policies(struct sl_cli *cli, struct policies *policies)
 {
     json_auto_t *list = NULL;
-    char why[SL_POLICY_WHY];
+    char errbuf[SL_POLICY_WHY];
     const int code = sl_cli_list(cli, "policy", NULL, &list);
     if (code != SL_CLI_OK)
         return code;
@@ -35,12 +36,12 @@ static int fetch(struct sl_cli *cli, struct policies *policies)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory for %zu policy records",
                            json_array_size(list));
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (sl_policy_from_json(json_array_get(list, i), &policies->all[policies->count++], why,
-                                sizeof(why)) != 0)
+        if (sl_policy_from_json(json_array_get(list, i), &policies->all[policies->count++], errbuf,
+                                sizeof(errbuf)) != 0)
             return sl_cli_fail(cli, SL_CLI_REFUSED,
                                "cannot parse a policy record from the node: %s; use the same "
                                "version of `starling` as the daemon",
-                               why);
+                               errbuf);
     }
     return SL_CLI_OK;
 }
@@ -52,18 +53,18 @@ static bool is_unset(const struct sl_policy *policy)
     return policy->operation == SL_POLICY_SET && policy->until_s == SL_POLICY_UNSET_S;
 }
 
-static bool is_over(const struct sl_policy *policy)
+static bool is_expired(const struct sl_policy *policy)
 {
     return policy->until_s != 0 && (time_t)policy->until_s <= time(NULL);
 }
 
-static void add_until(struct sl_cli_table *table, const struct sl_policy *policy)
+static void add_expiry_cell(struct sl_cli_table *table, const struct sl_policy *policy)
 {
     char text[SL_TIME_TEXT_BYTES] = "";
     if (policy->until_s != 0)
         sl_text_time(text, (uint64_t)policy->until_s * SL_SECOND_NS);
     /* Shows the time to the minute. */
-    sl_cli_table_add(table, NULL, "%.16s%s", text, is_over(policy) ? ", expired" : "");
+    sl_cli_table_add(table, NULL, "%.16s%s", text, is_expired(policy) ? ", expired" : "");
 }
 
 static void add_row(struct sl_cli_table *table, const struct sl_policy *policy)
@@ -72,7 +73,7 @@ static void add_row(struct sl_cli_table *table, const struct sl_policy *policy)
     sl_cli_table_add(table, NULL, "%s", sl_policy_operation_name(policy->operation));
     sl_cli_table_add(table, NULL, "%llu", (unsigned long long)policy->revision);
     sl_cli_table_add(table, NULL, "%04x", policy->signer_id);
-    add_until(table, policy);
+    add_expiry_cell(table, policy);
     sl_cli_table_add(table, NULL, "%.*s", (int)policy->value_bytes, (const char *)policy->value);
 }
 
@@ -81,7 +82,7 @@ static int print_json(const struct sl_cli *cli, const struct policies *policies)
     json_t *list = json_array();
     for (size_t i = 0; i < policies->count; i++) {
         json_t *policy = sl_policy_to_json(&policies->all[i]);
-        json_object_set_new(policy, "is_expired", json_boolean(is_over(&policies->all[i])));
+        json_object_set_new(policy, "is_expired", json_boolean(is_expired(&policies->all[i])));
         json_array_append_new(list, policy);
     }
     return sl_cli_print_json(cli, json_pack("{s:o}", "records", list), JSON_INDENT(2));
@@ -102,12 +103,12 @@ static int print_table(const struct sl_cli *cli, const struct policies *policies
     return SL_CLI_OK;
 }
 
-static int list(struct sl_cli *cli, struct sl_authority_wish *wish, char **none)
+static int run_list(struct sl_cli *cli, struct sl_authority_wish *args, char **unused)
 {
     struct policies policies = {0};
-    (void)wish;
-    (void)none;
-    int code = fetch(cli, &policies);
+    (void)args;
+    (void)unused;
+    int code = fetch_policies(cli, &policies);
     if (code == SL_CLI_OK)
         code = cli->json ? print_json(cli, &policies) : print_table(cli, &policies);
     free(policies.all);
@@ -116,23 +117,24 @@ static int list(struct sl_cli *cli, struct sl_authority_wish *wish, char **none)
 
 /* ---- set and unset ---- */
 
-static void take_key(const struct sl_cli *cli, const char *key, struct sl_policy *policy)
+static void set_policy_key(const struct sl_cli *cli, const char *key, struct sl_policy *policy)
 {
-    int bytes = snprintf(policy->key, sizeof(policy->key), "%s%s", OF_SET, key);
+    int bytes = snprintf(policy->key, sizeof(policy->key), "%s%s", SETTING_PREFIX, key);
     if (key[0] == '\0' || bytes >= (int)sizeof(policy->key))
-        sl_cli_usage(cli, "the key must be 1 to %zu bytes long", SL_KEY_BYTES_MAX - strlen(OF_SET));
+        sl_cli_usage(cli, "the key must be 1 to %zu bytes long",
+                     SL_KEY_BYTES_MAX - strlen(SETTING_PREFIX));
     policy->key_bytes = (uint8_t)bytes;
 }
 
-/* `is`: the key's new state for the message, "set" or "unset". */
-static int write_value(struct sl_cli *cli, struct sl_authority_wish *wish, struct sl_policy *policy,
-                       const char *is)
+/* Write the record and print the result. `outcome` is "set" or "unset". */
+static int write_value(struct sl_cli *cli, struct sl_authority_wish *args, struct sl_policy *policy,
+                       const char *outcome)
 {
     struct sl_cli_writer writer;
     char clean[SL_TEXT_CLEAN_BYTES], done[SL_TEXT_CLEAN_BYTES + 16];
-    sl_text_sanitize(clean, sizeof(clean), policy->key + strlen(OF_SET));
-    snprintf(done, sizeof(done), "'%s' is %s", clean, is);
-    int code = sl_cli_writer_open(cli, &writer, wish, true);
+    sl_text_sanitize(clean, sizeof(clean), policy->key + strlen(SETTING_PREFIX));
+    snprintf(done, sizeof(done), "'%s' is %s", clean, outcome);
+    int code = sl_cli_writer_open(cli, &writer, args, true);
     if (code == SL_CLI_OK)
         code = sl_cli_writer_put(cli, &writer, policy);
     if (code == SL_CLI_OK)
@@ -141,30 +143,32 @@ static int write_value(struct sl_cli *cli, struct sl_authority_wish *wish, struc
     return code;
 }
 
-static int set(struct sl_cli *cli, struct sl_authority_wish *wish, char **words)
+static int run_set(struct sl_cli *cli, struct sl_authority_wish *args, char **words)
 {
     static struct sl_policy policy = {.operation = SL_POLICY_SET};
     size_t value_bytes = strlen(words[1]);
-    take_key(cli, words[0], &policy);
+    set_policy_key(cli, words[0], &policy);
     if (value_bytes > sizeof(policy.value))
         sl_cli_usage(cli, "the value is longer than %zu bytes", sizeof(policy.value));
     policy.value_bytes = (uint16_t)value_bytes;
     memcpy(policy.value, words[1], value_bytes);
-    return write_value(cli, wish, &policy, "set");
+    return write_value(cli, args, &policy, "set");
 }
 
-static int unset(struct sl_cli *cli, struct sl_authority_wish *wish, char **words)
+static int run_unset(struct sl_cli *cli, struct sl_authority_wish *args, char **words)
 {
     static struct sl_policy policy = {.operation = SL_POLICY_SET, .until_s = SL_POLICY_UNSET_S};
-    take_key(cli, words[0], &policy);
-    return write_value(cli, wish, &policy, "unset");
+    set_policy_key(cli, words[0], &policy);
+    return write_value(cli, args, &policy, "unset");
 }
 
 /* ---- restore ---- */
 
-/* The facts are already signed, so no private key is needed. Newer facts in the store are kept. */
-static int write_back(const struct sl_cli *cli, struct sl_writer *writer,
-                      const struct policies *policies)
+/*
+ * The records are already signed, so no private key is needed. Newer records in the store are kept.
+ */
+static int restore_records(const struct sl_cli *cli, struct sl_writer *writer,
+                           const struct policies *policies)
 {
     for (size_t i = 0; i < policies->count; i++) {
         if (sl_writer_put(writer, &policies->all[i]) != 0)
@@ -178,25 +182,27 @@ static int write_back(const struct sl_cli *cli, struct sl_writer *writer,
     return SL_CLI_OK;
 }
 
-static int restore(struct sl_cli *cli, struct sl_authority_wish *wish, char **none)
+static int run_restore(struct sl_cli *cli, struct sl_authority_wish *args, char **unused)
 {
     struct policies policies = {0};
     struct sl_cli_writer writer;
-    (void)none;
-    int code = sl_cli_writer_open(cli, &writer, wish, false);
+    (void)unused;
+    int code = sl_cli_writer_open(cli, &writer, args, false);
     if (code == SL_CLI_OK)
-        code = fetch(cli, &policies);
+        code = fetch_policies(cli, &policies);
     if (code == SL_CLI_OK)
-        code = write_back(cli, &writer.writer, &policies);
+        code = restore_records(cli, &writer.writer, &policies);
     free(policies.all);
     return code;
 }
 
 /* ---- sign ---- */
 
-/* The node is not trusted: only what one of the operator's keys has signed is signed again. */
-static int sign_again(const struct sl_cli *cli, struct sl_writer *writer,
-                      const struct policies *policies)
+/*
+ * The node is untrusted, so verify every record against the operator's keys before re-signing any.
+ */
+static int sign_with_new_key(const struct sl_cli *cli, struct sl_writer *writer,
+                             const struct policies *policies)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
     for (size_t i = 0; i < policies->count; i++) {
@@ -220,25 +226,25 @@ static int sign_again(const struct sl_cli *cli, struct sl_writer *writer,
     return SL_CLI_OK;
 }
 
-static int sign(struct sl_cli *cli, struct sl_authority_wish *wish, char **words)
+static int run_sign(struct sl_cli *cli, struct sl_authority_wish *args, char **words)
 {
     struct policies policies = {0};
     struct sl_cli_writer writer;
     struct sl_credential both;
-    char why[SL_CREDENTIAL_WHY];
-    if (sl_credential_load(words[0], SL_CREDENTIAL_AUTHORITY, &both, why, sizeof(why)) != 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
-    int code = sl_cli_writer_open(cli, &writer, wish, true);
-    wish->store.authority = sl_credential_authority(&both);
+    char errbuf[SL_CREDENTIAL_WHY];
+    if (sl_credential_load(words[0], SL_CREDENTIAL_AUTHORITY, &both, errbuf, sizeof(errbuf)) != 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
+    int code = sl_cli_writer_open(cli, &writer, args, true);
+    args->store.authority = sl_credential_authority(&both);
     if (code == SL_CLI_OK &&
-        !sl_authority_has_key(&wish->store.authority, sl_ed25519_public(&writer.key)))
+        !sl_authority_has_key(&args->store.authority, sl_ed25519_public(&writer.key)))
         code =
             sl_cli_fail(cli, SL_CLI_REFUSED, "%s lacks the public key of %s; append its .pub file",
-                        words[0], wish->authority);
+                        words[0], args->authority);
     if (code == SL_CLI_OK)
-        code = fetch(cli, &policies);
+        code = fetch_policies(cli, &policies);
     if (code == SL_CLI_OK)
-        code = sign_again(cli, &writer.writer, &policies);
+        code = sign_with_new_key(cli, &writer.writer, &policies);
     sl_cli_writer_close(&writer);
     free(policies.all);
     return code;
@@ -250,39 +256,40 @@ static const struct {
     const char *name;
     int arguments;
     int (*run)(struct sl_cli *cli, struct sl_authority_wish *wish, char **arguments);
-} words[] = {{"list", 0, list},
-             {"set", 2, set},
-             {"unset", 1, unset},
-             {"restore", 0, restore},
-             {"sign", 1, sign}};
-#define WORDS SL_COUNT_OF(words)
+} actions[] = {{"list", 0, run_list},
+               {"set", 2, run_set},
+               {"unset", 1, run_unset},
+               {"restore", 0, run_restore},
+               {"sign", 1, run_sign}};
+#define ACTION_COUNT SL_COUNT_OF(actions)
 
-static const char *const takes[] = {"no arguments", "one argument", "a key and a value"};
+static const char *const argument_hints[] = {"no arguments", "one argument", "a key and a value"};
 
 static const struct option options[] = {SL_AUTHORITY_OPTIONS, SL_CLI_OPTIONS};
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_policy(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct sl_authority_wish wish;
+    static struct sl_authority_wish args;
     int letter;
     size_t i = 0;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1)
-        sl_authority_take_option(cli, letter, &wish);
+        sl_authority_take_option(cli, letter, &args);
     if (optind == argc)
-        return list(cli, &wish, NULL);
-    while (i < WORDS && strcmp(argv[optind], words[i].name) != 0)
+        return run_list(cli, &args, NULL);
+    while (i < ACTION_COUNT && strcmp(argv[optind], actions[i].name) != 0)
         i++;
-    if (i == WORDS)
+    if (i == ACTION_COUNT)
         sl_cli_usage(cli, "unknown action '%.80s': expected list, set, unset, restore, or sign",
                      argv[optind]);
-    if (argc - optind - 1 != words[i].arguments)
-        sl_cli_usage(cli, "`policy %s` takes %s", words[i].name, takes[words[i].arguments]);
-    return words[i].run(cli, &wish, argv + optind + 1);
+    if (argc - optind - 1 != actions[i].arguments)
+        sl_cli_usage(cli, "`policy %s` takes %s", actions[i].name,
+                     argument_hints[actions[i].arguments]);
+    return actions[i].run(cli, &args, argv + optind + 1);
 }
 
-static const char *word(size_t i)
+static const char *action_name(size_t i)
 {
-    return i < WORDS ? words[i].name : NULL;
+    return i < ACTION_COUNT ? actions[i].name : NULL;
 }
 
 const struct sl_cli_command sl_cli_policy = {
@@ -303,8 +310,8 @@ const struct sl_cli_command sl_cli_policy = {
     .examples = "  starling policy set limit 12 --authority ca.key\n",
     .refusal = sl_authority_refusal,
     .options = options,
-    .word = word,
-    .run = run,
+    .word = action_name,
+    .run = run_policy,
 };
 
 const struct sl_cli_command *const sl_authority_commands[] = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `revoke` and `unrevoke`: what an authority decides about a member. */
+/* The `starling revoke` and `starling unrevoke` commands. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -11,13 +11,13 @@
 #include "ports/modules/authority/cli/decision.h"
 #include "ports/os/plain_text.h"
 
-struct wish {
+struct revoke_args {
     struct sl_authority_wish authority;
     struct sl_policy policy;
 };
 
-/* "2h" from now, or a local time such as "2026-12-24" or "2026-12-24 18:00". */
-static uint32_t take_time(const struct sl_cli *cli, const char *text)
+/* Parse a duration such as "2h", or a local time such as "2026-12-24 18:00", into Unix time. */
+static uint32_t parse_expiry(const struct sl_cli *cli, const char *text)
 {
     static const char *const forms[] = {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M"};
     time_t now = time(NULL), at = 0;
@@ -38,7 +38,7 @@ static uint32_t take_time(const struct sl_cli *cli, const char *text)
     return (uint32_t)at;
 }
 
-static void take_reason(const struct sl_cli *cli, const char *text, struct sl_policy *policy)
+static void parse_reason(const struct sl_cli *cli, const char *text, struct sl_policy *policy)
 {
     size_t bytes = strlen(text);
     if (bytes > sizeof(policy->value))
@@ -53,16 +53,17 @@ static const struct option options[] = {{"until", required_argument, NULL, 'U'},
                                         SL_CLI_OPTIONS};
 
 /* Returns the member's name. */
-static const char *take_words(struct sl_cli *cli, int argc, char **argv, struct wish *wish)
+static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
+                                   struct revoke_args *revoke_args)
 {
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
         if (letter == 'r')
-            take_reason(cli, optarg, &wish->policy);
+            parse_reason(cli, optarg, &revoke_args->policy);
         else if (letter == 'U')
-            wish->policy.until_s = take_time(cli, optarg);
+            revoke_args->policy.until_s = parse_expiry(cli, optarg);
         else
-            sl_authority_take_option(cli, letter, &wish->authority);
+            sl_authority_take_option(cli, letter, &revoke_args->authority);
     }
     if (optind == argc)
         sl_cli_usage(cli, "missing member name");
@@ -71,14 +72,17 @@ static const char *take_words(struct sl_cli *cli, int argc, char **argv, struct 
     return argv[optind];
 }
 
-static bool has_blank_end(const char *name)
+static bool has_surrounding_space(const char *name)
 {
     return name[0] == ' ' || name[strlen(name) - 1] == ' ';
 }
 
-/* Members refuse everything from a revoked node, including the facts from its file, so they would
- * never receive the fact that allows it again. */
-static int refuse_reader(const struct sl_cli *cli, const struct sl_cli_writer *w, const char *name)
+/*
+ * Members drop all packets from a revoked node. If that node is the one that reads the file store,
+ * the record that lifts its revocation can never reach them.
+ */
+static int reject_self_revocation(const struct sl_cli *cli, const struct sl_cli_writer *w,
+                                  const char *name)
 {
     return sl_cli_fail(
         cli, SL_CLI_REFUSED,
@@ -87,7 +91,10 @@ static int refuse_reader(const struct sl_cli *cli, const struct sl_cli_writer *w
         w->wish->store.place, name);
 }
 
-/* Sets *member to NULL if there is no node of this cluster to ask. */
+/*
+ * Look up the member and reject likely mistakes. Set *member to NULL if no node of this cluster is
+ * available.
+ */
 static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const char *name,
                         uint8_t operation, struct sl_member_match **member)
 {
@@ -99,17 +106,17 @@ static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const
         code = sl_member_match(cli, name, *member);
     if (code != SL_CLI_OK)
         return code;
-    if (has_blank_end(name) && (*member == NULL || !(*member)->is_known))
+    if (has_surrounding_space(name) && (*member == NULL || !(*member)->is_known))
         sl_cli_usage(cli, "'%.80s' has a leading or trailing space and matches no known member",
                      name);
     if (operation == SL_POLICY_REVOKE && is_file && *member != NULL && (*member)->is_self &&
         sl_cli_writer_uses_node(w))
-        return refuse_reader(cli, w, name);
+        return reject_self_revocation(cli, w, name);
     return SL_CLI_OK;
 }
 
-static int write_decision(struct sl_cli *cli, struct sl_cli_writer *w, const char *name,
-                          struct sl_policy *policy)
+static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *w, const char *name,
+                               struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(w->wish->store.cluster);
     struct sl_member_match match, *member = &match;
@@ -127,29 +134,30 @@ static int write_decision(struct sl_cli *cli, struct sl_cli_writer *w, const cha
     return sl_cli_print_decision(cli, w, policy, done, member);
 }
 
-static int decide(struct sl_cli *cli, int argc, char **argv, enum sl_policy_operation operation)
+static int run_member_policy(struct sl_cli *cli, int argc, char **argv,
+                             enum sl_policy_operation operation)
 {
-    static struct wish wish; /* larger than a stack should hold */
+    static struct revoke_args revoke_args; /* too large for the stack */
     struct sl_cli_writer writer;
-    const char *name = take_words(cli, argc, argv, &wish);
-    if (operation == SL_POLICY_ALLOW && wish.policy.until_s != 0)
+    const char *name = parse_arguments(cli, argc, argv, &revoke_args);
+    if (operation == SL_POLICY_ALLOW && revoke_args.policy.until_s != 0)
         sl_cli_usage(cli, "--until applies only to `starling revoke`");
-    wish.policy.operation = (uint8_t)operation;
-    int code = sl_cli_writer_open(cli, &writer, &wish.authority, true);
+    revoke_args.policy.operation = (uint8_t)operation;
+    int code = sl_cli_writer_open(cli, &writer, &revoke_args.authority, true);
     if (code == SL_CLI_OK)
-        code = write_decision(cli, &writer, name, &wish.policy);
+        code = write_member_policy(cli, &writer, name, &revoke_args.policy);
     sl_cli_writer_close(&writer);
     return code;
 }
 
 static int run_revoke(struct sl_cli *cli, int argc, char **argv)
 {
-    return decide(cli, argc, argv, SL_POLICY_REVOKE);
+    return run_member_policy(cli, argc, argv, SL_POLICY_REVOKE);
 }
 
-static int run_allow(struct sl_cli *cli, int argc, char **argv)
+static int run_unrevoke(struct sl_cli *cli, int argc, char **argv)
 {
-    return decide(cli, argc, argv, SL_POLICY_ALLOW);
+    return run_member_policy(cli, argc, argv, SL_POLICY_ALLOW);
 }
 
 const struct sl_cli_command sl_cli_revoke = {
@@ -182,5 +190,5 @@ const struct sl_cli_command sl_cli_unrevoke = {
     .refusal = sl_authority_refusal,
     .options = options,
     .members = "revoked",
-    .run = run_allow,
+    .run = run_unrevoke,
 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The `starling bfd` command. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +10,7 @@
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 
-static const char *explain(int error)
+static const char *describe_error(int error)
 {
     return error == EOPNOTSUPP ? "BFD is not configured; set bfd.peers or bfd.frr_socket" : NULL;
 }
@@ -35,7 +36,7 @@ static void add_row(struct sl_cli_table *table, const json_t *b)
     sl_cli_table_add_field(table, b, "client");
 }
 
-static int show(struct sl_cli *cli)
+static int show_peers(struct sl_cli *cli)
 {
     static const char *const headings[] = {"PEER", "STATE", "UPTIME",   "DIAG",   "DETECT TIME",
                                            "UPS",  "DOWNS", "PROVIDER", "CLIENT", NULL};
@@ -47,13 +48,13 @@ static int show(struct sl_cli *cli)
                      : sl_cli_print_table(cli, headings, 0x74, peers, add_row);
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_bfd(struct sl_cli *cli, int argc, char **argv)
 {
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
     if (optind < argc && (strcmp(argv[optind], "peers") != 0 || argc - optind > 1))
         sl_cli_usage(cli, "expected `bfd peers`");
-    return show(cli);
+    return show_peers(cli);
 }
 
 const struct sl_cli_command sl_cli_bfd = {
@@ -63,8 +64,8 @@ const struct sl_cli_command sl_cli_bfd = {
     .summary = "Show BFD sessions",
     .help = "",
     .examples = "  starling bfd peers\n",
-    .refusal = explain,
-    .run = run,
+    .refusal = describe_error,
+    .run = run_bfd,
 };
 
 const struct sl_cli_command *const sl_bfd_commands[] = {&sl_cli_bfd, NULL};

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The `starling neighbors` command. */
 #include <errno.h>
 #include <stdio.h>
 
 #include "ports/cli/cli.h"
 #include "ports/cli/table.h"
 
-static const char *explain(int error)
+static const char *describe_error(int error)
 {
     return error == EOPNOTSUPP ? "fast probing is not configured; select neighbors in [fast_probe]"
                                : NULL;
@@ -24,7 +25,7 @@ static void add_row(struct sl_cli_table *table, const json_t *n)
     sl_cli_table_add_field(table, n, "flaps");
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_neighbors(struct sl_cli *cli, int argc, char **argv)
 {
     static const char *const headings[] = {"NAME", "STATE", "INTERVAL", "RTT",
                                            "LOSS", "FLAPS", NULL};
@@ -44,8 +45,8 @@ const struct sl_cli_command sl_cli_neighbors = {
     .summary = "Show the state, round-trip time, and loss of fast-probe neighbors",
     .help = "",
     .examples = "  starling neighbors\n",
-    .refusal = explain,
-    .run = run,
+    .refusal = describe_error,
+    .run = run_neighbors,
 };
 
 const struct sl_cli_command *const sl_fastprobe_commands[] = {&sl_cli_neighbors, NULL};

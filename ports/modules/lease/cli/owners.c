@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The `starling vip` command. */
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -13,9 +14,9 @@
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/clocks.h"
 
-#define LOOK_EVERY_MS 10
+#define POLL_INTERVAL_MS 10
 
-static const char *explain(int error)
+static const char *describe_error(int error)
 {
     switch (error) {
     case EOPNOTSUPP:
@@ -65,7 +66,7 @@ static void add_row(struct sl_cli_table *table, const json_t *o)
     add_candidates(table, json_object_get(o, "candidates"));
 }
 
-static int show(struct sl_cli *cli)
+static int show_groups(struct sl_cli *cli)
 {
     static const char *const headings[] = {"GROUP", "ADDRESS",   "OWNER",      "UPTIME", "LEASE",
                                            "VOTES", "THIS NODE", "CANDIDATES", NULL};
@@ -91,7 +92,7 @@ static bool has_moved(const json_t *groups, const char *group, const char *to)
 static int await_move(struct sl_cli *cli, const char *group, const char *to)
 {
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * 1000000ull;
-    for (;; poll(NULL, 0, LOOK_EVERY_MS)) {
+    for (;; poll(NULL, 0, POLL_INTERVAL_MS)) {
         json_auto_t *groups = NULL;
         const int code = sl_cli_list(cli, "vip", NULL, &groups);
         if (code != SL_CLI_OK || has_moved(groups, group, to))
@@ -141,7 +142,7 @@ static int remove_fence(const struct sl_cli *cli)
     return SL_CLI_OK;
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_vip(struct sl_cli *cli, int argc, char **argv)
 {
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
@@ -152,10 +153,10 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         return remove_fence(cli);
     if (count > 0)
         sl_cli_usage(cli, "expected `groups`, `vip move GROUP MEMBER` or `vip remove-fence`");
-    return show(cli);
+    return show_groups(cli);
 }
 
-static const char *word(size_t number)
+static const char *action_name(size_t number)
 {
     static const char *const words[] = {"move", "remove-fence", NULL};
     return words[number];
@@ -173,9 +174,9 @@ const struct sl_cli_command sl_cli_vip = {
             "                       this host.\n",
     .examples = "  starling vip\n"
                 "  starling vip move web node2\n",
-    .refusal = explain,
-    .word = word,
-    .run = run,
+    .refusal = describe_error,
+    .word = action_name,
+    .run = run_vip,
 };
 
 const struct sl_cli_command *const sl_lease_commands[] = {&sl_cli_vip, NULL};

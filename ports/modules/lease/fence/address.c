@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* VIP management through rtnetlink, and ARP/ND announcements. */
 #include "ports/modules/lease/fence/address.h"
 
 #include <errno.h>
@@ -25,13 +26,16 @@
 #define OUR_PROTOCOL 83 /* the value of IFA_PROTO; the kernel's own are below 4 */
 #define OURS_MAX     256
 
-static void begin(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
-                  const struct sl_link_address *a, bool *is_v4)
+static void init_address_request(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
+                                 const struct sl_link_address *a, bool *is_v4)
 {
     const struct sl_endpoint at = sl_endpoint_v6(a->ip, 0);
     *is_v4 = sl_endpoint_is_v4(&at);
     const size_t bytes = *is_v4 ? 4 : 16;
-    /* The lease has shown that the address is free, and detecting duplicates takes a second. */
+    /*
+     * Skip duplicate address detection, which takes a second. The lease already ensures
+     * exclusivity.
+     */
     const struct ifaddrmsg fixed = {.ifa_family = *is_v4 ? AF_INET : AF_INET6,
                                     .ifa_prefixlen = a->prefix_bits,
                                     .ifa_flags = *is_v4 ? 0 : IFA_F_NODAD,
@@ -40,13 +44,15 @@ static void begin(struct sl_netlink_request *request, uint16_t type, uint16_t fl
     mnl_attr_put(m, IFA_LOCAL, bytes, a->ip + 16 - bytes);
 }
 
-static int set(int netlink, const struct sl_link_address *a, uint16_t flag)
+static int assign_address(int netlink, const struct sl_link_address *a, uint16_t flag)
 {
     struct sl_netlink_request request;
     bool is_v4;
-    begin(&request, RTM_NEWADDR, NLM_F_CREATE | flag, a, &is_v4);
-    /* The machine's own connections must not start from an address that moves. IPv6 avoids an
-     * address that is not preferred, and IPv4 takes the first one of a network. */
+    init_address_request(&request, RTM_NEWADDR, NLM_F_CREATE | flag, a, &is_v4);
+    /*
+     * Keep the VIP from becoming the source of the host's own connections. For IPv6, mark it
+     * deprecated. IPv4 uses the subnet's primary address instead.
+     */
     const struct ifa_cacheinfo lifetime = {.ifa_prefered = is_v4 ? SL_ADDRESS_LIFETIME_S : 0,
                                            .ifa_valid = SL_ADDRESS_LIFETIME_S};
     mnl_attr_put(&request.header, IFA_CACHEINFO, sizeof(lifetime), &lifetime);
@@ -56,14 +62,15 @@ static int set(int netlink, const struct sl_link_address *a, uint16_t flag)
 
 int sl_address_add(int netlink, const struct sl_link_address *a)
 {
-    return set(netlink, a, NLM_F_EXCL) == 0 ? 1 : set(netlink, a, NLM_F_REPLACE);
+    return assign_address(netlink, a, NLM_F_EXCL) == 0 ? 1
+                                                       : assign_address(netlink, a, NLM_F_REPLACE);
 }
 
 int sl_address_remove(int netlink, const struct sl_link_address *a)
 {
     struct sl_netlink_request request;
     bool is_v4;
-    begin(&request, RTM_DELADDR, 0, a, &is_v4);
+    init_address_request(&request, RTM_DELADDR, 0, a, &is_v4);
     int error = sl_netlink_ask(netlink, &request, NULL, NULL);
     return error == -EADDRNOTAVAIL || error == -ENODEV || error == -ENXIO ? 0 : error;
 }
@@ -103,18 +110,18 @@ bool sl_address_promotes_secondaries(int netlink, uint32_t link)
     return is_enabled;
 }
 
-/* An address as the kernel describes it. */
-struct described {
-    struct sl_link_address is;
-    bool is_v4, is_secondary, is_brief, is_ours;
+/* A parsed RTM_NEWADDR message. */
+struct kernel_address {
+    struct sl_link_address address;
+    bool is_v4, is_secondary, is_short_lived, is_ours;
 };
 
-static void get(const struct nlmsghdr *message, uint16_t type, void *out, size_t bytes)
+static void get_attribute(const struct nlmsghdr *message, uint16_t type, void *out, size_t bytes)
 {
     sl_netlink_get(sl_netlink_find(message, sizeof(struct ifaddrmsg), type), out, bytes);
 }
 
-static bool describe(const struct nlmsghdr *message, struct described *out)
+static bool parse_address(const struct nlmsghdr *message, struct kernel_address *out)
 {
     const struct ifaddrmsg *fixed = mnl_nlmsg_get_payload(message);
     struct ifa_cacheinfo lifetime = {.ifa_valid = UINT32_MAX};
@@ -122,68 +129,73 @@ static bool describe(const struct nlmsghdr *message, struct described *out)
     if (mnl_nlmsg_get_payload_len(message) < sizeof(*fixed) ||
         (fixed->ifa_family != AF_INET && fixed->ifa_family != AF_INET6))
         return false;
-    *out = (struct described){.is = {.prefix_bits = fixed->ifa_prefixlen, .link = fixed->ifa_index},
-                              .is_v4 = fixed->ifa_family == AF_INET};
+    *out = (struct kernel_address){
+        .address = {.prefix_bits = fixed->ifa_prefixlen, .link = fixed->ifa_index},
+        .is_v4 = fixed->ifa_family == AF_INET};
     const size_t bytes = out->is_v4 ? 4 : 16;
-    uint8_t *ip = out->is.ip + 16 - bytes;
-    memcpy(out->is.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
-    get(message, IFA_ADDRESS, ip, bytes);
-    get(message, IFA_LOCAL, ip, bytes); /* differs on a link to a peer */
-    get(message, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
-    get(message, IFA_PROTO, &protocol, sizeof(protocol));
+    uint8_t *ip = out->address.ip + 16 - bytes;
+    memcpy(out->address.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
+    get_attribute(message, IFA_ADDRESS, ip, bytes);
+    get_attribute(message, IFA_LOCAL, ip,
+                  bytes); /* differs from IFA_ADDRESS on point-to-point links */
+    get_attribute(message, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
+    get_attribute(message, IFA_PROTO, &protocol, sizeof(protocol));
     out->is_secondary = out->is_v4 && (fixed->ifa_flags & IFA_F_SECONDARY) != 0;
-    out->is_brief = lifetime.ifa_valid <= SL_ADDRESS_LIFETIME_S;
-    out->is_ours = out->is_brief && protocol == OUR_PROTOCOL;
+    out->is_short_lived = lifetime.ifa_valid <= SL_ADDRESS_LIFETIME_S;
+    out->is_ours = out->is_short_lived && protocol == OUR_PROTOCOL;
     return true;
 }
 
-/* With neither `ip` nor `behind`, the search is for all our addresses. */
+/* Filter and results of an address dump. With no filter set, all Starling addresses match. */
 struct search {
-    const uint8_t *ip;                    /* for somebody else's address with these bytes */
-    const struct sl_link_address *behind; /* for our address that is first in this one's network */
+    const uint8_t *ip; /* match a foreign address equal to this one */
+    /* match a Starling address that is primary in this subnet */
+    const struct sl_link_address *subnet;
     uint32_t count;
     struct sl_link_address found[OURS_MAX];
 };
 
-static bool is_in_network(const struct described *one, const struct sl_link_address *of)
+static bool is_in_network(const struct kernel_address *one, const struct sl_link_address *of)
 {
-    const uint64_t difference = sl_be32_load(one->is.ip + 12) ^ sl_be32_load(of->ip + 12);
-    return one->is_v4 && one->is.link == of->link && one->is.prefix_bits == of->prefix_bits &&
-           difference >> (32 - of->prefix_bits) == 0;
+    const uint64_t difference = sl_be32_load(one->address.ip + 12) ^ sl_be32_load(of->ip + 12);
+    return one->is_v4 && one->address.link == of->link &&
+           one->address.prefix_bits == of->prefix_bits && difference >> (32 - of->prefix_bits) == 0;
 }
 
-static void note(void *context, const struct nlmsghdr *message)
+static void collect_address(void *context, const struct nlmsghdr *message)
 {
     struct search *s = context;
-    struct described one;
-    if (s->count == OURS_MAX || !describe(message, &one))
+    struct kernel_address one;
+    if (s->count == OURS_MAX || !parse_address(message, &one))
         return;
-    if (s->ip != NULL ? !one.is_brief && memcmp(one.is.ip, s->ip, sizeof(one.is.ip)) == 0
-                      : one.is_ours && (s->behind == NULL ||
-                                        (!one.is_secondary && is_in_network(&one, s->behind))))
-        s->found[s->count++] = one.is;
+    if (s->ip != NULL
+            ? !one.is_short_lived && memcmp(one.address.ip, s->ip, sizeof(one.address.ip)) == 0
+            : one.is_ours &&
+                  (s->subnet == NULL || (!one.is_secondary && is_in_network(&one, s->subnet))))
+        s->found[s->count++] = one.address;
 }
 
-static int search(int netlink, struct search *s)
+static int dump_addresses(int netlink, struct search *s)
 {
-    const int error = sl_netlink_list_addresses(netlink, AF_INET, note, s, &s->count);
-    return error != 0 ? error : sl_netlink_list_addresses(netlink, AF_INET6, note, s, &s->count);
+    const int error = sl_netlink_list_addresses(netlink, AF_INET, collect_address, s, &s->count);
+    return error != 0 ? error
+                      : sl_netlink_list_addresses(netlink, AF_INET6, collect_address, s, &s->count);
 }
 
-bool sl_address_may_be_behind(const struct nlmsghdr *news, const struct sl_link_address *ours)
+bool sl_address_may_be_behind(const struct nlmsghdr *message, const struct sl_link_address *ours)
 {
-    struct described other;
-    return describe(news, &other) && other.is_secondary && !other.is_brief &&
+    struct kernel_address other;
+    return parse_address(message, &other) && other.is_secondary && !other.is_short_lived &&
            is_in_network(&other, ours);
 }
 
-/* Each removal makes the next address the first, and that may be ours again. */
+/* Each removal promotes the next address, which may be another VIP. */
 bool sl_address_make_way(int netlink, const struct sl_link_address *ours)
 {
     uint32_t removed = 0;
     for (; removed < OURS_MAX; removed++) {
-        struct search s = {.behind = ours};
-        if (search(netlink, &s) != 0 || s.count == 0 ||
+        struct search s = {.subnet = ours};
+        if (dump_addresses(netlink, &s) != 0 || s.count == 0 ||
             sl_address_spare_others(netlink, ours->link, true) != 0 ||
             sl_address_remove(netlink, &s.found[0]) != 0)
             break;
@@ -194,14 +206,14 @@ bool sl_address_make_way(int netlink, const struct sl_link_address *ours)
 int sl_address_find_foreign(int netlink, const uint8_t ip[16])
 {
     struct search s = {.ip = ip};
-    const int error = search(netlink, &s);
+    const int error = dump_addresses(netlink, &s);
     return s.count > 0 ? (int)s.found[0].link : error;
 }
 
 int sl_address_remove_all(int netlink)
 {
     struct search s = {.ip = NULL};
-    const int unread = search(netlink, &s);
+    const int unread = dump_addresses(netlink, &s);
     int error = 0;
     for (uint32_t i = 0; i < s.count && error == 0; i++)
         error = sl_address_remove(netlink, &s.found[i]);
@@ -243,13 +255,13 @@ static void send_frame(const struct sl_served_link *l, int fd, uint16_t protocol
 static void send_arp(const struct sl_served_link *l, int fd, const uint8_t from[4],
                      const uint8_t ip[4])
 {
-    static const uint8_t everybody[ETH_ALEN] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+    static const uint8_t broadcast[ETH_ALEN] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     struct ether_arp arp = {
         .ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(ARPOP_REQUEST)}};
     memcpy(arp.arp_sha, l->mac, ETH_ALEN);
     memcpy(arp.arp_spa, from, 4);
     memcpy(arp.arp_tpa, ip, 4);
-    send_frame(l, fd, ETH_P_ARP, everybody, &arp, sizeof(arp));
+    send_frame(l, fd, ETH_P_ARP, broadcast, &arp, sizeof(arp));
 }
 
 /* Hosts drop a default router whose advertisement lacks the router flag (RFC 4861, 7.2.5). */
@@ -273,7 +285,7 @@ struct advertisement {
 };
 
 /* RFC 4443, 2.3: the sum covers both addresses, the length, the protocol and the message. */
-static uint16_t checksum(const struct advertisement *a)
+static uint16_t icmpv6_checksum(const struct advertisement *a)
 {
     const uint8_t *bytes = (const uint8_t *)a;
     uint32_t sum = ntohs(a->ip.ip6_plen) + (uint32_t)IPPROTO_ICMPV6;
@@ -283,14 +295,14 @@ static uint16_t checksum(const struct advertisement *a)
     return htons((uint16_t) ~(sum + (sum >> 16)));
 }
 
-/* A solicitation has the form of an advertisement. to: a multicast address. */
-static void send_discovery(const struct sl_served_link *l, int fd, uint8_t type,
-                           const uint8_t from[16], const uint8_t to[16], const uint8_t ip[16])
+/* Send a neighbor solicitation or advertisement (same layout) to the multicast address `to`. */
+static void send_nd_message(const struct sl_served_link *l, int fd, uint8_t type,
+                            const uint8_t from[16], const uint8_t to[16], const uint8_t ip[16])
 {
     const uint8_t to_mac[ETH_ALEN] = {0x33, 0x33, to[12], to[13], to[14], to[15]};
-    const bool asks = type == ND_NEIGHBOR_SOLICIT;
+    const bool is_solicitation = type == ND_NEIGHBOR_SOLICIT;
     struct advertisement a = {
-        .option = {asks ? ND_OPT_SOURCE_LINKADDR : ND_OPT_TARGET_LINKADDR, 1}};
+        .option = {is_solicitation ? ND_OPT_SOURCE_LINKADDR : ND_OPT_TARGET_LINKADDR, 1}};
     a.ip.ip6_flow = htonl(6u << 28);
     a.ip.ip6_plen = htons(sizeof(a) - sizeof(a.ip));
     a.ip.ip6_nxt = IPPROTO_ICMPV6;
@@ -298,12 +310,12 @@ static void send_discovery(const struct sl_served_link *l, int fd, uint8_t type,
     memcpy(&a.ip.ip6_src, from, 16);
     memcpy(&a.ip.ip6_dst, to, 16);
     a.message.nd_na_type = type;
-    if (!asks)
+    if (!is_solicitation)
         a.message.nd_na_flags_reserved =
             ND_NA_FLAG_OVERRIDE | (is_router(l) ? ND_NA_FLAG_ROUTER : 0);
     memcpy(&a.message.nd_na_target, ip, 16);
     memcpy(a.mac, l->mac, ETH_ALEN);
-    a.message.nd_na_cksum = checksum(&a);
+    a.message.nd_na_cksum = icmpv6_checksum(&a);
     send_frame(l, fd, ETH_P_IPV6, to_mac, &a, sizeof(a));
 }
 
@@ -316,20 +328,23 @@ void sl_served_link_announce(const struct sl_served_link *l, int announcer, cons
     if (sl_endpoint_is_v4(&at))
         send_arp(l, announcer, ip + sizeof(SL_V4_PREFIX), ip + sizeof(SL_V4_PREFIX));
     else
-        send_discovery(l, announcer, ND_NEIGHBOR_ADVERT, ip, all_nodes, ip);
+        send_nd_message(l, announcer, ND_NEIGHBOR_ADVERT, ip, all_nodes, ip);
 }
 
-/* IPv6 needs some sender: without one, the answer would draw all hosts to the one that answers. */
+/*
+ * For IPv6, use a link-local source. With the unspecified address, the reply would be multicast and
+ * would redirect all hosts to the responder.
+ */
 void sl_served_link_ask(const struct sl_served_link *l, int announcer, bool is_v6,
                         const uint8_t *ip)
 {
-    static const uint8_t nobody[4] = {0}; /* RFC 5227, 2.1.1 */
+    static const uint8_t unspecified[4] = {0}; /* RFC 5227, 2.1.1 */
     if (!is_v6) {
-        send_arp(l, announcer, nobody, ip);
+        send_arp(l, announcer, unspecified, ip);
         return;
     }
     const uint8_t solicited[16] = {0xff, 0x02, [11] = 1, 0xff, ip[13], ip[14], ip[15]};
     uint8_t from[16] = {0xfe, 0x80};
     memcpy(from + sizeof(from) - ETH_ALEN, l->mac, ETH_ALEN);
-    send_discovery(l, announcer, ND_NEIGHBOR_SOLICIT, from, solicited, ip);
+    send_nd_message(l, announcer, ND_NEIGHBOR_SOLICIT, from, solicited, ip);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Addresses that this node puts on the kernel's interfaces. Each has a short lifetime, so that the
- * kernel removes it, and a routing daemon withdraws it, even if all of the node's processes are
- * killed. Addresses have the form of struct sl_endpoint. Changes need CAP_NET_ADMIN.
+ * VIP assignment on kernel interfaces. Each address has a short lifetime, so the kernel removes it,
+ * and a routing daemon withdraws it, even if all of the node's processes are killed. IPv4 addresses
+ * are IPv4-mapped, as in struct sl_endpoint. Changes require CAP_NET_ADMIN.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,59 +21,71 @@ struct sl_link_address {
     uint32_t link;       /* the interface's index */
 };
 
-/* Adds the address, or renews its lifetime. 1: added; 0: renewed; or -errno. */
+/* Add the address or renew its lifetime. Return 1 if added, 0 if renewed, or -errno. */
 int sl_address_add(int netlink, const struct sl_link_address *address);
 
-/* 0, also if the address or its interface is not there; or -errno. */
+/* Remove the address. Return 0, even if it or its interface does not exist, or -errno. */
 int sl_address_remove(int netlink, const struct sl_link_address *address);
 
-/* Sets promote_secondaries on the interface. Without it the kernel removes, together with the first
- * IPv4 address of a network, all later ones: the machine's own, too. 0 or -errno. */
+/*
+ * Set promote_secondaries on the interface. Without it, deleting a subnet's primary IPv4 address
+ * also deletes its secondaries, which may include the host's own. Return 0 or -errno.
+ */
 int sl_address_spare_others(int netlink, uint32_t link, bool enable);
 
 /** Return whether promote_secondaries is set on @p link; true if the query fails. */
 bool sl_address_promotes_secondaries(int netlink, uint32_t link);
 
-/* Whether `news`, an RTM_NEWADDR, shows somebody else's address in the IPv4 network of `ours`, and
- * not as the first one there. */
-bool sl_address_may_be_behind(const struct nlmsghdr *news, const struct sl_link_address *ours);
+/*
+ * Return true if an RTM_NEWADDR message adds a foreign secondary address in the IPv4 subnet of
+ * `ours`.
+ */
+bool sl_address_may_be_behind(const struct nlmsghdr *message, const struct sl_link_address *ours);
 
-/* The machine's connections start from the first IPv4 address of a network. If addresses that a
- * node has added are first in the network of `ours`, this removes them, and returns true: the
- * caller then adds them again. It reads all of the machine's addresses, and needs Linux 5.18. */
+/*
+ * Outgoing connections use a subnet's primary IPv4 address, which should not be a VIP. Remove VIPs
+ * while one is primary in the subnet of `ours`, and return true if the caller must add them back.
+ * Dumps all of the host's addresses, and requires Linux 5.18.
+ */
 bool sl_address_make_way(int netlink, const struct sl_link_address *ours);
 
-/* Returns the index of an interface that has the address with a longer lifetime than
- * sl_address_add() gives, so that somebody else has configured it; 0: there is none; or -errno. */
+/*
+ * Find an interface on which another program has configured `ip`, as shown by a lifetime longer
+ * than ours. Return its index, 0 if there is none, or -errno.
+ */
 int sl_address_find_foreign(int netlink, const uint8_t ip[16]);
 
-/* Removes all addresses that a node has added. Before Linux 5.18 the kernel does not record who
- * added an address; there they end with their lifetime. 0 or -errno. */
+/*
+ * Remove all addresses added by Starling. Kernels before 5.18 lack IFA_PROTO, so there the
+ * addresses are left to expire. Return 0 or -errno.
+ */
 int sl_address_remove_all(int netlink);
 
 /* ---- interfaces ---- */
 
-/* A kernel interface on which addresses are served: its state, and announcements to its hosts. */
+/* State of a kernel interface that carries VIPs. */
 struct sl_served_link {
     char name[16];
-    uint32_t index; /* 0: there is no such interface */
+    uint32_t index; /* 0 if the interface does not exist */
     uint8_t mac[6];
     bool has_carrier;
-    bool is_ethernet, is_loopback; /* the fence reads only the frames of these two kinds */
+    bool is_ethernet, is_loopback; /* the only link types that the fence can parse */
 };
 
-/* Reads the state of the interface `link->name`. fd: any socket. */
+/* Refresh the state of the interface link->name. `fd` can be any socket. */
 void sl_served_link_read(struct sl_served_link *link, int fd);
 
 /* Opens a socket for announcements, which needs CAP_NET_RAW. Returns it, or -errno. */
 int sl_served_link_open_announcer(void);
 
-/* Sends a gratuitous ARP request (RFC 5227, 3) or an unsolicited neighbor advertisement (RFC 4861,
- * 7.2.6). It passes the fence like any frame. ip: in the form of struct sl_endpoint. */
+/*
+ * Send a gratuitous ARP request (RFC 5227, 3) or an unsolicited neighbor advertisement (RFC 4861,
+ * 7.2.6). The fence applies to it like any other packet.
+ */
 void sl_served_link_announce(const struct sl_served_link *link, int announcer,
                              const uint8_t ip[16]);
 
-/* Asks which other host has `ip`, of 4 or 16 bytes. The answer goes to this interface alone. */
+/* Probe for another host that uses `ip` (4 or 16 bytes). Any reply is unicast to this interface. */
 void sl_served_link_ask(const struct sl_served_link *link, int announcer, bool is_v6,
                         const uint8_t *ip);
 

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The fence: two BPF programs in the kernel. Once the deadline of an address has passed, one
- * program drops what comes for the address, and the other what leaves from it, also ARP and
- * neighbor advertisements. No process has to run for that. Needs Linux 5.8, and CAP_BPF and
- * CAP_NET_ADMIN to load. Addresses have the form of struct sl_endpoint.
+ * VIP fencing with two BPF programs. Once an address's lease deadline passes, they drop packets to
+ * it and from it, including outgoing ARP and neighbor advertisements, even if no Starling process
+ * is running. Loading requires Linux 5.8, CAP_BPF, and CAP_NET_ADMIN. IPv4 addresses are
+ * IPv4-mapped.
  *
- * They run as tc filters on an interface's clsact hook. Filters outlive their process, which a
- * bpf_link does not. Filters of other programs are never changed. Because such a filter may accept
- * a frame for good, the fence takes a free priority before all of them. If priority 1 is taken by
- * BPF filters, it joins them under a handle of its own: the newest of them runs first.
+ * The programs are tc filters on the clsact qdisc, because filters outlive their process and a
+ * bpf_link does not. Other programs' filters are never modified. Since they can accept a packet and
+ * end classification, the fence uses a free priority ahead of them. If BPF filters occupy priority
+ * 1, it shares that priority, where the newest filter runs first.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,50 +22,56 @@ __BEGIN_DECLS
 #define SL_FENCE_NAME      "starling_fence" /* as `tc filter show` prints it */
 #define SL_FENCE_DEADLINES 128u
 #define SL_FENCE_BYTES     (SL_FENCE_DEADLINES * sizeof(uint64_t))
-#define SL_FENCE_AHEAD_NS  (1ull << 32) /* a deadline this far ahead counts as passed */
-#define SL_FENCE_MARKS     0xfffffu     /* the bits of a mark */
+#define SL_FENCE_AHEAD_NS  (1ull << 32) /* a deadline this far in the future counts as expired */
+#define SL_FENCE_MARKS     0xfffffu     /* mask of valid mark bits */
 
 enum sl_fence_way { SL_FENCE_IN, SL_FENCE_OUT, SL_FENCE_WAYS };
 
 struct sl_fence {
-    uint32_t mark; /* says whose fence it is; the caller sets it */
+    uint32_t mark; /* identifies the node that installed the fence; set by the caller */
     int addresses; /* a map from an address to the index of its deadline */
     int programs[SL_FENCE_WAYS];
     uint32_t program_ids[SL_FENCE_WAYS];
 };
 
-/* Creates the map of deadlines: times of CLOCK_BOOTTIME in ns, all 0 at first. A process that has
- * mapped its SL_FENCE_BYTES writes them without rights or system calls. Returns the descriptor, or
- * -errno. */
+/*
+ * Create the zero-filled map of deadlines, in CLOCK_BOOTTIME nanoseconds. After mapping its
+ * SL_FENCE_BYTES, a process can update it without privileges or system calls. Return a descriptor
+ * or -errno.
+ */
 int sl_fence_create_deadlines(void);
 
 /* Loads both programs; sl_filter_attach() attaches them. 0 or -errno. The descriptors stay open
  * until the process ends. */
 int sl_fence_load(struct sl_fence *fence, int deadlines);
 
-/* Makes the address depend on the deadline with this index. 0 or -errno. */
+/* Bind an address to the deadline at `index`. Return 0 or -errno. */
 int sl_fence_guard(const struct sl_fence *fence, const uint8_t ip[16], uint32_t index);
 
 /* ---- filters ---- */
 
 enum sl_filter_state {
     SL_FILTER_MISSING,
-    SL_FILTER_BEHIND, /* a program of somebody else runs first, and may let frames bypass it */
+    SL_FILTER_BEHIND, /* another program runs first and may bypass the fence */
     SL_FILTER_FIRST,
 };
 
 struct sl_filter_place {
-    enum sl_filter_state state; /* the worse of both ways */
-    uint32_t priority;          /* on the way in */
+    enum sl_filter_state state; /* the worse of ingress and egress */
+    uint32_t priority;          /* of the ingress filter */
     uint32_t mark;              /* as in struct sl_fence */
 };
 
-/* Looks for this fence on the interface with index `link`; fence NULL: for any fence. Needs no
- * rights. */
+/*
+ * Find `fence`, or any fence if it is NULL, on the interface with index `link`. Requires no
+ * privileges.
+ */
 struct sl_filter_place sl_filter_find(int netlink, uint32_t link, const struct sl_fence *fence);
 
-/* Attaches the fence as far ahead as possible, unless it is there. Then it removes all other
- * fences, so that the interface is never without one. 0 or -errno. */
+/*
+ * Attach the fence ahead of other filters if possible. Older fences are removed afterward, so the
+ * interface is never unprotected. Return 0 or -errno.
+ */
 int sl_filter_attach(int netlink, uint32_t link, const struct sl_fence *fence);
 
 /** Add the clsact qdisc to @p link. Returns true only if this call created it. */
@@ -74,7 +80,7 @@ bool sl_filter_create_qdisc(int netlink, uint32_t link);
 /** Remove the clsact qdisc from @p link, unless it has a filter. */
 void sl_filter_remove_empty_qdisc(int netlink, uint32_t link);
 
-/* ---- removing what a node has left; ask sl_address_lock_has_fence() first ---- */
+/* ---- Cleanup after a stopped node; check sl_address_lock_has_fence() first ---- */
 
 /* Whether an interface has a fence with this mark (struct sl_fence). */
 bool sl_fence_has_mark(uint32_t mark);
