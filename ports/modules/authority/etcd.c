@@ -94,7 +94,7 @@ static bool check_cluster_id(struct sl_etcd *e, const json_t *reply)
     if (id != 0 && *known == 0)
         *known = id;
     if (id != 0 && id != *known)
-        e->reason = "servers of two different clusters answer";
+        e->reason = "the server's etcd cluster ID has changed";
     return e->reason == NULL;
 }
 
@@ -118,7 +118,7 @@ static bool check_read_revision(struct sl_etcd *e, const json_t *reply, uint64_t
     if (!check_cluster_id(e, reply))
         return false;
     if (revision < since || revision == 0)
-        e->reason = "the server has forgotten what it had";
+        e->reason = "the server's revision went backward";
     if (revision > e->read_revision)
         e->read_revision = revision;
     return e->reason == NULL;
@@ -205,7 +205,7 @@ static bool handle_login_reply(void *context, const json_t *reply)
 {
     struct sl_etcd *e = context;
     if (!sl_etcd_login_take(reply, e->token))
-        e->reason = "the server gives this user no token";
+        e->reason = "the server returned no authentication token";
     return e->reason == NULL;
 }
 
@@ -274,7 +274,7 @@ static void fail_session(struct sl_etcd *e, const char *failure)
     e->failures++;
     if (should_report_outage(e, now_ns))
         sl_intake_fail(e->in, e->reason != NULL ? e->reason : failure,
-                       "see that it runs and lets this node in ([authority] in the configuration)");
+                       "check that etcd is running and accepts the credentials in [authority]");
     e->reason = NULL;
     e->server = (e->server + 1) % e->server_count;
     e->list_ns = e->beat_ns = SL_ETCD_NEVER;
@@ -290,7 +290,7 @@ static void handle_timer(struct sl_source *source, short ready)
         begin_session(e);
     /* If the servers belong to different clusters, rotate through them to collect all records. */
     if (now_ns >= e->list_ns && e->has_cluster_mismatch)
-        fail_session(e, "another server has its turn");
+        fail_session(e, "switching to the next server");
     else if (now_ns >= e->list_ns)
         start_listing(e);
     if (now_ns >= e->beat_ns)
@@ -388,7 +388,7 @@ static bool advance_page_cursor(struct sl_etcd *e, const json_t *pair)
         next[last + 1] = '\0';
     }
     if (strcmp(next, e->list_from) <= 0)
-        e->reason = "the server repeats a part of its list";
+        e->reason = "the server returned the same page twice";
     strcpy(e->list_from, next);
     return e->reason == NULL;
 }

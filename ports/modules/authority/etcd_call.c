@@ -29,7 +29,7 @@ static const char *get_reply_error(const json_t *reply)
         return json_string_value(message);
     if (error == NULL)
         return NULL;
-    return json_is_string(error) ? json_string_value(error) : "an error without a text";
+    return json_is_string(error) ? json_string_value(error) : "unspecified error";
 }
 
 static bool parse_reply_line(struct sl_etcd_call *call)
@@ -40,7 +40,7 @@ static bool parse_reply_line(struct sl_etcd_call *call)
     const json_t *result = json_object_get(root, "result"); /* only streams have it */
     call->line_bytes = 0;
     if (root == NULL)
-        snprintf(call->error, sizeof(call->error), "the answer is not JSON: %.200s",
+        snprintf(call->error, sizeof(call->error), "the reply is not JSON: %.200s",
                  parse_error.text);
     else if (error != NULL)
         snprintf(call->error, sizeof(call->error), "%.300s", error);
@@ -53,7 +53,7 @@ static bool parse_reply_line(struct sl_etcd_call *call)
 static bool add_to_line(struct sl_etcd_call *call, const char *bytes, size_t count)
 {
     if (count > LINE_BYTES_MAX - call->line_bytes) {
-        snprintf(call->error, sizeof(call->error), "the answer is too long");
+        snprintf(call->error, sizeof(call->error), "the reply is too long");
         return false;
     }
     if (call->line_bytes + count > call->line_room) {

@@ -82,7 +82,7 @@ static void process_records(struct sl_watched_file *f, const json_t *root)
     {
         char where[SL_STORE_PLACE_BYTES + 32];
         char *text = json_dumps(policy, JSON_COMPACT | JSON_ENCODE_ANY);
-        snprintf(where, sizeof(where), "fact %zu of %s", i + 1, f->path);
+        snprintf(where, sizeof(where), "record %zu of %s", i + 1, f->path);
         uint64_t revision = text != NULL ? sl_intake_take(f->in, where, text, strlen(text)) : 0;
         greatest = revision > greatest ? revision : greatest;
         count += revision != 0;
@@ -95,11 +95,10 @@ static void process_records(struct sl_watched_file *f, const json_t *root)
 static const char *advice_for_error(int error)
 {
     if (error == -ENOENT)
-        return "`starling revoke` and `policy set` make it";
+        return "create it with `starling revoke` or `starling policy set`";
     if (error == -EBADMSG)
-        return "move it away, and write what this node knows into a new one with `starling policy "
-               "restore`";
-    return "let this node read it";
+        return "move it away, and rebuild it with `starling policy restore`";
+    return "check the file's permissions";
 }
 
 /* Known records remain in effect if the file cannot be parsed. */

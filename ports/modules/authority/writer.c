@@ -132,9 +132,9 @@ static int check_key(struct sl_writer *writer, const struct snapshot *snapshot)
     if (writer->is_right_key || snapshot->good > 0 || snapshot->bad == 0)
         return 0;
     return set_writer_error(writer, EPERM,
-                            "the facts in %s were signed by another authority's key, or not for "
-                            "cluster '%s', so nothing was written; see --authority, --cluster and "
-                            "--store, or run it at a member of the cluster, which knows them",
+                            "the records in %s were signed by another authority's key, or not for "
+                            "cluster '%s', so nothing was written; check --authority, --cluster, "
+                            "and --store, or run this command on a member",
                             writer->store->place, writer->store->cluster);
 }
 
@@ -145,7 +145,7 @@ static int report_invalid_clock(struct sl_writer *writer, const struct timespec 
     if (gmtime_r(&now->tv_sec, &utc) != NULL)
         strftime(text, sizeof(text), "%F", &utc);
     return set_writer_error(writer, ERANGE,
-                            "this machine's clock shows %s, and facts are numbered by the time; "
+                            "this host's clock shows %s, but revisions are derived from the time; "
                             "set the clock, and try again",
                             text);
 }
@@ -159,19 +159,18 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
     if (policy->revision == 0)
         return report_invalid_clock(writer, now);
     if (snapshot->counter > policy->revision + AHEAD_MAX)
-        return set_writer_error(writer, ERANGE,
-                                "%s says that its last revision is %llu, but the greatest that is "
-                                "known to be signed is %llu: find out who wrote that, and set "
-                                "\"revision\" there to the greatest that `starling policy` shows",
-                                writer->store->place, (unsigned long long)snapshot->counter,
-                                (unsigned long long)last);
+        return set_writer_error(
+            writer, ERANGE,
+            "%s reports revision %llu, but the highest signed revision is %llu; find out who "
+            "changed it, and reset \"revision\" to the highest value in `starling policy`",
+            writer->store->place, (unsigned long long)snapshot->counter, (unsigned long long)last);
     if (snapshot->counter >= policy->revision)
         policy->revision = snapshot->counter + 1;
     if (sl_policy_sign(policy, &cluster, writer->authority))
         return 0;
-    return set_writer_error(
-        writer, EINVAL, "the fact is invalid: its key, its times or its revision, %llu, are wrong",
-        (unsigned long long)policy->revision);
+    return set_writer_error(writer, EINVAL,
+                            "the policy record has an invalid key, time range, or revision (%llu)",
+                            (unsigned long long)policy->revision);
 }
 
 /* Returns the same values as `commit` in struct writer_ops. */
@@ -228,8 +227,8 @@ static int lock_store(struct sl_writer *writer, struct file_store *o)
                                 holder.text, o->lock_path, LOCK_TIMEOUT_MS / 1000);
     if (o->lock < 0)
         return set_writer_error(writer, -o->lock,
-                                "cannot write to the authority's store in %s: %s; make the folder, "
-                                "or name another file with --store",
+                                "cannot write to the authority's store in %s: %s; create the "
+                                "directory, or change --store",
                                 directory, strerror(-o->lock));
     return 0;
 }
@@ -248,8 +247,8 @@ static int load_store(struct sl_writer *writer, struct file_store *o)
         return set_writer_error(writer, -error, "cannot read the authority's store %s: %s", path,
                                 errbuf);
     return set_writer_error(writer, EBADMSG,
-                            "the authority's store %s is damaged: %s; move it away, and write what "
-                            "a node knows into a new one with `starling policy restore`",
+                            "the authority's store %s is damaged: %s; move it away, and rebuild it "
+                            "with `starling policy restore`",
                             path, errbuf);
 }
 
@@ -268,7 +267,7 @@ static int open_file(struct sl_writer *writer, void **context)
 {
     struct file_store *o = calloc(1, sizeof(*o));
     if (o == NULL)
-        return set_writer_error(writer, ENOMEM, "no memory is left");
+        return set_writer_error(writer, ENOMEM, "out of memory");
     int error = lock_store(writer, o);
     if (error == 0)
         error = load_store(writer, o);
@@ -320,10 +319,10 @@ static int commit_file(struct sl_writer *writer, void *context, const struct sna
         error = -errno;
     if (error == 0)
         return 0;
-    return set_writer_error(writer, -error,
-                            "cannot write to the authority's store %s: %s; run as a user who may "
-                            "write there, and see that the disk has room",
-                            path, strerror(-error));
+    return set_writer_error(
+        writer, -error,
+        "cannot write to the authority's store %s: %s; check the permissions and free disk space",
+        path, strerror(-error));
 }
 
 static const struct writer_ops file_writer = {open_file, read_file, commit_file, close_file};
@@ -482,12 +481,12 @@ static void parse_snapshot(const struct sl_writer *writer, const json_t *reply, 
 static int report_etcd_error(struct sl_writer *writer, const struct session *s, int error)
 {
     bool is_identity = strstr(s->errbuf, "ertificate") != NULL;
-    return set_writer_error(writer, error, "cannot write to the authority's store %s: %s; %s",
-                            writer->store->place, s->errbuf,
-                            is_identity ? "name the certificate of its authority with --ca, and "
-                                          "your own with --certificate and --key"
-                                        : "see that it runs and lets you in, or name another with "
-                                          "--store");
+    return set_writer_error(
+        writer, error, "cannot write to the authority's store %s: %s; %s", writer->store->place,
+        s->errbuf,
+        is_identity ? "pass the CA certificate with --ca, and a client certificate with "
+                      "--certificate and --key"
+                    : "check that etcd is running and accepts your credentials, or change --store");
 }
 
 /* Build a range request for the most recently modified records. */
@@ -541,7 +540,7 @@ static int commit_etcd(struct sl_writer *writer, void *context, const struct sna
     char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
     json_decref(json);
     if (text == NULL)
-        return set_writer_error(writer, ENOMEM, "no memory is left");
+        return set_writer_error(writer, ENOMEM, "out of memory");
     snprintf(number, sizeof(number), "%llu", (unsigned long long)counter);
     json_t *writes =
         json_pack("{s:[{s:o, s:s, s:o}], s:[{s:{s:o, s:o}}, {s:{s:o, s:o}}]}", "compare", "key",
@@ -568,7 +567,7 @@ int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy)
     const struct writer_ops *ops = is_file ? &file_writer : &etcd_writer;
     void *context;
     if (!sl_ed25519_start())
-        return set_writer_error(writer, EIO, "libsodium does not start");
+        return set_writer_error(writer, EIO, "cannot initialize libsodium");
     int error = ops->open(writer, &context);
     if (error != 0)
         return error;
@@ -588,10 +587,11 @@ int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy)
     if (error == 0)
         writer->is_right_key = true;
     if (error == -EHOSTUNREACH && was_lost)
-        strncat(writer->why, "; the fact may be there all the same, which `starling policy` shows",
+        strncat(writer->why,
+                "; the record may have been written anyway, so check `starling policy`",
                 sizeof(writer->why) - strlen(writer->why) - 1);
     if (error == -EAGAIN)
-        set_writer_error(writer, EAGAIN, "%s: others write to it all the time; try again",
+        set_writer_error(writer, EAGAIN, "%s: too many conflicts with other writers; try again",
                          writer->store->place);
     return error;
 }

@@ -151,8 +151,9 @@ static void handle_link_failure(struct sl_bfdd *b, struct sl_bfdd_link *link, in
     bool is_new = now_ns - b->added_ns < SL_BFDD_RETRY_NS; /* avoids reconnecting in a tight loop */
     schedule_poll(b, is_new ? b->added_ns + SL_BFDD_RETRY_NS : now_ns);
     if (b->count == 0 || error == -EPROTO)
-        SL_LOG(SL_LOG_WARNING, "bfdd: the connection at %s has ended: %s; sessions go on for %u s",
-               b->path, error == -EPROTO ? "its messages make no sense" : strerror(-error),
+        SL_LOG(SL_LOG_WARNING,
+               "bfdd: the connection at %s has ended: %s; sessions keep running for %u s", b->path,
+               error == -EPROTO ? "protocol error" : strerror(-error),
                (unsigned)(SL_BFD_WANTED_KEPT_NS / SL_SECOND_NS));
 }
 
@@ -240,7 +241,7 @@ static void log_if_silent(struct sl_bfdd *b, uint64_t now_ns)
     } else if (!b->is_quiet) {
         b->is_quiet = true;
         SL_LOG(SL_LOG_NOTICE,
-               "bfdd: connected at %s, but it hands over no session: it has none, or still reads "
+               "bfdd: connected at %s, but received no sessions; bfdd has none or is still loading "
                "its configuration, which takes minutes with thousands of neighbors",
                b->path);
     }

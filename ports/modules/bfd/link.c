@@ -65,10 +65,10 @@ static const char *describe_error(int error)
 {
     switch (error) {
     case -ENOSPC:
-        return "there are too many";
+        return "too many sessions";
     case -EADDRINUSE:
-        return "another one has the same addresses; if that is in another VRF, keep one of them "
-               "out of BFD, because bfdd does not say which is which";
+        return "another session has the same addresses; if it is in another VRF, disable BFD for "
+               "one of them, because bfdd does not identify the VRF";
     default:
         return strerror(-error);
     }
@@ -79,7 +79,7 @@ static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *c
     static const struct sl_log_event event = {.id = SL_LOG_ID_OTHER};
     struct sl_endpoint remote = sl_bfd_remote_endpoint(&config->path);
     sl_log_rate_line(link->refusals, sl_loop_now_ns(), SL_LOG_WARNING, &event,
-                     "bfdd: cannot take its session with %s: %s", sl_endpoint_text(&remote).text,
+                     "bfdd: rejected the session with %s: %s", sl_endpoint_text(&remote).text,
                      describe_error(error));
 }
 
@@ -134,7 +134,7 @@ static int read_session(const struct sl_bfdd_message *message, struct sl_bfd_con
 {
     int error = sl_bfdd_session_read(message, config);
     if (error == -ENOTSUP)
-        SL_LOG(SL_LOG_WARNING, "bfdd: cannot take its session: this node speaks no Seamless BFD");
+        SL_LOG(SL_LOG_WARNING, "bfdd: rejected a session: Seamless BFD is not supported");
     return error;
 }
 

@@ -152,7 +152,7 @@ static int run_vip(struct sl_cli *cli, int argc, char **argv)
     if (count == 1 && strcmp(argv[optind], "remove-fence") == 0)
         return remove_fence(cli);
     if (count > 0)
-        sl_cli_usage(cli, "expected `groups`, `vip move GROUP MEMBER` or `vip remove-fence`");
+        sl_cli_usage(cli, "expected `vip`, `vip move GROUP MEMBER` or `vip remove-fence`");
     return show_groups(cli);
 }
 
