@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Table of active alarms. */
 #include "ports/monitor/alarms.h"
 
 #include <stdarg.h>
@@ -29,8 +30,8 @@ enum sl_log_level sl_alarm_level(const char *kind)
     return SL_LOG_WARNING;
 }
 
-/* Each kind of alarm has an id in the log. */
-static struct sl_log_event log_event(enum sl_alarm_kind kind, const char *subject, bool is_over)
+static struct sl_log_event make_log_event(enum sl_alarm_kind kind, const char *subject,
+                                          bool is_cleared)
 {
     static const enum sl_log_id ids[] = {
 #define SL_ALARM_ID(name, text, level, description) [SL_ALARM_##name] = SL_LOG_ID_ALARM_##name,
@@ -38,33 +39,34 @@ static struct sl_log_event log_event(enum sl_alarm_kind kind, const char *subjec
 #undef SL_ALARM_ID
     };
     struct sl_log_event event = {.id = ids[kind]};
-    sl_log_field(&event, "state", "%s", is_over ? "cleared" : "raised");
+    sl_log_field(&event, "state", "%s", is_cleared ? "cleared" : "raised");
     sl_log_field(&event, "subject", "%s", subject);
     return event;
 }
 
-static bool is_about(const struct sl_alarm_now *t, enum sl_alarm_kind kind, const char *subject)
+static bool alarm_matches(const struct sl_alarm_now *t, enum sl_alarm_kind kind,
+                          const char *subject)
 {
     return t->kind == kind && (subject == NULL || strncmp(t->shown.subject, subject,
                                                           sizeof(t->shown.subject) - 1) == 0);
 }
 
-static uint32_t find(const struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject)
+static uint32_t find_alarm(const struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject)
 {
     uint32_t i = 0;
-    while (i < t->count && !is_about(&t->list[i], kind, subject))
+    while (i < t->count && !alarm_matches(&t->list[i], kind, subject))
         i++;
     return i;
 }
 
-static void end_one(struct sl_alarms *t, uint32_t i)
+static void clear_entry(struct sl_alarms *t, uint32_t i)
 {
-    struct sl_alarm_now over = t->list[i];
+    struct sl_alarm_now cleared = t->list[i];
     memmove(&t->list[i], &t->list[i + 1], (t->count - i - 1) * sizeof(t->list[0]));
     t->count--;
-    const struct sl_log_event event = log_event(over.kind, over.shown.subject, true);
-    sl_log_rate_line(&t->lines[over.kind], t->now_ns, SL_LOG_NOTICE, &event, "cleared (%s): %s",
-                     over.shown.kind, over.shown.text);
+    const struct sl_log_event event = make_log_event(cleared.kind, cleared.shown.subject, true);
+    sl_log_rate_line(&t->lines[cleared.kind], t->now_ns, SL_LOG_NOTICE, &event, "cleared (%s): %s",
+                     cleared.shown.kind, cleared.shown.text);
 }
 
 void sl_alarms_turn(struct sl_alarms *t, uint64_t now_ns, uint64_t time_ns)
@@ -73,43 +75,43 @@ void sl_alarms_turn(struct sl_alarms *t, uint64_t now_ns, uint64_t time_ns)
     t->time_ns = time_ns;
     for (uint32_t i = t->count; i-- > 0;) {
         if (t->list[i].until_ns != 0 && t->list[i].until_ns <= now_ns)
-            end_one(t, i);
+            clear_entry(t, i);
     }
     for (uint32_t kind = 0; kind < SL_ALARM_KINDS; kind++)
         sl_log_rate_flush(&t->lines[kind], now_ns);
 }
 
 void sl_alarms_raise(struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject,
-                     uint64_t lasts_ns, const char *advice, const char *text, ...)
+                     uint64_t ttl_ns, const char *advice, const char *text, ...)
 {
-    struct sl_alarm now = {.since_ns = t->time_ns};
+    struct sl_alarm alarm = {.since_ns = t->time_ns};
     va_list arguments;
     va_start(arguments, text);
-    vsnprintf(now.text, sizeof(now.text), text, arguments);
+    vsnprintf(alarm.text, sizeof(alarm.text), text, arguments);
     va_end(arguments);
-    snprintf(now.kind, sizeof(now.kind), "%s", sl_alarm_name(kind));
-    snprintf(now.subject, sizeof(now.subject), "%s", subject);
-    snprintf(now.advice, sizeof(now.advice), "%s", advice);
-    uint32_t i = find(t, kind, now.subject);
+    snprintf(alarm.kind, sizeof(alarm.kind), "%s", sl_alarm_name(kind));
+    snprintf(alarm.subject, sizeof(alarm.subject), "%s", subject);
+    snprintf(alarm.advice, sizeof(alarm.advice), "%s", advice);
+    uint32_t i = find_alarm(t, kind, alarm.subject);
     bool known = i < t->count;
-    const struct sl_log_event event = log_event(kind, now.subject, false);
+    const struct sl_log_event event = make_log_event(kind, alarm.subject, false);
     if (known)
-        now.since_ns = t->list[i].shown.since_ns;
-    if (!known || strcmp(t->list[i].shown.text, now.text) != 0)
-        sl_log_rate_line(&t->lines[kind], t->now_ns, sl_alarm_level(now.kind), &event, "%s: %s; %s",
-                         now.kind, now.text, now.advice);
+        alarm.since_ns = t->list[i].shown.since_ns;
+    if (!known || strcmp(t->list[i].shown.text, alarm.text) != 0)
+        sl_log_rate_line(&t->lines[kind], t->now_ns, sl_alarm_level(alarm.kind), &event,
+                         "%s: %s; %s", alarm.kind, alarm.text, alarm.advice);
     if (i == SL_NODE_ALARMS_MAX)
         return;
     t->list[i] = (struct sl_alarm_now){
-        .kind = kind, .until_ns = lasts_ns != 0 ? t->now_ns + lasts_ns : 0, .shown = now};
+        .kind = kind, .until_ns = ttl_ns != 0 ? t->now_ns + ttl_ns : 0, .shown = alarm};
     t->count += !known;
 }
 
 void sl_alarms_clear(struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject)
 {
     for (uint32_t i = t->count; i-- > 0;) {
-        if (is_about(&t->list[i], kind, subject))
-            end_one(t, i);
+        if (alarm_matches(&t->list[i], kind, subject))
+            clear_entry(t, i);
     }
 }
 
@@ -128,18 +130,18 @@ uint32_t sl_alarms_copy(const struct sl_alarms *t, struct sl_alarm out[SL_NODE_A
 
 const struct sl_alarm *sl_alarms_first(const struct sl_alarms *t, enum sl_alarm_kind kind)
 {
-    const uint32_t i = find(t, kind, NULL);
+    const uint32_t i = find_alarm(t, kind, NULL);
     return i < t->count ? &t->list[i].shown : NULL;
 }
 
 bool sl_alarms_has(const struct sl_alarms *t, enum sl_alarm_kind kind)
 {
-    return find(t, kind, NULL) < t->count;
+    return find_alarm(t, kind, NULL) < t->count;
 }
 
 bool sl_alarms_has_no_link(const struct sl_alarms *t)
 {
-    return find(t, SL_ALARM_LINK_DOWN, "") < t->count ||
-           (find(t, SL_ALARM_LINK_DOWN, "a") < t->count &&
-            find(t, SL_ALARM_LINK_DOWN, "b") < t->count);
+    return find_alarm(t, SL_ALARM_LINK_DOWN, "") < t->count ||
+           (find_alarm(t, SL_ALARM_LINK_DOWN, "a") < t->count &&
+            find_alarm(t, SL_ALARM_LINK_DOWN, "b") < t->count);
 }

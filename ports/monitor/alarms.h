@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The problems that this node has now, with advice. `starling info` shows them, and the log says
- * when an alarm begins and when it is over. An alarm has a kind and a subject (a seed, a zone;
- * empty if there can be only one). To add a kind, add a row. Control thread.
+ * Table of active alarms. `starling info` shows them, and the log records when each is raised and
+ * cleared. An alarm is identified by its kind and an optional subject, such as a seed or zone. Runs
+ * on the control thread.
+ *
+ * To add a kind, extend SL_ALARMS here and SL_LOG_EVENTS in ports/os/log_event.h.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -119,16 +121,16 @@ enum sl_alarm_kind {
 
 struct sl_alarm_now {
     enum sl_alarm_kind kind;
-    uint64_t until_ns; /* 0: until it is cleared */
+    uint64_t until_ns; /* expiry time, or 0 if it must be cleared explicitly */
     struct sl_alarm shown;
 };
 
 struct sl_alarms {
-    /* This turn's time, by a clock that never goes back and by CLOCK_REALTIME. */
+    /* Monotonic and wall clock time of the current poll. */
     uint64_t now_ns, time_ns;
     uint32_t count;
     struct sl_alarm_now list[SL_NODE_ALARMS_MAX]; /* oldest first */
-    struct sl_log_rate lines[SL_ALARM_KINDS];     /* limit the log lines of each kind */
+    struct sl_log_rate lines[SL_ALARM_KINDS];     /* log rate limiter for each kind */
 };
 
 const char *sl_alarm_name(enum sl_alarm_kind kind);
@@ -136,22 +138,27 @@ const char *sl_alarm_name(enum sl_alarm_kind kind);
 /* Returns the level of the kind with this name; WARNING if this version does not know it. */
 enum sl_log_level sl_alarm_level(const char *kind);
 
-/* Call it first in each turn: it sets the time, ends alarms that were not raised again, and
- * writes lines that waited. */
+/*
+ * Advance the time, expire alarms, and flush rate-limited log messages. Call this first in each
+ * poll.
+ */
 void sl_alarms_turn(struct sl_alarms *alarms, uint64_t now_ns, uint64_t time_ns);
 
-/* Raises an alarm or updates it: `text` is what is wrong and where, `advice` what to do. It is
- * logged when it is new or its text has changed, so the text must not contain counts. lasts_ns: the
- * alarm ends if it is not raised again for this long; 0: only when it is cleared. If the table is
- * full, the alarm is only logged. */
+/*
+ * Raise or refresh an alarm. `text` describes the problem, and `advice` the remedy. The alarm
+ * expires after `ttl_ns` without a refresh, or never if that is 0.
+ *
+ * Every change of the text is logged, so it must not contain counters. If the table is full, the
+ * alarm is only logged.
+ */
 void sl_alarms_raise(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject,
-                     uint64_t lasts_ns, const char *advice, const char *text, ...)
+                     uint64_t ttl_ns, const char *advice, const char *text, ...)
     __attribute__((format(printf, 6, 7)));
 
-/* Ends the alarm, if there is one. subject: NULL ends all of the kind. */
+/* Clear an alarm if it is active. A NULL subject clears all alarms of this kind. */
 void sl_alarms_clear(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject);
 
-/* Writes the lines that were held back, before the program ends. */
+/* Flush rate-limited log messages before exit. */
 void sl_alarms_finish(struct sl_alarms *alarms);
 
 /** Copy the active alarms, oldest first, and return their number. */
@@ -161,7 +168,7 @@ uint32_t sl_alarms_copy(const struct sl_alarms *alarms, struct sl_alarm out[SL_N
 const struct sl_alarm *sl_alarms_first(const struct sl_alarms *alarms, enum sl_alarm_kind kind);
 
 bool sl_alarms_has(const struct sl_alarms *alarms, enum sl_alarm_kind kind);
-/* Whether the node's only link is down, or those of both its planes. */
+/* Return true if the node's only link is down, or if the links of both planes are. */
 bool sl_alarms_has_no_link(const struct sl_alarms *alarms);
 
 __END_DECLS

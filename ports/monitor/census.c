@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Member counts by status. */
 #include "ports/monitor/census.h"
 
 #include <stdio.h>
@@ -53,9 +54,11 @@ bool sl_census_is_unwell(const struct sl_engine *engine, uint64_t id, enum sl_me
            sl_engine_path(engine, id, 1) == SL_PATH_DOWN;
 }
 
-/* The engine judges a path only while the member answers in the other one. A member that only
- * helpers reach answers in neither. */
-static void paths_fill(const struct sl_engine *engine, struct sl_member_info *m)
+/*
+ * The engine evaluates a path only while the member responds on the other one. Show both as down
+ * for a member that is reachable only through helpers.
+ */
+static void fill_path_states(const struct sl_engine *engine, struct sl_member_info *m)
 {
     const bool is_out_of_reach = !m->up && sl_indirect_is_needed(engine, m->id);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
@@ -80,7 +83,7 @@ void sl_census_describe(const struct sl_engine *engine, const struct sl_view_ite
     m->status = (uint8_t)sl_census_status(engine, member);
     m->revoked = m->status == SL_STATUS_REVOKED;
     m->up = m->status <= SL_STATUS_SUSPECT && sl_engine_member_is_up(engine, m->id);
-    paths_fill(engine, m);
+    fill_path_states(engine, m);
 }
 
 static uint64_t mix_endpoint(uint64_t seed, const struct sl_endpoint *endpoint)
@@ -92,7 +95,7 @@ static uint64_t mix_endpoint(uint64_t seed, const struct sl_endpoint *endpoint)
 
 /* ---- all members ---- */
 
-static void name_overdue(struct sl_census *c, const struct sl_cold *cold)
+static void append_overdue_name(struct sl_census *c, const struct sl_cold *cold)
 {
     const size_t at = strlen(c->overdue);
     if (at + sizeof(", ") + cold->name_bytes <= sizeof(c->overdue))
@@ -115,7 +118,7 @@ static void count_slice(struct sl_census *c, const struct sl_engine_reader *read
         s->by_status[status]++;
         s->has_unwell |= sl_census_is_unwell(engine, item.id, status);
         if (status == SL_STATUS_PENDING && sl_engine_is_overdue(engine, item.slot)) {
-            name_overdue(c, item.cold);
+            append_overdue_name(c, item.cold);
             s->has_alarm = true;
         }
         if (sl_word_is_live(item.word))
@@ -130,7 +133,7 @@ static void count_slice(struct sl_census *c, const struct sl_engine_reader *read
     }
 }
 
-static void count(struct sl_census *c, const struct sl_engine_reader *reader)
+static void count_members(struct sl_census *c, const struct sl_engine_reader *reader)
 {
     uint64_t up = sl_engine_tag_changes(reader->engine);
     c->overdue[0] = '\0';
@@ -153,13 +156,15 @@ void sl_census_take(struct sl_census *c, const struct sl_engine_reader *reader)
     const uint64_t phase = __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_ACQUIRE);
     const uint64_t generation = sl_engine_generation(engine);
     const uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
-    /* Whoever learns that the join has ended must not get a count from its middle. */
+    /*
+     * Recount on a phase change, so that a node never reports a finished join with partial counts.
+     */
     if (phase != c->phase)
         c->due_ns = 0;
     if (now_ns < c->due_ns || (c->due_ns != 0 && generation == c->generation))
         return;
     reader->rcu_online();
-    count(c, reader);
+    count_members(c, reader);
     reader->rcu_offline();
     c->phase = phase;
     c->generation = generation;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Maps drop reasons to log levels and alarms. */
 #include "ports/monitor/drop_watch.h"
 
 #include <inttypes.h>
@@ -7,62 +8,66 @@
 #include "lib/api/macros.h"
 #include "ports/os/plain_text.h"
 
-/* Frames that the node itself lost or held back are an alarm for this long. */
-#define LOSS_NS (10 * SL_SECOND_NS)
+/* Lifetime of the overload and bandwidth limit alarms after the last drop. */
+#define LOSS_ALARM_TTL_NS (10 * SL_SECOND_NS)
 
-/* A refused node asks again after join_retry_max at the latest. An alarm is over after
- * REFUSED_TIMES times join_retry_max without a refused frame. */
-#define REFUSED_TIMES 6
+/*
+ * Lifetime of other alarms, in multiples of join_retry_max. A rejected node retries at least once
+ * per interval, which keeps the alarm active.
+ */
+#define ALARM_TTL_RETRIES 6
 
-/* Looks come once a second. If they are this far apart, the process has stood still. */
-#define PAUSE_NS  2000000000ull
-/* The frames that waited meanwhile all count towards the byte cap of the next second. */
-#define WAKING_NS 3000000000ull
+/* Polls are one second apart, so a gap this long means that the process stalled. */
+#define STALL_NS       2000000000ull
+/* Grace period after a stall, while the backlog counts against the bandwidth limit. */
+#define STALL_GRACE_NS 3000000000ull
 
-/* The byte cap exists to smooth bursts, and one burst can span two polls. It raises an alarm only
- * if it delayed packets in this many of the last eight. */
+/*
+ * The bandwidth limit exists to smooth bursts, and one burst can span two polls. Raise an alarm
+ * only if it delayed packets in this many of the last eight.
+ */
 #define CAP_POLLS_MIN 3
 
 #define SENDER_BYTES (SL_ENDPOINT_BYTES + 18)
 
 /* A healthy network causes fewer drops than this in a minute. */
-#define MANY 100
+#define NOTICE_THRESHOLD 100
 
 /* The first two groups occur on any link; the third is a notice only in large numbers. */
-static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
+static enum sl_log_level drop_log_level(enum sl_drop reason, uint64_t count)
 {
     switch (reason) {
     case SL_DROP_NOT_GOSSIP:
     case SL_DROP_IP_NOT_LOCAL:
     case SL_DROP_FROM_SELF:
         return SL_LOG_DEBUG;
-    case SL_DROP_DUPLICATE_NODE: /* an alarm if it lasts */
+    case SL_DROP_DUPLICATE_NODE: /* raises an alarm if it persists */
     case SL_DROP_AMPLIFICATION_LIMIT:
     case SL_DROP_POSSIBLE_REPLAY:
     case SL_DROP_NEIGHBOR_UNRESOLVED:
-    case SL_DROP_PLANE_DOWN: /* an alarm says so */
+    case SL_DROP_PLANE_DOWN: /* already reported by an alarm */
     case SL_DROP_LEFT_CLUSTER:
     case SL_DROP_PING_REDUNDANT:
     case SL_DROP_TARGET_MISMATCH:
     case SL_DROP_TARGET_UNKNOWN:
     case SL_DROP_BFD_ADMIN_DOWN:
-    case SL_DROP_BFD_ECHO_STALE: /* a kernel on the neighbor's port may return it as well */
+    case SL_DROP_BFD_ECHO_STALE: /* the peer's kernel may loop back a duplicate */
         return SL_LOG_INFO;
-    case SL_DROP_UNSOLICITED:    /* an answer that came late */
-    case SL_DROP_BFD_NO_SESSION: /* the neighbor began first, or goes on a little longer */
-    case SL_DROP_MEMBER_UNKNOWN: /* its claim is still under way, as after a join */
-        return count < MANY ? SL_LOG_INFO : SL_LOG_NOTICE;
+    case SL_DROP_UNSOLICITED:    /* a late reply */
+    case SL_DROP_BFD_NO_SESSION: /* the peer started its session earlier or ended it later */
+    case SL_DROP_MEMBER_UNKNOWN: /* the sender's claim has not arrived yet */
+        return count < NOTICE_THRESHOLD ? SL_LOG_INFO : SL_LOG_NOTICE;
     default:
         return SL_LOG_NOTICE;
     }
 }
 
-/* What a drop for a reason means, and what to do about it. */
+/* The alarm for a drop reason. */
 struct rule {
     enum sl_alarm_kind kind;
-    bool must_last; /* an alarm only if the counter had also grown at the last look */
+    bool must_persist; /* require drops in two consecutive polls */
     const char *subject;
-    const char *text, *advice; /* NULL: the drop raises no alarm */
+    const char *text, *advice; /* NULL if the reason raises no alarm */
 };
 
 #define TABLE_FULL_TEXT   "the member table is full, so new members are rejected"
@@ -81,7 +86,7 @@ static const struct rule rules[SL_DROP_COUNT] = {
                              "dropping packets encrypted with an unknown key",
                              "if the sender or this node missed a key rotation, copy a current key "
                              "file to it; note that any host can send such packets"},
-    /* A bit may change on any link. */
+    /* An occasional bit error is normal. */
     [SL_DROP_AUTH_FAILED] =
         {SL_ALARM_AUTH_FAILED, true, "",
          "dropping forged or corrupted packets that fail authentication",
@@ -103,7 +108,7 @@ static const struct rule rules[SL_DROP_COUNT] = {
                                 "if one host is a clone of the other, give it a unique IP address, "
                                 "MAC address, and node.name"},
     [SL_DROP_MEMBER_LIMIT] = {SL_ALARM_MEMBER_LIMIT, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
-    /* A cold record may be free a moment later. */
+    /* Cold records may be exhausted only briefly. */
     [SL_DROP_MEMBER_RECORDS_FULL] = {SL_ALARM_MEMBER_LIMIT, true, "", TABLE_FULL_TEXT,
                                      TABLE_FULL_ADVICE},
     [SL_DROP_STATE_FULL] =
@@ -122,12 +127,12 @@ static const struct rule rules[SL_DROP_COUNT] = {
          "protocol.bandwidth_limit on every node with a rolling restart"},
 };
 
-static const struct rule rule_in_clear = {
+static const struct rule unencrypted_rule = {
     SL_ALARM_KEY_UNKNOWN, false, "",
     "dropping encrypted packets because security.encryption is off",
     "copy a member's key file to this node, set security.encryption = on, and restart it"};
 
-static bool is_loss(enum sl_drop reason)
+static bool is_overload_drop(enum sl_drop reason)
 {
     return reason == SL_DROP_ENGINE_RING_FULL || reason == SL_DROP_NO_HANDOFF_BUFFER ||
            reason == SL_DROP_NO_MBUF || reason == SL_DROP_TX_FULL || reason == SL_DROP_RX_MISSED ||
@@ -138,20 +143,22 @@ static bool is_loss(enum sl_drop reason)
 static bool is_explained(const struct sl_alarms *t, enum sl_drop reason)
 {
     switch (reason) {
-    case SL_DROP_AUTH_FAILED: /* short frames that were merged look like one that was forged */
+    case SL_DROP_AUTH_FAILED: /* coalesced frames fail authentication */
         return sl_alarms_has(t, SL_ALARM_GRO_ENABLED);
     case SL_DROP_TX_FULL: /* a node whose link is down cannot send */
         return sl_alarms_has(t, SL_ALARM_LINK_DOWN);
-    case SL_DROP_BANDWIDTH_LIMIT: /* a node that nobody answers asks all of them again and again */
+    case SL_DROP_BANDWIDTH_LIMIT: /* an isolated node keeps probing every member */
         return sl_alarms_has(t, SL_ALARM_ISOLATED);
     default:
         return false;
     }
 }
 
-/* Notes who sends what is refused. Another sender or key is named only once this one has been
- * silent for refused_ns, so that the text does not change with each frame. */
-static void note_sender(struct sl_drop_watch *w, enum sl_drop reason, uint64_t now_ns)
+/*
+ * Record the source of rejected frames. Keep the current sender until it has been silent for
+ * alarm_ttl_ns, so that the alarm text stays stable.
+ */
+static void record_sender(struct sl_drop_watch *w, enum sl_drop reason, uint64_t now_ns)
 {
     struct sl_drop_sender *sender = &w->senders[reason];
     struct sl_endpoint from;
@@ -166,8 +173,10 @@ static void note_sender(struct sl_drop_watch *w, enum sl_drop reason, uint64_t n
     sender->until_ns = now_ns + w->refused_ns;
 }
 
-/* " (from ADDRESS)" or " (key ID, from ADDRESS)"; empty: it is not known. */
-static void write_sender(char out[SENDER_BYTES], const struct sl_drop_sender *sender)
+/*
+ * Format " (from ADDRESS)", " (key ID, from ADDRESS)", or an empty string if the sender is unknown.
+ */
+static void format_sender(char out[SENDER_BYTES], const struct sl_drop_sender *sender)
 {
     out[0] = '\0';
     if (sender->key_id != 0)
@@ -177,15 +186,15 @@ static void write_sender(char out[SENDER_BYTES], const struct sl_drop_sender *se
         snprintf(out, SENDER_BYTES, " (from %s)", sl_endpoint_text(&sender->from).text);
 }
 
-/* lasts: the counter had also grown at the last look. */
+/* `persists` is true if the counter also increased at the previous poll. */
 static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_drop reason,
-                        bool lasts)
+                        bool persists)
 {
     const bool is_in_clear = reason == SL_DROP_KEY_UNKNOWN && w->is_clear;
-    const struct rule *rule = is_in_clear ? &rule_in_clear : &rules[reason];
+    const struct rule *rule = is_in_clear ? &unencrypted_rule : &rules[reason];
     char sender[SENDER_BYTES];
-    write_sender(sender, &w->senders[reason]);
-    /* Members refuse a few unsigned claims at any time, such as news of items that have expired. */
+    format_sender(sender, &w->senders[reason]);
+    /* A few unsigned claims are normal, so report them only if this node has no peers. */
     if (is_explained(t, reason) || (reason == SL_DROP_CLAIM_UNSIGNED && !w->is_alone))
         return;
     if (reason == SL_DROP_BANDWIDTH_LIMIT) {
@@ -193,28 +202,28 @@ static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_dr
         if (__builtin_popcount(w->cap_history) < CAP_POLLS_MIN)
             return;
     }
-    if (is_loss(reason))
-        sl_alarms_raise(t, SL_ALARM_OVERLOAD, sl_drop_name(reason), LOSS_NS,
+    if (is_overload_drop(reason))
+        sl_alarms_raise(t, SL_ALARM_OVERLOAD, sl_drop_name(reason), LOSS_ALARM_TTL_NS,
                         "run `starling doctor`; give the node dedicated CPUs (workers.cpus) or "
                         "more workers (workers.count)",
                         "this node cannot keep up and is dropping packets: %s",
                         sl_drop_text(reason));
-    else if (rule->text != NULL && (lasts || !rule->must_last))
+    else if (rule->text != NULL && (persists || !rule->must_persist))
         sl_alarms_raise(t, rule->kind, rule->subject,
-                        reason == SL_DROP_BANDWIDTH_LIMIT ? LOSS_NS : w->refused_ns, rule->advice,
-                        "%s%s", rule->text, sender);
+                        reason == SL_DROP_BANDWIDTH_LIMIT ? LOSS_ALARM_TTL_NS : w->refused_ns,
+                        rule->advice, "%s%s", rule->text, sender);
 }
 
 static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t count, uint64_t now_ns)
 {
     uint64_t more = count - w->logged[reason];
-    enum sl_log_level level = level_of(reason, more);
+    enum sl_log_level level = drop_log_level(reason, more);
     struct sl_log_event event = {.id = SL_LOG_ID_DROPS};
     char sender[SENDER_BYTES];
     sl_log_field(&event, "reason", "%s", sl_drop_name(reason));
     sl_log_field_number(&event, "count", more);
     sl_log_field_number(&event, "all", count);
-    write_sender(sender, &w->senders[reason]);
+    format_sender(sender, &w->senders[reason]);
     if (w->logged[reason] == 0)
         sl_log_event_line(level, &event,
                           "packets dropped: %s (%s), %" PRIu64
@@ -231,21 +240,21 @@ static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t cou
 void sl_drop_watch_open(struct sl_drop_watch *w, const struct sl_node_access *node,
                         uint64_t join_retry_max_ns)
 {
-    *w = (struct sl_drop_watch){.node = node, .refused_ns = REFUSED_TIMES * join_retry_max_ns};
+    *w = (struct sl_drop_watch){.node = node, .refused_ns = ALARM_TTL_RETRIES * join_retry_max_ns};
 }
 
 void sl_drop_watch_look(struct sl_drop_watch *w, struct sl_alarms *alarms,
                         const uint64_t drops[SL_DROP_COUNT], uint64_t now_ns)
 {
-    if (w->looked_ns != 0 && now_ns - w->looked_ns >= PAUSE_NS)
-        w->awake_ns = now_ns + WAKING_NS;
+    if (w->looked_ns != 0 && now_ns - w->looked_ns >= STALL_NS)
+        w->awake_ns = now_ns + STALL_GRACE_NS;
     w->looked_ns = now_ns;
     w->cap_history = (uint8_t)(w->cap_history << 1);
     for (uint32_t i = 0; i < SL_DROP_COUNT; i++) {
         enum sl_drop reason = (enum sl_drop)i;
         bool grew = drops[i] != w->seen[i];
         if (grew) {
-            note_sender(w, reason, now_ns);
+            record_sender(w, reason, now_ns);
             raise_alarm(w, alarms, reason, w->grew[i]);
         }
         w->grew[i] = grew;

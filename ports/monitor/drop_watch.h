@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Watches the counters of refused and lost frames. The first drop for a reason is logged at once,
- * later ones as a count once a minute. Losses that need an operator are alarms. Control
- * thread. */
+/*
+ * Logs packet drops and raises alarms for those that need attention. The first drop of each reason
+ * is logged immediately, and later ones are summarized once a minute. Runs on the control thread.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -15,30 +16,30 @@ __BEGIN_DECLS
 
 struct sl_drop_sender {
     struct sl_endpoint from;
-    uint16_t key_id;   /* that its frames name, if this node lacks that key; else 0 */
-    uint64_t until_ns; /* before this time, no other sender is named in its place */
+    uint16_t key_id;   /* the unknown key that the sender used, or 0 */
+    uint64_t until_ns; /* keep reporting this sender until then */
 };
 
 struct sl_drop_watch {
-    const struct sl_node_access *node; /* NULL: senders are not named */
-    uint64_t refused_ns; /* alarms of refused frames are over when none came for this long */
-    bool is_clear;       /* set by the caller: this node does not seal its frames */
-    bool is_alone;       /* set by the caller: it knows no other live member */
-    uint64_t looked_ns;  /* time of the last look */
-    uint64_t awake_ns;   /* until then, a pause or a join explains that the byte cap is reached */
-    uint8_t cap_history; /* one bit per recent poll that found unexplained byte cap drops */
+    const struct sl_node_access *node; /* used to identify senders; may be NULL */
+    uint64_t refused_ns; /* how long an alarm stays active after the last rejected frame */
+    bool is_clear;       /* set by the caller if encryption is off */
+    bool is_alone;       /* set by the caller if no other member is live */
+    uint64_t looked_ns;
+    uint64_t awake_ns;   /* ignore bandwidth limit drops until then, after a stall or join */
+    uint8_t cap_history; /* one bit per recent poll that found unexplained bandwidth limit drops */
     uint64_t logged[SL_DROP_COUNT]; /* count when it was last logged */
-    uint64_t seen[SL_DROP_COUNT];   /* count at the last look */
-    bool grew[SL_DROP_COUNT];       /* at the last look */
+    uint64_t seen[SL_DROP_COUNT];   /* count at the last poll */
+    bool grew[SL_DROP_COUNT];       /* the count increased at the last poll */
     uint64_t due_ns[SL_DROP_COUNT];
     struct sl_drop_sender senders[SL_DROP_COUNT];
 };
 
-/* join_retry_max_ns: the value in the configuration. */
+/* Initialize the watch. The configured join_retry_max_ns determines how long alarms last. */
 void sl_drop_watch_open(struct sl_drop_watch *watch, const struct sl_node_access *node,
                         uint64_t join_retry_max_ns);
 
-/* drops: all counters since the node's start. */
+/* Process the cumulative drop counters. Call this once per second. */
 void sl_drop_watch_look(struct sl_drop_watch *watch, struct sl_alarms *alarms,
                         const uint64_t drops[SL_DROP_COUNT], uint64_t now_ns);
 

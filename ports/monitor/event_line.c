@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Log messages and alarms for engine events. */
 #include "ports/monitor/event_line.h"
 #include "lib/api/word.h"
 
@@ -29,7 +30,7 @@ struct sl_log_event sl_event_log(const struct sl_feed_event *e)
 }
 
 __attribute__((format(printf, 3, 4))) static void
-put(struct sl_event_line *line, enum sl_log_level level, const char *format, ...)
+set_message(struct sl_event_line *line, enum sl_log_level level, const char *format, ...)
 {
     va_list arguments;
     line->level = level;
@@ -38,68 +39,72 @@ put(struct sl_event_line *line, enum sl_log_level level, const char *format, ...
     va_end(arguments);
 }
 
-static void put_alive(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_alive(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     if (e->previous_word == 0) {
-        put(line, SL_LOG_NOTICE, "member '%s' is alive", e->name);
+        set_message(line, SL_LOG_NOTICE, "member '%s' is alive", e->name);
         return;
     }
-    bool same_life = sl_word_generation(e->word) == sl_word_generation(e->previous_word);
+    bool same_generation = sl_word_generation(e->word) == sl_word_generation(e->previous_word);
     if (!sl_word_is_live(e->previous_word))
-        put(line, SL_LOG_NOTICE, "member '%s' is alive again", e->name);
-    else if (same_life)
-        put(line, SL_LOG_INFO, "member '%s' is alive: it refuted the suspicion", e->name);
+        set_message(line, SL_LOG_NOTICE, "member '%s' is alive again", e->name);
+    else if (same_generation)
+        set_message(line, SL_LOG_INFO, "member '%s' is alive: it refuted the suspicion", e->name);
     else
-        put(line, SL_LOG_NOTICE, "member '%s' is alive: it restarted", e->name);
+        set_message(line, SL_LOG_NOTICE, "member '%s' is alive: it restarted", e->name);
 }
 
-static void put_accused(struct sl_event_line *line, enum sl_log_level level,
-                        const struct sl_feed_event *e, const char *what)
+static void format_accusation(struct sl_event_line *line, enum sl_log_level level,
+                              const struct sl_feed_event *e, const char *what)
 {
     if (e->accuser[0] != '\0')
-        put(line, level, "member '%s' is %s by '%s'", e->name, what, e->accuser);
+        set_message(line, level, "member '%s' is %s by '%s'", e->name, what, e->accuser);
     else if (e->accuser_id != 0)
-        put(line, level, "member '%s' is %s by %016" PRIx64, e->name, what, e->accuser_id);
+        set_message(line, level, "member '%s' is %s by %016" PRIx64, e->name, what, e->accuser_id);
     else
-        put(line, level, "member '%s' is %s", e->name, what);
+        set_message(line, level, "member '%s' is %s", e->name, what);
 }
 
 /* Only conflicts about other hosts' addresses (id 0), because port_mgr.c reports those about
  * this node's own. */
-static void put_rival(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_address_conflict(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     if (e->id == 0)
-        put(line, SL_LOG_NOTICE,
+        set_message(
+            line, SL_LOG_NOTICE,
             "the host with MAC address %s claims another host's address, %s; keeping the existing "
             "entry while that host responds",
             e->name, sl_endpoint_text(&e->endpoint).text);
 }
 
-static void put_refuted(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_refutation(struct sl_event_line *line, const struct sl_feed_event *e)
 {
-    put(line, SL_LOG_WARNING,
+    set_message(
+        line, SL_LOG_WARNING,
         "this node refuted a report that it was %s; if this recurs, check its load, its link, and "
         "`starling stats`",
         sl_word_status(e->previous_word) == SL_SUSPECT ? "suspect" : "gone");
 }
 
-static void put_key_refused(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_key_rejected(struct sl_event_line *line, const struct sl_feed_event *e)
 {
-    put(line, SL_LOG_WARNING,
+    set_message(
+        line, SL_LOG_WARNING,
         "rejecting a node at %s that claims to be member '%s' with a different signing key; to "
         "change a member's key, use certificates or wait until its old entry is reaped",
         sl_endpoint_text(&e->endpoint).text, e->name);
 }
 
-static void put_degraded(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_degraded_path(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     bool is_lossy = strcmp(e->detail, "loss") == 0;
-    put(line, SL_LOG_WARNING, "the path to neighbor '%s' %s; run `starling neighbors` for details",
-        e->name, is_lossy ? "is losing packets" : "has high latency");
+    set_message(line, SL_LOG_WARNING,
+                "the path to neighbor '%s' %s; run `starling neighbors` for details", e->name,
+                is_lossy ? "is losing packets" : "has high latency");
 }
 
-/* The event has a name only if gossip decides the session. */
-static const char *explain_bfd(const struct sl_feed_event *e)
+/* The event has a member name only if gossip provides the session's state. */
+static const char *bfd_down_reason(const struct sl_feed_event *e)
 {
     if (strcmp(e->detail, "admin-down") == 0)
         return "the session is administratively down on this node";
@@ -114,33 +119,37 @@ static const char *explain_bfd(const struct sl_feed_event *e)
                : "the peer is not receiving this node's packets";
 }
 
-static void put_bfd(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_bfd_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
     if (e->type == SL_EVENT_BFD_UP)
-        put(line, SL_LOG_NOTICE, "BFD: %s is up", at.text);
+        set_message(line, SL_LOG_NOTICE, "BFD: %s is up", at.text);
     else
-        put(line, SL_LOG_WARNING, "BFD: %s is down: %s", at.text, explain_bfd(e));
+        set_message(line, SL_LOG_WARNING, "BFD: %s is down: %s", at.text, bfd_down_reason(e));
 }
 
-static void put_owner(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_vip_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
-    const char *why = (const char *)e->payload;
+    const char *reason = (const char *)e->payload;
     if (e->type == SL_EVENT_VIP_ACQUIRED)
-        put(line, SL_LOG_NOTICE, "this node acquired group '%s' (%.20s)", e->detail, why);
+        set_message(line, SL_LOG_NOTICE, "this node acquired group '%s' (%.20s)", e->detail,
+                    reason);
     else if (e->type == SL_EVENT_VIP_RELEASED)
-        put(line, SL_LOG_NOTICE, "this node released group '%s' (%.20s)", e->detail, why);
+        set_message(line, SL_LOG_NOTICE, "this node released group '%s' (%.20s)", e->detail,
+                    reason);
     else
-        put(line, SL_LOG_NOTICE, "member '%s' now owns group '%s'", e->name, e->detail);
+        set_message(line, SL_LOG_NOTICE, "member '%s' now owns group '%s'", e->name, e->detail);
 }
 
-static void put_path(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_path_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
     if (e->type == SL_EVENT_PATH_UP)
-        put(line, SL_LOG_NOTICE, "member '%s' is responding in plane %s again", e->name, e->detail);
+        set_message(line, SL_LOG_NOTICE, "member '%s' is responding in plane %s again", e->name,
+                    e->detail);
     else
-        put(line, SL_LOG_WARNING,
+        set_message(
+            line, SL_LOG_WARNING,
             "member '%s' is not responding in plane %s at %s, but is reachable in the other plane; "
             "check its cable and switch port",
             e->name, e->detail, at.text);
@@ -174,126 +183,129 @@ static bool is_reported_elsewhere(enum sl_event_type type)
     }
 }
 
-static void put_other(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_generic_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
-    put(line, SL_LOG_NOTICE, "%s: '%s'%s%s", sl_event_name(e->type), e->name,
-        at.text[0] != '\0' ? " at " : "", at.text);
+    set_message(line, SL_LOG_NOTICE, "%s: '%s'%s%s", sl_event_name(e->type), e->name,
+                at.text[0] != '\0' ? " at " : "", at.text);
 }
 
 /* Each of the next four functions returns false for an event of another kind. */
-static bool put_member(struct sl_event_line *line, const struct sl_feed_event *e)
+static bool format_member_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_MEMBER_ALIVE:
-        put_alive(line, e);
+        format_alive(line, e);
         return true;
     case SL_EVENT_MEMBER_SUSPECT:
-        put_accused(line, SL_LOG_INFO, e, "suspected");
+        format_accusation(line, SL_LOG_INFO, e, "suspected");
         return true;
     case SL_EVENT_MEMBER_DEAD:
-        put_accused(line, SL_LOG_WARNING, e, "declared dead");
+        format_accusation(line, SL_LOG_WARNING, e, "declared dead");
         return true;
     case SL_EVENT_MEMBER_LEFT:
-        put(line, SL_LOG_NOTICE, "member '%s' has left", e->name);
+        set_message(line, SL_LOG_NOTICE, "member '%s' has left", e->name);
         return true;
     case SL_EVENT_MEMBER_REMOVED:
-        put_accused(line, SL_LOG_NOTICE, e, "removed");
+        format_accusation(line, SL_LOG_NOTICE, e, "removed");
         return true;
     case SL_EVENT_MEMBER_UPDATED:
-        put(line, SL_LOG_INFO, "member '%s' has a new incarnation", e->name);
+        set_message(line, SL_LOG_INFO, "member '%s' has a new incarnation", e->name);
         return true;
     case SL_EVENT_MEMBER_REAPED:
-        put(line, SL_LOG_INFO, "member '%s' was reaped", e->name);
+        set_message(line, SL_LOG_INFO, "member '%s' was reaped", e->name);
         return true;
     default:
         return false;
     }
 }
 
-static bool put_identity(struct sl_event_line *line, const struct sl_feed_event *e)
+static bool format_identity_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_SELF_SUSPECTED:
-        put_refuted(line, e);
+        format_refutation(line, e);
         return true;
     case SL_EVENT_KEY_REJECTED:
-        put_key_refused(line, e);
+        format_key_rejected(line, e);
         return true;
     case SL_EVENT_REVOKED:
-        put(line, SL_LOG_WARNING, "the authority has revoked member '%s': all members reject it",
-            e->name);
+        set_message(line, SL_LOG_WARNING,
+                    "the authority has revoked member '%s': all members reject it", e->name);
         return true;
     case SL_EVENT_UNREVOKED:
-        put(line, SL_LOG_NOTICE, "the authority lifted the revocation of member '%s'", e->name);
+        set_message(line, SL_LOG_NOTICE, "the authority lifted the revocation of member '%s'",
+                    e->name);
         return true;
     case SL_EVENT_NAME_IN_USE:
-        put(line, SL_LOG_ERROR,
+        set_message(
+            line, SL_LOG_ERROR,
             "the name '%s' is already in use at %s; this node will join once that node is gone, or "
             "you can give it a unique node.name",
             e->name, sl_endpoint_text(&e->endpoint).text);
         return true;
     case SL_EVENT_ADDRESS_CONFLICT:
-        put_rival(line, e);
+        format_address_conflict(line, e);
         return true;
     default:
         return false;
     }
 }
 
-static bool put_neighbor(struct sl_event_line *line, const struct sl_feed_event *e)
+static bool format_neighbor_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_NEIGHBOR_DOWN:
-        put(line, SL_LOG_WARNING, "neighbor '%s' is down", e->name);
+        set_message(line, SL_LOG_WARNING, "neighbor '%s' is down", e->name);
         return true;
     case SL_EVENT_NEIGHBOR_UP:
-        put(line, SL_LOG_NOTICE, "neighbor '%s' is up", e->name);
+        set_message(line, SL_LOG_NOTICE, "neighbor '%s' is up", e->name);
         return true;
     case SL_EVENT_NEIGHBOR_DEGRADED:
-        put_degraded(line, e);
+        format_degraded_path(line, e);
         return true;
     case SL_EVENT_NEIGHBOR_OK:
-        put(line, SL_LOG_NOTICE, "the path to neighbor '%s' has recovered", e->name);
+        set_message(line, SL_LOG_NOTICE, "the path to neighbor '%s' has recovered", e->name);
         return true;
     case SL_EVENT_PATH_DOWN:
     case SL_EVENT_PATH_UP:
-        put_path(line, e);
+        format_path_event(line, e);
         return true;
     case SL_EVENT_BFD_DOWN:
     case SL_EVENT_BFD_UP:
-        put_bfd(line, e);
+        format_bfd_event(line, e);
         return true;
     default:
         return false;
     }
 }
 
-static bool put_service(struct sl_event_line *line, const struct sl_feed_event *e)
+static bool format_service_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_VIP_ACQUIRED:
     case SL_EVENT_VIP_RELEASED:
     case SL_EVENT_VIP_MOVED:
-        put_owner(line, e);
+        format_vip_event(line, e);
         return true;
     case SL_EVENT_DRAIN_CHANGED:
-        put(line, SL_LOG_NOTICE, "member '%s' changed its state to %s", e->name, e->detail);
+        set_message(line, SL_LOG_NOTICE, "member '%s' changed its state to %s", e->name, e->detail);
         return true;
     case SL_EVENT_MEMBER_UP:
-        put(line, SL_LOG_INFO, "member '%s' is up and can receive traffic", e->name);
+        set_message(line, SL_LOG_INFO, "member '%s' is up and can receive traffic", e->name);
         return true;
     case SL_EVENT_MEMBER_DOWN:
-        put(line, SL_LOG_INFO, "member '%s' is down and should not receive traffic", e->name);
+        set_message(line, SL_LOG_INFO, "member '%s' is down and should not receive traffic",
+                    e->name);
         return true;
     case SL_EVENT_UP_SET_CHANGED:
-        put(line, SL_LOG_INFO, "the set of members that are up has changed: %s", e->detail);
+        set_message(line, SL_LOG_INFO, "the set of members that are up has changed: %s", e->detail);
         return true;
     case SL_EVENT_MESSAGE:
-        put(line, SL_LOG_INFO, "message from '%s'", e->name);
+        set_message(line, SL_LOG_INFO, "message from '%s'", e->name);
         return true;
     case SL_EVENT_USER:
-        put(line, SL_LOG_INFO, "event '%s' from '%s'", e->detail, e->name);
+        set_message(line, SL_LOG_INFO, "event '%s' from '%s'", e->detail, e->name);
         return true;
     default:
         return false;
@@ -303,11 +315,11 @@ static bool put_service(struct sl_event_line *line, const struct sl_feed_event *
 void sl_event_line(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     *line = (struct sl_event_line){.level = SL_LOG_DEBUG, .event = sl_event_log(e)};
-    if (put_member(line, e) || put_identity(line, e) || put_neighbor(line, e) ||
-        put_service(line, e))
+    if (format_member_event(line, e) || format_identity_event(line, e) ||
+        format_neighbor_event(line, e) || format_service_event(line, e))
         return;
     if (!is_reported_elsewhere((enum sl_event_type)e->type))
-        put_other(line, e);
+        format_generic_event(line, e);
 }
 
 static const char *zone_name(const struct sl_feed_event *e)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Turns an event of the engine into a log line, and into the start or the end of an alarm. Control
- * thread. */
+/* Converts engine events to log messages and alarm changes. Runs on the control thread. */
 #include "lib/api/node_access.h"
 #include "ports/monitor/alarms.h"
 #include "ports/os/plain_text.h"
@@ -9,12 +8,14 @@
 struct sl_event_line {
     enum sl_log_level level;
     struct sl_log_event event;
-    char text[SL_LOG_RATE_TEXT_BYTES]; /* empty: the alarm's own line is enough */
+    char text[SL_LOG_RATE_TEXT_BYTES]; /* empty if the event is logged elsewhere */
 };
 
-/* The event's id in the log, and its fields. */
+/* Return the structured log ID and fields for an event. */
 struct sl_log_event sl_event_log(const struct sl_feed_event *event);
 
+/* Format the log message for an event. */
 void sl_event_line(struct sl_event_line *line, const struct sl_feed_event *event);
 
+/* Raise or clear the alarm that corresponds to an event, if any. */
 void sl_event_alarms(struct sl_alarms *alarms, const struct sl_feed_event *event);

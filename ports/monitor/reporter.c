@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Event logging and counter-based alarms. */
 #include "ports/monitor/reporter.h"
 
 #include <inttypes.h>
@@ -10,14 +11,16 @@
 #include "ports/monitor/event_line.h"
 #include "ports/monitor/swap_watch.h"
 
-/* The alarm is over when stderr has taken all lines for this long. */
+/* The logs-dropped alarm clears after this long without a dropped message. */
 #define LOG_LOST_NS (10 * SL_SECOND_NS)
 
-/* A gap of GAP_LONG_NS between a member's changes is an alarm at GAP_LOOKS looks in a row, because
- * one burst of changes causes it for a moment. */
-#define GAP_LONG_NS  SL_SECOND_NS
-#define GAP_LOOKS    3
-#define GAP_LASTS_NS (10 * SL_SECOND_NS)
+/*
+ * Raise state-throttled if key updates are delayed this long in several consecutive polls. A single
+ * burst causes only a brief delay.
+ */
+#define THROTTLE_DELAY_NS     SL_SECOND_NS
+#define THROTTLE_POLLS        3
+#define THROTTLE_ALARM_TTL_NS (10 * SL_SECOND_NS)
 
 void sl_reporter_open(struct sl_reporter *r, const struct sl_node_access *node,
                       const struct sl_config *config, uint64_t now_ns, uint64_t time_ns)
@@ -32,8 +35,8 @@ void sl_reporter_open(struct sl_reporter *r, const struct sl_node_access *node,
     r->counters_due_ns = now_ns + SL_REPORTER_COUNTERS_NS;
 }
 
-/* The kind with the oldest line that is due; SL_EVENT_COUNT: none. */
-static uint32_t oldest_due(const struct sl_reporter *r, uint64_t now_ns)
+/* Return the event type with the oldest deferred message that is due, or SL_EVENT_COUNT. */
+static uint32_t find_oldest_due(const struct sl_reporter *r, uint64_t now_ns)
 {
     uint32_t oldest = SL_EVENT_COUNT;
     for (uint32_t type = 0; type < SL_EVENT_COUNT; type++) {
@@ -45,16 +48,18 @@ static uint32_t oldest_due(const struct sl_reporter *r, uint64_t now_ns)
     return oldest;
 }
 
-static void report_all_held(struct sl_reporter *r)
+static void flush_all_deferred(struct sl_reporter *r)
 {
     uint32_t type;
-    while ((type = oldest_due(r, UINT64_MAX)) != SL_EVENT_COUNT)
+    while ((type = find_oldest_due(r, UINT64_MAX)) != SL_EVENT_COUNT)
         sl_log_rate_finish(&r->events[type]);
 }
 
-/* The log names every death, however many there are. If a member returns while the line about its
- * death is held back, all held lines are written first, because their order shows its state. */
-static void name_deaths(struct sl_reporter *r, const struct sl_feed_event *event)
+/*
+ * Ensure that rate limiting omits no dead member's name. If a member has another event while its
+ * DEAD message is deferred, flush all messages first to preserve their order.
+ */
+static void track_dead_names(struct sl_reporter *r, const struct sl_feed_event *event)
 {
     struct sl_log_rate *deaths = &r->events[SL_EVENT_MEMBER_DEAD];
     if (event->type == SL_EVENT_MEMBER_DEAD) {
@@ -62,17 +67,19 @@ static void name_deaths(struct sl_reporter *r, const struct sl_feed_event *event
         snprintf(r->last_dead, sizeof(r->last_dead), "%s", event->name);
     } else if (event->type != SL_EVENT_MEMBER_DOWN && event->name[0] != '\0' &&
                strstr(deaths->names, event->name) != NULL) {
-        report_all_held(r);
+        flush_all_deferred(r);
     }
 }
 
-/* If a line about this member is held back, its next line must wait as well. Otherwise "is alive"
- * could come before the earlier "is dead". */
+/*
+ * If a message about this member is deferred, defer this one too. Otherwise, "is alive" could be
+ * logged before an earlier "is dead".
+ */
 static void report_line(struct sl_reporter *r, const struct sl_feed_event *event,
                         const struct sl_event_line *line, uint64_t now_ns)
 {
     struct sl_log_rate *rate = &r->events[event->type];
-    name_deaths(r, event);
+    track_dead_names(r, event);
     for (uint32_t type = 0; event->id != 0 && type < SL_EVENT_COUNT; type++) {
         const struct sl_log_rate *other = &r->events[type];
         bool waits = other->held > 0 && r->held_ids[type] == event->id;
@@ -84,10 +91,10 @@ static void report_line(struct sl_reporter *r, const struct sl_feed_event *event
     sl_log_rate_line(rate, now_ns, line->level, &line->event, "%s", line->text);
 }
 
-static void report_held(struct sl_reporter *r, uint64_t now_ns)
+static void flush_due_messages(struct sl_reporter *r, uint64_t now_ns)
 {
     uint32_t type;
-    while ((type = oldest_due(r, now_ns)) != SL_EVENT_COUNT)
+    while ((type = find_oldest_due(r, now_ns)) != SL_EVENT_COUNT)
         sl_log_rate_flush(&r->events[type], now_ns);
 }
 
@@ -114,25 +121,25 @@ static void report_event(struct sl_reporter *r, const struct sl_feed_event *even
 
 static void report_joined(struct sl_reporter *r, const struct sl_feed_event *event, uint64_t now_ns)
 {
-    struct sl_endpoint_text by = sl_endpoint_text(&event->endpoint);
-    struct sl_log_event about = sl_event_log(event);
+    struct sl_endpoint_text seed = sl_endpoint_text(&event->endpoint);
+    struct sl_log_event fields = sl_event_log(event);
     struct sl_node_info info = {0};
-    if (by.text[0] == '\0') {
-        sl_log_event_line(SL_LOG_NOTICE, &about,
+    if (seed.text[0] == '\0') {
+        sl_log_event_line(SL_LOG_NOTICE, &fields,
                           "begins cluster '%s', because no other seed has answered", r->cluster);
         return;
     }
     r->node->info(r->node->context, &info);
-    r->knows_nobody = false; /* or the seeds would count as silent until the counters are due */
-    sl_log_event_line(SL_LOG_NOTICE, &about,
+    r->knows_nobody = false; /* prevent a false seed alarm before the next counter poll */
+    sl_log_event_line(SL_LOG_NOTICE, &fields,
                       "joined cluster '%s' by %s after %" PRIu64 ".%03" PRIu64 " s: %u members",
-                      r->cluster, by.text, (now_ns - r->started_ns) / SL_SECOND_NS,
+                      r->cluster, seed.text, (now_ns - r->started_ns) / SL_SECOND_NS,
                       (now_ns - r->started_ns) / 1000000u % 1000u, sl_node_live_count(&info));
 }
 
 static void report_left(struct sl_reporter *r, const struct sl_feed_event *event)
 {
-    struct sl_log_event about = sl_event_log(event);
+    struct sl_log_event fields = sl_event_log(event);
     struct sl_node_stats stats = {0};
     struct sl_node_info info = {0};
     r->node->stats(r->node->context, &stats);
@@ -140,19 +147,19 @@ static void report_left(struct sl_reporter *r, const struct sl_feed_event *event
     uint64_t informed = stats.engine.leave_notified_members;
     uint32_t others = sl_node_live_count(&info);
     if (stats.engine.leave_incomplete != 0)
-        sl_log_event_line(SL_LOG_WARNING, &about,
+        sl_log_event_line(SL_LOG_WARNING, &fields,
                           "has left before all its events were sent, so the last ones are lost; "
                           "after many events, wait some seconds before you stop the node");
     if (informed > 0)
-        sl_log_event_line(SL_LOG_NOTICE, &about,
+        sl_log_event_line(SL_LOG_NOTICE, &fields,
                           "has left the cluster: %" PRIu64 " of %u other members were informed",
                           informed, others);
     else if (others > 0)
-        sl_log_event_line(SL_LOG_WARNING, &about,
+        sl_log_event_line(SL_LOG_WARNING, &fields,
                           "has left the cluster, but no other member was informed: their probes "
                           "will fail, and they will declare this node dead");
     else
-        sl_log_event_line(SL_LOG_NOTICE, &about, "has left the cluster: there is no other member");
+        sl_log_event_line(SL_LOG_NOTICE, &fields, "has left the cluster: there is no other member");
 }
 
 void sl_reporter_poll_events(struct sl_reporter *r, uint64_t now_ns)
@@ -167,15 +174,16 @@ void sl_reporter_poll_events(struct sl_reporter *r, uint64_t now_ns)
     }
 }
 
-/* A node is alone if no member answers it any more, which is long before it may declare them dead,
- * or if all other members have died. In the second case it stays alone until another member lives,
- * even after the dead are forgotten. */
-static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info,
-                        const struct sl_node_stats *stats)
+/*
+ * Report isolation if no member responds, or if all other members are dead. The latter state
+ * persists, even after they are reaped, until another member is live.
+ */
+static void check_isolation(struct sl_reporter *r, const struct sl_node_info *info,
+                            const struct sl_node_stats *stats)
 {
     char advice[200] =
         "check this node's switch, VLAN, and firewall, and that the other members are running";
-    if (stats->keys.used != 0) /* members do not answer frames under a key that they lack */
+    if (stats->keys.used != 0) /* members ignore frames sealed with an unknown key */
         snprintf(advice + strlen(advice), sizeof(advice) - strlen(advice),
                  " and still have key %04x (run `starling keyring` on them); if not, copy their "
                  "key file",
@@ -190,7 +198,7 @@ static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info,
         sl_alarms_raise(&r->alarms, SL_ALARM_ISOLATED, "", 0, advice,
                         "no other member responds to this node");
     if (sl_alarms_has(&r->alarms, SL_ALARM_ISOLATED))
-        sl_alarms_clear(&r->alarms, SL_ALARM_BANDWIDTH_LIMITED, NULL); /* only a consequence */
+        sl_alarms_clear(&r->alarms, SL_ALARM_BANDWIDTH_LIMITED, NULL); /* a symptom of isolation */
 }
 
 static void report_reachability(struct sl_reporter *r, const struct sl_node_stats *stats,
@@ -213,12 +221,12 @@ static void report_reachability(struct sl_reporter *r, const struct sl_node_stat
                     sl_endpoint_text(at).text);
 }
 
-static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)
+static void check_state_throttling(struct sl_reporter *r, uint64_t gap_ns)
 {
-    r->long_gaps = gap_ns >= GAP_LONG_NS ? r->long_gaps + 1 : 0;
-    if (r->long_gaps >= GAP_LOOKS)
+    r->long_gaps = gap_ns >= THROTTLE_DELAY_NS ? r->long_gaps + 1 : 0;
+    if (r->long_gaps >= THROTTLE_POLLS)
         sl_alarms_raise(
-            &r->alarms, SL_ALARM_STATE_THROTTLED, "", GAP_LASTS_NS,
+            &r->alarms, SL_ALARM_STATE_THROTTLED, "", THROTTLE_ALARM_TTL_NS,
             "write less often, use smaller values, or raise protocol.bandwidth_limit on every node "
             "with a rolling restart",
             "key updates are delayed because members write faster than the bandwidth limit allows");
@@ -246,14 +254,14 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
         r->node->info(r->node->context, &info) == 0) {
         r->key_id = (uint16_t)stats.keys.used;
         r->drops.is_clear = stats.keys.used == 0;
-        watch_alone(r, &info, &stats);
+        check_isolation(r, &info, &stats);
         if (info.phase == SL_PHASE_JOINING && !r->knows_nobody && info.waits_for[0] != '\0')
             SL_LOG(SL_LOG_NOTICE, "joining: %s", info.waits_for);
-        if (info.phase == SL_PHASE_JOINING) /* a joiner is meant to fill its byte cap */
+        if (info.phase == SL_PHASE_JOINING) /* a joining node is expected to reach the limit */
             r->drops.awake_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
         r->drops.is_alone = r->knows_nobody;
         sl_drop_watch_look(&r->drops, &r->alarms, stats.counters.drops, now_ns);
-        watch_state_rate(r, stats.engine.state_throttle_delay_ns);
+        check_state_throttling(r, stats.engine.state_throttle_delay_ns);
         report_reachability(r, &stats, &info.self);
         sl_swap_watch_look(&r->alarms, r->node, &info.self);
     }
@@ -265,7 +273,7 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
 }
 
 /* Membership works without a correct clock, but readers of the log need one. */
-static void watch_clock(struct sl_reporter *r, uint64_t time_ns)
+static void check_clock(struct sl_reporter *r, uint64_t time_ns)
 {
     uint64_t now_s = time_ns / SL_SECOND_NS;
     if (now_s >= SL_GENERATION_EPOCH_S && now_s <= SL_GENERATION_START_MAX)
@@ -279,13 +287,13 @@ static void watch_clock(struct sl_reporter *r, uint64_t time_ns)
 void sl_reporter_poll(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)
 {
     sl_alarms_turn(&r->alarms, now_ns, time_ns);
-    watch_clock(r, time_ns);
+    check_clock(r, time_ns);
     sl_reporter_poll_events(r, now_ns);
     if (now_ns >= r->counters_due_ns) {
         r->counters_due_ns = now_ns + SL_REPORTER_COUNTERS_NS;
         report_counters(r, now_ns);
     }
-    report_held(r, now_ns);
+    flush_due_messages(r, now_ns);
     sl_log_rate_flush(&r->missed, now_ns);
 }
 
@@ -293,7 +301,7 @@ void sl_reporter_finish(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns
 {
     r->counters_due_ns = now_ns;
     sl_reporter_poll(r, now_ns, time_ns);
-    report_all_held(r);
+    flush_all_deferred(r);
     sl_log_rate_finish(&r->missed);
     sl_alarms_finish(&r->alarms);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Seed diagnostics. */
 #include "ports/monitor/seed_watch.h"
 
 #include <netdb.h>
@@ -10,24 +11,25 @@
 
 /* ---- verdicts ---- */
 
-/* Counts a seed's addresses by their use. */
-struct uses {
+/* Classification of a seed's addresses. */
+struct seed_addrs {
     uint32_t mine, loopback;
     uint32_t wasted; /* this node's own or loopback addresses, of a family that this node has */
-    struct sl_endpoint asked, at_loopback, beyond; /* beyond: no gateway leads there */
+    struct sl_endpoint usable, at_loopback, unroutable; /* one example of each class */
 };
 
-static bool has_second(const struct sl_config *c, bool is_v4)
+static bool plane_b_has_family(const struct sl_config *c, bool is_v4)
 {
     return sl_endpoint_is_set(&c->second) && sl_endpoint_is_v4(&c->second) == is_v4;
 }
 
 static bool has_family(const struct sl_config *c, bool is_v4)
 {
-    return sl_endpoint_is_set(is_v4 ? &c->v4 : &c->v6) || has_second(c, is_v4);
+    return sl_endpoint_is_set(is_v4 ? &c->v4 : &c->v6) || plane_b_has_family(c, is_v4);
 }
 
-static void sort_one(struct uses *uses, struct sl_seed_network network, const struct sl_endpoint *e)
+static void classify_address(struct seed_addrs *seed_addrs, struct sl_seed_network network,
+                             const struct sl_endpoint *e)
 {
     const struct sl_config *c = network.config;
     bool is_usable = has_family(c, sl_endpoint_is_v4(e));
@@ -36,20 +38,20 @@ static void sort_one(struct uses *uses, struct sl_seed_network network, const st
                 sl_endpoint_equal(e, &c->bound_v6);
     bool loopback =
         sl_seed_is_loopback(e) && !sl_seed_is_loopback(&c->v4) && !sl_seed_is_loopback(&c->v6);
-    uses->mine += mine;
-    uses->loopback += loopback;
-    uses->wasted += is_usable && (mine || loopback);
+    seed_addrs->mine += mine;
+    seed_addrs->loopback += loopback;
+    seed_addrs->wasted += is_usable && (mine || loopback);
     if (loopback)
-        uses->at_loopback = *e;
+        seed_addrs->at_loopback = *e;
     else if (is_usable && !mine &&
              (network.has_route == NULL || network.has_route(network.context, e)))
-        uses->asked = *e;
+        seed_addrs->usable = *e;
     else if (is_usable && !mine)
-        uses->beyond = *e;
+        seed_addrs->unroutable = *e;
 }
 
-__attribute__((format(printf, 3, 4))) static void say(struct sl_seed_verdict *v, const char *advice,
-                                                      const char *what, ...)
+__attribute__((format(printf, 3, 4))) static void
+set_problem(struct sl_seed_verdict *v, const char *advice, const char *what, ...)
 {
     va_list arguments;
     va_start(arguments, what);
@@ -58,28 +60,29 @@ __attribute__((format(printf, 3, 4))) static void say(struct sl_seed_verdict *v,
     v->advice = advice;
 }
 
-static void say_unresolved(struct sl_seed_verdict *v, const struct sl_seed_state *s)
+static void describe_unresolved(struct sl_seed_verdict *v, const struct sl_seed_state *s)
 {
-    say(v, "correct join.seeds or the DNS record; this node keeps retrying",
-        "cannot be resolved%s: %s", s->count > 0 ? " again (keeping its previous addresses)" : "",
-        gai_strerror(s->error));
+    set_problem(v, "correct join.seeds or the DNS record; this node keeps retrying",
+                "cannot be resolved%s: %s",
+                s->count > 0 ? " again (keeping its previous addresses)" : "",
+                gai_strerror(s->error));
 }
 
-static void say_useless(struct sl_seed_verdict *v, const struct sl_seed_state *s,
-                        const struct uses *uses)
+static void describe_unusable(struct sl_seed_verdict *v, const struct sl_seed_state *s,
+                              const struct seed_addrs *seed_addrs)
 {
-    v->is_self = uses->mine > 0;
+    v->is_self = seed_addrs->mine > 0;
     if (v->is_self)
-        say(v, "add another member to [join] seeds", "is this node itself");
-    else if (uses->loopback > 0)
-        say(v, "correct /etc/hosts or the DNS record so that it points to the seed",
-            "is the loopback address %s", sl_endpoint_text(&uses->at_loopback).text);
+        set_problem(v, "add another member to [join] seeds", "is this node itself");
+    else if (seed_addrs->loopback > 0)
+        set_problem(v, "correct /etc/hosts or the DNS record so that it points to the seed",
+                    "is the loopback address %s", sl_endpoint_text(&seed_addrs->at_loopback).text);
     else if (s->v4 > 0)
-        say(v, "set port.address, or use a different seed",
-            "has only an IPv4 address, and this node has none");
+        set_problem(v, "set port.address, or use a different seed",
+                    "has only an IPv4 address, and this node has none");
     else
-        say(v, "set port.address6, or use a different seed",
-            "has only an IPv6 address, and this node has none");
+        set_problem(v, "set port.address6, or use a different seed",
+                    "has only an IPv6 address, and this node has none");
 }
 
 struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
@@ -87,26 +90,26 @@ struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
 {
     const struct sl_config *c = network.config;
     struct sl_seed_verdict v = {.state = SL_NODE_SEED_LEFT_OUT, .advice = ""};
-    struct uses uses = {0};
+    struct seed_addrs seed_addrs = {0};
     for (uint32_t i = 0; i < s->count; i++)
-        sort_one(&uses, network, &s->found[i]);
-    v.asked = uses.asked;
+        classify_address(&seed_addrs, network, &s->found[i]);
+    v.asked = seed_addrs.usable;
     v.addresses =
-        (has_family(c, true) ? s->v4 : 0) + (has_family(c, false) ? s->v6 : 0) - uses.wasted;
+        (has_family(c, true) ? s->v4 : 0) + (has_family(c, false) ? s->v6 : 0) - seed_addrs.wasted;
     if (v.addresses > 0)
         v.state = SL_NODE_SEED_ASKED;
     else if (s->looking_up)
         v.state = SL_NODE_SEED_LOOKING_UP;
     if (s->error != 0)
-        say_unresolved(&v, s);
+        describe_unresolved(&v, s);
     else if (v.state == SL_NODE_SEED_LOOKING_UP)
-        say(&v, "check that the DNS server is responding", "is being resolved");
+        set_problem(&v, "check that the DNS server is responding", "is being resolved");
     else if (v.state == SL_NODE_SEED_LEFT_OUT)
-        say_useless(&v, s, &uses);
-    else if (!sl_endpoint_is_set(&uses.asked) && sl_endpoint_is_set(&uses.beyond))
-        say(&v, "set port.gateway (port.gateway6) to this subnet's router",
-            "is on a different subnet (%s); no gateway is set",
-            sl_endpoint_text(&uses.beyond).text);
+        describe_unusable(&v, s, &seed_addrs);
+    else if (!sl_endpoint_is_set(&seed_addrs.usable) && sl_endpoint_is_set(&seed_addrs.unroutable))
+        set_problem(&v, "set port.gateway (port.gateway6) to this subnet's router",
+                    "is on a different subnet (%s); no gateway is set",
+                    sl_endpoint_text(&seed_addrs.unroutable).text);
     return v;
 }
 
@@ -116,9 +119,12 @@ struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
     "check that the seeds run with this key and cluster name, and that the program calls " \
     "sl_node_join() and passes all received packets to sl_node_receive() or sl_dpdk_rx()"
 
-/* Members do not answer frames under a key that they lack, so a wrong key looks like silence. */
-static void raise_silent(const struct sl_seed_watch *w, struct sl_alarms *t,
-                         const struct sl_seed_state *s, const struct sl_endpoint *at)
+/*
+ * Members ignore frames sealed with an unknown key, so a wrong key is indistinguishable from
+ * silence.
+ */
+static void raise_unresponsive_seed(const struct sl_seed_watch *w, struct sl_alarms *t,
+                                    const struct sl_seed_state *s, const struct sl_endpoint *at)
 {
     char advice[sizeof(t->list[0].shown.advice)], key[48] = "security.encryption = off";
     if (w->key_id != 0)
@@ -132,7 +138,7 @@ static void raise_silent(const struct sl_seed_watch *w, struct sl_alarms *t,
                     w->gets_own_frames ? ", or points back to this node" : "");
 }
 
-static void raise_loop(struct sl_alarms *t, const struct sl_seed_state *s)
+static void raise_looped_seed(struct sl_alarms *t, const struct sl_seed_state *s)
 {
     sl_alarms_raise(t, SL_ALARM_SEED_UNREACHABLE, s->text, 0,
                     "list member addresses in join.seeds instead of a load balancer; in "
@@ -143,8 +149,8 @@ static void raise_loop(struct sl_alarms *t, const struct sl_seed_state *s)
 
 /* A name that does not resolve is always an alarm, other reasons only while this node waits for a
  * seed. All nodes have the same seeds, so the node's own address may be among them. */
-static void look_at(const struct sl_seed_watch *w, struct sl_alarms *t,
-                    const struct sl_seed_state *s, bool waits, bool may_be_self)
+static void check_seed(const struct sl_seed_watch *w, struct sl_alarms *t,
+                       const struct sl_seed_state *s, bool waits, bool may_be_self)
 {
     struct sl_seed_verdict v = sl_seed_verdict(w->network, s);
     waits &= !(v.is_self && may_be_self);
@@ -152,14 +158,14 @@ static void look_at(const struct sl_seed_watch *w, struct sl_alarms *t,
         sl_alarms_raise(t, SL_ALARM_SEED_UNREACHABLE, s->text, 0, v.advice, "'%.100s' %s", s->text,
                         v.what);
     else if (waits && w->gets_own_frames && !may_be_self && v.addresses == 1)
-        raise_loop(t, s);
+        raise_looped_seed(t, s);
     else if (waits)
-        raise_silent(w, t, s, &v.asked);
+        raise_unresponsive_seed(w, t, s, &v.asked);
     else
         sl_alarms_clear(t, SL_ALARM_SEED_UNREACHABLE, s->text);
 }
 
-static bool is_there(const char *subject, const struct sl_seed_state *states, uint32_t count)
+static bool is_current_seed(const char *subject, const struct sl_seed_state *states, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (strncmp(subject, states[i].text, sizeof(((struct sl_alarm *)0)->subject) - 1) == 0)
@@ -169,12 +175,13 @@ static bool is_there(const char *subject, const struct sl_seed_state *states, ui
 }
 
 /* Clears the alarms of seeds that were replaced. */
-static void forget_others(struct sl_alarms *t, const struct sl_seed_state *states, uint32_t count)
+static void clear_removed_seeds(struct sl_alarms *t, const struct sl_seed_state *states,
+                                uint32_t count)
 {
     for (uint32_t i = t->count; i-- > 0;) {
         const struct sl_alarm_now *alarm = &t->list[i];
         if (alarm->kind == SL_ALARM_SEED_UNREACHABLE &&
-            !is_there(alarm->shown.subject, states, count)) {
+            !is_current_seed(alarm->shown.subject, states, count)) {
             struct sl_alarm gone = alarm->shown;
             sl_alarms_clear(t, SL_ALARM_SEED_UNREACHABLE, gone.subject);
         }
@@ -182,20 +189,20 @@ static void forget_others(struct sl_alarms *t, const struct sl_seed_state *state
 }
 
 /* Another alarm delays the join, so the seeds are not the cause. */
-static bool is_held_up(const struct sl_alarms *t)
+static bool is_join_blocked(const struct sl_alarms *t)
 {
     return sl_alarms_has_no_link(t) || sl_alarms_has(t, SL_ALARM_NAME_CONFLICT) ||
            sl_alarms_has(t, SL_ALARM_ADDRESS_CONFLICT) || sl_alarms_has(t, SL_ALARM_REVOKED);
 }
 
-/* The join has taken longer than a slow seed needs. */
-static bool has_waited(struct sl_seed_watch *w, const struct sl_alarms *t, enum sl_phase phase,
-                       uint32_t count, uint64_t now_ns)
+/* Return true if the node has been waiting for a seed for longer than the timeout. */
+static bool is_join_overdue(struct sl_seed_watch *w, const struct sl_alarms *t, enum sl_phase phase,
+                            uint32_t count, uint64_t now_ns)
 {
     bool joins = (phase == SL_PHASE_JOINING && !w->is_answered) ||
                  (phase == SL_PHASE_STANDALONE && (count > 0 || w->is_manual));
     bool is_first = phase == SL_PHASE_MEMBER && w->has_met_nobody;
-    if (!(joins || is_first) || is_held_up(t)) {
+    if (!(joins || is_first) || is_join_blocked(t)) {
         w->joining_since_ns = 0;
         return false;
     }
@@ -207,7 +214,7 @@ static bool has_waited(struct sl_seed_watch *w, const struct sl_alarms *t, enum 
 void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_alarms *t, enum sl_phase phase,
                         const struct sl_seed_state *states, uint32_t count, uint64_t now_ns)
 {
-    bool waits = has_waited(w, t, phase, count, now_ns);
+    bool waits = is_join_overdue(w, t, phase, count, now_ns);
     if (w->has_key_mismatch)
         sl_alarms_raise(
             t, SL_ALARM_NOT_JOINED, "", 0, "copy the key file from a running member",
@@ -219,7 +226,7 @@ void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_alarms *t, enum sl_ph
                         "this node has not joined: no seed is responding");
     else
         sl_alarms_clear(t, SL_ALARM_NOT_JOINED, NULL);
-    forget_others(t, states, count);
+    clear_removed_seeds(t, states, count);
     for (uint32_t i = 0; i < count; i++)
-        look_at(w, t, &states[i], waits, count > 1 || phase == SL_PHASE_MEMBER);
+        check_seed(w, t, &states[i], waits, count > 1 || phase == SL_PHASE_MEMBER);
 }

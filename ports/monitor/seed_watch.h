@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Explains why a node does not join: each seed that does not help is an alarm with its reason. A
- * seed whose name does not resolve is an alarm at any time. Control thread. */
+/*
+ * Diagnoses a stalled join by raising an alarm, with a reason, for each unusable seed. DNS failures
+ * are reported even after the join. Runs on the control thread.
+ */
 #include "lib/api/config.h"
 #include "lib/api/engine.h"
 #include "lib/api/node_access.h"
@@ -10,7 +12,7 @@
 
 __BEGIN_DECLS
 
-/* After this time, even a slow seed has answered. */
+/* Time allowed for a slow seed to respond before an alarm is raised. */
 #define SL_SEED_WATCH_PATIENCE_NS 3000000000ull
 
 /** What decides whether this node can use a seed's address. */
@@ -23,17 +25,19 @@ struct sl_seed_network {
 struct sl_seed_watch {
     struct sl_seed_network network;
     bool is_manual;            /* the application calls sl_node_join(), so the seeds are unknown */
-    uint64_t joining_since_ns; /* 0: not joining */
-    /* The caller sets this if the node knows no other member, live or dead. A seed then has begun
-     * a cluster by itself, but should have found the other seeds. */
+    uint64_t joining_since_ns; /* 0 if not waiting for a seed */
+    /*
+     * The caller updates the remaining fields before each poll. This one is true if no other
+     * member, live or dead, is known, as when a seed has bootstrapped without finding the others.
+     */
     bool has_met_nobody;
-    bool is_answered;      /* the caller sets it while the node fetches members, tags or state */
-    bool has_key_mismatch; /* the caller copies the engine's key_mismatch gauge */
-    bool gets_own_frames;  /* the caller sets it; such a frame does not show where it was sent */
-    uint16_t key_id;       /* the caller sets it to that of the key that seals; 0: there is none */
+    bool is_answered;      /* a seed has responded */
+    bool has_key_mismatch; /* the engine's key_mismatch gauge */
+    bool gets_own_frames;  /* the node has received its own frames; the seed is unknown */
+    uint16_t key_id;       /* active encryption key, or 0 */
 };
 
-/* Call it once a second. states: the present state of each seed. */
+/* Update the join alarms from the current state of each seed. Call this once per second. */
 void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_alarms *alarms, enum sl_phase phase,
                         const struct sl_seed_state *states, uint32_t count, uint64_t now_ns);
 
@@ -41,11 +45,11 @@ void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_alarms *alarms, e
  * show the same reason. */
 struct sl_seed_verdict {
     enum sl_node_seed_state state;
-    uint32_t addresses;       /* addresses that this node asks in order to join */
+    uint32_t addresses;       /* number of addresses that this node can try */
     struct sl_endpoint asked; /* one of them */
-    char what[96];            /* what is wrong; empty if nothing is known to be */
+    char what[96];            /* description of the problem, or empty */
     const char *advice;       /* what to do about it */
-    bool is_self;             /* the seed is left out because it is this node */
+    bool is_self;             /* the seed is skipped because it is this node */
 };
 
 struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The config-mismatch alarm. */
 #include "ports/monitor/setup_watch.h"
 
 #include <string.h>
@@ -14,15 +15,15 @@ static const struct {
 bool sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_note *own,
                             const struct sl_identity *member)
 {
-    const struct sl_setup_note note = sl_identity_setup_note(member);
+    const struct sl_setup_note info = sl_identity_setup_note(member);
     bool differs = false;
     for (uint32_t key = 0; key < SL_SETUP_KEYS; key++) {
-        if (note.digests[key] == 0 || note.digests[key] == own->digests[key])
+        if (info.digests[key] == 0 || info.digests[key] == own->digests[key])
             continue;
         differs = true;
         if (w->names[key][0] == '\0')
             memcpy(w->names[key], member->name, member->name_bytes);
-        if (key == SL_SETUP_PROFILE) /* the other settings follow from it */
+        if (key == SL_SETUP_PROFILE) /* other mismatches would be a consequence */
             break;
     }
     return differs;

@@ -1,22 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Finds members whose setup note (lib/api/setup_note.h) differs from this node's. Control thread.
+/*
+ * Detects members whose advertised configuration digests differ from this node's. Runs on the
+ * control thread.
  */
 #include "lib/wire/identity.h"
 #include "ports/monitor/alarms.h"
 
 __BEGIN_DECLS
 
-/* All zero before the first member is compared. */
+/* Must be zeroed before each scan of the members. */
 struct sl_setup_watch {
-    char names[SL_SETUP_KEYS][SL_NAME_BYTES_MAX + 1]; /* a member that differs; empty: none */
+    /* one mismatched member per option, or empty */
+    char names[SL_SETUP_KEYS][SL_NAME_BYTES_MAX + 1];
 };
 
-/* Returns whether the member differs. */
+/*
+ * Compare a member's digests with this node's. Record any mismatch and return true if there is one.
+ */
 bool sl_setup_watch_compare(struct sl_setup_watch *watch, const struct sl_setup_note *own,
                             const struct sl_identity *member);
 
-/* Raises an alarm for each key in which a member differs, and clears those of the other keys. */
+/* Raise or clear the config-mismatch alarm for each option. */
 void sl_setup_watch_report(const struct sl_setup_watch *watch, struct sl_alarms *alarms);
 
 __END_DECLS

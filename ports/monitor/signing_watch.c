@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The signing-incomplete alarm. */
 #include "ports/monitor/signing_watch.h"
 
 #include <inttypes.h>
@@ -8,11 +9,11 @@
 
 #define MINUTE_NS 60000000000ull
 
-/* Once all members sign, each asks the others for their signatures, and writes its state again. */
+/* Time for members to exchange signatures and republish their state once all of them sign. */
 #define SETTLE_NS            15000000000ull
 #define SETTLE_NS_PER_MEMBER 250000000ull
 
-/* A node that knows nobody has perhaps not joined yet. */
+/* A node without peers may not have joined yet, so it never counts as settled. */
 static bool is_settled(struct sl_signing_watch *w, uint64_t now_ns,
                        const struct sl_signing_survey *s)
 {
@@ -24,8 +25,8 @@ static bool is_settled(struct sl_signing_watch *w, uint64_t now_ns,
            now_ns - w->signed_ns >= SETTLE_NS + s->member_count * SETTLE_NS_PER_MEMBER;
 }
 
-static void advise(char *out, size_t bytes, const struct sl_signing_survey *s, bool is_settled_now,
-                   uint64_t left_ns)
+static void format_advice(char *out, size_t bytes, const struct sl_signing_survey *s,
+                          bool is_settled_now, uint64_t left_ns)
 {
     const uint64_t left_min = left_ns / MINUTE_NS + (left_ns % MINUTE_NS != 0);
     if (s->unsigned_count > 0)
@@ -43,17 +44,18 @@ static void advise(char *out, size_t bytes, const struct sl_signing_survey *s, b
 }
 
 bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_alarms *t,
-                           const struct sl_signing_survey *s, uint64_t lasts_ns)
+                           const struct sl_signing_survey *s, uint64_t permissive_ns)
 {
     char advice[sizeof(t->list[0].shown.advice)];
     if (w->started_ns == 0)
         w->started_ns = t->now_ns;
-    const uint64_t lasted_ns = t->now_ns - w->started_ns;
-    if (lasted_ns >= lasts_ns) {
+    const uint64_t elapsed_ns = t->now_ns - w->started_ns;
+    if (elapsed_ns >= permissive_ns) {
         sl_alarms_clear(t, SL_ALARM_SIGNING_INCOMPLETE, NULL);
         return false;
     }
-    advise(advice, sizeof(advice), s, is_settled(w, t->now_ns, s), lasts_ns - lasted_ns);
+    format_advice(advice, sizeof(advice), s, is_settled(w, t->now_ns, s),
+                  permissive_ns - elapsed_ns);
     sl_alarms_raise(
         t, SL_ALARM_SIGNING_INCOMPLETE, "", 0, advice,
         "unsigned claims are accepted, so anyone with the cluster key can impersonate any member");

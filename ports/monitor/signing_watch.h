@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The alarms of signed claims: what is left to do while a cluster changes to them
- * (security.signing = permissive). Control thread. */
+/*
+ * The signing-incomplete alarm, which shows the next step of a migration to signed claims
+ * (security.signing = permissive). Runs on the control thread.
+ */
 #include "ports/monitor/alarms.h"
 
 __BEGIN_DECLS
 
-/* Counts the members whose claims this node has. */
+/* Signing status of the live members. */
 struct sl_signing_survey {
     uint32_t member_count;
     uint32_t unsigned_count;                   /* members whose claim is not signed */
@@ -15,12 +17,14 @@ struct sl_signing_survey {
 
 struct sl_signing_watch {
     uint64_t started_ns;
-    uint64_t signed_ns; /* since when all members have signed; 0: some have not */
+    uint64_t signed_ns; /* time since which all members have been signing, or 0 */
 };
 
-/* Call it once a second. lasts_ns: how long after its start the node takes unsigned claims. Returns
- * whether it still does. */
+/*
+ * Update the alarm once per second. Return false once `permissive_ns` has elapsed since the first
+ * call.
+ */
 bool sl_signing_watch_look(struct sl_signing_watch *watch, struct sl_alarms *alarms,
-                           const struct sl_signing_survey *survey, uint64_t lasts_ns);
+                           const struct sl_signing_survey *survey, uint64_t permissive_ns);
 
 __END_DECLS

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The planes-swapped alarm. */
 #include "ports/monitor/swap_watch.h"
 
 #include "lib/base/common_bits.h"
@@ -7,25 +8,29 @@
 #define SAMPLE 8 /* members that are compared */
 
 /* Leading bits that two addresses have in common; 0 if they are of different families. */
-static uint32_t likeness(const struct sl_endpoint *a, const struct sl_endpoint *b)
+static uint32_t common_prefix_bits(const struct sl_endpoint *a, const struct sl_endpoint *b)
 {
     if (!sl_endpoint_is_set(a) || sl_endpoint_is_v4(a) != sl_endpoint_is_v4(b))
         return 0;
     return sl_common_bits(a->ip, b->ip);
 }
 
-/* Is the member's second address more like the other's first one than like its second one? */
-static bool is_second_like_first(const struct sl_member_info *m, const struct sl_member_info *other)
+/*
+ * Return true if m's plane b address is closer to the other's plane a address than to its plane b
+ * address.
+ */
+static bool plane_b_matches_plane_a(const struct sl_member_info *m,
+                                    const struct sl_member_info *other)
 {
     const struct sl_endpoint *first = sl_endpoint_is_v4(&m->second) ? &other->v4 : &other->v6;
-    return likeness(first, &m->second) > likeness(&other->second, &m->second);
+    return common_prefix_bits(first, &m->second) > common_prefix_bits(&other->second, &m->second);
 }
 
-/* Addresses in routed networks may look swapped, so a member that answers does not count. */
+/* Addresses in routed networks can appear swapped, so ignore members that have a working path. */
 static bool is_swapped(const struct sl_member_info *m, const struct sl_member_info *self)
 {
     return m->paths[0] != SL_PATH_UP && m->paths[1] != SL_PATH_UP &&
-           is_second_like_first(m, self) && is_second_like_first(self, m);
+           plane_b_matches_plane_a(m, self) && plane_b_matches_plane_a(self, m);
 }
 
 void sl_swap_watch_look(struct sl_alarms *alarms, const struct sl_node_access *node,
@@ -33,7 +38,7 @@ void sl_swap_watch_look(struct sl_alarms *alarms, const struct sl_node_access *n
 {
     struct sl_member_info all[SAMPLE];
     const struct sl_member_info *swapped = NULL;
-    int lead = 0; /* of the swapped members over the others */
+    int lead = 0; /* swapped members minus the others */
     if (!sl_endpoint_is_set(&self->second))
         return;
     const int count = node->members(node->context, 0, all, SAMPLE);
