@@ -126,7 +126,7 @@ static void report_joined(struct sl_reporter *r, const struct sl_feed_event *eve
     struct sl_node_info info = {0};
     if (seed.text[0] == '\0') {
         sl_log_event_line(SL_LOG_NOTICE, &fields,
-                          "begins cluster '%s', because no other seed has answered", r->cluster);
+                          "bootstrapped cluster '%s' because no other seed responded", r->cluster);
         return;
     }
     r->node->info(r->node->context, &info);
@@ -148,18 +148,18 @@ static void report_left(struct sl_reporter *r, const struct sl_feed_event *event
     uint32_t others = sl_node_live_count(&info);
     if (stats.engine.leave_incomplete != 0)
         sl_log_event_line(SL_LOG_WARNING, &fields,
-                          "has left before all its events were sent, so the last ones are lost; "
-                          "after many events, wait some seconds before you stop the node");
+                          "left before all user events were sent, so the last ones are lost; after "
+                          "a burst of events, wait a few seconds before stopping the node");
     if (informed > 0)
         sl_log_event_line(SL_LOG_NOTICE, &fields,
                           "has left the cluster: %" PRIu64 " of %u other members were informed",
                           informed, others);
     else if (others > 0)
         sl_log_event_line(SL_LOG_WARNING, &fields,
-                          "has left the cluster, but no other member was informed: their probes "
-                          "will fail, and they will declare this node dead");
+                          "left the cluster, but no other member was informed, so they will "
+                          "declare this node dead");
     else
-        sl_log_event_line(SL_LOG_NOTICE, &fields, "has left the cluster: there is no other member");
+        sl_log_event_line(SL_LOG_NOTICE, &fields, "left the cluster: there is no other member");
 }
 
 void sl_reporter_poll_events(struct sl_reporter *r, uint64_t now_ns)

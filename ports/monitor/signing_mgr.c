@@ -53,5 +53,5 @@ void sl_signing_mgr_poll(struct sl_signing_mgr *k, const struct sl_engine_reader
     k->is_over = !sl_signing_watch_look(&k->watch, alarms, &survey, permissive_ns);
     if (k->is_over)
         SL_LOG(SL_LOG_NOTICE,
-               "security.permissive_for is over: claims count only if they are signed");
+               "security.permissive_for has elapsed: unsigned claims are now rejected");
 }
