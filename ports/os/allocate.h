@@ -5,8 +5,11 @@
 
 #include "lib/api/arena.h"
 
-/* After a dry run (arena.h): gives the arena the memory that the run counted. Returns it, for
- * free(). NULL: there is none, and the arena stays dry, so the next run fails as well. */
+/*
+ * Back an arena with zeroed memory of the size that its dry run measured (arena.h). Return the
+ * memory, which the caller frees, or NULL if allocation fails; the arena then stays in dry-run
+ * mode.
+ */
 static inline void *sl_arena_allocate(struct sl_arena *arena)
 {
     void *memory = aligned_alloc(SL_CACHE_LINE, arena->used_bytes);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The broker process and its client, connected by a SOCK_SEQPACKET socket pair. */
 #include "ports/os/broker.h"
 
 #include <errno.h>
@@ -25,38 +26,38 @@ static struct {
     } jobs[JOBS_MAX];
     uint8_t count;
     uid_t node;
-    int socket;      /* the node's end; -1 in the opener, and if there is none */
-    bool is_late;    /* the answer to the last request has not come yet */
+    int socket;      /* the daemon's end; -1 in the broker or if there is no broker */
+    bool is_late;    /* the last request timed out, and its reply is outstanding */
     bool has_ended;  /* a call has found the socket closed; any thread reads it */
-    bool is_running; /* this process is the opener */
+    bool is_running; /* this process is the broker */
     int held;
 } broker = {.socket = -1, .held = -1};
 
-static pthread_mutex_t one_caller = PTHREAD_MUTEX_INITIALIZER; /* guards the socket and is_late */
+static pthread_mutex_t request_lock = PTHREAD_MUTEX_INITIALIZER; /* guards the socket and is_late */
 
-/* A job's result, with room for its descriptor. */
-struct answer {
+/* A job's result, with a control buffer for its descriptor. */
+struct reply {
     int result;
     struct iovec data;
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
     struct msghdr message;
 };
 
-static void prepare(struct answer *a, int result)
+static void init_reply(struct reply *a, int result)
 {
-    *a = (struct answer){.result = result, .data = {&a->result, sizeof(a->result)}};
+    *a = (struct reply){.result = result, .data = {&a->result, sizeof(a->result)}};
     a->message = (struct msghdr){.msg_iov = &a->data,
                                  .msg_iovlen = 1,
                                  .msg_control = a->control,
                                  .msg_controllen = result > 0 ? sizeof(a->control) : 0};
 }
 
-/* ---- the opener's process ---- */
+/* ---- Broker side ---- */
 
 static void send_result(int node, int result)
 {
-    struct answer a;
-    prepare(&a, result);
+    struct reply a;
+    init_reply(&a, result);
     struct cmsghdr *header = CMSG_FIRSTHDR(&a.message);
     if (header != NULL) {
         *header = (struct cmsghdr){
@@ -68,8 +69,11 @@ static void send_result(int node, int result)
         close(result);
 }
 
-/* Signals that end the node stay blocked here. CHOWN gives the control socket to its group. */
-static _Noreturn void serve(int node)
+/*
+ * Termination signals stay blocked in the broker. CAP_CHOWN is for setting the control socket's
+ * group.
+ */
+static _Noreturn void broker_main(int node)
 {
     uint8_t i;
     broker.is_running = true;
@@ -79,7 +83,7 @@ static _Noreturn void serve(int node)
     (void)sl_privilege_keep(SL_CAN(DAC_OVERRIDE) | SL_CAN(CHOWN));
     while (recv(node, &i, 1, 0) == 1 && i < broker.count)
         send_result(node, broker.jobs[i].run(broker.jobs[i].path, broker.jobs[i].context));
-    close_range(STDIN_FILENO, STDERR_FILENO, 0); /* a reader of the log need not wait */
+    close_range(STDIN_FILENO, STDERR_FILENO, 0); /* let log readers see EOF now */
     struct pollfd held = {.fd = broker.held, .events = POLLIN};
     if (held.fd >= 0)
         poll(&held, 1, HOLD_MS);
@@ -95,13 +99,13 @@ void sl_broker_hold(int connection)
     broker.held = dup(connection);
 }
 
-int sl_broker_file(const char *path, const void *none)
+int sl_broker_file(const char *path, const void *unused)
 {
-    (void)none;
+    (void)unused;
     return sl_privilege_open(path, O_RDONLY, broker.node);
 }
 
-/* ---- the node ---- */
+/* ---- Daemon side ---- */
 
 void sl_broker_add(sl_broker_job job, const char *path, const void *context)
 {
@@ -110,8 +114,8 @@ void sl_broker_add(sl_broker_job job, const char *path, const void *context)
         broker.jobs[broker.count++] = (typeof(broker.jobs[0])){job, path, context};
 }
 
-/* Returns the job's number, or opener.count. */
-static uint8_t find(sl_broker_job job, const char *path)
+/* Return the job's index, or broker.count if it is not registered. */
+static uint8_t find_job(sl_broker_job job, const char *path)
 {
     uint8_t i = 0;
     while (i < broker.count &&
@@ -122,7 +126,7 @@ static uint8_t find(sl_broker_job job, const char *path)
 
 bool sl_broker_has(sl_broker_job job, const char *path)
 {
-    return broker.socket >= 0 && find(job, path) < broker.count;
+    return broker.socket >= 0 && find_job(job, path) < broker.count;
 }
 
 int sl_broker_start(uid_t node)
@@ -133,21 +137,21 @@ int sl_broker_start(uid_t node)
         return -errno;
     const pid_t child = fork();
     if (child == 0)
-        serve(ends[1]);
+        broker_main(ends[1]);
     const int error = child < 0 ? -errno : 0;
     close(ends[1]);
     broker.socket = ends[0];
     return error;
 }
 
-static int receive_result(int patience_ms)
+static int receive_result(int timeout_ms)
 {
     struct pollfd ready = {.fd = broker.socket, .events = POLLIN};
-    struct answer a;
-    broker.is_late = TEMP_FAILURE_RETRY(poll(&ready, 1, patience_ms)) <= 0;
+    struct reply a;
+    broker.is_late = TEMP_FAILURE_RETRY(poll(&ready, 1, timeout_ms)) <= 0;
     if (broker.is_late)
         return -ETIMEDOUT;
-    prepare(&a, 1);
+    init_reply(&a, 1);
     const bool has_ended = recvmsg(broker.socket, &a.message, MSG_CMSG_CLOEXEC) <= 0;
     __atomic_store_n(&broker.has_ended, has_ended, __ATOMIC_RELAXED);
     if (has_ended || a.result <= 0)
@@ -159,7 +163,7 @@ static int receive_result(int patience_ms)
     return a.result;
 }
 
-static int ask(uint8_t number)
+static int request_job(uint8_t number)
 {
     const int unwanted = broker.is_late ? receive_result(0) : 0;
     if (unwanted > 0)
@@ -174,9 +178,9 @@ int sl_broker_run(sl_broker_job job, const char *path, const void *context)
 {
     if (!sl_broker_has(job, path))
         return job(path, context);
-    pthread_mutex_lock(&one_caller);
-    const int result = ask(find(job, path));
-    pthread_mutex_unlock(&one_caller);
+    pthread_mutex_lock(&request_lock);
+    const int result = request_job(find_job(job, path));
+    pthread_mutex_unlock(&request_lock);
     return result;
 }
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The opener: a small process that keeps the user who started the node, and opens for the sandboxed
- * node what its configuration names. Its jobs are fixed before it starts. The node sends nothing
- * but the number of a job, and gets a descriptor or an error back.
+ * Privilege separation. The broker is a child process that keeps the original user ID and opens
+ * configured files and sockets for the sandboxed daemon. Its jobs are fixed before it forks. The
+ * daemon sends only a job index, and receives a descriptor or an error.
  *
- * A process has at most one opener. Without one, as in the command line and in an embedded node,
- * each job runs in the caller. Any thread may run a job; all else is for the control thread.
+ * A process has at most one broker. Without one, as in the CLI and embedded nodes, jobs run in the
+ * caller. Any thread may run a job; setup and teardown belong to the control thread.
  */
 #include <stdbool.h>
 #include <sys/types.h>
@@ -15,38 +15,53 @@ __BEGIN_DECLS
 
 #define SL_BROKER_PATIENCE_MS 2000
 
-/* Returns a descriptor, 0 if it has none to give, or -errno. */
+/* A job returns a descriptor, 0 for success without a descriptor, or -errno. */
 typedef int (*sl_broker_job)(const char *path, const void *context);
 
-/* Adds a job before the start, unless `path` is empty. The arguments must outlive the opener. */
+/*
+ * Register a job before sl_broker_start(). An empty path is ignored. The arguments must outlive the
+ * broker.
+ */
 void sl_broker_add(sl_broker_job job, const char *path, const void *context);
 
-/* Whether the job was added for this path. Any thread. */
+/* Return true if the broker was started with this job and path. */
 bool sl_broker_has(sl_broker_job job, const char *path);
 
-/* Call it before the process has threads or secrets. node: the user that the node will become. 0 or
- * -errno. */
+/*
+ * Fork the broker. Call this before creating threads or loading secrets. `node` is the UID that the
+ * daemon will switch to. Return 0 or -errno.
+ */
 int sl_broker_start(uid_t node);
 
-/* Runs the job in the opener if it was added, and else here. -ETIMEDOUT: the opener hangs; only the
- * first such call waits. -EPIPE: it has ended. */
+/*
+ * Run a job in the broker if it is registered, and otherwise in the caller. Return its result,
+ * -EPIPE if the broker has exited, or -ETIMEDOUT. After a timeout, calls fail immediately until the
+ * broker responds.
+ */
 int sl_broker_run(sl_broker_job job, const char *path, const void *context);
 
-/* Whether a call has found that the opener has ended. */
+/* Return true if a call has detected that the broker exited. */
 bool sl_broker_has_ended(void);
 
-/* Lets the opener end, and forgets its jobs. */
+/* Close the connection, which makes the broker exit, and unregister all jobs. */
 void sl_broker_stop(void);
 
-/* The job that opens a regular file for reading. It follows no link of the node's user. */
-int sl_broker_file(const char *path, const void *none);
+/*
+ * Job that opens a regular file for reading. It rejects symbolic links that the daemon's user
+ * controls.
+ */
+int sl_broker_file(const char *path, const void *unused);
 
-/* Opens a file for reading. If the opener has that job, it does it, so a file system that hangs
- * stops only the opener. Returns the descriptor or -errno. */
+/*
+ * Open a file for reading, through the broker if it is registered, so that a hung file system
+ * blocks only the broker. Return a descriptor or -errno.
+ */
 int sl_broker_read(const char *path);
 
-/* A job calls it: the opener keeps this connection open instead of the last one, even if the node
- * is killed. After the node's end it waits up to a second for the peer to send something on it. */
+/*
+ * Called by a job to keep a connection open in the broker, replacing the previous one. When the
+ * daemon exits or is killed, the broker holds it until the peer sends data, for up to one second.
+ */
 void sl_broker_hold(int connection);
 
 __END_DECLS

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Loading and saving of signing keys and certificates. */
 #include "ports/os/credential_file.h"
 
 #include <errno.h>
@@ -13,8 +14,10 @@
 #include "ports/os/folder.h"
 #include "ports/os/key_file.h"
 
-/* Nobody else may read a private key, or write a file that decides which keys this node trusts.
- * A node's key comes by the same means as its key file, so the same rule applies. */
+/*
+ * Other users must not read a private key or modify a trust anchor. A node key is deployed like the
+ * cluster key file, so it follows the same rule.
+ */
 static mode_t forbidden_mode(const struct stat *file, enum sl_credential_kind kind)
 {
     const struct sl_key_user user = sl_key_user_of_process();
@@ -24,20 +27,20 @@ static mode_t forbidden_mode(const struct stat *file, enum sl_credential_kind ki
 }
 
 static int check_file(const char *path, enum sl_credential_kind kind, int fd, char *errbuf,
-                      size_t why_bytes)
+                      size_t errbuf_size)
 {
     struct stat file;
     bool is_private = sl_credential_is_private(kind);
     if (fstat(fd, &file) != 0)
-        return sl_refuse(errno, errbuf, why_bytes, "%s: %s", path, strerror(errno));
+        return sl_refuse(errno, errbuf, errbuf_size, "%s: %s", path, strerror(errno));
     if (S_ISDIR(file.st_mode))
-        return sl_refuse(EISDIR, errbuf, why_bytes, "%s: " SL_IS_A_FOLDER, path);
+        return sl_refuse(EISDIR, errbuf, errbuf_size, "%s: " SL_IS_A_FOLDER, path);
     if (!S_ISREG(file.st_mode) || file.st_size > SL_CREDENTIAL_BYTES)
-        return sl_refuse(EINVAL, errbuf, why_bytes,
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "%s: this is not a valid %s; `starling cert` makes one", path,
                          sl_credential_kind_name(kind));
     if ((file.st_mode & forbidden_mode(&file, kind)) != 0)
-        return sl_refuse(EPERM, errbuf, why_bytes,
+        return sl_refuse(EPERM, errbuf, errbuf_size,
                          "%s: others may %s it (mode %04o); run `chmod %s %s`%s", path,
                          is_private ? "read or write" : "write", file.st_mode & 07777,
                          is_private ? "600" : "644", path,
@@ -46,36 +49,36 @@ static int check_file(const char *path, enum sl_credential_kind kind, int fd, ch
 }
 
 static int read_file(const char *path, enum sl_credential_kind kind, int fd,
-                     struct sl_credential *out, char *errbuf, size_t why_bytes)
+                     struct sl_credential *out, char *errbuf, size_t errbuf_size)
 {
-    char text[SL_CREDENTIAL_BYTES], wrong[SL_CREDENTIAL_WHY / 2];
-    int error = check_file(path, kind, fd, errbuf, why_bytes);
+    char text[SL_CREDENTIAL_BYTES], parse_error[SL_CREDENTIAL_WHY / 2];
+    int error = check_file(path, kind, fd, errbuf, errbuf_size);
     if (error != 0)
         return error;
     ssize_t bytes = read(fd, text, sizeof(text));
     if (bytes < 0)
-        return sl_refuse(errno, errbuf, why_bytes, "%s: %s", path, strerror(errno));
-    error = sl_credential_parse(text, (size_t)bytes, out, wrong, sizeof(wrong));
+        return sl_refuse(errno, errbuf, errbuf_size, "%s: %s", path, strerror(errno));
+    error = sl_credential_parse(text, (size_t)bytes, out, parse_error, sizeof(parse_error));
     explicit_bzero(text, sizeof(text));
     if (error != 0)
-        return sl_refuse(-error, errbuf, why_bytes, "%s: %s; `starling cert` makes such files",
-                         path, wrong);
+        return sl_refuse(-error, errbuf, errbuf_size, "%s: %s; `starling cert` makes such files",
+                         path, parse_error);
     if (out->kind != kind)
-        return sl_refuse(EBADMSG, errbuf, why_bytes,
+        return sl_refuse(EBADMSG, errbuf, errbuf_size,
                          "%s: this is a file of kind '%s', and not '%s'", path,
                          sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
     return 0;
 }
 
 int sl_credential_load(const char *path, enum sl_credential_kind kind, struct sl_credential *out,
-                       char *errbuf, size_t why_bytes)
+                       char *errbuf, size_t errbuf_size)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
-        return sl_refuse(errno, errbuf, why_bytes,
+        return sl_refuse(errno, errbuf, errbuf_size,
                          "%s: %s; `starling help cert` says how to make the %s", path,
                          strerror(errno), sl_credential_kind_name(kind));
-    int error = read_file(path, kind, fd, out, errbuf, why_bytes);
+    int error = read_file(path, kind, fd, out, errbuf, errbuf_size);
     close(fd);
     return error;
 }
@@ -103,36 +106,36 @@ int sl_credential_save(const char *path, const struct sl_credential *credential)
 
 int sl_node_credentials_load(const struct sl_credential_names *paths,
                              const struct sl_config *config, uint64_t wall_s,
-                             struct sl_node_credentials *out, char *errbuf, size_t why_bytes)
+                             struct sl_node_credentials *out, char *errbuf, size_t errbuf_size)
 {
     struct sl_credential_set set = {.names = *paths, .has_authority = paths->authority[0] != '\0'};
     int error = sl_credential_load(paths->node_key, SL_CREDENTIAL_NODE_KEY, &set.node_key, errbuf,
-                                   why_bytes);
+                                   errbuf_size);
     if (error == 0 && set.has_authority)
         error = sl_credential_load(paths->authority, SL_CREDENTIAL_AUTHORITY, &set.authority,
-                                   errbuf, why_bytes);
+                                   errbuf, errbuf_size);
     if (error == 0 && set.has_authority)
         error = sl_credential_load(paths->certificate, SL_CREDENTIAL_CERTIFICATE, &set.certificate,
-                                   errbuf, why_bytes);
+                                   errbuf, errbuf_size);
     if (error == 0)
-        error = sl_node_credentials_take(&set, config, wall_s, out, errbuf, why_bytes);
+        error = sl_node_credentials_take(&set, config, wall_s, out, errbuf, errbuf_size);
     explicit_bzero(&set.node_key, sizeof(set.node_key));
     sl_secret_scrub();
     return error;
 }
 
 int sl_certificate_reload(const char *path, const struct sl_config *config,
-                          struct sl_certificate *out, char *errbuf, size_t why_bytes)
+                          struct sl_certificate *out, char *errbuf, size_t errbuf_size)
 {
     struct sl_credential parsed;
     const int fd = sl_broker_read(path);
     if (fd < 0)
-        return sl_refuse(-fd, errbuf, why_bytes,
+        return sl_refuse(-fd, errbuf, errbuf_size,
                          "%s: %s; restore the certificate, and reload again", path, strerror(-fd));
-    int rc = read_file(path, SL_CREDENTIAL_CERTIFICATE, fd, &parsed, errbuf, why_bytes);
+    int rc = read_file(path, SL_CREDENTIAL_CERTIFICATE, fd, &parsed, errbuf, errbuf_size);
     close(fd);
     if (rc == 0)
-        rc = sl_certificate_check_renewal(path, &parsed, config, errbuf, why_bytes);
+        rc = sl_certificate_check_renewal(path, &parsed, config, errbuf, errbuf_size);
     if (rc == 0)
         *out = parsed.certificate;
     explicit_bzero(&parsed, sizeof(parsed)); /* the file may hold a private key by mistake */

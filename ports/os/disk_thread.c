@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Background thread for file I/O. */
 #include "ports/os/disk_thread.h"
 
 #include <errno.h>
@@ -8,8 +9,8 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-/* The bell without a job ends the thread. */
-static void *serve(void *thread)
+/* A wakeup without a pending job stops the thread. */
+static void *disk_thread_main(void *thread)
 {
     struct sl_disk_thread *t = thread;
     while (TEMP_FAILURE_RETRY(sem_wait(&t->bell)) == 0 &&
@@ -24,7 +25,7 @@ static void *serve(void *thread)
 int sl_disk_thread_open(struct sl_disk_thread *t)
 {
     sem_init(&t->bell, 0, 0);
-    const int error = pthread_create(&t->thread, NULL, serve, t);
+    const int error = pthread_create(&t->thread, NULL, disk_thread_main, t);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "cannot start a thread for files: %s; see the limits of this process",
                strerror(error));

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A thread that does one job on a file whenever the loop's thread asks, so that the loop never
- * waits for a disk. From sl_disk_thread_begin() until the result is taken, the job owns its data.
+/*
+ * Runs a file I/O job on a background thread, so that the event loop never blocks on a disk. The
+ * job has exclusive access to its data from submission until its result is collected.
  */
 #include <pthread.h>
 #include <semaphore.h>
@@ -14,27 +15,29 @@ __BEGIN_DECLS
 #define SL_DISK_PATIENCE_NS 2000000000ull
 
 struct sl_disk_thread {
-    int (*job)(void *context); /* set by the owner, like the next two fields; the others are 0 */
+    int (*job)(void *context); /* the caller sets job, context, and wake, and zeroes the rest */
     void *context;
-    struct sl_wake *wake; /* called after each job; or NULL */
+    struct sl_wake *wake; /* signaled after each job; may be NULL */
     pthread_t thread;
     sem_t bell;
-    uint64_t began_ns; /* 0: no job runs, and no result waits */
-    bool is_asked;     /* set by the loop's thread, cleared by this one after writing `result` */
+    uint64_t began_ns; /* 0 if no job is running and no result is pending */
+    bool is_asked;     /* set by the submitter; cleared by the thread after it writes `result` */
     int result;
 };
 
-/* 0, or -errno after logging one line. */
+/* Start the thread. Return 0, or log an error and return -errno. */
 int sl_disk_thread_open(struct sl_disk_thread *thread);
 
-/* Starts the job. The last result must have been taken. */
+/* Run the job once. The previous result must have been collected. */
 void sl_disk_thread_begin(struct sl_disk_thread *thread);
 
-/* Returns true and the result once for a job that has ended. A job that has taken more than
- * SL_DISK_PATIENCE_NS gives -ETIMEDOUT at each call until then, and goes on. */
+/*
+ * Collect the result of a finished job and return true. A job that exceeds SL_DISK_PATIENCE_NS
+ * keeps running, and yields -ETIMEDOUT on every call until it finishes.
+ */
 bool sl_disk_thread_take(struct sl_disk_thread *thread, int *result);
 
-/* Waits for a job that has begun, and ends the thread. */
+/* Wait for any running job, and stop the thread. */
 void sl_disk_thread_close(struct sl_disk_thread *thread);
 
 __END_DECLS

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Cluster key file I/O and permission checks. */
 #include "ports/os/key_file.h"
 #include "lib/base/hex.h"
 #include "lib/base/refuse.h"
@@ -34,7 +35,7 @@ mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_u
     return file->st_uid == 0 && is_own_group ? 037 : 077;
 }
 
-static int refuse_unread(const char *path, int error, char *errbuf)
+static int report_read_error(const char *path, int error, char *errbuf)
 {
     if (error == ENOENT)
         return sl_refuse(
@@ -60,7 +61,7 @@ static int check_file(const char *path, const struct stat *file, const struct sl
                       char *errbuf)
 {
     if (!S_ISREG(file->st_mode) || file->st_size > SL_KEY_FILE_BYTES)
-        return refuse_unread(path, S_ISDIR(file->st_mode) ? EISDIR : EINVAL, errbuf);
+        return report_read_error(path, S_ISDIR(file->st_mode) ? EISDIR : EINVAL, errbuf);
     if (user != NULL && file->st_uid != user->uid && file->st_uid != 0)
         return sl_refuse(
             EPERM, errbuf, SL_KEY_FILE_WHY,
@@ -78,29 +79,31 @@ static int check_file(const char *path, const struct stat *file, const struct sl
 
 static int read_keys(const char *path, int fd, struct sl_key_ring *ring, char *errbuf)
 {
-    char text[SL_KEY_FILE_BYTES], wrong[SL_KEY_FILE_WHY / 2];
+    char text[SL_KEY_FILE_BYTES], parse_error[SL_KEY_FILE_WHY / 2];
     const ssize_t bytes = read(fd, text, sizeof(text));
     if (bytes < 0)
-        return refuse_unread(path, errno, errbuf);
-    const int error = sl_key_text_read(text, (size_t)bytes, ring, wrong, sizeof(wrong));
+        return report_read_error(path, errno, errbuf);
+    const int error = sl_key_text_read(text, (size_t)bytes, ring, parse_error, sizeof(parse_error));
     explicit_bzero(text, sizeof(text));
     if (error == 0)
         return 0;
     explicit_bzero(ring, sizeof(*ring));
-    return sl_refuse(-error, errbuf, SL_KEY_FILE_WHY, "key file %s: %s", path, wrong);
+    return sl_refuse(-error, errbuf, SL_KEY_FILE_WHY, "key file %s: %s", path, parse_error);
 }
 
-/* Reads and closes a file. fd: or -errno. Sets *file to its state after the reading, which shows a
- * write that came in between. */
-static int take_file(const char *path, int fd, const struct sl_key_user *user, struct stat *file,
-                     struct sl_key_ring *ring, char *errbuf)
+/*
+ * Load keys from `fd`, which may be -errno, and close it. *file is updated after the read, so that
+ * it reveals a concurrent write.
+ */
+static int load_and_close(const char *path, int fd, const struct sl_key_user *user,
+                          struct stat *file, struct sl_key_ring *ring, char *errbuf)
 {
     memset(file, 0, sizeof(*file));
     memset(ring, 0, sizeof(*ring));
     if (fd < 0)
-        return refuse_unread(path, -fd, errbuf);
+        return report_read_error(path, -fd, errbuf);
     int error = fstat(fd, file) == 0 ? check_file(path, file, user, errbuf)
-                                     : refuse_unread(path, errno, errbuf);
+                                     : report_read_error(path, errno, errbuf);
     if (error == 0)
         error = read_keys(path, fd, ring, errbuf);
     (void)fstat(fd, file);
@@ -113,7 +116,7 @@ int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl
 {
     struct stat file;
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    return take_file(path, fd < 0 ? -errno : fd, user, &file, ring, errbuf);
+    return load_and_close(path, fd < 0 ? -errno : fd, user, &file, ring, errbuf);
 }
 
 /* ---- following ---- */
@@ -122,10 +125,10 @@ int sl_key_follower_read(const struct sl_key_follower *f, struct sl_key_ring *ri
                          char errbuf[SL_KEY_FILE_WHY])
 {
     struct stat file;
-    return take_file(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
+    return load_and_close(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
 }
 
-/* The time of the last change of status also moves with the mode, the owner and every write. */
+/* Use ctime, which covers changes of mode and owner as well as writes. */
 static bool is_unchanged(const struct stat *a, const struct stat *b)
 {
     return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
@@ -136,7 +139,7 @@ int sl_key_follower_look(struct sl_key_follower *f, uint64_t now_ns, struct sl_k
                          char errbuf[SL_KEY_FILE_WHY])
 {
     struct stat file;
-    const int error = take_file(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
+    const int error = load_and_close(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
     /* The keys are compared, too, because some file systems have coarse times. */
     const struct sl_key_note keys = sl_key_ring_note(ring);
     if (error != f->error || !is_unchanged(&file, &f->file) ||
@@ -153,12 +156,11 @@ int sl_key_follower_look(struct sl_key_follower *f, uint64_t now_ns, struct sl_k
 
 /* ---- writing ---- */
 
-static size_t print_key(char *out, size_t room_bytes, const struct sl_group_key *key)
+static size_t print_key(char *out, size_t size, const struct sl_group_key *key)
 {
     char digits[2 * SL_SECRET_BYTES + 1];
-    const int length =
-        snprintf(out, room_bytes, "%s %s\n", sl_suite_name((enum sl_suite)key->suite),
-                 sl_hex_write(digits, key->secret, SL_SECRET_BYTES));
+    const int length = snprintf(out, size, "%s %s\n", sl_suite_name((enum sl_suite)key->suite),
+                                sl_hex_write(digits, key->secret, SL_SECRET_BYTES));
     explicit_bzero(digits, sizeof(digits));
     return (size_t)length;
 }
@@ -173,12 +175,12 @@ size_t sl_key_file_print(const struct sl_key_ring *ring, char text[SL_KEY_FILE_B
     return length;
 }
 
-/* Fills an empty file. 0 or -errno. */
+/* Write the keys to an empty file and sync it. Return 0 or -errno. */
 static int write_keys(int fd, const struct sl_key_ring *ring)
 {
     char text[SL_KEY_FILE_BYTES];
     const size_t length = sl_key_file_print(ring, text);
-    errno = ENOSPC; /* a short write sets none */
+    errno = ENOSPC; /* a short write does not set errno */
     const int error = write(fd, text, length) == (ssize_t)length && fsync(fd) == 0 ? 0 : -errno;
     explicit_bzero(text, sizeof(text));
     return error;
@@ -204,25 +206,25 @@ int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_group_ke
 
 int sl_key_file_replace(const char *path, const struct sl_key_ring *ring)
 {
-    char fresh[PATH_MAX];
+    char temp_path[PATH_MAX];
     struct stat old;
     if (lstat(path, &old) != 0)
         return -errno;
-    /* The link may be a node's, which must not choose where root writes. */
+    /* The daemon's user could use a symbolic link to redirect a write by root. */
     if (S_ISLNK(old.st_mode))
         return -ELOOP;
-    if (snprintf(fresh, sizeof(fresh), "%s.XXXXXX", path) >= (int)sizeof(fresh))
+    if (snprintf(temp_path, sizeof(temp_path), "%s.XXXXXX", path) >= (int)sizeof(temp_path))
         return -ENAMETOOLONG;
-    const int fd = mkostemp(fresh, O_CLOEXEC);
+    const int fd = mkostemp(temp_path, O_CLOEXEC);
     if (fd < 0)
         return -errno;
-    const bool is_alike =
+    const bool has_metadata =
         fchown(fd, old.st_uid, old.st_gid) == 0 && fchmod(fd, old.st_mode & 0740) == 0;
-    int error = is_alike ? write_keys(fd, ring) : -errno;
+    int error = has_metadata ? write_keys(fd, ring) : -errno;
     close(fd);
-    if (error == 0 && rename(fresh, path) != 0)
+    if (error == 0 && rename(temp_path, path) != 0)
         error = -errno;
     if (error != 0)
-        unlink(fresh);
+        unlink(temp_path);
     return error;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* UNIX socket I/O that is safe against lingering descriptors. */
 #include "ports/os/local_peer.h"
 
 #include <errno.h>
@@ -106,12 +107,12 @@ void sl_local_peer_close(int fd)
     shutdown(fd, SHUT_RDWR); /* nothing more arrives */
     do
         got = sl_local_peer_receive(fd, unread, sizeof(unread));
-    while (got > 0 || got == -ECONNRESET); /* that error comes once, and may precede bytes */
+    while (got > 0 || got == -ECONNRESET); /* ECONNRESET is reported once; data may follow */
     if (got != -EPROTO) {
         close(fd);
         return;
     }
-    /* Without a thread the socket stays open, and counts as waiting. */
+    /* If thread creation fails, the socket stays open and keeps counting against the limit. */
     __atomic_fetch_add(&waiting, 1, __ATOMIC_RELAXED);
     if (pthread_create(&thread, NULL, close_and_wait, (void *)(intptr_t)fd) == 0)
         pthread_detach(thread);

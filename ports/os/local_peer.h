@@ -1,28 +1,35 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* UNIX stream sockets whose peer may be any user. He can attach a descriptor to his bytes, and the
- * thread that drops it last waits as long as he has chosen (SO_LINGER). recv() and close() drop
- * such descriptors; these functions never do. Any thread. */
+/*
+ * UNIX stream sockets with untrusted peers. A peer can pass a descriptor with SO_LINGER set, which
+ * blocks whichever thread drops its last reference. Plain recv() and close() can do that; these
+ * functions never do so on the calling thread. Thread-safe.
+ */
 #include <stdbool.h>
 #include <sys/socket.h>
 #include <time.h>
 
 __BEGIN_DECLS
 
-/* Returns who the peer was when it connected; without a peer, process 0 of user and group -1. */
+/* Return the peer's credentials (SO_PEERCRED), or PID 0 with UID and GID -1 on failure. */
 struct ucred sl_local_peer(int fd);
 
 /* Like listen(). From Linux 6.16 on, the kernel then refuses the peers' descriptors. */
 int sl_local_peer_listen(int fd, int backlog);
 
-/* Returns a non-blocking connection, or -errno. -EBUSY: `waiting_max` threads of
- * sl_local_peer_close() wait already, and the connection might need another one. */
+/*
+ * Accept a nonblocking connection, or return -errno. Return -EBUSY while `waiting_max` background
+ * closes are in progress.
+ */
 int sl_local_peer_accept(int listener, unsigned waiting_max);
 
-/* Returns the number of bytes, or -errno, and never waits. -EPROTO: they carry a descriptor. */
+/*
+ * Receive without blocking. Return the byte count, -EPROTO if the data carries a descriptor, or
+ * another -errno.
+ */
 ssize_t sl_local_peer_receive(int fd, void *out, size_t bytes);
 
-/* Closes a connection; in a thread of its own if a descriptor is in it. */
+/* Close a connection, on a background thread if it has a queued descriptor. */
 void sl_local_peer_close(int fd);
 
 /**

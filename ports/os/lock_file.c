@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Lock files based on flock(2). */
 #include "ports/os/lock_file.h"
 
 #include <errno.h>
@@ -9,11 +10,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#define TRY_MS 20
+#define RETRY_MS 20
 
 /* Refuses another user's file, because that user could hold the lock. Refuses a hard link,
  * because the holder writes into the file. */
-static int open_own(const char *path)
+static int open_private_file(const char *path)
 {
     struct stat file;
     int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -30,7 +31,7 @@ static int open_own(const char *path)
 }
 
 /* The previous holder may have removed the file after this process opened it. */
-static bool is_there(const char *path, int fd)
+static bool is_still_linked(const char *path, int fd)
 {
     struct stat ours, there;
     return fstat(fd, &ours) == 0 && stat(path, &there) == 0 && ours.st_ino == there.st_ino &&
@@ -42,7 +43,7 @@ static void write_holder(int fd)
 {
     const struct sl_process_name self = sl_process_name(getpid());
     ssize_t written = pwrite(fd, &self, sizeof(self), 0);
-    (void)written; /* on a full disk, others cannot name this process */
+    (void)written; /* best effort; the name is used only in messages */
 }
 
 static struct sl_process_name read_holder(int fd)
@@ -53,20 +54,20 @@ static struct sl_process_name read_holder(int fd)
     return is_named ? holder : sl_process_name(0);
 }
 
-int sl_lock_file_take(const char *path, int patience_ms, struct sl_process_name *holder)
+int sl_lock_file_take(const char *path, int timeout_ms, struct sl_process_name *holder)
 {
-    const struct timespec pause = {.tv_nsec = TRY_MS * 1000000};
-    for (;; patience_ms -= TRY_MS) {
-        int fd = open_own(path);
+    const struct timespec pause = {.tv_nsec = RETRY_MS * 1000000};
+    for (;; timeout_ms -= RETRY_MS) {
+        int fd = open_private_file(path);
         if (fd < 0)
             return fd;
-        if (flock(fd, LOCK_EX | LOCK_NB) == 0 && is_there(path, fd)) {
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0 && is_still_linked(path, fd)) {
             write_holder(fd);
             return fd;
         }
         *holder = read_holder(fd);
         close(fd);
-        if (patience_ms <= 0)
+        if (timeout_ms <= 0)
             return -EBUSY;
         nanosleep(&pause, NULL);
     }

@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A lock between processes of one user and root, held while one of them replaces files in a folder.
- * Other users cannot open the lock file, so they cannot block anybody, as they could with a lock on
- * the folder itself. Any thread. */
+/*
+ * Lock file that serializes file replacement among processes of one user and root. Other users
+ * cannot open it, so unlike with a lock on the directory, they cannot block anyone. Thread-safe.
+ */
 #include <sys/cdefs.h>
 
 #include "ports/os/process.h"
 
 __BEGIN_DECLS
 
-/* Creates the file, and waits up to `patience_ms` for others. Returns a descriptor, or -errno;
- * -EBUSY: `holder` has the lock after all that time. */
-int sl_lock_file_take(const char *path, int patience_ms, struct sl_process_name *holder);
+/*
+ * Create and lock the file, waiting up to `timeout_ms`. Return a descriptor or -errno. On -EBUSY,
+ * `holder` identifies the process that has the lock.
+ */
+int sl_lock_file_take(const char *path, int timeout_ms, struct sl_process_name *holder);
 
-/* Also removes the file. */
+/* Remove the file and release the lock. */
 void sl_lock_file_release(const char *path, int fd);
 
 __END_DECLS

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Nonblocking log output in text, JSON, or RFC 5424 format. */
 #include "ports/os/log.h"
 
 #include <errno.h>
@@ -18,14 +19,14 @@
 static const char *const level_names[] = {"error", "warning", "notice", "info", "debug"};
 
 /* Written by the control thread while it reads the configuration, read by every thread. */
-static int least_urgent = SL_LOG_NOTICE;
+static int max_level = SL_LOG_NOTICE;
 static bool is_journal;
 static enum sl_log_form form;
-static char host[65] = "-"; /* unknown, as RFC 5424 writes it */
+static char host[65] = "-"; /* "-" is the NILVALUE of RFC 5424 */
 
-/* Guarded by one_writer, which no thread holds while it waits. */
-static pthread_mutex_t one_writer = PTHREAD_MUTEX_INITIALIZER;
-static uint64_t lost, lost_and_said;
+/* write_lock protects stderr and the variables below. */
+static pthread_mutex_t write_lock = PTHREAD_MUTEX_INITIALIZER;
+static uint64_t lost, lost_reported;
 static bool torn; /* the last line was only written in part */
 
 static __thread const struct sl_log_sink *sink;
@@ -39,12 +40,12 @@ const struct sl_log_sink *sl_log_divert(const struct sl_log_sink *to)
 
 void sl_log_set_level(enum sl_log_level level)
 {
-    __atomic_store_n(&least_urgent, (int)level, __ATOMIC_RELAXED);
+    __atomic_store_n(&max_level, (int)level, __ATOMIC_RELAXED);
 }
 
 bool sl_log_shows(enum sl_log_level level)
 {
-    return (int)level <= __atomic_load_n(&least_urgent, __ATOMIC_RELAXED);
+    return (int)level <= __atomic_load_n(&max_level, __ATOMIC_RELAXED);
 }
 
 const char *sl_log_level_name(enum sl_log_level level)
@@ -70,8 +71,8 @@ void sl_log_set_form(enum sl_log_form chosen)
         snprintf(host, sizeof(host), "%s", names.nodename);
 }
 
-static size_t compose(char line[SL_LOG_LINE_ROOM], enum sl_log_level level,
-                      const struct sl_log_event *event, const char *text)
+static size_t format_line(char line[SL_LOG_LINE_ROOM], enum sl_log_level level,
+                          const struct sl_log_event *event, const char *text)
 {
     struct sl_log_entry entry = {.form = form,
                                  .level = level,
@@ -84,7 +85,7 @@ static size_t compose(char line[SL_LOG_LINE_ROOM], enum sl_log_level level,
     return sl_log_entry_format(line, &entry);
 }
 
-/* A pipe, socket or terminal that is writable takes a whole line at once. */
+/* Write only if stderr is writable, in which case a single line should not block. */
 static bool write_line(const char *line, size_t bytes)
 {
     struct pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT};
@@ -96,24 +97,24 @@ static bool write_line(const char *line, size_t bytes)
     return written == (ssize_t)bytes;
 }
 
-/* Ends a line that a full disk has cut, so that the next one begins on its own. */
+/* Terminate a partially written line, so that the next message starts on a new one. */
 static bool end_torn_line(void)
 {
     return !torn || write_line("\n", 1);
 }
 
-/* Once stderr takes lines again, the first one says how many were lost. */
-static bool say_what_was_lost(void)
+/* Once stderr is writable again, first report how many messages were dropped. */
+static bool report_dropped_lines(void)
 {
     static const struct sl_log_event event = {.id = SL_LOG_ID_LINES_LOST};
     char line[SL_LOG_LINE_ROOM], text[128];
-    if (lost == lost_and_said)
+    if (lost == lost_reported)
         return true;
     snprintf(text, sizeof(text), "%llu lines of log are missing here: stderr did not take them",
-             (unsigned long long)(lost - lost_and_said));
-    bool written = write_line(line, compose(line, SL_LOG_WARNING, &event, text));
+             (unsigned long long)(lost - lost_reported));
+    bool written = write_line(line, format_line(line, SL_LOG_WARNING, &event, text));
     if (written)
-        lost_and_said = lost;
+        lost_reported = lost;
     return written;
 }
 
@@ -124,10 +125,10 @@ uint64_t sl_log_lost(void)
 
 bool sl_log_recover(void)
 {
-    pthread_mutex_lock(&one_writer);
-    bool takes_lines = end_torn_line() && say_what_was_lost();
-    pthread_mutex_unlock(&one_writer);
-    return takes_lines;
+    pthread_mutex_lock(&write_lock);
+    bool is_writable = end_torn_line() && report_dropped_lines();
+    pthread_mutex_unlock(&write_lock);
+    return is_writable;
 }
 
 static void write_event(enum sl_log_level level, const struct sl_log_event *event,
@@ -140,11 +141,11 @@ static void write_event(enum sl_log_level level, const struct sl_log_event *even
         sink->take(sink->context, level, text);
         return;
     }
-    size_t bytes = compose(line, level, event, text);
-    pthread_mutex_lock(&one_writer);
-    if (!end_torn_line() || !say_what_was_lost() || !write_line(line, bytes))
+    size_t bytes = format_line(line, level, event, text);
+    pthread_mutex_lock(&write_lock);
+    if (!end_torn_line() || !report_dropped_lines() || !write_line(line, bytes))
         __atomic_store_n(&lost, lost + 1, __ATOMIC_RELAXED);
-    pthread_mutex_unlock(&one_writer);
+    pthread_mutex_unlock(&write_lock);
 }
 
 void sl_log_line(enum sl_log_level level, const char *format, ...)
@@ -167,20 +168,22 @@ void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event
 
 /* ---- formats ---- */
 
-/* Private enterprise numbers qualify names of structured data (RFC 5424, 7.2.2); this one is for
- * programs without their own (RFC 5612). */
+/*
+ * Structured data IDs need a private enterprise number (RFC 5424, 7.2.2). Starling has none, so it
+ * uses the one reserved for documentation (RFC 5612).
+ */
 #define DATA_ID "starling@32473"
 
 #define FACILITY_DAEMON 3
 
-/* Levels as syslog(3) numbers them. */
-static int severity(enum sl_log_level level)
+/* Convert a level to its syslog(3) severity. */
+static int syslog_severity(enum sl_log_level level)
 {
     return (int)level + 3;
 }
 
-/* "2026-01-31T08:15:00.123+01:00", which ISO 8601 and RFC 3339 allow. */
-static void put_time(char out[64], const struct timespec *when)
+/* Format local time per RFC 3339, such as "2026-01-31T08:15:00.123+01:00". */
+static void format_time(char out[64], const struct timespec *when)
 {
     struct tm local;
     char seconds[32], zone[16];
@@ -196,10 +199,10 @@ size_t sl_log_format(char *out, size_t out_bytes, enum sl_log_level level,
     char time[64];
     size_t used;
     if (when != NULL) {
-        put_time(time, when);
+        format_time(time, when);
         used = (size_t)snprintf(out, out_bytes, "%s %s ", time, sl_log_level_name(level));
     } else {
-        used = (size_t)snprintf(out, out_bytes, "<%d>", severity(level));
+        used = (size_t)snprintf(out, out_bytes, "<%d>", syslog_severity(level));
     }
     used += (size_t)snprintf(out + used, out_bytes - used, "starlingd: ");
     /* Names come from other nodes, so they may hold anything. */
@@ -214,7 +217,8 @@ struct line {
     size_t used;
 };
 
-__attribute__((format(printf, 2, 3))) static void put(struct line *line, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append_format(struct line *line,
+                                                                const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -225,55 +229,56 @@ __attribute__((format(printf, 2, 3))) static void put(struct line *line, const c
     SL_ASSERT(line->used < SL_LOG_LINE_ROOM);
 }
 
-/* Without harmful characters, and with a backslash before each of `special`. */
-static void put_escaped(struct line *line, const char *text, const char *special)
+/* Append sanitized text, escaping each character in `special` with a backslash. */
+static void append_escaped(struct line *line, const char *text, const char *special)
 {
     char clean[SL_LOG_LINE_BYTES_MAX];
     sl_character_clean(clean, sizeof(clean), text);
     for (const char *at = clean; *at != '\0'; at++)
-        put(line, strchr(special, *at) != NULL ? "\\%c" : "%c", *at);
+        append_format(line, strchr(special, *at) != NULL ? "\\%c" : "%c", *at);
 }
 
-static void put_json_fields(struct line *line, const struct sl_log_event *event)
+static void append_json_fields(struct line *line, const struct sl_log_event *event)
 {
     const char *value, *end = event->fields + event->bytes;
     for (const char *name = event->fields; name < end; name = value + strlen(value) + 1) {
         bool is_number = name[0] == '#';
         value = name + strlen(name) + 1;
-        put(line, is_number ? ",\"%s\":" : ",\"%s\":\"", name + is_number);
-        put_escaped(line, value, "\"\\");
-        put(line, "%s", is_number ? "" : "\"");
+        append_format(line, is_number ? ",\"%s\":" : ",\"%s\":\"", name + is_number);
+        append_escaped(line, value, "\"\\");
+        append_format(line, "%s", is_number ? "" : "\"");
     }
 }
 
-static void put_json(struct line *line, const struct sl_log_entry *e)
+static void format_json(struct line *line, const struct sl_log_entry *e)
 {
     char time[64];
-    put_time(time, &e->when);
-    put(line, "{\"time\":\"%s\",\"level\":\"%s\",\"id\":%d,\"event\":\"%s\",\"text\":\"", time,
-        sl_log_level_name(e->level), (int)e->event->id, sl_log_event_name(e->event->id));
-    put_escaped(line, e->text, "\"\\");
-    put(line, "\"");
-    put_json_fields(line, e->event);
-    put(line, "}");
+    format_time(time, &e->when);
+    append_format(line, "{\"time\":\"%s\",\"level\":\"%s\",\"id\":%d,\"event\":\"%s\",\"text\":\"",
+                  time, sl_log_level_name(e->level), (int)e->event->id,
+                  sl_log_event_name(e->event->id));
+    append_escaped(line, e->text, "\"\\");
+    append_format(line, "\"");
+    append_json_fields(line, e->event);
+    append_format(line, "}");
 }
 
-static void put_rfc5424(struct line *line, const struct sl_log_entry *e)
+static void format_rfc5424(struct line *line, const struct sl_log_entry *e)
 {
     char time[64];
     const char *value, *end = e->event->fields + e->event->bytes;
-    put_time(time, &e->when);
-    put(line, "<%d>1 %s %.255s starlingd %d %s [" DATA_ID " id=\"%d\"",
-        FACILITY_DAEMON * 8 + severity(e->level), time, e->host, e->pid,
-        sl_log_event_name(e->event->id), (int)e->event->id);
+    format_time(time, &e->when);
+    append_format(line, "<%d>1 %s %.255s starlingd %d %s [" DATA_ID " id=\"%d\"",
+                  FACILITY_DAEMON * 8 + syslog_severity(e->level), time, e->host, e->pid,
+                  sl_log_event_name(e->event->id), (int)e->event->id);
     for (const char *name = e->event->fields; name < end; name = value + strlen(value) + 1) {
         value = name + strlen(name) + 1;
-        put(line, " %s=\"", name + (name[0] == '#'));
-        put_escaped(line, value, "\"\\]");
-        put(line, "\"");
+        append_format(line, " %s=\"", name + (name[0] == '#'));
+        append_escaped(line, value, "\"\\]");
+        append_format(line, "\"");
     }
-    put(line, "] ");
-    put_escaped(line, e->text, "");
+    append_format(line, "] ");
+    append_escaped(line, e->text, "");
 }
 
 size_t sl_log_entry_format(char out[SL_LOG_LINE_ROOM], const struct sl_log_entry *e)
@@ -285,11 +290,11 @@ size_t sl_log_entry_format(char out[SL_LOG_LINE_ROOM], const struct sl_log_entry
         return sl_log_format(out, SL_LOG_LINE_BYTES_MAX + 64, e->level,
                              e->is_for_journal ? NULL : &e->when, e->text);
     if (e->is_for_journal)
-        put(&line, "<%d>", severity(e->level));
+        append_format(&line, "<%d>", syslog_severity(e->level));
     if (e->form == SL_LOG_JSON)
-        put_json(&line, e);
+        format_json(&line, e);
     else
-        put_rfc5424(&line, e);
-    put(&line, "\n");
+        format_rfc5424(&line, e);
+    append_format(&line, "\n");
     return line.used;
 }

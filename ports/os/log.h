@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Writes one line to stderr per event, for control code. The packet path has counters instead. Any
- * thread may call it: a line is one write, so lines of several threads do not mix. If nothing reads
- * stderr, lines are lost, but the program never waits. SIGPIPE must be ignored.
+ * Logging to stderr for control code; the packet path uses counters instead. Thread-safe: each line
+ * is a single write. If stderr would block, the line is dropped. SIGPIPE must be ignored.
  *
- *   SL_LOG(SL_LOG_WARNING, "%s: link is down; check the cable", port);
+ *   SL_LOG(SL_LOG_WARNING, "%s: link is down", port);
  *
- * writes "2026-01-31T08:15:00.123+01:00 warning starlingd: eth0: link is down; check the cable", or
- * "<4>starlingd: eth0: ..." to systemd's journal, which has a clock of its own.
+ * writes "2026-01-31T08:15:00.123+01:00 warning starlingd: eth0: link is down". For the systemd
+ * journal, a priority prefix such as "<4>" replaces the time and level.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,8 +19,8 @@
 __BEGIN_DECLS
 
 enum sl_log_level {
-    SL_LOG_ERROR,   /* a requested action failed, or the node does not do its work */
-    SL_LOG_WARNING, /* an operator should look at it */
+    SL_LOG_ERROR,   /* a requested action failed, or the node is out of service */
+    SL_LOG_WARNING, /* needs an operator's attention */
     SL_LOG_NOTICE,  /* normal, but important: started, stopped, joined */
     SL_LOG_INFO,
     SL_LOG_DEBUG,
@@ -29,44 +28,48 @@ enum sl_log_level {
 
 enum sl_log_form {
     SL_LOG_TEXT,
-    SL_LOG_JSON,    /* an object */
+    SL_LOG_JSON,    /* one JSON object per line */
     SL_LOG_RFC5424, /* syslog's format, with the fields as structured data */
 };
 
-/* Call it on the control thread, before other threads start. */
+/* Select the output format. Call this before starting other threads. */
 void sl_log_set_form(enum sl_log_form form);
 
-#define SL_LOG_LINE_BYTES_MAX 1024 /* longer lines are cut */
+#define SL_LOG_LINE_BYTES_MAX 1024 /* longer messages are truncated */
 
-/* Lines above `level` are not written. Starts as SL_LOG_NOTICE. */
+/* Suppress messages less severe than `level`. The default is SL_LOG_NOTICE. */
 void sl_log_set_level(enum sl_log_level level);
 bool sl_log_shows(enum sl_log_level level);
 
-/* "error" .. "debug" */
+/* Return the lowercase name of a level. */
 const char *sl_log_level_name(enum sl_log_level level);
 
 /* Detects whether stderr is systemd's journal (JOURNAL_STREAM), whose lines need no time stamp. */
 void sl_log_find_journal(void);
 
-/* Formats a whole line with its newline. Control characters, and marks that change the direction of
-   text, become '?'. when: NULL for the journal. Returns its length. */
+/*
+ * Format a text line, including the newline, and return its length. Control and invisible
+ * characters become '?'. If `when` is NULL, use the journal format.
+ */
 size_t sl_log_format(char *out, size_t out_bytes, enum sl_log_level level,
                      const struct timespec *when, const char *text);
 
-/* Takes the text of lines in place of stderr, which belongs to another program. */
+/* Callback that receives log messages when stderr belongs to a host application. */
 struct sl_log_sink {
     void (*take)(void *context, enum sl_log_level level, const char *text);
     void *context;
 };
 
-/* Passes this thread's lines to `to`; NULL: to stderr. Returns the former sink. */
+/*
+ * Redirect this thread's messages to a sink, or to stderr if `to` is NULL. Return the previous
+ * sink.
+ */
 const struct sl_log_sink *sl_log_divert(const struct sl_log_sink *to);
 
 /* Number of lines that could not be written. */
 uint64_t sl_log_lost(void);
 
-/* If lines were lost and standard error takes lines again, writes how many are missing. false: it
- * still does not. */
+/* Log the number of dropped messages, if any. Return false if stderr is still blocked. */
 bool sl_log_recover(void);
 
 void sl_log_line(enum sl_log_level level, const char *format, ...)
@@ -79,7 +82,7 @@ struct sl_log_event;
 void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event,
                        const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-/* ---- the forms of a line; no state ---- */
+/* ---- Stateless formatting ---- */
 
 /* Every line fits, with its newline. A pipe writes 4,096 bytes atomically (PIPE_BUF). */
 #define SL_LOG_LINE_ROOM 4096
@@ -90,7 +93,7 @@ struct sl_log_entry {
     bool is_for_journal; /* the journal needs a priority before the line, and no time */
     struct timespec when;
     const struct sl_log_event *event;
-    const char *host; /* a name without blanks */
+    const char *host; /* must not contain spaces */
     int pid;
     const char *text;
 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Structured log fields. */
 #include "ports/os/log_event.h"
 
 #include <inttypes.h>
@@ -18,13 +19,14 @@ const char *sl_log_event_name(enum sl_log_id id)
     return "other";
 }
 
-static void add(struct sl_log_event *e, const char *mark, const char *name, const char *value)
+static void append_field(struct sl_log_event *e, const char *mark, const char *name,
+                         const char *value)
 {
-    size_t room = sizeof(e->fields) - e->bytes;
+    size_t free_bytes = sizeof(e->fields) - e->bytes;
     size_t bytes = strlen(mark) + strlen(name) + strlen(value) + 2;
-    if (bytes > room)
+    if (bytes > free_bytes)
         return;
-    snprintf(e->fields + e->bytes, room, "%s%s%c%s", mark, name, '\0', value);
+    snprintf(e->fields + e->bytes, free_bytes, "%s%s%c%s", mark, name, '\0', value);
     e->bytes += (uint32_t)bytes;
 }
 
@@ -36,12 +38,12 @@ void sl_log_field(struct sl_log_event *e, const char *name, const char *format, 
     vsnprintf(value, sizeof(value), format, arguments);
     va_end(arguments);
     if (value[0] != '\0')
-        add(e, "", name, value);
+        append_field(e, "", name, value);
 }
 
 void sl_log_field_number(struct sl_log_event *e, const char *name, uint64_t value)
 {
     char text[24];
     snprintf(text, sizeof(text), "%" PRIu64, value);
-    add(e, "#", name, text);
+    append_field(e, "#", name, text);
 }

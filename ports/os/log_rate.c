@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Log rate limiting. */
 #include "ports/os/log_rate.h"
 
 #include <inttypes.h>

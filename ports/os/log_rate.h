@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Limits log lines of one kind to one per second. The first is written at once. Later, the latest
- * held-back line is written with the number of the others and, optionally, their names. One
- * thread. */
+/*
+ * Limits one kind of log message to one per second. The first is written immediately. After that,
+ * only the latest is written, with the number of suppressed messages and, optionally, their
+ * subjects' names. Not thread-safe.
+ */
 #include <stdint.h>
 
 #include "lib/api/macros.h"
@@ -11,32 +13,34 @@
 __BEGIN_DECLS
 
 #define SL_LOG_RATE_NS          SL_SECOND_NS
-#define SL_LOG_RATE_TEXT_BYTES  640 /* longer lines are cut */
-/* Room for the names, which must fit into one line beside a message about a member. */
+#define SL_LOG_RATE_TEXT_BYTES  640 /* longer messages are truncated */
+/* Size of the name list, which must fit on one line with a message about a member. */
 #define SL_LOG_RATE_NAMES_BYTES 768
 
 struct sl_log_rate {
-    uint64_t next_ns; /* no line before this; 0: none was written yet */
-    uint64_t held;    /* lines held back until then */
+    uint64_t next_ns; /* earliest time of the next message */
+    uint64_t held;    /* messages deferred until then */
     enum sl_log_level level;
     struct sl_log_event event;
-    char text[SL_LOG_RATE_TEXT_BYTES];   /* the latest held line */
-    char names[SL_LOG_RATE_NAMES_BYTES]; /* names from the other held lines: "a, b"; or empty */
+    char text[SL_LOG_RATE_TEXT_BYTES];   /* the latest deferred message */
+    char names[SL_LOG_RATE_NAMES_BYTES]; /* comma-separated subjects of the earlier ones */
 };
 
-/* now_ns: any clock that never goes back. */
+/* Log a message, or defer it if the limit is reached. `now_ns` must be monotonic. */
 void sl_log_rate_line(struct sl_log_rate *rate, uint64_t now_ns, enum sl_log_level level,
                       const struct sl_log_event *event, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
-/* Records the name in the held line, before the next line replaces it. If there is no room for the
- * name, the held line is written at once, so that no name is lost. */
+/*
+ * Save the subject of the deferred message before the next one replaces it. If the name list is
+ * full, write the message now so that no name is lost.
+ */
 void sl_log_rate_name(struct sl_log_rate *rate, const char *name);
 
-/* Writes the line that was held back, if it is due. Call it often. */
+/* Write the deferred message if it is due. Call this periodically. */
 void sl_log_rate_flush(struct sl_log_rate *rate, uint64_t now_ns);
 
-/* Writes it at once, before the program ends. */
+/* Write the deferred message immediately. */
 void sl_log_rate_finish(struct sl_log_rate *rate);
 
 __END_DECLS

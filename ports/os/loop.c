@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Event loop based on ppoll(2) and an eventfd. */
 #include "ports/os/loop.h"
 
 #include <errno.h>
@@ -16,7 +17,7 @@ uint64_t sl_loop_now_ns(void)
 }
 
 /* The write fails only if 2^64 - 2 calls are pending, and the descriptor is readable then, too. */
-static void wake(void *context)
+static void signal_eventfd(void *context)
 {
     const struct sl_loop *loop = context;
     uint64_t one = 1;
@@ -29,7 +30,7 @@ int sl_loop_open(struct sl_loop *loop)
     memset(loop, 0, sizeof(*loop));
     loop->news_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     loop->news_due_ns = UINT64_MAX;
-    loop->wake = (struct sl_wake){.armed = 1, .wake = wake, .context = loop};
+    loop->wake = (struct sl_wake){.armed = 1, .wake = signal_eventfd, .context = loop};
     return loop->news_fd >= 0 ? 0 : -errno;
 }
 
@@ -49,8 +50,8 @@ void sl_loop_remove(struct sl_loop *loop, struct sl_source *source)
     }
 }
 
-/* Slots do not move during a turn, so that no source gets another's poll result. */
-static void close_gaps(struct sl_loop *loop)
+/* Compact only between iterations, so that sources stay aligned with their poll results. */
+static void compact_sources(struct sl_loop *loop)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < loop->count; i++) {
@@ -78,13 +79,16 @@ static void wait_until(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)
     struct timespec t = {(time_t)(left_ns / SL_SECOND_NS), (long)(left_ns % SL_SECOND_NS)};
     if (ppoll(fds, count, deadline_ns == UINT64_MAX ? NULL : &t, NULL) <= 0) {
         for (uint32_t i = 0; i < count; i++)
-            fds[i].revents = 0; /* a call that failed leaves them as they were */
+            fds[i].revents = 0; /* ppoll() does not update revents on failure */
     }
 }
 
-/* After a wake-up, other threads need not wake the loop again for SL_LOOP_NEWS_NS. The loop then
- * checks for news by itself, and arms the wake-up again. */
-static bool take_news(struct sl_loop *loop, bool called, uint64_t now_ns)
+/*
+ * Return true if sources that wait for wakeups must run. After a wakeup, `wake` stays disarmed for
+ * SL_LOOP_NEWS_NS. It is then rearmed, and the sources run again to catch updates from that
+ * interval.
+ */
+static bool check_wakeup(struct sl_loop *loop, bool called, uint64_t now_ns)
 {
     uint64_t calls;
     if (called && read(loop->news_fd, &calls, sizeof(calls)) > 0) {
@@ -102,18 +106,18 @@ static bool take_news(struct sl_loop *loop, bool called, uint64_t now_ns)
 void sl_loop_turn(struct sl_loop *loop, int timeout_ms)
 {
     struct pollfd fds[SL_LOOP_SOURCES_MAX + 1];
-    close_gaps(loop);
-    uint32_t count = loop->count; /* sources that are added now run in the next turn */
+    compact_sources(loop);
+    uint32_t count = loop->count; /* sources added by callbacks wait for the next iteration */
     for (uint32_t i = 0; i < count; i++)
         fds[i] = (struct pollfd){.fd = loop->sources[i]->fd, .events = loop->sources[i]->events};
     fds[count] = (struct pollfd){.fd = loop->news_fd, .events = POLLIN};
     wait_until(fds, count + 1, first_deadline(loop, timeout_ms));
     uint64_t now_ns = sl_loop_now_ns();
-    bool news = take_news(loop, fds[count].revents != 0, now_ns);
+    bool woken = check_wakeup(loop, fds[count].revents != 0, now_ns);
     for (uint32_t i = 0; i < count; i++) {
         struct sl_source *source = loop->sources[i];
         if (source != NULL &&
-            (fds[i].revents != 0 || now_ns >= source->due_ns || (news && source->wants_news)))
+            (fds[i].revents != 0 || now_ns >= source->due_ns || (woken && source->wants_news)))
             source->run(source, fds[i].revents);
     }
 }

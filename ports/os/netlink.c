@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Minimal rtnetlink client. */
 #include "ports/os/netlink.h"
 
 #include <errno.h>
@@ -7,8 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define DUMPS_MAX    16   /* tries to read a list that others keep changing */
-#define NEWS_AT_ONCE 1024 /* datagrams; more than a socket holds by default */
+#define DUMPS_MAX          16   /* maximum attempts at a dump that keeps being interrupted */
+#define NOTIFICATION_BURST 1024 /* datagrams; more than a socket holds by default */
 
 /* The kernel puts at most 32 KiB of a dump into one datagram. */
 union datagram {
@@ -36,14 +37,16 @@ struct nlmsghdr *sl_netlink_begin(struct sl_netlink_request *r, uint16_t type, u
     struct nlmsghdr *m = memset(r, 0, sizeof(*r));
     m->nlmsg_len = (uint32_t)NLMSG_SPACE(fixed_bytes);
     m->nlmsg_type = type;
-    /* A dump ends with NLMSG_DONE, and every other answer with an acknowledgement. */
+    /* A dump ends with NLMSG_DONE. Other requests need an ACK to mark the end of the reply. */
     m->nlmsg_flags = flags | NLM_F_REQUEST | (flags == NLM_F_DUMP ? 0 : NLM_F_ACK);
     memcpy(r->room, fixed, fixed_bytes);
     return m;
 }
 
-/* Returns 1 if more of the answer follows, else its result: 0 or -errno. An interrupted dump is
- * read to its end, so that the next request does not get the rest. */
+/*
+ * Return 1 if the reply continues, and otherwise 0 or -errno. Read an interrupted dump to its end,
+ * so that the next request does not receive the remainder.
+ */
 static int read_datagram(const union datagram *d, int64_t bytes, sl_netlink_each_fn each,
                          void *context, bool *has_gap)
 {
@@ -61,15 +64,15 @@ static int read_datagram(const union datagram *d, int64_t bytes, sl_netlink_each
 
 int sl_netlink_ask(int fd, struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
 {
-    union datagram answer;
+    union datagram reply;
     bool has_gap = false;
     int result = 1;
     if (send(fd, r, r->header.nlmsg_len, 0) < 0)
         return -errno;
     while (result > 0) {
-        ssize_t got = recv(fd, &answer, sizeof(answer), 0);
+        ssize_t got = recv(fd, &reply, sizeof(reply), 0);
         if (got >= 0)
-            result = read_datagram(&answer, got, each, context, &has_gap);
+            result = read_datagram(&reply, got, each, context, &has_gap);
         else if (errno != EINTR)
             result = -errno;
     }
@@ -103,12 +106,12 @@ int sl_netlink_list_addresses(int fd, uint8_t family, sl_netlink_each_fn each, v
 
 int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context)
 {
-    union datagram news;
+    union datagram notification;
     bool has_gap = false;
-    for (int i = 0; i < NEWS_AT_ONCE; i++) {
-        ssize_t got = recv(fd, &news, sizeof(news), 0);
+    for (int i = 0; i < NOTIFICATION_BURST; i++) {
+        ssize_t got = recv(fd, &notification, sizeof(notification), 0);
         if (got >= 0)
-            read_datagram(&news, got, each, context, &has_gap);
+            read_datagram(&notification, got, each, context, &has_gap);
         else if (errno == ENOBUFS)
             has_gap = true;
         else

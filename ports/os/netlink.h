@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Requests to the kernel over rtnetlink(7), and its news. Each request waits for its answer. One
- * thread for each socket. Callers may use libmnl on the messages. This file does not, because it is
- * part of libstarling, and distributions ship no static libmnl. */
+/*
+ * Synchronous rtnetlink(7) requests, and notifications. Use each socket from one thread. Callers
+ * may use libmnl on the messages, but this file cannot: it is part of libstarling, and
+ * distributions ship no static libmnl.
+ */
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
@@ -18,8 +20,10 @@ struct sl_netlink_request {
 
 typedef void (*sl_netlink_each_fn)(void *context, const struct nlmsghdr *message);
 
-/* Opens a socket. With `groups` (RTMGRP_*) it receives the kernel's news, and never blocks. Returns
- * the descriptor, or -errno. */
+/*
+ * Open a socket, or return -errno. If `groups` (RTMGRP_*) is nonzero, the socket is nonblocking and
+ * subscribes to those notifications.
+ */
 int sl_netlink_open(uint32_t groups);
 
 /* Begins a request with the fixed part of its type, such as a struct ifaddrmsg. Returns the
@@ -27,23 +31,27 @@ int sl_netlink_open(uint32_t groups);
 struct nlmsghdr *sl_netlink_begin(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
                                   const void *fixed, size_t fixed_bytes);
 
-/* Sends the request, and calls `each` (unless it is NULL) for every message of the answer. `each`
- * must not use the socket. 0 or -errno; -EAGAIN: a change has interrupted the dump, which may lack
- * entries, so ask again. */
+/*
+ * Send a request and call `each`, if not NULL, for every reply message. The callback must not use
+ * the socket. Return 0, -EAGAIN if a dump was interrupted and must be repeated, or another -errno.
+ */
 int sl_netlink_ask(int fd, struct sl_netlink_request *request, sl_netlink_each_fn each,
                    void *context);
 
 /* Like sl_netlink_ask(), on a socket that exists only for this request. */
 int sl_netlink_ask_once(struct sl_netlink_request *request, sl_netlink_each_fn each, void *context);
 
-/* Dumps the addresses of one family, because a dump of all can hide that it was interrupted.
- * Repeats an interrupted dump, and first resets *count, in which `each` counts its finds. 0 or
- * -errno. */
+/*
+ * Dump the addresses of one family; a dump of all families can hide an interruption. Retry an
+ * interrupted dump after restoring *count, the callback's result counter. Return 0 or -errno.
+ */
 int sl_netlink_list_addresses(int fd, uint8_t family, sl_netlink_each_fn each, void *context,
                               uint32_t *count);
 
-/* Calls `each` for a bounded number of the news that wait. 0; -ENOBUFS: some were lost, or a
- * dump among them was interrupted. */
+/*
+ * Call `each` for a bounded number of pending notifications. Return 0, or -ENOBUFS if some were
+ * lost or a dump was interrupted.
+ */
 int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context);
 
 /* Both return the attribute of this type, or NULL. `nest` may be NULL. */
@@ -51,8 +59,10 @@ const struct nlattr *sl_netlink_find(const struct nlmsghdr *message, size_t fixe
                                      uint16_t type);
 const struct nlattr *sl_netlink_find_in(const struct nlattr *nest, uint16_t type);
 
-/* Copies the first `bytes` bytes of an attribute's value. Leaves `out` alone if there are fewer, or
- * `attribute` is NULL. */
+/*
+ * Copy the first `bytes` bytes of an attribute's value. `out` is unchanged if the attribute is NULL
+ * or too short.
+ */
 void sl_netlink_get(const struct nlattr *attribute, void *out, size_t bytes);
 
 __END_DECLS

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Local address selection. */
 #include "ports/os/own_address.h"
 
 #include <netinet/in.h>
@@ -17,7 +18,7 @@
 static const uint8_t far_v4[4] = {192, 0, 2, 1};
 static const uint8_t far_v6[16] = {0x20, 0x01, 0x0d, 0xb8, [15] = 1};
 
-static struct sl_own_address of(const struct sockaddr *address)
+static struct sl_own_address from_sockaddr(const struct sockaddr *address)
 {
     struct sl_own_address found = {.set = true};
     if (address->sa_family == AF_INET)
@@ -30,7 +31,7 @@ static struct sl_own_address of(const struct sockaddr *address)
 struct listing {
     int netlink;
     uint8_t family;
-    uint32_t room;
+    uint32_t capacity;
     struct sl_address_list list;
     struct sl_listed_address last;
 };
@@ -53,13 +54,13 @@ static void add_to_list(void *context, const struct nlmsghdr *message)
     sl_netlink_get(sl_netlink_find(message, sizeof(*about), IFA_LOCAL), one->address.ip, bytes);
     if (label != NULL)
         snprintf(one->interface.ifr_name, IFNAMSIZ, "%s", (const char *)(label + 1));
-    if (l->list.count == l->room &&
-        (grown = reallocarray(l->list.all, 2 * l->room + 8, sizeof(*one)))) {
+    if (l->list.count == l->capacity &&
+        (grown = reallocarray(l->list.all, 2 * l->capacity + 8, sizeof(*one)))) {
         l->list.all = grown;
-        l->room = 2 * l->room + 8;
+        l->capacity = 2 * l->capacity + 8;
     }
-    /* A kernel without IPv6 answers with the addresses of all other families. */
-    if (l->list.count < l->room && about->ifa_family == l->family)
+    /* A kernel without IPv6 returns the addresses of all other families. */
+    if (l->list.count < l->capacity && about->ifa_family == l->family)
         l->list.all[l->list.count++] = *one;
 }
 
@@ -75,8 +76,8 @@ struct sl_address_list sl_own_address_list(bool is_v6)
     return l.list;
 }
 
-/* Others cannot reach this machine by a loopback or link-local address. */
-static bool is_useful(const struct sl_own_address *a, bool is_v6)
+/* Other hosts cannot reach this one at a loopback or link-local address. */
+static bool is_routable(const struct sl_own_address *a, bool is_v6)
 {
     static const uint8_t loopback[16] = {[15] = 1}, none[16];
     if (!is_v6)
@@ -104,7 +105,7 @@ union any_address {
     struct sockaddr_in6 v6;
 };
 
-static socklen_t fill(union any_address *out, bool is_v6, const uint8_t *ip, uint16_t port)
+static socklen_t fill_sockaddr(union any_address *out, bool is_v6, const uint8_t *ip, uint16_t port)
 {
     /* The port is at the same offset in both families. */
     *out = (union any_address){.v6 = {.sin6_port = htons(port)}};
@@ -120,7 +121,7 @@ static socklen_t fill(union any_address *out, bool is_v6, const uint8_t *ip, uin
 static bool can_bind(const char *interface, bool is_v6, const uint8_t *ip)
 {
     union any_address own;
-    socklen_t bytes = fill(&own, is_v6, ip, 0);
+    socklen_t bytes = fill_sockaddr(&own, is_v6, ip, 0);
     int fd = open_socket(interface, is_v6);
     bool can = fd >= 0 && bind(fd, &own.any, bytes) == 0;
     if (fd >= 0)
@@ -129,36 +130,36 @@ static bool can_bind(const char *interface, bool is_v6, const uint8_t *ip)
 }
 
 /* The kernel chooses the source when a datagram socket is connected, and sends nothing. */
-static struct sl_own_address source_towards(const char *interface, bool is_v6, const uint8_t *ip)
+static struct sl_own_address query_route_source(const char *interface, bool is_v6,
+                                                const uint8_t *ip)
 {
     struct sl_own_address found = {.set = false};
     const int stable = IPV6_PREFER_SRC_PUBLIC; /* temporary ones expire within days (RFC 8981) */
     const int yes = 1;
     union any_address to, own;
-    socklen_t to_bytes = fill(&to, is_v6, ip, 9), bytes = sizeof(own);
+    socklen_t to_bytes = fill_sockaddr(&to, is_v6, ip, 9), bytes = sizeof(own);
     int fd = open_socket(interface, is_v6);
     if (fd < 0)
         return found;
     if (is_v6)
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &stable, sizeof(stable));
-    else /* a neighbor's address may be that of the network's broadcast */
+    else /* the probed address may be the subnet's broadcast address */
         (void)setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &yes, sizeof(yes));
     if (connect(fd, &to.any, to_bytes) == 0 && getsockname(fd, &own.any, &bytes) == 0)
-        found = of(&own.any);
+        found = from_sockaddr(&own.any);
     close(fd);
-    found.set = found.set && is_useful(&found, is_v6);
+    found.set = found.set && is_routable(&found, is_v6);
     return found;
 }
 
-static void take_description(void *context, const struct nlmsghdr *message)
+static void copy_ifaddrmsg(void *context, const struct nlmsghdr *message)
 {
     if (message->nlmsg_type == RTM_NEWADDR)
         memcpy(context, NLMSG_DATA(message), sizeof(struct ifaddrmsg));
 }
 
-/* Asks the kernel for the flags and the prefix length of one of this machine's IPv6 addresses.
- * Returns zeroes if there is no answer. */
-static struct ifaddrmsg describe(const uint8_t *ip)
+/* Query the flags and prefix length of a local IPv6 address. The result is zeroed on failure. */
+static struct ifaddrmsg query_v6_address(const uint8_t *ip)
 {
     struct {
         struct ifaddrmsg fixed;
@@ -169,21 +170,22 @@ static struct ifaddrmsg describe(const uint8_t *ip)
     struct sl_netlink_request request;
     memcpy(query.ip, ip, sizeof(query.ip));
     sl_netlink_begin(&request, RTM_GETADDR, 0, &query, sizeof(query));
-    sl_netlink_ask_once(&request, take_description, &about);
+    sl_netlink_ask_once(&request, copy_ifaddrmsg, &about);
     return about;
 }
 
 bool sl_own_address_is_deprecated(const uint8_t ip[16])
 {
-    return (describe(ip).ifa_flags & IFA_F_DEPRECATED) != 0;
+    return (query_v6_address(ip).ifa_flags & IFA_F_DEPRECATED) != 0;
 }
 
-/* Programs that move an IPv6 address between machines add it without duplicate address detection,
- * and temporary addresses expire. The kernel prefers new addresses, so this replaces either kind
- * by the oldest address of its network, which the kernel lists last. */
-static struct sl_own_address lasting(const struct sl_own_address found)
+/*
+ * The kernel prefers new IPv6 addresses, which may be floating (added with NODAD) or temporary.
+ * Replace such an address with the oldest one in its subnet, which the kernel lists last.
+ */
+static struct sl_own_address prefer_stable_address(const struct sl_own_address found)
 {
-    const struct ifaddrmsg about = describe(found.ip);
+    const struct ifaddrmsg about = query_v6_address(found.ip);
     struct sl_own_address oldest = found;
     if ((about.ifa_flags & (IFA_F_NODAD | IFA_F_TEMPORARY)) == 0)
         return found;
@@ -199,50 +201,53 @@ static struct sl_own_address lasting(const struct sl_own_address found)
     return oldest;
 }
 
-/* Packets to a local address come from that address, also if it is a floating one. So the route to
- * its nearest neighbor on another host decides. An IPv6 address with a network is left to
- * lasting(), because the kernel would answer with the newest address of that network. */
-static struct sl_own_address own_towards(const char *interface, bool is_v6, const uint8_t *ip)
+/*
+ * If `ip` is local, the kernel selects it as the source even if it is floating. Flip low bits to
+ * find a nearby remote address, and use the source for that. IPv6 addresses with a prefix shorter
+ * than /128 are handled by prefer_stable_address() instead.
+ */
+static struct sl_own_address select_source_address(const char *interface, bool is_v6,
+                                                   const uint8_t *ip)
 {
     const size_t bytes = is_v6 ? 16 : 4;
-    struct sl_own_address found = source_towards(interface, is_v6, ip), to = {.set = true};
+    struct sl_own_address found = query_route_source(interface, is_v6, ip), to = {.set = true};
     memcpy(to.ip, ip, bytes);
-    const bool has_network = is_v6 && describe(ip).ifa_prefixlen < 128;
+    const bool has_network = is_v6 && query_v6_address(ip).ifa_prefixlen < 128;
     for (unsigned bit = 1; bit <= 128 && !has_network; bit *= 2) {
         if (!found.set || memcmp(found.ip, to.ip, bytes) != 0)
             break;
         to.ip[bytes - 1] = (uint8_t)(ip[bytes - 1] ^ bit);
-        found = source_towards(interface, is_v6, to.ip);
+        found = query_route_source(interface, is_v6, to.ip);
     }
-    return is_v6 && found.set ? lasting(found) : found;
+    return is_v6 && found.set ? prefer_stable_address(found) : found;
 }
 
 /* Finds the first address of an interface that has all of `flags`, after `skipped` others. */
-static struct sl_own_address first_of(const char *interface, bool is_v6, unsigned flags,
-                                      uint32_t skipped)
+static struct sl_own_address find_nth_address(const char *interface, bool is_v6, unsigned flags,
+                                              uint32_t skipped)
 {
     struct sl_own_address found = {.set = false};
     struct sl_address_list list = sl_own_address_list(is_v6);
     for (uint32_t i = 0; i < list.count && !found.set; i++) {
-        const struct ifreq *its = &list.all[i].interface;
-        if (((unsigned)its->ifr_flags & flags) != flags ||
-            (interface[0] != '\0' && strcmp(its->ifr_name, interface) != 0))
+        const struct ifreq *entry = &list.all[i].interface;
+        if (((unsigned)entry->ifr_flags & flags) != flags ||
+            (interface[0] != '\0' && strcmp(entry->ifr_name, interface) != 0))
             continue;
         found = list.all[i].address;
         found.set =
-            is_useful(&found, is_v6) && can_bind(interface, is_v6, found.ip) && skipped-- == 0;
+            is_routable(&found, is_v6) && can_bind(interface, is_v6, found.ip) && skipped-- == 0;
     }
     free(list.all);
     if (is_v6 && found.set)
-        found = lasting(found);
+        found = prefer_stable_address(found);
     found.is_guess = true;
     return found;
 }
 
 struct sl_own_address sl_own_address_by_number(const char *interface, bool is_v6, uint32_t number)
 {
-    const struct sl_own_address one = first_of(interface, is_v6, IFF_RUNNING, number);
-    return one.set ? own_towards(interface, is_v6, one.ip) : one;
+    const struct sl_own_address one = find_nth_address(interface, is_v6, IFF_RUNNING, number);
+    return one.set ? select_source_address(interface, is_v6, one.ip) : one;
 }
 
 bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name)
@@ -251,10 +256,10 @@ bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip,
     struct sl_address_list list = sl_own_address_list(is_v6);
     name[0] = '\0';
     for (uint32_t i = 0; i < list.count; i++) {
-        const char *its = list.all[i].interface.ifr_name;
+        const char *entry = list.all[i].interface.ifr_name;
         if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0 &&
-            (bytes == 0 || (strcspn(its, ":") == bytes && memcmp(its, wanted, bytes) == 0)))
-            memcpy(name, its, IFNAMSIZ);
+            (bytes == 0 || (strcspn(entry, ":") == bytes && memcmp(entry, wanted, bytes) == 0)))
+            memcpy(name, entry, IFNAMSIZ);
     }
     free(list.all);
     return name[0] != '\0';
@@ -265,7 +270,7 @@ struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, 
     char interface[IFNAMSIZ];
     if (!sl_own_address_interface("", !is_v6, other->ip, interface))
         return (struct sl_own_address){.set = false};
-    return first_of(interface, is_v6, IFF_UP, 0);
+    return find_nth_address(interface, is_v6, IFF_UP, 0);
 }
 
 enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip)
@@ -285,8 +290,8 @@ struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
 {
     struct sl_own_address found = {.set = false};
     if (towards->port != 0 && sl_endpoint_is_v4(towards) != is_v6)
-        found = own_towards(interface, is_v6, towards->ip + (is_v6 ? 0 : 12));
+        found = select_source_address(interface, is_v6, towards->ip + (is_v6 ? 0 : 12));
     if (!found.set)
-        found = own_towards(interface, is_v6, is_v6 ? far_v6 : far_v4);
-    return found.set ? found : first_of(interface, is_v6, IFF_UP, 0);
+        found = select_source_address(interface, is_v6, is_v6 ? far_v6 : far_v4);
+    return found.set ? found : find_nth_address(interface, is_v6, IFF_UP, 0);
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The address by which this machine reaches others, if the node has none of its own. */
+/*
+ * Selects one of the host's addresses for a node that has none configured. Thread-safe; sends no
+ * packets.
+ */
 #include <net/if.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,18 +20,22 @@ struct sl_own_address {
     bool is_guess; /* not found by a route: it may reach only local containers */
 };
 
-/* Finds the machine's address of that family: the source of its packets to `towards` (unless its
- * port is 0), or else to the default route, or else the first address that is neither loopback nor
- * link-local. It avoids floating addresses, also if `towards` is one. A non-empty `interface`
- * limits the search. `set` is false if there is no address (yet). Any thread; sends nothing. */
+/*
+ * Select a local address of one family. In order of preference, use the source address for
+ * `towards` (if its port is nonzero), the source address for the default route, or the first
+ * address that is neither loopback nor link-local. Floating addresses are avoided. A nonempty
+ * `interface` limits the search. `set` is false if nothing is found.
+ */
 struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
                                           const struct sl_endpoint *towards);
 
-/* Returns the machine's address in the network of one of its addresses that have a link, which are
- * numbered from 0. */
+/*
+ * Return the preferred source address in the subnet of the host's Nth usable address, counting from
+ * 0 over interfaces that have a carrier.
+ */
 struct sl_own_address sl_own_address_by_number(const char *interface, bool is_v6, uint32_t number);
 
-/* Whether an IPv6 address is about to go, as after its network has got another prefix. */
+/* Return true if the kernel has deprecated an IPv6 address, such as after renumbering. */
 bool sl_own_address_is_deprecated(const uint8_t ip[16]);
 
 /* Returns the first address of that family on the interface that has the address `other`. */
@@ -40,11 +47,13 @@ enum sl_own_state {
     SL_OWN_USABLE,
 };
 
-/* Returns the state of an address of this machine. A non-empty `interface` limits the search. */
+/* Return the state of a local address. A nonempty `interface` limits the search. */
 enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip);
 
-/* Writes the name (IFNAMSIZ bytes) of an interface that has the address `ip`; only `wanted` counts,
- * unless that is empty. An address with a label has a name such as eth0:1. */
+/*
+ * Find an interface that has `ip`, and copy its name or label (such as eth0:1) to `name`, which
+ * holds IFNAMSIZ bytes. A nonempty `wanted` limits the search. Return false if there is none.
+ */
 bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name);
 
 struct sl_listed_address {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Decryption of captured packets. */
 #include "ports/os/packet_broker.h"
 
 #include <errno.h>
@@ -13,8 +14,8 @@
 #include "lib/base/bytes.h"
 #include "lib/base/sum.h"
 
-/* How often the key file may be read again, because the keys may have changed. */
-#define READ_AGAIN_NS SL_SECOND_NS
+/* Minimum interval between key file reloads, which a failed decryption triggers. */
+#define RELOAD_INTERVAL_NS SL_SECOND_NS
 
 #define MACS_BYTES 12
 #define TYPE_VLAN  0x8100
@@ -23,7 +24,7 @@
 
 /* A UDP datagram in a packet. */
 struct datagram {
-    const uint8_t *addresses; /* both, one behind the other */
+    const uint8_t *addresses; /* source address followed by destination address */
     uint32_t address_bytes;
     uint8_t *udp;
     uint32_t bytes; /* with the UDP header */
@@ -66,17 +67,17 @@ static void set_checksum(const struct datagram *d)
     memcpy(checksum, &sum, sizeof(sum));
 }
 
-static void read_again(struct sl_packet_broker *broker, uint64_t now_ns)
+static void reload_keys(struct sl_packet_broker *decryptor, uint64_t now_ns)
 {
     struct sl_key_ring ring;
     char errbuf[SL_KEY_FILE_WHY];
-    broker->read_ns = now_ns;
-    if (sl_key_file_load(broker->key_file, NULL, &ring, errbuf) == 0)
-        broker->reader.ring = ring;
+    decryptor->read_ns = now_ns;
+    if (sl_key_file_load(decryptor->key_file, NULL, &ring, errbuf) == 0)
+        decryptor->reader.ring = ring;
     explicit_bzero(&ring, sizeof(ring));
 }
 
-bool sl_packet_open(struct sl_packet_broker *broker, uint8_t *packet, uint32_t bytes,
+bool sl_packet_open(struct sl_packet_broker *decryptor, uint8_t *packet, uint32_t bytes,
                     uint64_t time_ns)
 {
     struct datagram d;
@@ -86,17 +87,17 @@ bool sl_packet_open(struct sl_packet_broker *broker, uint8_t *packet, uint32_t b
     uint32_t frame_bytes = d.bytes - (uint32_t)sizeof(struct udphdr);
     if (!sl_seal_reader_wants(frame, frame_bytes))
         return true;
-    bool is_open = sl_seal_reader_open(&broker->reader, frame, frame_bytes);
-    if (!is_open && time_ns >= broker->read_ns + READ_AGAIN_NS) {
-        read_again(broker, time_ns);
-        is_open = sl_seal_reader_open(&broker->reader, frame, frame_bytes);
+    bool is_open = sl_seal_reader_open(&decryptor->reader, frame, frame_bytes);
+    if (!is_open && time_ns >= decryptor->read_ns + RELOAD_INTERVAL_NS) {
+        reload_keys(decryptor, time_ns);
+        is_open = sl_seal_reader_open(&decryptor->reader, frame, frame_bytes);
     }
     if (is_open)
         set_checksum(&d);
     return is_open;
 }
 
-int sl_packet_broker_begin(struct sl_packet_broker *broker, const char *key_file,
+int sl_packet_broker_begin(struct sl_packet_broker *decryptor, const char *key_file,
                            char errbuf[SL_KEY_FILE_WHY])
 {
     const uint32_t bytes = (sl_seal_reader_bytes() + 63) / 64 * 64;
@@ -105,17 +106,17 @@ int sl_packet_broker_begin(struct sl_packet_broker *broker, const char *key_file
         snprintf(errbuf, SL_KEY_FILE_WHY, "no memory for the keys");
         return -ENOMEM;
     }
-    *broker = (struct sl_packet_broker){.key_file = key_file};
-    sl_seal_reader_init(&broker->reader, memory);
-    int error = sl_key_file_load(key_file, NULL, &broker->reader.ring, errbuf);
+    *decryptor = (struct sl_packet_broker){.key_file = key_file};
+    sl_seal_reader_init(&decryptor->reader, memory);
+    int error = sl_key_file_load(key_file, NULL, &decryptor->reader.ring, errbuf);
     if (error != 0)
-        sl_packet_broker_end(broker);
+        sl_packet_broker_end(decryptor);
     return error;
 }
 
-void sl_packet_broker_end(struct sl_packet_broker *broker)
+void sl_packet_broker_end(struct sl_packet_broker *decryptor)
 {
-    void *memory = broker->reader.memory;
-    sl_seal_reader_close(&broker->reader);
+    void *memory = decryptor->reader.memory;
+    sl_seal_reader_close(&decryptor->reader);
     free(memory);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Text utilities. */
 #include "ports/os/plain_text.h"
 
 #include <arpa/inet.h>
@@ -21,7 +22,7 @@ struct range {
     uint32_t first, last;
 };
 
-/* In order. Combining accents are not among these, because they are visible. */
+/* Sorted ranges of unsafe code points. Combining accents are allowed, because they are visible. */
 static const struct range unsafe[] = {
     {0x0000, 0x001f},   /* C0 */
     {0x007f, 0x009f},   /* DEL and C1 */
@@ -52,7 +53,7 @@ size_t sl_character(const char *text, uint32_t *code)
     if (at[0] < 0xc2 || at[0] > 0xf4)
         return 0;
     size_t bytes = at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;
-    uint32_t least = bytes == 2 ? 0x80 : bytes == 3 ? 0x800 : 0x10000;
+    uint32_t min_code = bytes == 2 ? 0x80 : bytes == 3 ? 0x800 : 0x10000;
     *code = at[0] & (0x7fu >> bytes);
     for (size_t i = 1; i < bytes; i++) {
         if ((at[i] & 0xc0) != 0x80)
@@ -60,10 +61,10 @@ size_t sl_character(const char *text, uint32_t *code)
         *code = *code << 6 | (at[i] & 0x3fu);
     }
     bool surrogate = *code >= 0xd800 && *code <= 0xdfff;
-    return *code < least || *code > 0x10ffff || surrogate ? 0 : bytes;
+    return *code < min_code || *code > 0x10ffff || surrogate ? 0 : bytes;
 }
 
-static bool is_listed(uint32_t code)
+static bool is_in_unsafe_range(uint32_t code)
 {
     for (size_t i = 0; i < SL_COUNT_OF(unsafe); i++) {
         if (code >= unsafe[i].first && code <= unsafe[i].last)
@@ -74,7 +75,7 @@ static bool is_listed(uint32_t code)
 
 bool sl_character_is_unsafe(uint32_t code)
 {
-    return is_listed(code) || (code >= 0x80 && wcwidth((wchar_t)code) < 0);
+    return is_in_unsafe_range(code) || (code >= 0x80 && wcwidth((wchar_t)code) < 0);
 }
 
 size_t sl_character_clean(char *out, size_t out_bytes, const char *text)
@@ -83,7 +84,7 @@ size_t sl_character_clean(char *out, size_t out_bytes, const char *text)
     while (*text != '\0') {
         uint32_t code;
         size_t bytes = sl_character(text, &code);
-        bool is_good = bytes != 0 && !is_listed(code);
+        bool is_good = bytes != 0 && !is_in_unsafe_range(code);
         if (used + (is_good ? bytes : 1) >= out_bytes)
             break;
         if (is_good)
@@ -132,38 +133,39 @@ static bool has_key(const char *tags, const char *key, size_t key_bytes)
     return false;
 }
 
-static int check_word(const char *tags, const char *word, size_t bytes, char *errbuf,
-                      size_t why_bytes)
+static int validate_tag(const char *tags, const char *word, size_t bytes, char *errbuf,
+                        size_t errbuf_size)
 {
     const char *equals = memchr(word, '=', bytes);
     if (equals == NULL || equals == word)
-        return sl_refuse(EINVAL, errbuf, why_bytes,
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "'%.*s' is not a tag; write key=value pairs, separated by commas",
                          (int)bytes, word);
     for (size_t i = 0; i < bytes; i++) {
         if (iscntrl((unsigned char)word[i]))
-            return sl_refuse(EINVAL, errbuf, why_bytes,
+            return sl_refuse(EINVAL, errbuf, errbuf_size,
                              "the tag '%.*s' has a control character; leave it out",
                              (int)(equals - word), word);
     }
     if (equals - word > SL_TAG_KEY_BYTES_MAX || !sl_name_is_valid(word, (size_t)(equals - word)))
-        return sl_refuse(EINVAL, errbuf, why_bytes,
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "the key of the tag '%.*s' must be UTF-8 of at most %d bytes", (int)bytes,
                          word, SL_TAG_KEY_BYTES_MAX);
     if (has_key(tags, word, (size_t)(equals - word) + 1))
-        return sl_refuse(EINVAL, errbuf, why_bytes, "the tag '%.*s' is there twice; keep one",
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "the tag '%.*s' is there twice; keep one",
                          (int)(equals - word), word);
     return 0;
 }
 
-int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf, size_t why_bytes)
+int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf,
+                size_t errbuf_size)
 {
     size_t before = strlen(tags), at = before, bytes;
     for (const char *word = text + strspn(text, SEPARATORS); *word != '\0'; word += bytes) {
         bytes = strcspn(word, SEPARATORS);
-        int error = check_word(tags, word, bytes, errbuf, why_bytes);
+        int error = validate_tag(tags, word, bytes, errbuf, errbuf_size);
         if (error == 0 && at + (at > 0) + bytes > SL_TAGS_BYTES_MAX)
-            error = sl_refuse(EINVAL, errbuf, why_bytes,
+            error = sl_refuse(EINVAL, errbuf, errbuf_size,
                               "the tags have more than %d bytes; shorten or drop some",
                               SL_TAGS_BYTES_MAX);
         if (error) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Text that people read and write. */
+/* Text utilities: UTF-8 sanitizing, endpoint formatting, tag parsing, and spelling suggestions. */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -11,21 +11,24 @@
 
 __BEGIN_DECLS
 
-/* ---- which UTF-8 characters a terminal or a log may show unchanged ---- */
+/* ---- UTF-8 ---- */
 
-/* Returns the bytes of the character at `text` (RFC 3629: shortest form, no surrogates); 0: it is
-   not valid. */
+/* Decode one UTF-8 character (RFC 3629). Return its length in bytes, or 0 if it is invalid. */
 size_t sl_character(const char *text, uint32_t *code);
 
-/* Copies a text, each harmful character (controls, as below) or byte that is not UTF-8 as '?'. What
-   does not fit is left out. Returns the length; out_bytes >= 1; `out` may be `text`. */
+/*
+ * Copy a string, replacing control characters, invisible characters, and invalid UTF-8 with '?'.
+ * Truncate it to fit `out_bytes` (at least 1) and return its length. `out` may equal `text`.
+ */
 size_t sl_character_clean(char *out, size_t out_bytes, const char *text);
 
-/* Whether a terminal might execute the character, or show the text around it wrongly: controls (C0,
-   DEL, C1), direction marks, characters without width or not assigned by Unicode. */
+/*
+ * Return true if a character is unsafe to print on a terminal: a control character, a direction
+ * mark, or an invisible or unassigned code point.
+ */
 bool sl_character_is_unsafe(uint32_t code);
 
-/* Columns of a safe character: 0, 1 or 2. The locale must be a UTF-8 one. */
+/* Return the display width of a safe character (0 to 2). Requires a UTF-8 locale. */
 uint32_t sl_character_columns(uint32_t code);
 
 /* ---- endpoints: 192.0.2.1:7947, [2001:db8::1]:7947 ---- */
@@ -42,15 +45,17 @@ struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *endpoint);
 
 /* Adds the key=value words of `text`, separated by commas or blanks, to `tags` as lines
  * (lib/api/tags.h). Returns 0, or -EINVAL with a sentence in `errbuf` and `tags` unchanged. */
-int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf, size_t why_bytes);
+int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf,
+                size_t errbuf_size);
 
 /* ---- suggestions for mistyped words ---- */
 
-/* Levenshtein's distance; UINT32_MAX if a word has 64 bytes or more. */
+/* Return the Levenshtein distance, or UINT32_MAX if either word is 64 bytes or longer. */
 uint32_t sl_typo_distance(const char *a, const char *b);
 
-/* The largest distance that counts as a typing error: a third of the word, two letters in short
- * ones. */
+/*
+ * Return the largest distance that counts as a typo: a third of the word's length, and at least 2.
+ */
 uint32_t sl_typo_tolerance(const char *word);
 
 __END_DECLS

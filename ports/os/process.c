@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Process setup, capabilities, and symlink-safe file access. */
 #include "ports/os/process.h"
 
 #include <errno.h>
@@ -18,7 +19,7 @@
 
 #include "ports/os/plain_text.h"
 
-/* ---- its name ---- */
+/* ---- Process names ---- */
 
 struct sl_process_name sl_process_name(pid_t pid)
 {
@@ -38,10 +39,10 @@ struct sl_process_name sl_process_name(pid_t pid)
     return name;
 }
 
-/* ---- standard files ---- */
+/* ---- Signals and standard descriptors ---- */
 
 /* A forked child inherits the handler, and its interrupted work must not look like a success. */
-static void end_process(int number)
+static void exit_on_signal(int number)
 {
     _exit(getpid() == 1 ? 0 : 128 + number);
 }
@@ -50,25 +51,25 @@ void sl_process_end_on_signals(void)
 {
     if (getpid() != 1)
         return;
-    signal(SIGTERM, end_process);
-    signal(SIGINT, end_process);
+    signal(SIGTERM, exit_on_signal);
+    signal(SIGINT, exit_on_signal);
 }
 
 void sl_standard_files_fill(void)
 {
     /* A closed standard error stays silent. Reading standard input or writing to standard output
      * still fails, like on a closed descriptor. */
-    static const int ways[] = {O_WRONLY, O_RDONLY, O_WRONLY};
+    static const int modes[] = {O_WRONLY, O_RDONLY, O_WRONLY};
     for (int fd = 0; fd < 3; fd++) {
         /* The kernel gives the lowest free number, which is `fd`. A jail may have no /dev. */
-        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", ways[fd]) < 0)
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", modes[fd]) < 0)
             open("/", O_RDONLY | O_DIRECTORY);
     }
 }
 
-/* ---- its rights ---- */
+/* ---- Privileges ---- */
 
-#define DEPTH_MAX 40 /* folders and links on the way to a file */
+#define DEPTH_MAX 40 /* limit on nested directories and symbolic links in a path */
 
 int sl_privilege_keep(uint64_t keep)
 {
@@ -96,14 +97,16 @@ static bool is_trusted(int fd, uid_t suspect)
                                      (suspect != SL_ANY_USER && file.st_uid != suspect));
 }
 
-static int open_entry(int folder, const char *name, int flags)
+static int open_entry(int dir_fd, const char *name, int flags)
 {
-    const int fd = openat(folder, name, flags | O_NOFOLLOW | O_CLOEXEC, 0644);
+    const int fd = openat(dir_fd, name, flags | O_NOFOLLOW | O_CLOEXEC, 0644);
     return fd >= 0 ? fd : -errno;
 }
 
-/* Opens the path's folder first, so that the kernel follows no link by itself. openat2() could only
- * refuse all links, /var/run among them, and systemd's RestrictSUIDSGID forbids it. */
+/*
+ * Resolve the path one component at a time to check each symbolic link. openat2() could only reject
+ * all links, including /var/run, and systemd's RestrictSUIDSGID blocks it.
+ */
 static int open_path(int from, const char *path, int flags, uid_t suspect, int depth)
 {
     char head[PATH_MAX], tail[PATH_MAX], target[PATH_MAX] = "";
@@ -113,19 +116,19 @@ static int open_path(int from, const char *path, int flags, uid_t suspect, int d
         return -ELOOP;
     snprintf(head, sizeof(head), "%s", path);
     snprintf(tail, sizeof(tail), "%s", path);
-    const int folder = open_path(from, dirname(head), O_PATH | O_DIRECTORY, suspect, depth + 1);
-    if (folder < 0)
-        return folder;
+    const int dir_fd = open_path(from, dirname(head), O_PATH | O_DIRECTORY, suspect, depth + 1);
+    if (dir_fd < 0)
+        return dir_fd;
     const char *name = basename(tail);
-    const int entry = open_entry(folder, name, O_PATH);
+    const int entry = open_entry(dir_fd, name, O_PATH);
     int fd = -ELOOP;
     if (entry < 0 || readlinkat(entry, "", target, sizeof(target) - 1) < 0)
-        fd = open_entry(folder, name, flags);
-    else if (is_trusted(entry, suspect) && is_trusted(folder, suspect))
-        fd = open_path(folder, target, flags, suspect, depth + 1);
+        fd = open_entry(dir_fd, name, flags);
+    else if (is_trusted(entry, suspect) && is_trusted(dir_fd, suspect))
+        fd = open_path(dir_fd, target, flags, suspect, depth + 1);
     if (entry >= 0)
         close(entry);
-    close(folder);
+    close(dir_fd);
     return fd;
 }
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Crash-safe updates of an open state file. */
 #include "ports/os/saved_file.h"
 
 #include <errno.h>
@@ -12,14 +13,14 @@
 
 int sl_saved_file_open(const char *path)
 {
-    const mode_t mask = umask(077); /* whoever may read it could lock it */
+    const mode_t mask = umask(077); /* any user who can read the file could lock it */
     int fd = sl_privilege_open(path, O_RDWR | O_CREAT, SL_ANY_USER);
     umask(mask);
     if (fd == -EROFS) /* its contents are still valid */
         fd = sl_privilege_open(path, O_RDONLY, SL_ANY_USER);
     if (fd < 0)
         return fd;
-    (void)fchmod(fd, 0600); /* it may be older */
+    (void)fchmod(fd, 0600); /* an existing file may have a wider mode */
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
         return fd;
     int error = errno;
@@ -53,7 +54,7 @@ int sl_saved_file_write(int fd, const char *text, size_t bytes)
     int error = write_at(fd, "\n", 1, behind);
     if (error == 0)
         error = write_at(fd, text, bytes, behind + 1);
-    if (error != 0) { /* a full disk: removes the partial text */
+    if (error != 0) { /* remove the partial copy, such as on a full disk */
         (void)!ftruncate(fd, old.st_size);
         return error;
     }

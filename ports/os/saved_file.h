@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A file in which a node keeps something for its next start. It stays open, because a node in its
- * sandbox can open no file to write. Open it while no other thread makes files.
+ * State files that persist across restarts. They stay open, because the sandbox prevents opening
+ * files for writing. Opening one changes the umask, so no other thread may create files meanwhile.
  */
 #include <stddef.h>
 
@@ -10,17 +10,20 @@
 
 __BEGIN_DECLS
 
-/* Opens the file, or makes it, for this process alone. On a read-only file system a file that is
- * there can be read, and writing fails. Returns the descriptor; -EWOULDBLOCK: another process uses
- * it; -ELOOP: the path has a symbolic link that another user controls; or another -errno. */
+/*
+ * Open or create the file and lock it. On a read-only file system, an existing file is opened for
+ * reading. Return a descriptor, -EWOULDBLOCK if another process has the lock, -ELOOP if another
+ * user controls a symbolic link in the path, or another -errno.
+ */
 int sl_saved_file_open(const char *path);
 
-/* Replaces the text. At each moment the file has every line of the old text or of the new one, the
- * new one last, so nothing is lost if the machine stops. 0; -ENOENT: the file was deleted; or
- * another -errno. */
+/*
+ * Replace the contents. After a crash at any point, the file has every old line or every new line,
+ * with the new ones last. Return 0, -ENOENT if the file was deleted, or another -errno.
+ */
 int sl_saved_file_write(int fd, const char *text, size_t bytes);
 
-/* Describes an error of these functions, or -ETIMEDOUT of the thread that writes. */
+/* Describe an error from these functions, or -ETIMEDOUT from the disk thread. */
 const char *sl_saved_file_reason(int error);
 
 __END_DECLS

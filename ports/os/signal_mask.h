@@ -2,8 +2,10 @@
 #pragma once
 #include <signal.h>
 
-/* Blocks signals, so that threads which start now get none of their program's. Those of faults stay
- * unblocked, because the program's handler for crashes would not run. Returns the former mask. */
+/*
+ * Block signals so that threads created afterward do not receive the application's. Fault signals
+ * stay unblocked to keep its crash handler working. Return the previous mask.
+ */
 static inline sigset_t sl_block_signals(void)
 {
     static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGSYS, SIGTRAP};

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* UNIX socket file helpers. */
 #include "ports/os/socket_file.h"
 
 #include <errno.h>
@@ -27,14 +28,14 @@ int sl_socket_file_dial(const char *path, int type)
     return error;
 }
 
-/* Returns 0 if a process serves the socket; -ECONNREFUSED: none does. */
+/* Return 0 if a process is listening, -ECONNREFUSED if the socket is stale, or another -errno. */
 static int find_server(const char *path, struct sl_process_name *server)
 {
     const int fd = sl_socket_file_dial(path, SOCK_STREAM);
     *server = sl_process_name(sl_local_peer(fd).pid);
     if (fd >= 0)
         sl_local_peer_close(fd);
-    /* A full backlog, and a socket of another type, such as a memif's. */
+    /* A full backlog or a different socket type, such as memif's, also indicates a listener. */
     return fd >= 0 || fd == -EAGAIN || fd == -EPROTOTYPE ? 0 : fd;
 }
 
@@ -45,7 +46,7 @@ int sl_socket_file_clear(const char *path, char errbuf[SL_SOCKET_FILE_WHY])
     int error = lstat(path, &file) == 0 ? 0 : -errno;
     if (error == -ENOENT)
         return 0;
-    if (error == 0 && !S_ISSOCK(file.st_mode)) { /* connect() refuses it like a dead socket */
+    if (error == 0 && !S_ISSOCK(file.st_mode)) { /* connect() would report it as a stale socket */
         snprintf(errbuf, SL_SOCKET_FILE_WHY, "a file that is not a socket is there");
         return -EADDRINUSE;
     }
@@ -61,20 +62,20 @@ int sl_socket_file_clear(const char *path, char errbuf[SL_SOCKET_FILE_WHY])
     return error;
 }
 
-int sl_socket_file_find(const char *path, const void *none)
+int sl_socket_file_find(const char *path, const void *unused)
 {
     struct stat file;
     const int fd = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-    (void)none;
+    (void)unused;
     if (fd < 0 || (fstat(fd, &file) == 0 && S_ISSOCK(file.st_mode)))
         return fd < 0 ? -errno : fd;
     close(fd);
     return -ENOTSOCK;
 }
 
-int sl_socket_file_remove(const char *path, const void *none)
+int sl_socket_file_remove(const char *path, const void *unused)
 {
-    const int fd = sl_socket_file_find(path, none);
+    const int fd = sl_socket_file_find(path, unused);
     if (fd < 0)
         return fd;
     close(fd);

@@ -1,22 +1,26 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The file of a UNIX socket stays when its process is killed, and is in the way of the next one. */
+/* Helpers for UNIX socket files, including stale ones left by a killed process. */
 #include <sys/cdefs.h>
 
 __BEGIN_DECLS
 
 #define SL_SOCKET_FILE_WHY 96
 
-/* Frees `path` for a new socket: removes a socket that no process serves, and nothing else. Returns
- * 0; or -errno, with what is there in `errbuf`: "process 12 (starlingd) listens there". */
+/*
+ * Remove `path` if it is a socket with no listener. Return 0 if the path is now free, or -errno
+ * with a message in `errbuf`.
+ */
 int sl_socket_file_clear(const char *path, char errbuf[SL_SOCKET_FILE_WHY]);
 
-/* Connects without waiting. type: such as SOCK_STREAM. Returns the descriptor or -errno. */
+/* Connect a nonblocking socket of the given type. Return the descriptor or -errno. */
 int sl_socket_file_dial(const char *path, int type);
 
-/* Two jobs for the opener (broker.h). The first returns a descriptor that only identifies the file
- * (O_PATH), the second 0. Both fail with -ENOTSOCK if the file is no socket. */
-int sl_socket_file_find(const char *path, const void *none);
-int sl_socket_file_remove(const char *path, const void *none);
+/*
+ * Broker jobs (broker.h) that open a socket file with O_PATH, and remove it. Both return -ENOTSOCK
+ * for any other type of file.
+ */
+int sl_socket_file_find(const char *path, const void *unused);
+int sl_socket_file_remove(const char *path, const void *unused);
 
 __END_DECLS
