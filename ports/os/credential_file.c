@@ -37,7 +37,7 @@ static int check_file(const char *path, enum sl_credential_kind kind, int fd, ch
         return sl_refuse(EISDIR, errbuf, errbuf_size, "%s: " SL_IS_A_FOLDER, path);
     if (!S_ISREG(file.st_mode) || file.st_size > SL_CREDENTIAL_BYTES)
         return sl_refuse(EINVAL, errbuf, errbuf_size,
-                         "%s: this is not a valid %s; `starling cert` makes one", path,
+                         "%s: not a valid %s; create one with `starling cert`", path,
                          sl_credential_kind_name(kind));
     if ((file.st_mode & forbidden_mode(&file, kind)) != 0)
         return sl_refuse(EPERM, errbuf, errbuf_size,
@@ -61,11 +61,11 @@ static int read_file(const char *path, enum sl_credential_kind kind, int fd,
     error = sl_credential_parse(text, (size_t)bytes, out, parse_error, sizeof(parse_error));
     explicit_bzero(text, sizeof(text));
     if (error != 0)
-        return sl_refuse(-error, errbuf, errbuf_size, "%s: %s; `starling cert` makes such files",
-                         path, parse_error);
+        return sl_refuse(-error, errbuf, errbuf_size,
+                         "%s: %s; create a valid file with `starling cert`", path, parse_error);
     if (out->kind != kind)
         return sl_refuse(EBADMSG, errbuf, errbuf_size,
-                         "%s: this is a file of kind '%s', and not '%s'", path,
+                         "%s: wrong credential type '%s': expected '%s'", path,
                          sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
     return 0;
 }
@@ -76,8 +76,8 @@ int sl_credential_load(const char *path, enum sl_credential_kind kind, struct sl
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
         return sl_refuse(errno, errbuf, errbuf_size,
-                         "%s: %s; `starling help cert` says how to make the %s", path,
-                         strerror(errno), sl_credential_kind_name(kind));
+                         "%s: %s; see `starling help cert` to create the %s", path, strerror(errno),
+                         sl_credential_kind_name(kind));
     int error = read_file(path, kind, fd, out, errbuf, errbuf_size);
     close(fd);
     return error;

@@ -27,7 +27,8 @@ int sl_disk_thread_open(struct sl_disk_thread *t)
     sem_init(&t->bell, 0, 0);
     const int error = pthread_create(&t->thread, NULL, disk_thread_main, t);
     if (error != 0)
-        SL_LOG(SL_LOG_ERROR, "cannot start a thread for files: %s; see the limits of this process",
+        SL_LOG(SL_LOG_ERROR,
+               "cannot start the file I/O thread: %s; check the process's resource limits",
                strerror(error));
     return -error;
 }

@@ -38,21 +38,21 @@ mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_u
 static int report_read_error(const char *path, int error, char *errbuf)
 {
     if (error == ENOENT)
-        return sl_refuse(
-            ENOENT, errbuf, SL_KEY_FILE_WHY,
-            "key file %s: there is none; copy it from another member, or make the first "
-            "with `starling keygen %s`",
-            path, path);
+        return sl_refuse(ENOENT, errbuf, SL_KEY_FILE_WHY,
+                         "key file %s: not found; copy it from another member, or create one for a "
+                         "new cluster with `starling keygen %s`",
+                         path, path);
     if (error == EACCES)
         return sl_refuse(EACCES, errbuf, SL_KEY_FILE_WHY,
-                         "key file %s: user %u may not read it; run as root, or, if this user is "
-                         "to start the node, give it the file and its folder (`chown %u`)",
+                         "key file %s: user %u may not read it; run as root, or make this user the "
+                         "owner of the file and its directory (`chown %u`)",
                          path, geteuid(), geteuid());
     const char *reason =
         error == EISDIR      ? SL_IS_A_FOLDER
         : error == EINVAL    ? "this is not a key file; replace it with a copy from another member"
-        : error == ELOOP     ? "a link to it loops, or the node's user could change it; use no link"
-        : error == ETIMEDOUT ? "its file system or the process starling-opener does not answer"
+        : error == ELOOP     ? "the path has a symbolic link that loops or that the node's user "
+                               "controls; use the real path"
+        : error == ETIMEDOUT ? "its file system or the process starling-opener is not responding"
                              : strerror(error);
     return sl_refuse(error, errbuf, SL_KEY_FILE_WHY, "key file %s: %s", path, reason);
 }

@@ -110,7 +110,7 @@ static bool report_dropped_lines(void)
     char line[SL_LOG_LINE_ROOM], text[128];
     if (lost == lost_reported)
         return true;
-    snprintf(text, sizeof(text), "%llu lines of log are missing here: stderr did not take them",
+    snprintf(text, sizeof(text), "%llu log messages were dropped because stderr was blocked",
              (unsigned long long)(lost - lost_reported));
     bool written = write_line(line, format_line(line, SL_LOG_WARNING, &event, text));
     if (written)

@@ -139,12 +139,12 @@ static int validate_tag(const char *tags, const char *word, size_t bytes, char *
     const char *equals = memchr(word, '=', bytes);
     if (equals == NULL || equals == word)
         return sl_refuse(EINVAL, errbuf, errbuf_size,
-                         "'%.*s' is not a tag; write key=value pairs, separated by commas",
+                         "invalid tag '%.*s': expected key=value pairs, separated by commas",
                          (int)bytes, word);
     for (size_t i = 0; i < bytes; i++) {
         if (iscntrl((unsigned char)word[i]))
             return sl_refuse(EINVAL, errbuf, errbuf_size,
-                             "the tag '%.*s' has a control character; leave it out",
+                             "the tag '%.*s' has a control character; remove it",
                              (int)(equals - word), word);
     }
     if (equals - word > SL_TAG_KEY_BYTES_MAX || !sl_name_is_valid(word, (size_t)(equals - word)))
@@ -152,8 +152,8 @@ static int validate_tag(const char *tags, const char *word, size_t bytes, char *
                          "the key of the tag '%.*s' must be UTF-8 of at most %d bytes", (int)bytes,
                          word, SL_TAG_KEY_BYTES_MAX);
     if (has_key(tags, word, (size_t)(equals - word) + 1))
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "the tag '%.*s' is there twice; keep one",
-                         (int)(equals - word), word);
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "duplicate tag '%.*s'", (int)(equals - word),
+                         word);
     return 0;
 }
 

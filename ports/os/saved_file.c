@@ -67,6 +67,6 @@ int sl_saved_file_write(int fd, const char *text, size_t bytes)
 const char *sl_saved_file_reason(int error)
 {
     if (error == -ETIMEDOUT)
-        return "its disk does not answer";
+        return "the disk is not responding";
     return error == -EWOULDBLOCK ? "another node uses it" : strerror(-error);
 }
