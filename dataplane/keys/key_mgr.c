@@ -15,7 +15,7 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define HANGS "key file: its file system or the process starling-opener does not answer"
+#define HANGS "key file: its file system or the process starling-opener is not responding"
 
 static int create_store(struct sl_key_mgr *k, uint64_t wall_s)
 {

@@ -132,7 +132,7 @@ static void report_joined(struct sl_reporter *r, const struct sl_feed_event *eve
     r->node->info(r->node->context, &info);
     r->knows_nobody = false; /* prevent a false seed alarm before the next counter poll */
     sl_log_event_line(SL_LOG_NOTICE, &fields,
-                      "joined cluster '%s' by %s after %" PRIu64 ".%03" PRIu64 " s: %u members",
+                      "joined cluster '%s' via %s after %" PRIu64 ".%03" PRIu64 " s: %u members",
                       r->cluster, seed.text, (now_ns - r->started_ns) / SL_SECOND_NS,
                       (now_ns - r->started_ns) / 1000000u % 1000u, sl_node_live_count(&info));
 }
@@ -152,7 +152,7 @@ static void report_left(struct sl_reporter *r, const struct sl_feed_event *event
                           "a burst of events, wait a few seconds before stopping the node");
     if (informed > 0)
         sl_log_event_line(SL_LOG_NOTICE, &fields,
-                          "has left the cluster: %" PRIu64 " of %u other members were informed",
+                          "left the cluster: %" PRIu64 " of %u other members were informed",
                           informed, others);
     else if (others > 0)
         sl_log_event_line(SL_LOG_WARNING, &fields,

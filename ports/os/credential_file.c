@@ -44,7 +44,7 @@ static int check_file(const char *path, enum sl_credential_kind kind, int fd, ch
                          "%s: others may %s it (mode %04o); run `chmod %s %s`%s", path,
                          is_private ? "read or write" : "write", file.st_mode & 07777,
                          is_private ? "600" : "644", path,
-                         is_private ? ", and make another key if somebody may have read it" : "");
+                         is_private ? ", and replace the key if it may have been exposed" : "");
     return 0;
 }
 

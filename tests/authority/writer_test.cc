@@ -27,7 +27,7 @@ void expect_refusal(Authority &wrong, const char *key)
     struct sl_policy policy = wrong.sign(key, SL_POLICY_ALLOW, 1);
     wrong.writer.store = &wrong.store;
     EXPECT_EQ(sl_writer_put(&wrong.writer, &policy), -EPERM);
-    EXPECT_NE(std::string(wrong.writer.why).find("see --authority"), std::string::npos)
+    EXPECT_NE(std::string(wrong.writer.why).find("check --authority"), std::string::npos)
         << wrong.writer.why;
 }
 
@@ -168,7 +168,7 @@ TEST_P(Writer, RefusesToFollowACounterThatLeaps)
     forge(SL_REVISION_MAX - 1);
     struct sl_policy policy = owner.sign("member/n1", SL_POLICY_REVOKE, 1);
     EXPECT_EQ(sl_writer_put(&owner.writer, &policy), -ERANGE);
-    EXPECT_NE(std::string(owner.writer.why).find("last revision is 17179869183"), std::string::npos)
+    EXPECT_NE(std::string(owner.writer.why).find("reports revision 17179869183"), std::string::npos)
         << owner.writer.why;
 }
 

@@ -227,7 +227,7 @@ TEST(Agent, SaysWhyItDoesNotStart)
     const std::pair<const char *, void (*)(Agent &)> cases[] = {
         {"keygen", [](Agent &a) { a.node.keys = nullptr; }},
         {"only one", [](Agent &a) { a.options.is_insecure = 1; }},
-        {"there is none", [](Agent &a) { a.node.keys = nullptr, a.options.key_file = "/no/keys"; }},
+        {"not found", [](Agent &a) { a.node.keys = nullptr, a.options.key_file = "/no/keys"; }},
         {"HOST:PORT", [](Agent &a) { a.options.listen = "127.0.0.1"; }},
         {"HOST:PORT", [](Agent &a) { a.options.listen = "[::1]:65536"; }},
         {"one family", [](Agent &a) { a.options.advertise = "[::1]:0"; }},

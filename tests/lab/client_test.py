@@ -111,7 +111,7 @@ class Client(unittest.TestCase):
         self.assertEqual(command("set", "motto", "fly together").stderr, "")
         self.assertEqual(json.loads(command("get", "motto").stdout)["value"], "fly together")
         self.assertEqual({json.loads(line)["name"] for line in command("members").stdout.splitlines()}, {"n1", "n2"})
-        for words, reason in ((("get", "nothing"), "nothing has this name"), (("set", "motto"), "missing 1 required")):
+        for words, reason in ((("get", "nothing"), "name not found"), (("set", "motto"), "missing 1 required")):
             failed = command(*words)
             self.assertEqual((failed.returncode, failed.stdout, failed.stderr.count("\n")), (1, "", 1), failed.stderr)
             self.assertIn(reason, failed.stderr)

@@ -462,7 +462,7 @@ TEST_F(Keys, ABadOrMissingFileChangesNothingAndIsAnAlarmUntilItIsMended)
     EXPECT_TRUE(n(2).says({"info"}, "line 2: expected 64"));
     EXPECT_FALSE(is_safe(n(2), old_key.id));
     fs::remove(n(2).keys);
-    EXPECT_TRUE(n(2).says({"info"}, "there is none"));
+    EXPECT_TRUE(n(2).says({"info"}, "not found"));
     give(2, old_key.line);
     EXPECT_TRUE(n(2).recovers("key-file-invalid"));
     EXPECT_TRUE(gets_safe(n(2), old_key.id));

@@ -171,7 +171,7 @@ TEST_F(Machine, HasItsDefaultRouteElsewhereAndItsNodeTakesTheWayToANamedSeed)
     first.start(named, wrapper);
     second.start(named, wrapper);
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
-    EXPECT_TRUE(first.logs("begins cluster")) << "it does not know that it is the seed";
+    EXPECT_TRUE(first.logs("bootstrapped cluster")) << "it does not know that it is the seed";
 }
 
 /* Some clouds give each pod such an address, for connections to the internet. */

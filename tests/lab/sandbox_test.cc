@@ -213,7 +213,7 @@ TEST_F(Sandbox, ANodeOutlastsAnBrokerThatHangsAndEndsAfterOneThatHasEnded)
     ASSERT_TRUE(starts({"--security.user=54321"}));
     const pid_t broker = child("starling-opener");
     kill(broker, SIGSTOP);
-    EXPECT_TRUE(node->logs("starling-opener does not answer")) << "it opens the key file, too";
+    EXPECT_TRUE(node->logs("starling-opener is not responding")) << "it opens the key file, too";
     EXPECT_TRUE(
         await("the reload fails", [&] { return reload().find("timed out") != std::string::npos; }));
     EXPECT_NE(node->phase(), "");
@@ -229,7 +229,7 @@ TEST_F(Sandbox, AControlSocketThatIsMadeAgainGivesTheNodesUserNoRights)
 {
     ASSERT_TRUE(starts({"--security.user=54321", "--control.mode=0666"}));
     std::filesystem::remove(node->socket);
-    ASSERT_TRUE(node->logs("is made again"));
+    ASSERT_TRUE(node->logs("has been recreated"));
     Process other({"setpriv", "--reuid=54321", "--regid=54321", "--clear-groups",
                    "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search", SL_CLI_PROGRAM,
                    "--socket", node->socket, "leave"});

@@ -156,7 +156,8 @@ TEST_F(State, ANodeWhoseDiskHangsAnswersReportsAndFeedsTheWatchdog)
 
     disk.hangs(true);
     say(node, {"drain"});
-    EXPECT_NE(node.alarm("drain-save-failed").find("its disk does not answer"), std::string::npos);
+    EXPECT_NE(node.alarm("drain-save-failed").find("the disk is not responding"),
+              std::string::npos);
     ASSERT_TRUE(node.suffers("key-file-invalid"));
     EXPECT_NE(node.ask({"keyring"})->out().find("its key file"), std::string::npos);
     other.crash();

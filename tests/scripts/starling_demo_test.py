@@ -131,7 +131,7 @@ class GettingStarted(unittest.TestCase):
                 (OWNER + "[check c]\ncommand = true\nuser = no-such-user\n", "", "no user 'no-such-user'"),
                 ("", "--control.group=no-such-group", "no group"),
                 ("", "--control.admin_group=no-such-group", "no group"),
-                ("", "--control.socket=/no/such/socket", "cannot make its directory"),
+                ("", "--control.socket=/no/such/socket", "cannot create its directory"),
                 ("", f"--control.socket={self.home}/conf", "not a socket"),
                 ("", "--max_members=1000000 --memory=64MiB", "too few")):
             with self.subTest(more + flags):

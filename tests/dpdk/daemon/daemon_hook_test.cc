@@ -36,7 +36,7 @@ TEST_F(Daemon, AHookGetsTheEventsThatItIsFor)
 {
     const std::string program = hook("echo \"got $STARLING_EVENT\"");
     start({"--hook.program", program, "--hook.events", "user"});
-    ASSERT_TRUE(says("begins cluster")) << said;
+    ASSERT_TRUE(says("bootstrapped cluster")) << said;
     ask("send-event deploy");
     ASSERT_TRUE(says("got user\n")) << said;
     EXPECT_EQ(said.find("got "), said.find("got user")) << said;

@@ -17,7 +17,7 @@ class DaemonRemedy : public Daemon
         EXPECT_EQ(ends(), 0) << said;
         said.clear();
         start(flags);
-        EXPECT_TRUE(says("begins cluster")) << said;
+        EXPECT_TRUE(says("bootstrapped cluster")) << said;
         std::string info = ask("info");
         size_t at = info.find("alarm ");
         return at != std::string::npos ? info.substr(at) : "";
@@ -71,11 +71,11 @@ TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
 TEST_F(DaemonRemedy, TheLogGoesOnAndSaysWhatIsMissingOnceItsReaderReads)
 {
     start();
-    ASSERT_TRUE(says("begins cluster")) << said;
+    ASSERT_TRUE(says("bootstrapped cluster")) << said;
     ASSERT_GT(fcntl(out, F_SETPIPE_SZ, 4096), 0);
     while (ask("info").find("alarm        logs-dropped") == std::string::npos)
         ask("reload");
-    EXPECT_TRUE(says("lines of log are missing here")) << said;
+    EXPECT_TRUE(says("log messages were dropped")) << said;
     EXPECT_TRUE(says("cleared (logs-dropped)")) << said;
     EXPECT_EQ(ask("info").find("logs-dropped"), std::string::npos);
 }

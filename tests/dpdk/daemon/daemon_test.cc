@@ -35,7 +35,7 @@ TEST_F(Daemon, AControlSocketThatWasRemovedIsMadeAgain)
     start();
     ASSERT_TRUE(says("is up")) << said;
     std::filesystem::remove(folder + "/socket");
-    EXPECT_TRUE(says("its file was removed, and is made again")) << said;
+    EXPECT_TRUE(says("its file was removed and has been recreated")) << said;
     EXPECT_TRUE(exists("socket"));
     kill(child, SIGTERM);
     EXPECT_EQ(ends(), 0) << said;
@@ -246,7 +246,7 @@ TEST_F(Daemon, DpdksTelemetrySocketShowsTheNode)
     setenv("RUNTIME_DIRECTORY", folder.c_str(), 1);
     start({"--eal.telemetry", "yes"});
     unsetenv("RUNTIME_DIRECTORY");
-    ASSERT_TRUE(says("begins cluster")) << said;
+    ASSERT_TRUE(says("bootstrapped cluster")) << said;
     struct sockaddr_un address = {};
     address.sun_family = AF_UNIX;
     snprintf(address.sun_path, sizeof(address.sun_path), "%s/dpdk/starling/dpdk_telemetry.v2",

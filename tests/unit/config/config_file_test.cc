@@ -91,7 +91,7 @@ TEST_F(ConfigFile, AMissingFileAndADirectoryAreErrors)
     EXPECT_EQ(why(), "/nonexistent/x: cannot open: No such file or directory; specify the file "
                      "with --config, or create one with `starlingd --print-config`");
     EXPECT_EQ(sl_config_file_read("/tmp", take, this, why_, sizeof(why_)), -EISDIR);
-    EXPECT_NE(why().find("this is a folder, which containers create"), std::string::npos) << why();
+    EXPECT_NE(why().find("is a directory; container runtimes create"), std::string::npos) << why();
 }
 
 } // namespace

@@ -23,7 +23,7 @@ TEST_F(Control, TheNodesRefusalBecomesTheStatus)
     ask(fd, "leave");
     Answer refused = answer(fd);
     EXPECT_EQ(refused.text("error"), "EALREADY");
-    EXPECT_EQ(refused.text("text"), "the node is leaving already");
+    EXPECT_EQ(refused.text("text"), "the node is already leaving");
     EXPECT_EQ(json_object_size(refused.json.get()), 3u);
 }
 
@@ -142,8 +142,8 @@ TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
 TEST_F(Control, TheLogSaysOfAFullNodeNothingThatReadsLikeAFullDisk)
 {
     const std::pair<int, std::string> refusals[] = {
-        {-ENOSPC, "this node's room for the state of all members is full ([protocol] kv_max_keys"},
-        {-EDQUOT, "as much state as one member may have ([protocol] kv_max_member_keys"},
+        {-ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys"},
+        {-EDQUOT, "reached its per-member quota ([protocol] kv_max_member_keys"},
     };
     for (const auto &[status, text] : refusals) {
         fake_.soft.write_status = status;
@@ -210,7 +210,7 @@ TEST_F(Control, AClientThatMayOnlyReadIsRefusedEveryChangeAndNamedInTheLog)
                              "send-event", "capture", "reload", "move-vip", "send"})
         EXPECT_EQ(status_for_reader(fake_.node(), request(name)), EACCES) << name;
     std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("leave by uid 12345, process 0: this user may only read"),
+    EXPECT_NE(said.find("leave by uid 12345, process 0: this user has read-only access"),
               std::string::npos)
         << said;
     EXPECT_EQ(fake_.submitted, 0u);

@@ -69,7 +69,8 @@ TEST_F(Control, ASocketWhoseFileWasRemovedIsMadeAgainAndClientsStay)
     look_at_file();
     look_at_file();
     std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find(path_ + ": its file was removed, and is made again\n"), std::string::npos)
+    EXPECT_NE(said.find(path_ + ": its file was removed and has been recreated\n"),
+              std::string::npos)
         << said;
     EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1);
     for (int fd : {before, greeted()}) {
@@ -172,7 +173,7 @@ TEST(ControlSocket, AnUnknownGroupIsRefusedAndLeavesNoFile)
     testing::internal::CaptureStderr();
     EXPECT_EQ(create(&server, path, fake, "no-such-group"), -EINVAL);
     std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("no group 'no-such-group' on this machine; make it (groupadd), or change "
+    EXPECT_NE(said.find("no group 'no-such-group' on this host; create it (groupadd), or change "
                         "[control] group"),
               std::string::npos)
         << said;

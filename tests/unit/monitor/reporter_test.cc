@@ -15,7 +15,8 @@ TEST_F(Reporter, JoiningIsALineWithTheSeedThatAnsweredAndTheTimeItTook)
     event(SL_EVENT_SELF_JOINED, "me");
     EXPECT_EQ(
         turn(11 * S + 234567890),
-        Lines{"notice starlingd: joined cluster 'test' by 10.0.0.9:7947 after 1.234 s: 2 members"});
+        Lines{
+            "notice starlingd: joined cluster 'test' via 10.0.0.9:7947 after 1.234 s: 2 members"});
 }
 
 TEST_F(Reporter, NodeKnowsSomebodyAsSoonAsASeedHasAnswered)
@@ -34,8 +35,9 @@ TEST_F(Reporter, NodeKnowsSomebodyAsSoonAsASeedHasAnswered)
 TEST_F(Reporter, NodeWithoutSeedsBeginsACluster)
 {
     event(SL_EVENT_SELF_JOINED, "me");
-    EXPECT_EQ(turn(11 * S),
-              Lines{"notice starlingd: begins cluster 'test', because no other seed has answered"});
+    EXPECT_EQ(
+        turn(11 * S),
+        Lines{"notice starlingd: bootstrapped cluster 'test' because no other seed responded"});
 }
 
 TEST_F(Reporter, DeathNamesTheAccuser)
@@ -481,14 +483,13 @@ TEST_F(Reporter, LeavingSaysHowManyWereTold)
     fake_.next_stats.engine.leave_notified_members = 2;
     event(SL_EVENT_SELF_LEFT, "me");
     EXPECT_EQ(turn(11 * S),
-              Lines{"notice starlingd: has left the cluster: 2 of 2 other members were informed"});
+              Lines{"notice starlingd: left the cluster: 2 of 2 other members were informed"});
     fake_.next_stats.engine.leave_notified_members = 0;
     event(SL_EVENT_SELF_LEFT, "me");
     Lines said = turn(13 * S);
     ASSERT_EQ(said.size(), 1u);
-    EXPECT_EQ(
-        said[0].find("warning starlingd: has left the cluster, but no other member was informed"),
-        0u)
+    EXPECT_EQ(said[0].find("warning starlingd: left the cluster, but no other member was informed"),
+              0u)
         << said[0];
 }
 
@@ -499,7 +500,7 @@ TEST_F(Reporter, WhatWaitsForItsSecondIsSaidAtTheEnd)
     turn(11 * S);
     event(SL_EVENT_SELF_LEFT, "me");
     sl_reporter_finish(&r_, 11 * S + 1, TODAY);
-    EXPECT_EQ(lines(), (Lines{"notice starlingd: has left the cluster: there is no other member",
+    EXPECT_EQ(lines(), (Lines{"notice starlingd: left the cluster: there is no other member",
                               "notice starlingd: member 'b' has left"}));
 }
 

@@ -211,7 +211,7 @@ TEST_F(Credentials, AFolderInAFilesPlaceIsNamed)
     EXPECT_EQ(sl_credential_load(dir_.path().c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf,
                                  sizeof(errbuf)),
               -EISDIR);
-    EXPECT_NE(std::string(errbuf).find("this is a folder"), std::string::npos) << errbuf;
+    EXPECT_NE(std::string(errbuf).find("is a directory; container"), std::string::npos) << errbuf;
 }
 
 } // namespace

@@ -92,7 +92,7 @@ TEST_F(KeyFile, IsRefusedIfOthersMayReadItOrItIsNone)
 TEST_F(KeyFile, AFolderOrAnEmptyFileInItsPlaceIsNoReasonToMakeAKey)
 {
     EXPECT_EQ(load(dir_.path()), -EISDIR);
-    EXPECT_NE(std::string(why_).find("this is a folder"), std::string::npos) << why_;
+    EXPECT_NE(std::string(why_).find("is a directory; container"), std::string::npos) << why_;
     std::string path = dir_.write("empty", "");
     ASSERT_EQ(chmod(path.c_str(), 0600), 0);
     EXPECT_EQ(load(path), -EBADMSG);

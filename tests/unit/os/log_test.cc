@@ -142,8 +142,7 @@ TEST_F(LogPipe, ReaderThatDoesNotReadHoldsNobodyUpAndIsToldWhatItMissed)
         first += read_some();
     SL_LOG(SL_LOG_ERROR, "and on");
     std::string next = read_some();
-    EXPECT_NE(next.find(std::to_string(missed) + " lines of log are missing here"),
-              std::string::npos)
+    EXPECT_NE(next.find(std::to_string(missed) + " log messages were dropped"), std::string::npos)
         << next;
     EXPECT_NE(next.find("starlingd: and on\n"), std::string::npos) << next;
     EXPECT_EQ(lost(), missed);
@@ -169,7 +168,7 @@ TEST_F(LogPipe, LineOfWhichAFullDiskTookAPartIsEndedBeforeTheNext)
     ASSERT_GT(pread(fileno(file), bytes, sizeof(bytes) - 1, 0), 41);
     std::string text = bytes;
     EXPECT_EQ(text[40], '\n') << text;
-    EXPECT_NE(text.find(" warning starlingd: 2 lines of log are missing here"), std::string::npos)
+    EXPECT_NE(text.find(" warning starlingd: 2 log messages were dropped"), std::string::npos)
         << text;
     EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 3) << text;
     fclose(file);

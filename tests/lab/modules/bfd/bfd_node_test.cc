@@ -149,7 +149,8 @@ TEST_F(BfdNode, ANeighborInAnotherVrfIsNotTakenForOneWithTheSameAddress)
     auto said = [&](const std::string &text) {
         return node.process().err().find(text) != std::string::npos;
     };
-    EXPECT_TRUE(await("it is named", [&] { return said("another one has the same addresses"); }));
+    EXPECT_TRUE(
+        await("it is named", [&] { return said("another session has the same addresses"); }));
     std::string all;
     ASSERT_TRUE(await("bfdd knows", [&] {
         all = bfdd.show("bfd peers");

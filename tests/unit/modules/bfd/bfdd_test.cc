@@ -253,7 +253,7 @@ TEST_F(Bfdd, IsLeftIfItMakesNoSenseAndFoundAgain)
     hear(fd);
     say(fd, Bytes(100, 0xff));
     EXPECT_EQ(hear(fd), Bytes());
-    EXPECT_NE(log().find("make no sense"), std::string::npos);
+    EXPECT_NE(log().find("protocol error"), std::string::npos);
     EXPECT_EQ(judge.sessions.count(5), 1u);
     fd = link();
     judge.states[5] = SL_BFD_UP;
@@ -349,7 +349,7 @@ TEST_F(Bfdd, HandsOverThousandsOfSessionsAFewOnEachLink)
 // A session of the link before makes the node look again each second.
 TEST_F(Bfdd, ThatHandsOverNothingIsSaidOnce)
 {
-    const std::string said = "hands over no session";
+    const std::string said = "received no sessions";
     int fd = link();
     set(fd, 5);
     hear(fd);
@@ -470,7 +470,7 @@ TEST_F(Bfdd, WhatTheJudgeItselfSaysOfASessionIsNotSaidTwice)
             sl_loop_turn(&loop, 100);
         neighbor++;
     }
-    while (log().find("cannot take its session with 10.9.0.3") == std::string::npos)
+    while (log().find("rejected the session with 10.9.0.3") == std::string::npos)
         sl_loop_turn(&loop, 100);
     EXPECT_EQ(log().find("with 10.9.0.1"), std::string::npos) << log();
     EXPECT_EQ(log().find("with 10.9.0.2"), std::string::npos) << log();
@@ -481,6 +481,6 @@ TEST_F(Bfdd, IsToldInTheLogOfASessionThatCannotBe)
     judge.refuses = -EINVAL;
     int fd = link();
     set(fd, 5);
-    while (log().find("cannot take its session with 10.9.0.1") == std::string::npos)
+    while (log().find("rejected the session with 10.9.0.1") == std::string::npos)
         sl_loop_turn(&loop, 100);
 }
