@@ -189,7 +189,7 @@ void sl_daemon_lose_child(struct sl_daemon *d, const char *name)
 void sl_daemon_look_at_end(struct sl_daemon *d)
 {
     if (sl_broker_has_ended())
-        sl_daemon_lose_child(d, "opener");
+        sl_daemon_lose_child(d, "broker");
     bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
     handle_explicit_leave(d);

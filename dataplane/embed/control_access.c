@@ -43,7 +43,7 @@ static int info(void *context, struct sl_node_info *out)
     if (d->sealing == NULL)
         snprintf(out->security, sizeof(out->security), "off");
     else
-        snprintf(out->security, sizeof(out->security), "sealed, key %04x%s",
+        snprintf(out->security, sizeof(out->security), "encrypted, key %04x%s",
                  (unsigned)key_stats(d).used,
                  d->config.credentials != NULL ? "; members sign" : "");
     return 0;

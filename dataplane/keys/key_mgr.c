@@ -15,7 +15,7 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define HANGS "key file: its file system or the process starling-opener is not responding"
+#define HANGS "key file: its file system or the process starling-broker is not responding"
 
 static int create_store(struct sl_key_mgr *k, uint64_t wall_s)
 {
@@ -139,7 +139,7 @@ void sl_key_mgr_describe(const struct sl_key_mgr *k, char *out, size_t out_bytes
         return;
     }
     const struct sl_group_key *used = &k->store->node.ring->keys[0];
-    snprintf(out, out_bytes, "sealed, key %04x, %s by %s", used->id,
+    snprintf(out, out_bytes, "encrypted, key %04x, %s by %s", used->id,
              sl_suite_name((enum sl_suite)used->suite),
              sl_aead_name(&k->store->aeads[used->suite]));
 }

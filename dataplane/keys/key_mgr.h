@@ -43,7 +43,7 @@ void sl_key_mgr_announce(const struct sl_key_mgr *mgr);
 /* What the lanes seal with; NULL: nothing. */
 struct sl_seal_node *sl_key_mgr_node(struct sl_key_mgr *mgr);
 
-/* One line for people, such as "sealed, key 52e2, AES-128-GCM by intel-ipsec-mb". */
+/* One line for people, such as "encrypted, key 52e2, AES-128-GCM by intel-ipsec-mb". */
 void sl_key_mgr_describe(const struct sl_key_mgr *mgr, char *out, size_t out_bytes);
 
 struct sl_key_stats sl_key_mgr_stats(const struct sl_key_mgr *mgr);

@@ -78,7 +78,7 @@ static _Noreturn void broker_main(int node)
     uint8_t i;
     broker.is_running = true;
     sl_privilege_close_others(node, -1);
-    prctl(PR_SET_NAME, "starling-opener");
+    prctl(PR_SET_NAME, "starling-broker");
     prctl(PR_SET_DUMPABLE, 0);
     (void)sl_privilege_keep(SL_CAN(DAC_OVERRIDE) | SL_CAN(CHOWN));
     while (recv(node, &i, 1, 0) == 1 && i < broker.count)

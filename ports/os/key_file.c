@@ -52,7 +52,7 @@ static int report_read_error(const char *path, int error, char *errbuf)
         : error == EINVAL    ? "this is not a key file; replace it with a copy from another member"
         : error == ELOOP     ? "the path has a symbolic link that loops or that the node's user "
                                "controls; use the real path"
-        : error == ETIMEDOUT ? "its file system or the process starling-opener is not responding"
+        : error == ETIMEDOUT ? "its file system or the process starling-broker is not responding"
                              : strerror(error);
     return sl_refuse(error, errbuf, SL_KEY_FILE_WHY, "key file %s: %s", path, reason);
 }

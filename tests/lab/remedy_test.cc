@@ -135,7 +135,7 @@ TEST_F(Remedy, WhoeverSendsForgedFramesIsFoundAndEnded)
     sl_header header = {};
     header.type = SL_FRAME_PING;
     header.suite = SL_SUITE_AES_128_GCM;
-    header.key_id = (uint16_t)std::stoul(first->info("security").substr(12, 4), nullptr, 16);
+    header.key_id = (uint16_t)std::stoul(first->info("security").substr(15, 4), nullptr, 16);
     header.cluster_id = sl_cluster_from_name("demo").id;
     header.sender_id = header.counter = header.boot_salt = 1;
     uint8_t frame[SL_HEADER_BYTES + SL_PROBE_BODY_BYTES] = {};

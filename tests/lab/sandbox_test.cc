@@ -96,7 +96,7 @@ TEST_F(Sandbox, ANodeBecomesThePackagesUserOrNobodyOrTheConfiguredOne)
     EXPECT_EQ(status("Name"), "starlingd") << "however the program was named at its start";
     EXPECT_EQ(status("Uid"), four(usual_user()));
     EXPECT_EQ(status("Groups").find_first_of("0123456789"), std::string::npos);
-    EXPECT_EQ(status_of(child("starling-opener"), "CapPrm"), "0000000000000003");
+    EXPECT_EQ(status_of(child("starling-broker"), "CapPrm"), "0000000000000003");
     node->crash();
     ASSERT_TRUE(starts({"--security.user=54321"}));
     EXPECT_EQ(status("Uid"), four(54321));
@@ -211,9 +211,9 @@ TEST_F(Sandbox, ANodeOutlastsAnBrokerThatHangsAndEndsAfterOneThatHasEnded)
 {
     ASSERT_EQ(chown(node->keys.c_str(), 0, 54321) | chmod(node->keys.c_str(), 0640), 0);
     ASSERT_TRUE(starts({"--security.user=54321"}));
-    const pid_t broker = child("starling-opener");
+    const pid_t broker = child("starling-broker");
     kill(broker, SIGSTOP);
-    EXPECT_TRUE(node->logs("starling-opener is not responding")) << "it opens the key file, too";
+    EXPECT_TRUE(node->logs("starling-broker is not responding")) << "it opens the key file, too";
     EXPECT_TRUE(
         await("the reload fails", [&] { return reload().find("timed out") != std::string::npos; }));
     EXPECT_NE(node->phase(), "");
@@ -222,7 +222,7 @@ TEST_F(Sandbox, ANodeOutlastsAnBrokerThatHangsAndEndsAfterOneThatHasEnded)
     kill(broker, SIGKILL);
     reload();
     EXPECT_EQ(node->process().ends(), 1);
-    EXPECT_TRUE(node->logs("starling-opener has ended"));
+    EXPECT_TRUE(node->logs("starling-broker has ended"));
 }
 
 TEST_F(Sandbox, AControlSocketThatIsMadeAgainGivesTheNodesUserNoRights)

@@ -138,7 +138,7 @@ export class Cluster {
     return {
       ...{ schema: 1, ...this.members[0], cluster: "example", profile: "lan", phase: "member", port: "af_packet:eth1" },
       ...{ link: "up", version: "0.1.0", uptime_ns: 90_061e9, view_hash: "5b45a057ff48373a", members, workers: 2 },
-      ...{ security: "sealed, key f447, AES-128-GCM by intel-ipsec-mb", revocation: null, alarms: this.alarms },
+      ...{ security: "encrypted, key f447, AES-128-GCM by intel-ipsec-mb", revocation: null, alarms: this.alarms },
     };
   }
 

@@ -392,7 +392,8 @@ class FakeNode
         snprintf(info->profile, sizeof(info->profile), "fast");
         snprintf(info->port, sizeof(info->port), "ring");
         snprintf(info->version, sizeof(info->version), "0.1.0");
-        snprintf(info->security, sizeof(info->security), "sealed, key 52e2, AES-128-GCM by nettle");
+        snprintf(info->security, sizeof(info->security),
+                 "encrypted, key 52e2, AES-128-GCM by nettle");
         info->uptime_ns = 5000000000;
         info->phase = phase;
         for (const struct sl_member_info &m : members)

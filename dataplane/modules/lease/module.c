@@ -80,7 +80,7 @@ static void repeat_reload(struct sl_daemon *d)
 static void look_at_vip_proc(struct sl_daemon *d)
 {
     if (mgr.has_vip_proc_ended)
-        sl_daemon_lose_child(d, "mover");
+        sl_daemon_lose_child(d, "vip");
 }
 
 static void compare(struct sl_daemon *d)

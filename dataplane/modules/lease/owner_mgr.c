@@ -439,7 +439,7 @@ static void report_fence(const struct sl_owner_mgr *k)
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
     if (owner_mgr_lacks_vip_proc(k))
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
-                        "the starling-mover process is not running, so this node cannot own groups "
+                        "the starling-vip process is not running, so this node cannot own groups "
                         "that need it");
     else if (worst.problem != SL_VIP_PROC_FINE)
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, PROBLEMS[worst.problem].advice,

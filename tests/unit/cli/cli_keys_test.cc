@@ -116,11 +116,11 @@ TEST_F(CliKeys, RefusesOtherWords)
 TEST_F(CliKeys, InfoSaysHowFramesAreSealed)
 {
     ASSERT_EQ(run({"info"}), 0) << err_;
-    EXPECT_NE(out_.find("security     sealed, key 52e2, AES-128-GCM by nettle\n"),
+    EXPECT_NE(out_.find("security     encrypted, key 52e2, AES-128-GCM by nettle\n"),
               std::string::npos)
         << out_;
     ASSERT_EQ(run({"info", "--json"}), 0) << err_;
-    EXPECT_EQ(text_of(parse(out_).get(), "security"), "sealed, key 52e2, AES-128-GCM by nettle");
+    EXPECT_EQ(text_of(parse(out_).get(), "security"), "encrypted, key 52e2, AES-128-GCM by nettle");
 }
 
 } // namespace

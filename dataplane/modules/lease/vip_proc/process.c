@@ -143,7 +143,7 @@ void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *op
     p.options = options;
     p.fence.mark = sl_vip_proc_mark(options);
     sl_privilege_close_others(node->socket, deadlines);
-    prctl(PR_SET_NAME, "starling-mover");
+    prctl(PR_SET_NAME, "starling-vip");
     if (start(&p, deadlines) != 0)
         _exit(1);
     limit_rights(&p);

@@ -119,7 +119,7 @@ class Owners : public LabTest
     pid_t vip_proc_of(Node &node)
     {
         return std::stoi(
-            net().bash("pgrep -P " + std::to_string(node.process().pid()) + " starling-mover"));
+            net().bash("pgrep -P " + std::to_string(node.process().pid()) + " starling-vip"));
     }
 
     Cluster cluster;
