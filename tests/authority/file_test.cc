@@ -75,7 +75,7 @@ TEST_F(PolicyFile, ReportsABadPolicyAndTakesTheOthers)
     owner.revoke("n2");
     Follower reader(owner.store);
     EXPECT_TRUE(reader.hears(owner.revision(1)));
-    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_BAD_POLICY, "fact 1 of " + path));
+    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_BAD_POLICY, "record 1 of " + path));
     owner.revoke("n1");
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_BAD_POLICY));
     EXPECT_EQ(reader.policies.size(), 2u);
